@@ -13,7 +13,29 @@ where (
   and durable.schedule.name = :name
 );
 
--- FiringSql.DUE
+-- FiringSql.CHECK_LAST_JOB
+select (exists (select 1 as one
+from durable.dispatch
+where (
+  durable.dispatch.scope_key = durable.schedule.scope_key
+  and durable.dispatch.work_id = durable.schedule.last_work_id
+))) as has_unfinished_job
+from durable.schedule
+where (
+  durable.schedule.scope_key = :scope_key
+  and durable.schedule.name = :name
+);
+
+-- FiringSql.LOCK[0]
+select
+  case
+    when pg_catalog.current_setting('idle_in_transaction_session_timeout') = '0' then pg_catalog.set_config('idle_in_transaction_session_timeout', '60000', true)
+  end,
+  pg_catalog.set_config('enable_sort', 'off', true);
+
+-- FiringSql.LOCK[1]: FiringSql.LOCK_NEXT_DUE
+
+-- FiringSql.LOCK_NEXT_DUE
 select
   durable.schedule.scope_key,
   durable.schedule.name,
@@ -85,28 +107,6 @@ where (
 order by durable.schedule.due_at
 fetch next 1 rows only
 for update skip locked;
-
--- FiringSql.LAST_JOB
-select (exists (select 1 as one
-from durable.dispatch
-where (
-  durable.dispatch.scope_key = durable.schedule.scope_key
-  and durable.dispatch.work_id = durable.schedule.last_work_id
-))) as has_unfinished_job
-from durable.schedule
-where (
-  durable.schedule.scope_key = :scope_key
-  and durable.schedule.name = :name
-);
-
--- FiringSql.LOCK[0]
-select
-  case
-    when pg_catalog.current_setting('idle_in_transaction_session_timeout') = '0' then pg_catalog.set_config('idle_in_transaction_session_timeout', '60000', true)
-  end,
-  pg_catalog.set_config('enable_sort', 'off', true);
-
--- FiringSql.LOCK[1]: FiringSql.DUE
 
 -- FiringSql.MARK_IF_REPEATED
 select durable.mark_repeated_run(

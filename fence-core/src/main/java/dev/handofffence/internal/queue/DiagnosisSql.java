@@ -52,7 +52,10 @@ final class DiagnosisSql {
 
   static final Field<UUID> EXISTING_ID = column(EXISTING, WORK.WORK_ID).as("existing_id");
 
-  /** An erased job has an empty fingerprint, which matches every payload. */
+  /**
+   * Whether the existing job has the same payload as the request. An erased job has an empty
+   * fingerprint and counts as a duplicate of any payload.
+   */
   static final Field<Boolean> IS_DUPLICATE =
       field(
               column(EXISTING, WORK.FINGERPRINT)
@@ -60,8 +63,8 @@ final class DiagnosisSql {
           .as("is_duplicate");
 
   /**
-   * The existing job's state. This repeats the logic of the {@code work_state} view, whose extra
-   * lookup could scan the whole scope under a plan cached for small tables.
+   * The existing job's state, computed as in the {@code work_state} view. Using the view would read
+   * {@code work} a second time, possibly with a cached plan that scans the whole scope.
    */
   static final Field<String> STATE =
       coalesce(

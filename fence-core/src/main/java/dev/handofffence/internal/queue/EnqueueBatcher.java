@@ -26,9 +26,10 @@ import org.slf4j.LoggerFactory;
  * Combines concurrent single-job requests into one transaction (group commit). Thread-safe; starts
  * no threads.
  *
- * <p>The first caller in a batch is its leader. The leader waits for the previous batch, lingers
- * briefly because that batch's callers often enqueue again, and then sends all requests collected
- * so far. If the batch fails, each caller retries its own request.
+ * <p>The first caller to join a batch is its leader. The leader waits until the previous batch has
+ * finished. It then waits briefly for the callers of that batch, because they often enqueue again
+ * immediately. Finally, it sends all requests collected so far. If the batch fails, each caller
+ * retries its own request.
  */
 final class EnqueueBatcher {
 
@@ -39,7 +40,10 @@ final class EnqueueBatcher {
 
   private static final int MAX_REQUESTS = 100;
 
-  /** Data sources whose connections do not depend on the calling thread. A subclass might. */
+  /**
+   * The data source classes that connect every thread to the same database. Subclasses are
+   * excluded, because they could route connections.
+   */
   private static final Set<String> NON_ROUTING_DATA_SOURCES =
       Set.of(
           "com.zaxxer.hikari.HikariDataSource",
@@ -47,10 +51,13 @@ final class EnqueueBatcher {
           "org.apache.tomcat.jdbc.pool.DataSource",
           "org.postgresql.ds.PGSimpleDataSource");
 
-  /** The linger time is the duration of the previous batch divided by this value. */
-  private static final int LINGER_DIVISOR = 4;
+  /** The leader waits for more callers for at most a quarter of the previous batch's duration. */
+  private static final int JOIN_WAIT_DIVISOR = 4;
 
-  /** Callers retry individually after this multiple of the maximum wait. */
+  /**
+   * How long a caller waits for the leader's result, as a multiple of {@link #maxWaitNanos}. The
+   * caller then sends its request itself.
+   */
   private static final int RESULT_TIMEOUT_FACTOR = 100;
 
   private final Function<List<NewWork>, Map<UUID, OperationResult<Enqueued>>> sendBatch;
@@ -63,7 +70,8 @@ final class EnqueueBatcher {
   /** The number of callers that were in the previous batch or waiting for it. */
   private int expectedCallers;
 
-  private long lingerDeadline = System.nanoTime();
+  /** The {@link System#nanoTime} at which the next leader stops waiting for more callers. */
+  private long joinDeadline = System.nanoTime();
 
   /**
    * Creates a batcher.
@@ -82,8 +90,9 @@ final class EnqueueBatcher {
   }
 
   /**
-   * A batch uses its leader's connection, which a routing data source could take from another
-   * tenant's database. JDBC cannot reveal routing, so only known classes qualify.
+   * Returns whether requests on this data source can be batched. A batch uses the connection of its
+   * leader's thread, so a routing data source could send a job to another tenant's database. JDBC
+   * offers no way to detect routing, so only known classes are supported.
    */
   static boolean supports(DataSource source) {
     return NON_ROUTING_DATA_SOURCES.contains(source.getClass().getName());
@@ -91,7 +100,7 @@ final class EnqueueBatcher {
 
   OperationResult<Enqueued> enqueue(NewWork work) {
     Batch batch = join(work);
-    if (batch.leader.equals(work.id())) {
+    if (batch.leaderJobId.equals(work.id())) {
       lead(batch);
     }
     try {
@@ -136,7 +145,7 @@ final class EnqueueBatcher {
       batch.jobs.add(work);
     }
     if (batch.jobs.size() == expectedCallers) {
-      batch.full.complete(true);
+      batch.allCallersJoined.complete(true);
     }
     return batch;
   }
@@ -147,7 +156,7 @@ final class EnqueueBatcher {
     }
   }
 
-  /** An interrupt stops the wait, but the request is still sent. */
+  /** Waits until the future completes, the timeout expires or the thread is interrupted. */
   private static void await(Future<?> event, long nanos) {
     try {
       event.get(nanos, NANOSECONDS);
@@ -161,10 +170,10 @@ final class EnqueueBatcher {
   private void awaitCallers(Batch batch) {
     long remaining;
     synchronized (this) {
-      remaining = batch.jobs.size() >= expectedCallers ? 0 : lingerDeadline - System.nanoTime();
+      remaining = batch.jobs.size() >= expectedCallers ? 0 : joinDeadline - System.nanoTime();
     }
     if (remaining > 0) {
-      await(batch.full, remaining);
+      await(batch.allCallersJoined, remaining);
     }
   }
 
@@ -176,7 +185,7 @@ final class EnqueueBatcher {
       close(batch);
       long startedAt = System.nanoTime();
       Map<UUID, OperationResult<Enqueued>> results = sendBatch.apply(batch.jobs);
-      expectCallers(batch, startedAt);
+      planNextWait(batch, startedAt);
       batch.results.complete(results);
     } catch (RuntimeException | Error e) {
       close(batch);
@@ -184,15 +193,19 @@ final class EnqueueBatcher {
     }
   }
 
-  private synchronized void expectCallers(Batch completed, long startedAt) {
+  private synchronized void planNextWait(Batch completed, long startedAt) {
     long now = System.nanoTime();
     expectedCallers = completed.jobs.size() + (openBatch == null ? 0 : openBatch.jobs.size());
-    lingerDeadline = now + (now - startedAt) / LINGER_DIVISOR;
+    joinDeadline = now + (now - startedAt) / JOIN_WAIT_DIVISOR;
   }
 
   /**
-   * Retries one request. After a connection failure the batch may have committed, so a rejected
-   * retry does not prove that the job is absent. In that case, the original failure is thrown.
+   * Sends one request of a failed batch separately.
+   *
+   * <p>A {@link FenceException} means that the connection failed, so the batch may have committed.
+   * If the retry is then rejected, the job may exist anyway. The caller therefore gets the
+   * connection failure instead of the rejection. It also gets that failure, without a retry, if its
+   * request was the only one in the batch.
    */
   private OperationResult<Enqueued> retrySingle(Batch batch, NewWork work, Throwable failure) {
     if (!(failure instanceof FenceException unavailable)) {
@@ -209,15 +222,15 @@ final class EnqueueBatcher {
 
   private static final class Batch {
 
-    private final UUID leader;
+    private final UUID leaderJobId;
     private final Future<?> previous;
     private final List<NewWork> jobs = new ArrayList<>();
-    private final CompletableFuture<Boolean> full = new CompletableFuture<>();
+    private final CompletableFuture<Boolean> allCallersJoined = new CompletableFuture<>();
     private final CompletableFuture<Map<UUID, OperationResult<Enqueued>>> results =
         new CompletableFuture<>();
 
     Batch(NewWork first, Future<?> previous) {
-      this.leader = first.id();
+      this.leaderJobId = first.id();
       this.previous = previous;
       jobs.add(first);
     }

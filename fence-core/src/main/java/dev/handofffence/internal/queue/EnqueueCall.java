@@ -31,7 +31,10 @@ final class EnqueueCall {
           .thenComparing(work -> work.request().key())
           .thenComparing(work -> work.contract().name());
 
-  /** Limits retries when retention deletes a conflicting job between two round trips. */
+  /**
+   * The maximum number of inserts. The second creates missing scope and contract rows. The third is
+   * needed if retention deletes a job with the same key between an insert and its diagnosis.
+   */
   private static final int MAX_ROUNDS = 3;
 
   private final StoreIdentity store;
@@ -66,7 +69,10 @@ final class EnqueueCall {
     return results;
   }
 
-  /** Evaluates the checks in the order of protocol section 6. */
+  /**
+   * Determines the results of the requests that were not inserted. Protocol section 6 defines which
+   * problem is reported if several apply.
+   */
   private void resolve(Results diagnosis) {
 
     StoreCheck.problem(StoreSql.store(diagnosis.of(StoreSql.READ)), store)
@@ -75,14 +81,12 @@ final class EnqueueCall {
     removeResolved();
   }
 
-  /**
-   * A request stays pending if only its scope or contract row is missing. Finding the request's own
-   * ID means that an earlier insert committed but its response was lost.
-   */
+  /** Records the result of one request. If no case applies, the request is inserted again. */
   private void resolve(Row request) {
     UUID id = request.get(RequestTable.WORK_ID.field());
     UUID existingId = request.get(DiagnosisSql.EXISTING_ID);
     if (id.equals(existingId)) {
+      // An earlier insert of this request committed, but its response was lost.
       succeed(id);
     } else if (isTrue(request.get(DiagnosisSql.SCOPE_COLLIDES))) {
       reject(id, Problem.SCOPE_COLLISION);

@@ -29,7 +29,7 @@ final class Enqueuer {
 
   private static final NamedSavepoint SAVEPOINT = NamedSavepoint.of("durable_enqueue_all");
 
-  /** Larger payloads are sent separately so that they do not delay other callers. */
+  /** The largest payload for group commit, 16 KiB. A larger one would delay the other callers. */
   private static final int MAX_BATCHED_BYTES = 16 << 10;
 
   private final StoreIdentity store;
@@ -65,7 +65,8 @@ final class Enqueuer {
   }
 
   /**
-   * Enqueues all jobs or none. Several jobs need a separate commit, because any may be rejected.
+   * Enqueues all jobs or none in a new transaction. A single job is sent in autocommit mode.
+   * Several jobs need an explicit transaction, which is rolled back if one of them is rejected.
    */
   List<EnqueueResult> enqueueAndCommit(String scope, List<WorkRequest<?, ?>> requests) {
     List<NewWork> jobs = encoder.encode(scope, requests);
@@ -91,8 +92,10 @@ final class Enqueuer {
   }
 
   /**
-   * Enqueues a run of a schedule unless its key exists. The provider key omits the payload, which
-   * may have changed by the time that a lost run is enqueued again.
+   * Enqueues the job for a run of a schedule. Returns empty if a job with that key already exists.
+   *
+   * <p>The provider key does not depend on the payload. If a failover loses the job, its
+   * replacement gets the same provider key even if the schedule's payload has changed.
    */
   Optional<NewWork> enqueueRun(Connection transaction, String scope, WorkRequest<?, ?> request)
       throws SQLException {

@@ -27,13 +27,20 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Enqueues the due runs of one locked schedule and advances it. */
+/**
+ * Fires one schedule: enqueues a job for each due run and stores the time of the next run.
+ *
+ * @param schedule the row that {@link FiringSql#lockDue} has locked in this transaction
+ */
 record Firing(
     QueueContext context, Connection transaction, Row schedule, WorkContract<?, ?> contract) {
   private static final Logger LOG = LoggerFactory.getLogger(Firing.class);
   private static final NamedSavepoint SAVEPOINT = NamedSavepoint.of("durable_firing");
 
-  /** Returns the new jobs. A schedule that fails keeps its runs and does not delay the others. */
+  /**
+   * Fires the schedule and returns the new jobs. If the schedule fails, for example because its
+   * payload cannot be decoded, its changes are rolled back and its runs are retried later.
+   */
   List<NewWork> run() throws SQLException {
     try {
       return SAVEPOINT.run(transaction, this::fire);
@@ -99,7 +106,7 @@ record Firing(
     Instant changedAt = schedule.get(SCHEDULE.CHANGED_AT);
     boolean overlaps =
         Schedule.Overlap.valueOf(schedule.get(SCHEDULE.OVERLAP)) == Schedule.Overlap.SKIP
-            && RoundTrip.query(transaction, FiringSql.LAST_JOB, target())
+            && RoundTrip.query(transaction, FiringSql.CHECK_LAST_JOB, target())
                 .single()
                 .get(FiringSql.HAS_UNFINISHED_JOB);
     return FiringPlan.of(
@@ -110,7 +117,10 @@ record Firing(
         schedule.get(SCHEDULE.PAUSED) || overlaps);
   }
 
-  /** Decodes the payload, so that the job gets the contract's current version and policies. */
+  /**
+   * Builds the request for a run. The stored payload is decoded and encoded again, so that the job
+   * gets the contract's current version and policies.
+   */
   private <P> WorkRequest<P, ?> request(WorkContract<P, ?> current, PlannedRun run) {
     P payload =
         WorkReader.payload(

@@ -46,7 +46,7 @@ import org.jooq.Param;
 import org.jooq.impl.DSL;
 import org.jooq.impl.SQLDataType;
 
-/** Finds, locks and advances due schedules. */
+/** The statements that fire schedules, that is, find the due ones and record their runs. */
 final class FiringSql {
   static final Field<Double> SECONDS_UNTIL_DUE =
       Times.secondsBetween(clock(), SCHEDULE_QUEUE.DUE_AT).as("seconds_until_due");
@@ -63,12 +63,13 @@ final class FiringSql {
   private static final int POLL_LIMIT = 100;
   private static final int RETRY_SECONDS = 60;
   private static final Param<String[]> CONTRACTS = param("contracts", SQLDataType.CLOB.array());
-  private static final Param<String[]> DECLARED = param("declared", SQLDataType.CLOB.array());
+  private static final Param<String[]> DECLARED_NAMES = param("declared", SQLDataType.CLOB.array());
   static final Param<UUID> WORK_ID = param("work_id", SQLDataType.UUID);
   static final Param<Instant> PLANNED_AT = param("planned_at", SQLDataType.INSTANT);
   static final Param<Integer> SKIPPED = param("skipped", SQLDataType.INTEGER);
   static final Param<String> ERROR = param("error", SQLDataType.CLOB);
 
+  /** Finds the schedules of all scopes that are due now or within {@link Scheduler#LOOKAHEAD}. */
   private static final Statement POLL =
       Statement.ofRows(
           select(SCHEDULE_QUEUE.SCOPE_KEY, SECONDS_UNTIL_DUE)
@@ -84,11 +85,12 @@ final class FiringSql {
                       SCHEDULE_QUEUE.DECLARED_NAME))
               .orderBy(SCHEDULE_QUEUE.DUE_AT)
               .limit(inline(POLL_LIMIT)));
+
   private static final Script POLL_BY_INDEX =
       Script.of(Statement.of(select(PlannerSql.USE_INDEXES)), POLL);
 
   static final Field<String> SCOPE_ID = enabledScope().as("scope_id");
-  private static final Statement DUE =
+  private static final Statement LOCK_NEXT_DUE =
       Statement.ofRows(
           select(SCHEDULE.fields())
               .select(SCOPE_ID, NOW)
@@ -105,10 +107,16 @@ final class FiringSql {
               .limit(inline(1))
               .forUpdate()
               .skipLocked());
-  static final Statement LAST_JOB =
+
+  /**
+   * Checks whether the schedule's last job is unfinished. It must run after the statement that
+   * locks the schedule, so that it sees a job that another worker has just committed.
+   */
+  static final Statement CHECK_LAST_JOB =
       Statement.ofRows(select(HAS_UNFINISHED_JOB).from(SCHEDULE).where(IS_TARGET));
+
   private static final Script LOCK =
-      Script.of(Statement.of(select(StoreSql.LIMIT_IDLE_TIME, PlannerSql.NO_SORT)), DUE);
+      Script.of(Statement.of(select(StoreSql.LIMIT_IDLE_TIME, PlannerSql.NO_SORT)), LOCK_NEXT_DUE);
 
   /**
    * Marks a run's new job as ambiguous if the run was planned before a failover or an epoch
@@ -168,15 +176,19 @@ final class FiringSql {
             .and(SCOPE.DISABLED_AT.isNull()));
   }
 
+  /**
+   * Whether this worker may fire a schedule. It must support the contract version. If the schedule
+   * is declared in code, this worker must declare it too.
+   */
   private static Condition canFire(
       Field<String> contract, Field<String> version, Field<String> declaredName) {
     return contract
         .concat(inline("/"), version)
         .eq(any(CONTRACTS))
-        .and(declaredName.isNull().or(declaredName.eq(any(DECLARED))));
+        .and(declaredName.isNull().or(declaredName.eq(any(DECLARED_NAMES))));
   }
 
-  /** Selects the schedules that a worker may fire. */
+  /** Binds the contract versions and declared schedules of a worker, for {@link #canFire}. */
   static Binds filter(Collection<WorkContract<?, ?>> contracts, List<Schedule> declared) {
     return new Binds()
         .set(
@@ -185,15 +197,18 @@ final class FiringSql {
                 .flatMap(
                     each -> each.versions().stream().map(version -> each.name() + "/" + version))
                 .toArray(String[]::new))
-        .set(DECLARED, declared.stream().map(Schedule::name).toArray(String[]::new));
+        .set(DECLARED_NAMES, declared.stream().map(Schedule::name).toArray(String[]::new));
   }
 
   static Rows poll(Connection dispatcher, Binds filter) throws SQLException {
     return RoundTrip.execute(dispatcher, POLL_BY_INDEX, filter).of(POLL);
   }
 
+  /** Locks the scope's most overdue schedule, skipping those that other workers have locked. */
   static Optional<Row> lockDue(Connection transaction, long scopeKey, Binds filter)
       throws SQLException {
-    return RoundTrip.execute(transaction, LOCK, filter.set(SCOPE_KEY, scopeKey)).of(DUE).optional();
+    return RoundTrip.execute(transaction, LOCK, filter.set(SCOPE_KEY, scopeKey))
+        .of(LOCK_NEXT_DUE)
+        .optional();
   }
 }

@@ -43,7 +43,11 @@ import org.jooq.Select;
 import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
 
-/** Inserts a {@code work} row and a {@code dispatch} row for each new, eligible job. */
+/**
+ * Inserts a {@code work} row and a {@code dispatch} row for each eligible request whose key is new.
+ * A request is eligible if the store and epoch match, its scope is enabled, its contract is stored,
+ * and its deadline has not passed. Other requests are skipped without an error.
+ */
 final class InsertJobsSql {
 
   static final Param<Long[]> SCOPES = param("scopes", SQLDataType.BIGINT.array());
@@ -53,21 +57,26 @@ final class InsertJobsSql {
   /** The IDs of the inserted jobs, or null if all jobs were inserted. */
   static final Field<UUID[]> INSERTED_IDS = named("inserted_ids", SQLDataType.UUID.array());
 
-  /** Returns {@link #INSERTED_IDS}. Scopes and contracts are read once per batch. */
+  /** Inserts a batch of jobs and returns {@link #INSERTED_IDS}. */
   static final Statement BATCH = batch();
 
-  /** Returns a row if the job was inserted. Avoids the fixed cost of a batch's arrays. */
+  /**
+   * Inserts one job, and returns a row if it was inserted. This is faster than a batch of one,
+   * because it needs no arrays.
+   */
   static final Statement SINGLE = single();
 
   private InsertJobsSql() {}
 
-  /** Resolves a request column to a table column or a bind value. */
-  private interface Request {
+  /**
+   * Supplies the values of a request in SQL: columns for a batch, or parameters for a single job.
+   */
+  private interface RequestColumns {
     <T> Field<T> get(ArrayColumn<NewWork, T> column);
   }
 
   private static Statement single() {
-    Request request = ArrayColumn::scalar;
+    RequestColumns request = ArrayColumn::scalar;
     Condition isEligible =
         JooqCompat.exists(
                 selectOne()
@@ -91,8 +100,8 @@ final class InsertJobsSql {
 
   private static Statement batch() {
     var eligible = name("eligible").asMaterialized(eligibleRequests());
-    Request request =
-        new Request() {
+    RequestColumns request =
+        new RequestColumns() {
           @Override
           public <T> Field<T> get(ArrayColumn<NewWork, T> column) {
             return column(eligible, column.field());
@@ -134,12 +143,12 @@ final class InsertJobsSql {
         .and(isBeforeDeadline(ArrayColumn::field));
   }
 
-  private static Condition isBeforeDeadline(Request request) {
+  private static Condition isBeforeDeadline(RequestColumns request) {
     return Conditions.isNotTrue(request.get(RequestTable.DEADLINE).le(clock()));
   }
 
   private static CommonTableExpression<?> insertWork(
-      Request request, Field<Instant> enqueuedAt, Table<?> source, Condition filter) {
+      RequestColumns request, Field<Instant> enqueuedAt, Table<?> source, Condition filter) {
     var insert =
         new InsertSelect()
             .set(WORK.ENQUEUED_AT, enqueuedAt)
@@ -157,7 +166,8 @@ final class InsertJobsSql {
     return name("inserted").as(insert.returning(WORK.WORK_ID, WORK.ENQUEUED_AT));
   }
 
-  private static InsertSelect dispatchRow(Request request, Field<Integer> epoch, Table<?> source) {
+  private static InsertSelect dispatchRow(
+      RequestColumns request, Field<Integer> epoch, Table<?> source) {
     Field<Instant> enqueuedAt = column(source, WORK.ENQUEUED_AT);
     Field<Instant> afterDelay = plusMicros(enqueuedAt, request.get(RequestTable.DELAY));
     Field<Instant> notBefore = coalesce(request.get(RequestTable.RUN_AT), afterDelay);

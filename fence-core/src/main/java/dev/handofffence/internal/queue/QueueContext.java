@@ -6,7 +6,10 @@ import dev.handofffence.internal.handoff.FenceSettings;
 import dev.handofffence.internal.store.StoreIdentity;
 import javax.sql.DataSource;
 
-/** State that all views of a queue and its workers share. */
+/**
+ * The configuration and services that a queue shares with its workers, and with the queues that its
+ * {@code scope} and {@code in} methods return.
+ */
 public record QueueContext(
     StoreIdentity store,
     DataSource database,

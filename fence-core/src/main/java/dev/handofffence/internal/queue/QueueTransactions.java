@@ -13,9 +13,10 @@ import org.jooq.Configuration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the operations of a queue view in the caller's transaction or in a new one. Every write that
- * joins a transaction passes through {@link #join}, which rejects a connection whose writes would
- * never be committed. Immutable.
+ * Runs the operations of a queue in the caller's transaction or in a new one.
+ *
+ * @param jooq the jOOQ transaction that was passed to {@code WorkQueue.in}, or null
+ * @param jdbc the JDBC transaction that was passed to {@code WorkQueue.in}, or null
  */
 record QueueTransactions(
     QueueContext context, @Nullable Configuration jooq, @Nullable Connection jdbc) {
@@ -50,7 +51,7 @@ record QueueTransactions(
    * Changes rows of one scope atomically, in the caller's transaction or else in a new one. The
    * epoch and the scope are locked and the store is validated first.
    *
-   * @param change must lock the rows that it evaluates; it is repeated after a deadlock
+   * @param change must lock the rows that it depends on, and may be called again after a deadlock
    */
   <T> T write(String operation, String scope, SqlFunction<T> change) {
     ScopeWrite<T> write = new ScopeWrite<>(context.store(), ScopeKey.of(scope), change);
@@ -62,7 +63,10 @@ record QueueTransactions(
                     context.database(), operation, write::inNewTransaction));
   }
 
-  /** Runs statements in the caller's live read-write transaction, or throws DUR101. */
+  /**
+   * Runs statements in the caller's transaction. Throws DUR101 if the transaction is read-only, has
+   * completed or was never started, because the writes could not be committed with it.
+   */
   <T> T join(String operation, SqlFunction<T> statements) {
     return onCallersConnection(
         operation,

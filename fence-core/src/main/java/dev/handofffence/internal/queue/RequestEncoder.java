@@ -25,8 +25,8 @@ final class RequestEncoder {
   private final TimeOrderedIds ids = new TimeOrderedIds(InstantSource.system());
 
   /**
-   * Caches the last contract row to avoid hashing its settings again. Consecutive requests usually
-   * use the same contract.
+   * The settings of the last request, cached to avoid hashing them again. Consecutive requests
+   * usually have the same contract.
    */
   private volatile @Nullable ContractSettings lastSettings;
 

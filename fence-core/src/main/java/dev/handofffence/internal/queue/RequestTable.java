@@ -42,7 +42,7 @@ final class RequestTable {
       column(WORK.IDEMPOTENCY_KEY, job -> job.request().key());
   static final ArrayColumn<NewWork, byte[]> PAYLOAD = column(WORK.PAYLOAD, NewWork::payload);
 
-  // These are null for default values, so most batches send them as empty arrays.
+  // The next columns use null for the default value. A column of nulls is sent as an empty array.
   static final ArrayColumn<NewWork, Integer> RANK =
       column("rank", SQLDataType.INTEGER, job -> rank(job.request()));
   static final ArrayColumn<NewWork, Long> DELAY =
@@ -56,7 +56,10 @@ final class RequestTable {
           DISPATCH.NOTIFY_ON_COMPLETION,
           job -> job.contract().notifiesOnCompletion() ? true : null);
 
-  /** Sent as array literals, because PostgreSQL has no jagged arrays. */
+  /**
+   * The headers of each job as the text of an array. A two-dimensional array would require the same
+   * number of headers for all jobs.
+   */
   static final ArrayColumn<NewWork, String> HEADERS =
       column("headers", SQLDataType.CLOB, job -> headers(job.request().headers()));
 
@@ -64,6 +67,7 @@ final class RequestTable {
   static final ArrayColumn<NewWork, String> CONTRACT_NAME =
       column(CONTRACT.NAME, job -> job.contract().name());
 
+  /** The columns needed to insert jobs. */
   static final ArrayTable<NewWork> JOBS =
       new ArrayTable<>(
           List.of(
@@ -83,7 +87,7 @@ final class RequestTable {
               NOTIFY_ON_COMPLETION,
               HEADERS));
 
-  /** The columns needed to diagnose a request without resending its payload. */
+  /** The columns that {@link DiagnosisSql} needs to find out why a job was not inserted. */
   static final ArrayTable<NewWork> IDENTITIES =
       new ArrayTable<>(
           List.of(
@@ -106,7 +110,7 @@ final class RequestTable {
     return column(name, SQLDataType.BIGINT, job -> ArrayColumn.micros(value.apply(job)));
   }
 
-  /** Lower ranks are claimed first. Returns null for the default priority. */
+  /** Converts the request's priority to a rank. Returns null for the default priority. */
   private static @Nullable Integer rank(WorkRequest<?, ?> request) {
     return request.priority() == WorkRequest.DEFAULT_PRIORITY
         ? null

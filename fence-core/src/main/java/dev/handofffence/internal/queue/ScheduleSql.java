@@ -46,9 +46,12 @@ final class ScheduleSql {
   static final Param<Instant> NEXT_AT = param("next_at", SQLDataType.INSTANT);
   static final Param<String> NEXT_LABEL = param("next_label", SQLDataType.CLOB);
 
+  /** Matches the schedule whose scope and name were bound by {@link #target}. */
   static final Condition IS_TARGET = SCHEDULE.SCOPE_KEY.eq(SCOPE_KEY).and(SCHEDULE.NAME.eq(NAME));
 
-  /** The current time on the schedule's clock. */
+  /**
+   * The current time for a schedule. The offset is zero unless the test kit has advanced the time.
+   */
   static final Field<Instant> NOW = Times.plus(clock(), SCHEDULE.CLOCK_OFFSET);
 
   private static final Param<String> SCOPE_ID = parameter(SCOPE.SCOPE_ID);
@@ -95,9 +98,14 @@ final class ScheduleSql {
 
   /** The source of a request to store a schedule. */
   enum Origin {
+    /** A call of {@code WorkQueue.schedule}. */
     APPLICATION,
+    /** A worker that declares the schedule is starting. It overwrites the stored definition. */
     STARTING_WORKER,
-    /** Restores a lost declaration without overwriting a newer worker's declaration. */
+    /**
+     * A running worker recreates the schedule if it is missing. It keeps a stored definition, which
+     * may come from a newer version of the application.
+     */
     RUNNING_WORKER
   }
 
@@ -139,7 +147,9 @@ final class ScheduleSql {
     return new Binds().set(SCOPE_KEY, ScopeKey.of(scope)).set(SCOPE_ID, scope).set(NAME, name);
   }
 
-  /** Converts a planned time to the database clock. */
+  /**
+   * Converts a planned time to the database clock by removing the offset that {@link #NOW} adds.
+   */
   static Field<Instant> inDatabaseTime(Field<Instant> planned) {
     return field("({0} - {1})", SQLDataType.INSTANT, planned, SCHEDULE.CLOCK_OFFSET);
   }
@@ -167,7 +177,10 @@ final class ScheduleSql {
         .set(SCHEDULE.DUE_AT, NEXT_AT);
   }
 
-  /** Keeps the next run if the timing is unchanged or the run is already due. */
+  /**
+   * Inserts or replaces a schedule. An existing schedule keeps its next run if that run is already
+   * due, or if the expression, time zone and start are unchanged.
+   */
   private static Statement upsert() {
     Condition sameTiming =
         row(SCHEDULE.EXPRESSION, SCHEDULE.ZONE, SCHEDULE.STARTS_AT)
@@ -175,7 +188,7 @@ final class ScheduleSql {
                 excluded(SCHEDULE.EXPRESSION),
                 excluded(SCHEDULE.ZONE),
                 excluded(SCHEDULE.STARTS_AT));
-    // Unlike the clock, this has the same value for every column.
+    // Unlike clock_timestamp(), this time is the same in all assignments below.
     Field<Instant> now =
         Times.plus(
             SessionSettings.function("statement_timestamp", SQLDataType.INSTANT),

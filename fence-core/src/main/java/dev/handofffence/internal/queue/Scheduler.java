@@ -25,12 +25,23 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
-/** Declares and fires schedules for one worker. There is no leader. Thread-safe. */
+/**
+ * Stores the schedules that a worker declares in code, and fires due schedules by enqueueing their
+ * jobs. Every worker has its own scheduler. Row locks keep two workers from firing the same run.
+ * Thread-safe.
+ */
 public final class Scheduler {
-  /** How far a poll looks ahead, and how often lost declarations are restored. */
+  /**
+   * How far ahead a poll looks for the next due schedule. It is also the interval at which missing
+   * declared schedules are recreated.
+   */
   static final Duration LOOKAHEAD = Duration.ofMinutes(1);
 
-  private static final Duration LOCKED_DELAY = Duration.ofMillis(250);
+  /**
+   * The delay before the next poll if a schedule cannot be fired now, for example because another
+   * worker has locked it.
+   */
+  private static final Duration RETRY_DELAY = Duration.ofMillis(250);
 
   private final QueueContext context;
   private final Map<String, WorkContract<?, ?>> contracts = new HashMap<>();
@@ -64,7 +75,8 @@ public final class Scheduler {
   }
 
   /**
-   * Stores the declarations on the first call. Later calls restore those that a failover has lost.
+   * Stores the declared schedules on the first call. Later calls recreate any that are missing, for
+   * example after a failover.
    */
   public synchronized void declare(StoreConnection runtime) throws SQLException {
     if (nextDeclarationAt - System.nanoTime() <= 0) {
@@ -88,14 +100,14 @@ public final class Scheduler {
   }
 
   /**
-   * Fires a batch of due schedules and returns the time until the next call, which is zero after
-   * any progress.
+   * Fires a batch of due schedules. Returns how long to wait before calling again, which is zero if
+   * a schedule was fired.
    */
   public Duration fireDue(
       StoreConnection dispatcher, StoreConnection runtime, BooleanSupplier shouldContinue)
       throws SQLException {
     if (!shouldContinue.getAsBoolean()) {
-      return LOCKED_DELAY;
+      return RETRY_DELAY;
     }
     Binds filter = FiringSql.filter(contracts.values(), declared);
     List<Duration> delays = new ArrayList<>(List.of(LOOKAHEAD));
@@ -107,7 +119,7 @@ public final class Scheduler {
         delays.add(
             fireOne(runtime, row.get(SCHEDULE_QUEUE.SCOPE_KEY), filter)
                 ? Duration.ZERO
-                : LOCKED_DELAY);
+                : RETRY_DELAY);
       }
     }
     return Collections.min(delays);

@@ -14,12 +14,15 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 
-/** An atomic change that the application makes to one scope (protocol section 3). */
+/**
+ * An atomic change to one scope, such as canceling a job or storing a schedule. Before the change
+ * runs, the epoch and the scope are locked and the store is validated (protocol section 3).
+ */
 record ScopeWrite<T>(StoreIdentity store, long scopeKey, SqlFunction<T> change) {
 
   private static final String DEADLOCK = "40P01";
 
-  /** Bounds the wait for a handoff that has no lock timeout. */
+  /** How long deadlocks are retried. This limit matters only if the handoff has no lock timeout. */
   private static final Duration MAX_DEADLOCK_WAIT = Duration.ofMinutes(1);
 
   T inNewTransaction(Connection connection) throws SQLException {
@@ -34,10 +37,14 @@ record ScopeWrite<T>(StoreIdentity store, long scopeKey, SqlFunction<T> change) 
   /**
    * Applies the change in the caller's transaction, which remains usable after a failure.
    *
-   * <p>A caller that has locked its own rows first can deadlock with a handoff. Failing would
-   * release those rows and let the handoff proceed. Rolling back only the savepoint keeps them
-   * locked, so the change is repeated until the handoff fails. One retry is unconditional, because
-   * the handoff may just have ended.
+   * <p>The change can deadlock with a handoff. For example, the caller locks an order and cancels
+   * its job, while a handoff has locked the job and waits for the order. If the caller's
+   * transaction failed, it would unlock the order and the payment would be sent. Instead, this
+   * method rolls back to a savepoint, which keeps the order locked, and retries until the handoff
+   * fails.
+   *
+   * <p>If no handoff is waiting, a deadlock is still retried once, because the handoff may just
+   * have ended.
    */
   T inSavepoint(Connection transaction) throws SQLException {
     long deadline = System.nanoTime() + MAX_DEADLOCK_WAIT.toNanos();

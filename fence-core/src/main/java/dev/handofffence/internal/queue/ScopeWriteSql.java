@@ -30,7 +30,9 @@ final class ScopeWriteSql {
    */
   private static final String SAVED_SCOPES = "durable.scopes_before_write";
 
-  /** Long enough to wait for an open handoff, which locks its job until it commits. */
+  /**
+   * The lock timeout in a new transaction. It allows time for a running handoff to release the job.
+   */
   private static final String LOCK_TIMEOUT = "10s";
 
   private static final Script LOCK =
@@ -44,6 +46,7 @@ final class ScopeWriteSql {
                   StoreSql.requireCurrentSnapshot(array(SCOPE_KEY)))),
           StoreSql.READ);
 
+  /** Configures a new transaction, acquires the locks and reads the store row. */
   static final Script BEGIN =
       Script.of(
               StoreSql.SET_READ_COMMITTED,
@@ -54,6 +57,7 @@ final class ScopeWriteSql {
                       .select(PlannerSql.USE_INDEXES)))
           .then(LOCK);
 
+  /** Like {@link #BEGIN}, but for the caller's transaction, whose timeouts are left unchanged. */
   static final Script BEGIN_SAVEPOINT =
       Script.of(
               SAVEPOINT.set(),
@@ -61,13 +65,17 @@ final class ScopeWriteSql {
               PlannerSql.OVERRIDE)
           .then(LOCK);
 
+  /** Restores the caller's settings and releases the savepoint, keeping its writes and locks. */
   static final Script END_SAVEPOINT =
       Script.of(
           Statement.of(select(SessionSettings.copy(SAVED_SCOPES, StoreSql.SCOPES))),
           PlannerSql.RESTORE,
           SAVEPOINT.release());
 
-  /** Recognizes a handoff by its locking read of a permit. */
+  /**
+   * Finds the sessions that are in a handoff and waiting for a lock. A handoff locks its permit
+   * row, which appears as a RowShareLock on the {@code permit} table.
+   */
   static final Statement BLOCKED_HANDOFFS =
       Statement.ofRows(
           resultQuery(

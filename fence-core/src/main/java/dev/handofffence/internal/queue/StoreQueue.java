@@ -27,7 +27,10 @@ import java.util.Optional;
 import java.util.UUID;
 import org.jooq.Configuration;
 
-/** An immutable view of a queue, bound to a scope and optionally to a transaction. */
+/**
+ * The implementation of {@link WorkQueue}. Each instance is immutable, and is bound to one scope
+ * and optionally to a transaction.
+ */
 public final class StoreQueue implements WorkQueue {
 
   static final String DEFAULT_SCOPE = "default";
@@ -48,7 +51,7 @@ public final class StoreQueue implements WorkQueue {
     this.transactions = transactions;
   }
 
-  /** Returns whether this view is for a scope other than the default. */
+  /** Returns whether this queue is bound to a scope other than the default. */
   public boolean isScoped() {
     return !scope.equals(DEFAULT_SCOPE);
   }
@@ -194,7 +197,8 @@ public final class StoreQueue implements WorkQueue {
           if (found.isEmpty()) {
             return found;
           }
-          // A finished job is locked too, so that the commit waits for the synchronous standby.
+          // This also locks a job that has already finished. The lock makes the commit wait for the
+          // synchronous standby, so the state that is returned has been replicated.
           new ApplicationCommands(connection, context.store(), scope).cancel(found.get().id());
           return find(connection, contract, key);
         });

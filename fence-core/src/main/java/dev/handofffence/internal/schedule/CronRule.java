@@ -6,8 +6,15 @@ import java.time.ZoneOffset;
 import java.time.zone.ZoneOffsetTransition;
 import java.time.zone.ZoneRules;
 
-/** Applies daylight saving time to an expression that is evaluated in local time only. */
+/**
+ * Evaluates a cron expression in a time zone, including its daylight saving time transitions.
+ *
+ * <p>If the clocks skip a matching local time, its run takes place at the transition. If they
+ * repeat a matching local time, only the first occurrence runs. An expression that matches every
+ * hour is exempt from both rules: it runs whenever the clock shows a matching time.
+ */
 record CronRule(CronExpression expression, ZoneRules rules) {
+  /** Returns the first run after an instant. */
   PlannedRun next(Instant after) {
     ZoneOffset offset = rules.getOffset(after);
     ZoneOffsetTransition transition = rules.nextTransition(after);
@@ -21,8 +28,10 @@ record CronRule(CronExpression expression, ZoneRules rules) {
           return new PlannedRun(local.toInstant(offset), local.toString());
         }
       } else if (!expression.matchesEveryHour() && local.isBefore(transition.getDateTimeAfter())) {
-        return new PlannedRun(transition.getInstant(), local.toString()); // the end of the gap
+        // The clocks skip this local time.
+        return new PlannedRun(transition.getInstant(), local.toString());
       } else {
+        // Nothing matches before the transition. Continue the search with the new offset.
         offset = transition.getOffsetAfter();
         local = transition.getDateTimeAfter().minusSeconds(1);
         transition = rules.nextTransition(transition.getInstant());

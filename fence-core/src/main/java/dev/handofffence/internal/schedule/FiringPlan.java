@@ -10,21 +10,24 @@ import java.util.function.Function;
 /**
  * The due runs of a schedule that one transaction enqueues or skips.
  *
- * @param next the first run that is neither enqueued nor skipped; still due after a long outage
+ * @param next the first run that is neither enqueued nor skipped. Both lists have a maximum size,
+ *     so after a long outage this run may already be due.
  */
 public record FiringPlan(List<PlannedRun> enqueued, List<PlannedRun> skipped, PlannedRun next) {
   private static final int MAX_ENQUEUED = 100;
   private static final int MAX_SKIPPED = 10_000;
-  private static final Duration GRACE = Duration.ofMinutes(1);
+
+  /** With {@code CatchUp.NONE}, a run is skipped if it is later than this. */
+  private static final Duration MAX_LATENESS = Duration.ofMinutes(1);
 
   /**
-   * Applies the catch-up policy.
+   * Applies the catch-up policy to the runs from {@code first} until {@code now}.
    *
-   * @param skipAll whether the schedule is paused or would overlap
+   * @param skipAll true if the schedule is paused, or must wait for its previous job to finish
    */
   public static FiringPlan of(
       PlannedRun first,
-      Function<Instant, PlannedRun> successor,
+      Function<Instant, PlannedRun> nextRunAfter,
       Instant now,
       Schedule.CatchUp catchUp,
       boolean skipAll) {
@@ -34,12 +37,12 @@ public record FiringPlan(List<PlannedRun> enqueued, List<PlannedRun> skipped, Pl
     while (!run.at().isAfter(now)
         && enqueued.size() < MAX_ENQUEUED
         && skipped.size() < MAX_SKIPPED) {
-      PlannedRun next = successor.apply(run.at());
+      PlannedRun next = nextRunAfter.apply(run.at());
       boolean fires =
           switch (catchUp) {
             case ALL -> true;
             case LATEST -> next.at().isAfter(now);
-            case NONE -> next.at().isAfter(now) && !run.at().plus(GRACE).isBefore(now);
+            case NONE -> next.at().isAfter(now) && !run.at().plus(MAX_LATENESS).isBefore(now);
           };
       (fires && !skipAll ? enqueued : skipped).add(run);
       run = next;

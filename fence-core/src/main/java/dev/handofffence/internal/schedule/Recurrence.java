@@ -14,16 +14,17 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The timing of a schedule.
+ * Calculates when a schedule runs, from a cron expression or a fixed interval.
  *
  * @param expression a cron expression, or an ISO 8601 duration if {@code zone} is empty
- * @param cron the parsed expression; null for an interval
+ * @param start the earliest time of a run
+ * @param cron returns the first run after an instant; null for an interval
  */
 public record Recurrence(
     String expression, String zone, Instant start, @Nullable Function<Instant, PlannedRun> cron) {
   private static final Instant YEAR_3000 = Instant.parse("3000-01-01T00:00:00Z");
 
-  /** Parses a stored timing. */
+  /** Parses the columns of a stored schedule. */
   public static Recurrence of(String expression, String zone, Instant start) {
     return (zone.isEmpty() ? every(Duration.parse(expression)) : cron(expression, zone))
         .startingAt(start);

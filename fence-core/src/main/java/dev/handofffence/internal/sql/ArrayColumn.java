@@ -16,10 +16,15 @@ import org.jooq.impl.DSL;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A column of an {@link ArrayTable}.
+ * A column of an {@link ArrayTable}. Its values are extracted from a list of objects and sent as
+ * one array parameter.
  *
- * @param field the column in SQL
- * @param scalar replaces the column in a statement for a single row
+ * @param <S> the type of the objects
+ * @param <T> the type of the column
+ * @param field refers to the column in SQL
+ * @param parameter the array parameter
+ * @param scalar a parameter for a single value, for statements that handle one object without
+ *     arrays
  * @param value extracts the column's value from an object
  */
 public record ArrayColumn<S, T>(

@@ -66,7 +66,7 @@ public final class ArrayTable<S> {
     return columns;
   }
 
-  /** Binds the {@link ArrayColumn#scalar} of each column. */
+  /** Binds one object to the {@link ArrayColumn#scalar} parameters instead of the arrays. */
   public Binds bindScalars(Binds binds, S row) {
     columns.forEach(column -> column.bindScalar(binds, row));
     return binds;

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 import org.postgresql.util.PGobject;
 
 /**
- * The values of named parameters. Every value is sent with an explicit type, because an unspecified
- * type costs an extra round trip once the statement is prepared.
+ * The values for the named parameters of a {@link Script}. Every value is sent with its PostgreSQL
+ * type. Otherwise the driver would need an extra round trip to ask the server for the type.
  */
 public final class Binds {
 

@@ -8,8 +8,8 @@ import org.postgresql.util.PSQLException;
 import org.postgresql.util.ServerErrorMessage;
 
 /**
- * Parses the blocking process ids from an error of {@code durable.lock_exclusively}. A later query
- * might find different blockers.
+ * Finds the sessions that caused {@code durable.lock_exclusively} to time out. The function lists
+ * their process IDs in its error, because the sessions may be gone by the time of a later query.
  */
 public final class BlockingBackends {
 

@@ -109,7 +109,10 @@ interface ColumnDecoder {
             dayToSecond(toDuration(interval)));
   }
 
-  /** Converts the absolute value, because jOOQ drops the sign of sub-second durations. */
+  /**
+   * Converts a duration to a jOOQ interval. The sign is applied separately, because jOOQ drops it
+   * from durations of less than a second.
+   */
   private static DayToSecond dayToSecond(Duration duration) {
     DayToSecond magnitude = DayToSecond.valueOf(duration.abs());
     return duration.isNegative() ? magnitude.neg() : magnitude;

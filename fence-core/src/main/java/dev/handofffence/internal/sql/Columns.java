@@ -14,8 +14,9 @@ public final class Columns {
   private Columns() {}
 
   /**
-   * Joins on the scope key in a form that forces an index lookup. With {@code =}, a plan cached
-   * while the table was empty may scan the whole table for each row.
+   * Returns a join condition that is equivalent to {@code scopeKey = value}, but is written so that
+   * the planner uses an index. With a plain {@code =}, a plan that was cached while the table was
+   * empty may scan the whole table for each row.
    */
   public static Condition isScope(Field<Long> scopeKey, Field<Long> value) {
     return DSL.condition("{0} = any (array [{1}])", scopeKey, value);

@@ -11,7 +11,10 @@ public final class Conditions {
 
   private Conditions() {}
 
-  /** Treats null as false. Also keeps the planner from choosing an index for the condition. */
+  /**
+   * Renders {@code IS TRUE}, which treats null as false. It also keeps the planner from using the
+   * condition for an index lookup or a join.
+   */
   public static Condition isTrue(Condition condition) {
     return DSL.condition("({0}) is true", condition);
   }

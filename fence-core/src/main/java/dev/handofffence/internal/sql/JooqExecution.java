@@ -18,12 +18,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Executes one round trip as a jOOQ query, so that the caller's listeners receive its events.
+ * Executes a {@link RoundTrip} as a jOOQ query, so that the application's execute listeners and SQL
+ * log see it.
  *
- * <p>This listener is registered both before and after the caller's. It is therefore the last to
- * touch the statement before execution, and the first to see the results or the failure. An
- * exception from another listener is logged and ignored, because it must not prevent the rollback
- * of a denied handoff or hide a commit.
+ * <p>This class is itself a listener, and is registered twice: before and after the application's
+ * listeners. It is therefore the last to change the JDBC statement before execution, and the first
+ * to see the results or the failure.
+ *
+ * <p>Exceptions from the application's listeners are logged and ignored. Otherwise they could
+ * prevent the rollback of a denied handoff, or make a successful commit look like a failure.
  */
 @SuppressWarnings("serial") // lives for one execution and is never serialized
 final class JooqExecution implements ExecuteListener {
@@ -52,6 +55,14 @@ final class JooqExecution implements ExecuteListener {
     SUCCEEDED
   }
 
+  /**
+   * Creates an execution.
+   *
+   * @param beforeExecute runs immediately before the statement is sent, and replaces the values
+   *     that jOOQ has bound
+   * @param afterExecute runs as soon as the statement has succeeded or failed
+   * @param readResults runs next if the statement has succeeded
+   */
   JooqExecution(
       PreparedStatement statement,
       String sql,
@@ -90,7 +101,10 @@ final class JooqExecution implements ExecuteListener {
     return phase == Phase.SUCCEEDED;
   }
 
-  /** Bypasses jOOQ's plain SQL parser, which costs more than the round trip itself. */
+  /**
+   * Builds the query that listeners see from a {@link Statement#template} and its values. Passing
+   * the text to jOOQ as plain SQL would parse it, which takes longer than the round trip itself.
+   */
   private static QueryPart prerendered(String template, List<Object> values) {
     String[] fragments = template.split(Statement.PARAMETER_MARKER, -1);
     List<Param<Object>> parameters = values.stream().map(DSL::val).toList();
@@ -133,6 +147,7 @@ final class JooqExecution implements ExecuteListener {
     context.statement(statement);
   }
 
+  /** Called twice: first before the application's listeners are notified, and again afterward. */
   @Override
   public void executeStart(ExecuteContext context) {
     if (phase == Phase.PREPARING) {

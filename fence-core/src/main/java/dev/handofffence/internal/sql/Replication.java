@@ -10,10 +10,16 @@ import org.postgresql.util.PSQLWarning;
  * PostgreSQL reports it as a success with a warning, although a failover would lose it.
  */
 public final class Replication {
-  /** The SQLSTATE transaction_resolution_unknown, which is handled like a lost response. */
+  /**
+   * The SQLSTATE transaction_resolution_unknown. Callers treat it like a connection that was lost
+   * during the commit.
+   */
   static final String COMMIT_UNKNOWN = "08007";
 
-  /** The warning's SQLSTATE is generic and its text is localized, so its source identifies it. */
+  /**
+   * The function in PostgreSQL's source code that raises the warning. Nothing else identifies the
+   * warning, because its SQLSTATE is generic and its text is localized.
+   */
   private static final String WAIT_ROUTINE = "SyncRepWaitForLSN";
 
   private Replication() {}

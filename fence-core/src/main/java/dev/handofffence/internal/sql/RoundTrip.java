@@ -24,20 +24,23 @@ import org.postgresql.PGStatement;
 public final class RoundTrip {
 
   /**
-   * The driver estimates 250 response bytes per statement and inserts a Sync after 64,000. In
-   * autocommit mode, that would commit early and release all locks and local settings.
+   * The maximum number of statements in a round trip. The driver splits a request if it expects
+   * more than 64,000 bytes of responses, and it assumes 250 bytes per statement. In autocommit
+   * mode, a split would commit the first part and release its locks.
    */
   public static final int MAX_STATEMENTS = 250;
 
   /**
-   * Longer round trips are not prepared on the server, which would otherwise cache plans for every
-   * combination of length and connection.
+   * The maximum number of scripts in a round trip that {@code send} prepares on the server. Each
+   * different number of scripts is a separate prepared statement on every connection, so this
+   * limits the server's memory use.
    */
   public static final int MAX_PREPARED_SCRIPTS = 9;
 
   /** Leaves the driver's {@code prepareThreshold} unchanged. */
   private static final int DEFAULT_THRESHOLD = -1;
 
+  /** The {@code prepareThreshold} that disables server-side prepared statements. */
   private static final int NEVER_PREPARE = 0;
 
   private final List<Part> parts = new ArrayList<>(1);
@@ -54,7 +57,7 @@ public final class RoundTrip {
     return execute(connection, Script.of(query), binds).of(query);
   }
 
-  /** Executes one script that cannot be canceled. */
+  /** Executes one script, without support for cancellation. */
   public static Results execute(Connection connection, Script script, Binds binds)
       throws SQLException {
     return new RoundTrip().add(script, binds).send(connection, null);

@@ -7,7 +7,7 @@ import java.util.List;
 import org.jooq.Field;
 import org.jspecify.annotations.Nullable;
 
-/** Decodes the result set of one statement. Immutable. */
+/** Converts the JDBC result set of one query to {@link Rows}. Immutable. */
 final class RowDecoder {
 
   private final List<Field<?>> fields;

@@ -7,7 +7,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** The unmodifiable result of a query. Each {@link Row} is a view of one shared array. */
+/** The result of a query, as an unmodifiable list. */
 public final class Rows extends AbstractList<Row> {
 
   private final List<Row> rows;

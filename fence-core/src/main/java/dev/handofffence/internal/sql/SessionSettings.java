@@ -10,7 +10,10 @@ import org.jooq.Field;
 import org.jooq.impl.DSL;
 import org.jooq.impl.SQLDataType;
 
-/** Built-in functions, schema-qualified so that the caller's search_path cannot shadow them. */
+/**
+ * Calls PostgreSQL's built-in functions, mainly to read and change settings. Names are qualified
+ * with {@code pg_catalog}, so that they do not depend on the application's {@code search_path}.
+ */
 public final class SessionSettings {
 
   private SessionSettings() {}
@@ -41,10 +44,12 @@ public final class SessionSettings {
     return function("set_config", SQLDataType.VARCHAR, inline(setting), value, locally);
   }
 
+  /** Returns the server's current time. Unlike {@code now()}, it advances during a transaction. */
   public static Field<Instant> clock() {
     return function("clock_timestamp", SQLDataType.INSTANT);
   }
 
+  /** Acquires a shared advisory lock until the transaction ends. */
   public static Field<Object> lockShared(Field<Long> key) {
     return function("pg_advisory_xact_lock_shared", SQLDataType.OTHER, key);
   }

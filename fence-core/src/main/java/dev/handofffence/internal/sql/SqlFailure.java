@@ -54,7 +54,8 @@ public final class SqlFailure {
   private SqlFailure() {}
 
   /**
-   * Translates a statement failure: DUR103 for a lost connection, otherwise a {@link
+   * Translates a statement failure. A lost connection (SQLSTATE 08xxx) or a terminated session
+   * (57Pxx) becomes {@link Problem#STORE_UNAVAILABLE}. Anything else becomes a {@link
    * DataAccessException}.
    *
    * @param operation the subject of the message, such as "Enqueueing a job"
@@ -129,7 +130,10 @@ public final class SqlFailure {
     return "42P01".equals(failure.getSQLState()) || "3F000".equals(failure.getSQLState());
   }
 
-  /** An application trigger would add a second line to the error context. */
+  /**
+   * Returns whether the error comes from a RAISE statement in a bundled script. If an application's
+   * trigger raised it instead, the call stack in the error has more than one line.
+   */
   private static boolean isRaisedByScript(ServerErrorMessage error) {
     String where = error.getWhere();
     return "exec_stmt_raise".equals(error.getRoutine())
@@ -161,10 +165,10 @@ public final class SqlFailure {
     return "SQLSTATE " + state + ", " + hint;
   }
 
-  /** Pools wrap the driver's exception in their own. */
+  /** Returns the first SQLSTATE in the chain of causes. Pools often wrap the driver's exception. */
   private static @Nullable String sqlState(@Nullable Throwable failure) {
-    for (Throwable t = failure; t != null; t = t.getCause()) {
-      if (t instanceof SQLException sql && sql.getSQLState() != null) {
+    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+      if (cause instanceof SQLException sql && sql.getSQLState() != null) {
         return sql.getSQLState();
       }
     }

@@ -27,8 +27,9 @@ public record SqlSession(Connection connection, @Nullable Configuration jooq) {
   }
 
   /**
-   * Adopts the caller's execute listeners, SQL logging and custom data. Other settings are left
-   * out: they could redirect tables, truncate results or hide errors.
+   * Creates a session with the execute listeners, SQL logging and custom data of the application's
+   * configuration. Its other settings are ignored, because they could map table names, truncate
+   * results or suppress errors.
    */
   public static SqlSession of(Connection connection, Configuration caller) {
     Settings settings = caller.settings();
@@ -56,7 +57,8 @@ public record SqlSession(Connection connection, @Nullable Configuration jooq) {
   }
 
   /**
-   * Recognizes the listener that Spring Boot always registers. The fence ignores translated errors.
+   * Returns whether this is the exception translator that Spring Boot always registers. It can be
+   * skipped, because the library uses only the driver's original exceptions.
    */
   private static boolean onlyTranslatesErrors(ExecuteListenerProvider provider) {
     if (!(provider instanceof DefaultExecuteListenerProvider)) {

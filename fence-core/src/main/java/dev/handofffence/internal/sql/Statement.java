@@ -20,7 +20,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Statement {
 
-  /** The parameter prefix, which cannot occur elsewhere in the rendered SQL. */
+  /**
+   * Marks the position of a parameter in rendered SQL. A control character is used because {@code
+   * ?} and {@code :} can also occur in literals and operators.
+   */
   static final String PARAMETER_MARKER = "\u0001";
 
   private static final Pattern NAMED_PARAMETER = Pattern.compile(PARAMETER_MARKER + "(\\w+)");
@@ -57,8 +60,8 @@ public final class Statement {
 
   /** Renders a query whose rows are available from {@link Results}. */
   public static Statement ofRows(ResultQuery<? extends Record> query) {
-    // Not Select.fields(): they belong to a derived table, in which equal column names of a join
-    // are ambiguous.
+    // Select.fields() drops the table names, so it cannot distinguish joined columns that have the
+    // same name. getSelect() keeps them.
     List<? extends Field<?>> columns =
         query instanceof Select<?> select ? select.getSelect() : List.of(query.fields());
     return new Statement(query, RENDERER.renderNamedParams(query), new RowDecoder(columns));

@@ -11,19 +11,20 @@ import org.jspecify.annotations.Nullable;
 import org.postgresql.PGConnection;
 
 /**
- * Lets another thread cancel the statements between {@link #enter} and {@link #exit}, without
- * affecting later statements on the same connection.
+ * Lets another thread cancel a running statement without affecting later statements on the same
+ * connection. The executing thread calls {@link #enter} before the statement and {@link #exit}
+ * after it. Any thread may call {@link #cancel}.
  *
- * <p>An idle server ignores cancel requests, so the request is repeated until the guarded section
- * exits. If that takes more than five seconds, the connection is aborted. One thread executes; any
- * thread may cancel.
+ * <p>The server ignores a cancel request that arrives before the statement, so requests are
+ * repeated until {@link #exit} is called. If that takes more than five seconds, the connection is
+ * aborted.
  */
 public final class StatementGuard {
 
   /**
-   * The delay before the first cancel request; it doubles for each repetition. The section's first
-   * statement sets a savepoint, and canceling that statement would abort the caller's transaction.
-   * A delay of 20 ms proved too short on a busy server.
+   * The delay before the first cancel request. It doubles for each further request. The delay gives
+   * a busy server time to execute the SAVEPOINT at the start of a handoff. Canceling the SAVEPOINT
+   * itself would abort the application's transaction.
    */
   private static final long INITIAL_DELAY_MILLIS = 100;
 
@@ -52,7 +53,10 @@ public final class StatementGuard {
     this.abortTimeoutMillis = abortTimeoutMillis;
   }
 
-  /** Enters the section. Returns false if already canceled; the caller must then not execute. */
+  /**
+   * Marks the start of a statement. Returns false if this guard is already canceled, in which case
+   * the statement must not be sent.
+   */
   public synchronized boolean enter(PGConnection connection) {
     if (canceled) {
       return false;
@@ -61,9 +65,9 @@ public final class StatementGuard {
     return true;
   }
 
-  /** Exits the section, waiting for any cancel request in flight. Idempotent. */
+  /** Marks the end of the statement, and waits for any cancel request in flight. Idempotent. */
   public void exit() {
-    if (end()) {
+    if (markExited()) {
       cancelLock.lock();
       try {
         // Acquiring the lock proves that no cancel request is in flight.
@@ -74,13 +78,13 @@ public final class StatementGuard {
   }
 
   /** Returns whether a cancel request could still reach the connection. */
-  private synchronized boolean end() {
+  private synchronized boolean markExited() {
     current = null;
     notifyAll();
     return canceled && !aborted;
   }
 
-  /** Cancels the section in progress, if there is one, and every later one. Does not block. */
+  /** Cancels the running statement, if there is one, and rejects later ones. Does not block. */
   public synchronized void cancel() {
     if (canceled) {
       return;

@@ -17,8 +17,8 @@ public final class Times {
   private static final DataType<Duration> INTERVAL =
       SQLDataType.INTERVAL.asConvertedDataType(
           Duration.class,
-          i -> i == null ? null : i.toDuration(),
-          d -> d == null ? null : YearToSecond.valueOf(d));
+          interval -> interval == null ? null : interval.toDuration(),
+          duration -> duration == null ? null : YearToSecond.valueOf(duration));
 
   private Times() {}
 

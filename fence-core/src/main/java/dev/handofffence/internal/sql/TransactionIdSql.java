@@ -23,7 +23,7 @@ public final class TransactionIdSql {
     return RoundTrip.query(connection, HAS_WRITTEN).single().get(IS_ASSIGNED);
   }
 
-  /** Assigns an id when the transaction has none. */
+  /** Returns the ID of the current transaction. PostgreSQL assigns one if necessary. */
   public static Field<Long> assigned() {
     return SessionSettings.function("pg_current_xact_id", SQLDataType.OTHER)
         .cast(SQLDataType.VARCHAR)

@@ -20,10 +20,10 @@ public final class ActiveStore {
   /**
    * Reads and validates the store identity.
    *
-   * @param storeId the expected store id, or null to accept any
+   * @param storeId the expected store ID, or null to accept any
    * @param epoch the expected epoch, or null to use the active one
-   * @throws FenceException DUR103 if no connection is available; DUR108, DUR115 or DUR4xx if the
-   *     store cannot be used
+   * @throws FenceException if no connection is available, the schema is missing or incompatible, or
+   *     the store ID or epoch differs from the expected one
    */
   public static StoreIdentity find(
       DataSource database, @Nullable UUID storeId, @Nullable UUID epoch) {

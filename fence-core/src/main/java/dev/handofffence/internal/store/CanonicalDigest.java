@@ -12,7 +12,10 @@ public final class CanonicalDigest {
 
   private final MessageDigest digest = sha256();
 
-  /** Starts a digest. The purpose provides domain separation. */
+  /**
+   * Starts a digest. The purpose is hashed first, so that equal values have different digests for
+   * different purposes.
+   */
   public CanonicalDigest(String purpose) {
     text(purpose);
   }

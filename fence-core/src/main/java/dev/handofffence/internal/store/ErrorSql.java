@@ -21,13 +21,18 @@ import java.util.UUID;
 import java.util.function.Function;
 import org.jooq.Field;
 
-/** Stores the exceptions of application code. */
+/** Stores the exceptions that executors, completion callbacks and reconcilers throw. */
 public final class ErrorSql {
 
   /** The maximum number of rows per job and source. Further errors overwrite the last row. */
   private static final int MAX_ROWS = 25;
 
-  /** An error to store. See the comments on {@code durable.attempt_error}. */
+  /**
+   * An exception to store.
+   *
+   * @param source the kind of application code that threw it
+   * @param number the sequence number of the failed call for this job and source
+   */
   public record Entry(
       long scopeKey, UUID workId, ErrorSource source, int number, ApplicationError error) {}
 
@@ -52,8 +57,8 @@ public final class ErrorSql {
   private ErrorSql() {}
 
   /**
-   * Appends the errors, if any, to a round trip that has made their scopes visible. Skips purged
-   * jobs.
+   * Adds a statement that stores the errors, if there are any. Errors of purged jobs are skipped.
+   * An earlier statement must have added the jobs' scopes to {@link StoreSql#SCOPES}.
    */
   public static RoundTrip append(RoundTrip roundTrip, StoreIdentity store, List<Entry> errors) {
     return errors.isEmpty()

@@ -7,11 +7,15 @@ import java.math.BigDecimal;
 import java.util.regex.Pattern;
 
 /**
- * Detects duplicate requests. Contract policies are excluded, so that a duplicate is still
- * recognized after a policy change. Fingerprints are persisted, so the encoding must not change.
+ * Computes the digest that shows whether two requests with the same key have the same payload. It
+ * excludes the contract's policies, so a duplicate is still recognized after a policy change.
+ * Fingerprints are persisted, so the encoding must not change.
  */
 public final class Fingerprint {
 
+  /**
+   * Matches a JSON string, or a JSON number in group 1. Matching strings skips the digits in them.
+   */
   private static final Pattern STRING_OR_NUMBER =
       Pattern.compile("\"(?:[^\"\\\\]++|\\\\.)*+\"|(-?\\d++(?:\\.\\d++)?(?:[eE][+-]?\\d{1,9})?)");
 

@@ -11,10 +11,10 @@ import org.jooq.InsertReturningStep;
 import org.jooq.Record8;
 import org.jooq.Select;
 
-/** Writes history entries. */
+/** Adds entries to the history of jobs, which is stored in {@code durable.work_event}. */
 public final class HistorySql {
 
-  /** The actor or reason of an entry that has none. */
+  /** SQL NULL, for an entry without an actor or a reason. */
   public static final Field<String> NONE = inline(null, WORK_EVENT.ACTOR);
 
   private HistorySql() {}

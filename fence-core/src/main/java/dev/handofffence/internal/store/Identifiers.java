@@ -14,6 +14,9 @@ public final class Identifiers {
 
   private Identifiers() {}
 
+  /**
+   * Checks a name, such as a scope name, and returns it. {@code kind} describes the name in errors.
+   */
   public static String check(String kind, String value) {
     if (!NAME.matcher(Objects.requireNonNull(value, kind)).matches()) {
       throw new FenceException(

@@ -52,8 +52,9 @@ public final class LookupSql {
           .as("code");
 
   /**
-   * The provider's reference for the job's last pending operation. A failover may have lost its
-   * permit.
+   * The provider's reference for the job's last pending operation. It normally comes from a permit.
+   * A newer reference in the {@code outcome} table takes precedence, because a failover may have
+   * lost the permit of that operation.
    */
   public static final Field<String> REFERENCE =
       coalesce(
@@ -69,6 +70,10 @@ public final class LookupSql {
               lastReference(noCondition()))
           .as("reference");
 
+  /**
+   * Finds a job by key. The redundant BETWEEN conditions keep the lookup fast if the planner
+   * chooses the index on the key instead of the primary key.
+   */
   private static final Statement FIND =
       Statement.ofRows(
           of(
@@ -92,6 +97,10 @@ public final class LookupSql {
     return fromLastPermit(PERMIT.REFERENCE, PERMIT.REFERENCE.isNotNull().and(filter));
   }
 
+  /**
+   * Whether a permit's reference takes precedence over that of an {@code outcome} row. It does if
+   * the permit is applied, was settled later, or belongs to the same claim or a later one.
+   */
   private static Condition supersedesOutcome() {
     return PERMIT
         .STATE
@@ -118,7 +127,7 @@ public final class LookupSql {
         .limit(inline(1));
   }
 
-  /** Selects jobs. Their scope must be visible to the transaction. */
+  /** Selects jobs for {@link WorkReader#read}. Their scopes must be in {@link StoreSql#SCOPES}. */
   public static SelectConditionStep<Record> of(Condition filter) {
     return select(
             WORK_STATE.WORK_ID,
@@ -148,7 +157,7 @@ public final class LookupSql {
         .where(filter);
   }
 
-  /** Finds a job by key and restores the transaction's settings. */
+  /** Finds a job by key. The settings of the transaction are the same afterward. */
   public static Optional<Row> find(Connection connection, String scope, String key, String contract)
       throws SQLException {
     Binds binds =
@@ -156,7 +165,7 @@ public final class LookupSql {
     return RoundTrip.execute(connection, BY_KEY, binds)
         .of(FIND)
         .optional()
-        .filter(row -> row.get(SCOPE.SCOPE_ID).equals(scope)); // scope keys can collide
+        .filter(row -> row.get(SCOPE.SCOPE_ID).equals(scope)); // two names can have the same hash
   }
 
   /** Selects a column of the job's latest permit that matches the filter. */

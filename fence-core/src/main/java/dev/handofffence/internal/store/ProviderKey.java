@@ -11,9 +11,12 @@ public final class ProviderKey {
   private ProviderKey() {}
 
   /**
-   * Returns a digest in the layout of a version 4 UUID, which some providers require. The
-   * fingerprint distinguishes different requests with the same key, which can occur after a
-   * failover resets an application's sequence.
+   * Returns the provider key. It is a digest in the format of a version 4 UUID, which some
+   * providers require.
+   *
+   * <p>The digest includes the payload's fingerprint. A failover can reset an application's
+   * sequence, so that a key such as {@code order-17} is reused for a different order. That order
+   * must get a different provider key.
    */
   public static UUID of(
       UUID storeId, String scope, String contract, String key, byte[] fingerprint) {

@@ -4,8 +4,9 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Computes the first eight bytes of the SHA-256 of a scope id, like {@code durable.scope_key}. The
- * value is also the key of the scope's advisory lock.
+ * Computes the number that identifies a scope in tables and advisory locks. It is the first eight
+ * bytes of the SHA-256 digest of the scope's name, as in the SQL function {@code
+ * durable.scope_key}.
  */
 public final class ScopeKey {
 

@@ -17,11 +17,15 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Remembers the timelines and failovers that one worker has seen. Thread-safe. */
+/**
+ * Keeps a worker from using a former primary, and logs each new failover. PostgreSQL starts a new
+ * timeline whenever a standby is promoted, so a server is outdated if the worker has already seen a
+ * higher timeline. Thread-safe.
+ */
 public final class ServerMonitor {
   private static final Logger LOG = LoggerFactory.getLogger(ServerMonitor.class);
 
-  /** Keyed by system identifier, because timelines of different clusters are not comparable. */
+  /** The highest timeline seen for each cluster, by the cluster's system identifier. */
   private final Map<Long, Long> newestTimelines = new ConcurrentHashMap<>();
 
   private final AtomicReference<@Nullable Integer> unacknowledged = new AtomicReference<>();

@@ -17,8 +17,9 @@ import org.jooq.Field;
 /** Building blocks that protect a transaction against failovers (protocol section 4). */
 public final class ServerSql {
   /**
-   * Recovers from a pending failover. Select it after the epoch lock, and read jobs in a later
-   * statement.
+   * Detects a new failover and, if there is one, marks the affected jobs as ambiguous. Select this
+   * field after {@link StoreSql#EPOCH_LOCK}. Read jobs in a later statement, so that it sees the
+   * changes.
    */
   public static final Field<?> CHECK = StoreSql.call(new CheckServer());
 

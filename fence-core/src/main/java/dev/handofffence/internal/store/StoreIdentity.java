@@ -18,7 +18,10 @@ public record StoreIdentity(UUID storeId, UUID epoch) {
     Objects.requireNonNull(epoch, "epoch");
   }
 
-  /** Returns the identity for recording evidence, which workers of any epoch may do. */
+  /**
+   * Returns this identity with the store's active epoch. It is used to record evidence, which a
+   * process may do even if its own epoch is outdated.
+   */
   public StoreIdentity inEpochOf(@Nullable StoreRecord store) {
     return store == null ? this : new StoreIdentity(storeId, store.getActiveEpoch());
   }

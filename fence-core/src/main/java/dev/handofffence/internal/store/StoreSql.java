@@ -27,15 +27,18 @@ import org.jooq.impl.SQLDataType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Building blocks for the start of a transaction: lock the epoch, read the store row in a later
- * statement, and set the scopes for row-level security.
+ * SQL fragments for the start of a transaction. A transaction locks the epoch, sets its scopes for
+ * row-level security, and checks the row in {@code durable.store}.
  */
 public final class StoreSql {
 
-  /** Must equal {@code durable.epoch_lock_key()}. */
+  /** The key of the epoch's advisory lock. It must equal {@code durable.epoch_lock_key()}. */
   public static final long EPOCH_LOCK_KEY = 7521414230330205697L;
 
-  /** The setting that holds the visible scope keys as an array literal. */
+  /**
+   * The setting that lists the scopes whose rows are visible under row-level security. Its value is
+   * an array literal of scope keys.
+   */
   public static final String SCOPES = "durable.scopes";
 
   private static final String SAVED_SCOPES = "durable.callers_scopes";
@@ -46,7 +49,10 @@ public final class StoreSql {
   /** Restores the value that {@link #SAVE_SCOPES} saved. */
   public static final Field<String> RESTORE_SCOPES = SessionSettings.copy(SAVED_SCOPES, SCOPES);
 
-  /** Acquires the shared epoch lock. Read the store row in a later statement. */
+  /**
+   * Acquires the shared epoch lock. Read the store row in a later statement, whose snapshot
+   * includes any rotation that committed during the wait.
+   */
   public static final Field<?> EPOCH_LOCK = SessionSettings.lockShared(inline(EPOCH_LOCK_KEY));
 
   private static final String IDLE_TIMEOUT = "idle_in_transaction_session_timeout";
@@ -66,7 +72,10 @@ public final class StoreSql {
   private static final Param<UUID> STORE_ID = param("store_id", SQLDataType.UUID);
   private static final Param<UUID> EPOCH = param("epoch", SQLDataType.UUID);
 
-  /** The SQL equivalent of passing {@link StoreCheck}. */
+  /**
+   * Whether the store row has the expected ID and epoch and a compatible schema version. {@link
+   * StoreCheck} makes the same checks in Java.
+   */
   public static final Condition IS_USABLE =
       STORE
           .STORE_ID
@@ -113,8 +122,9 @@ public final class StoreSql {
   }
 
   /**
-   * Locks the epoch or a scope exclusively. It retries short waits until {@link #LOCK_TIMEOUT}, so
-   * that other sessions do not queue behind it. Read the guarded state in a later statement.
+   * Acquires the advisory lock of the epoch or a scope exclusively. A waiting request blocks new
+   * shared locks, so the statement makes repeated short attempts until {@link #LOCK_TIMEOUT}
+   * expires. Read the rows that the lock protects in a later statement.
    */
   public static Statement lockExclusively(Field<Long> key) {
     return Statement.of(select(call(new LockExclusively(), key, Times.ofMicros(LOCK_TIMEOUT))));
@@ -126,8 +136,9 @@ public final class StoreSql {
   }
 
   /**
-   * Raises a serialization failure if the transaction's snapshot hides a change to the store or to
-   * one of the scopes. Must follow their locks. Does nothing at READ COMMITTED.
+   * Raises a serialization failure if the store or one of the scopes has changed since the
+   * transaction took its snapshot. Select it after locking the epoch and the scopes. Does nothing
+   * at READ COMMITTED.
    */
   public static Field<Object> requireCurrentSnapshot(Field<Long[]> scopeKeys) {
     return when(

@@ -6,10 +6,11 @@ import java.time.InstantSource;
 import java.util.UUID;
 
 /**
- * Generates version 7 UUIDs (RFC 9562): a millisecond timestamp and 74 random bits.
+ * Generates job IDs as version 7 UUIDs (RFC 9562): a millisecond timestamp and 74 random bits.
  *
- * <p>Time ordering keeps index inserts local and lets retention skip recent jobs. The database
- * clock decides what has expired, so a fast local clock only delays removal.
+ * <p>New IDs are adjacent in an index, which makes inserts cheaper and lets retention skip recent
+ * jobs. A wrong application clock can delay the removal of a job but cannot cause an early removal,
+ * because retention also checks the database's timestamps.
  */
 public final class TimeOrderedIds {
 
@@ -23,6 +24,7 @@ public final class TimeOrderedIds {
   public UUID next() {
     ByteBuffer bits = ByteBuffer.allocate(2 * Long.BYTES);
     random.nextBytes(bits.array());
+    // The masks set the version (7) and the variant (binary 10).
     long high = (clock.millis() << 16) | 0x7000 | (bits.getLong() & 0x0FFF);
     long low = (bits.getLong() & 0x3FFF_FFFF_FFFF_FFFFL) | 0x8000_0000_0000_0000L;
     return new UUID(high, low);

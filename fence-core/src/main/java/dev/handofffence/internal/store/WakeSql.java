@@ -29,11 +29,11 @@ import org.postgresql.PGConnection;
 import org.postgresql.PGNotification;
 
 /**
- * Wakes workers with LISTEN/NOTIFY. A notification is only a hint. Its payload is the id of the
- * worker to wake.
+ * Wakes idle workers with LISTEN/NOTIFY. The payload of a notification is the ID of the worker to
+ * wake. Workers also poll, so a lost notification only delays a job.
  *
- * <p>PostgreSQL serializes the commits of notifying transactions, so notifications are sent only
- * while a worker is idle.
+ * <p>Transactions that send notifications commit one at a time in PostgreSQL. To avoid that cost
+ * under load, nothing is sent while all workers are busy.
  */
 public final class WakeSql {
 
@@ -58,8 +58,10 @@ public final class WakeSql {
   private WakeSql() {}
 
   /**
-   * For each contract name in the array, wakes a different idle worker, chosen at random from those
-   * that run the contract.
+   * Wakes up to one idle worker for each new job. Workers are chosen at random from those that run
+   * the job's contract.
+   *
+   * @param contracts the contract name of each job
    */
   public static Statement notifyOnePerElement(Param<String[]> contracts) {
     Table<?> jobs = unnest(contracts).as("job", WORK.CONTRACT_NAME.getName());

@@ -282,7 +282,7 @@ final class StoreReader {
   }
 
   private static Completion completion(ResultSet row) throws SQLException {
-    return new Completion(time(row, "told_at"), row.getString("state"));
+    return new Completion(time(row, "completed_at"), row.getString("state"));
   }
 
   private static Instant time(ResultSet row, String column) throws SQLException {
