@@ -131,6 +131,7 @@
         <configuration>
           <testExcludes>
             <testExclude>**/PublicApiTest.java</testExclude><!-- reads the starter's directories -->
+            <testExclude>**/ReachabilityTest.java</testExclude><!-- does not depend on the Spring Boot version -->
           </testExcludes>
         </configuration>
       </plugin>

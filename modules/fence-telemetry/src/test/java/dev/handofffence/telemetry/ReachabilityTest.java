@@ -1,0 +1,13 @@
+package dev.handofffence.telemetry;
+
+import dev.handofffence.testing.Reachability;
+import org.junit.jupiter.api.Test;
+
+/** Finds code in this module that is unused or used only by tests. */
+class ReachabilityTest {
+
+  @Test
+  void everyMethodAndField_isReachableFromThePublicApi() throws Exception {
+    Reachability.verify(WorkMetrics.class);
+  }
+}
