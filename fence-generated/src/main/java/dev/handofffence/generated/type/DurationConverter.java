@@ -12,9 +12,9 @@ import org.jspecify.annotations.Nullable;
  * Converts between {@code interval} columns and exact durations. Intervals with months are
  * rejected.
  *
- * <p>jOOQ normalizes 24 hours to one day, which changes {@code timestamptz + interval} across a
- * daylight saving transition. Use {@code make_interval(secs => extract(epoch from ...))} for such
- * arithmetic.
+ * <p>jOOQ normalizes 24 hours to one day, but PostgreSQL adds a day as 23 or 25 hours across a
+ * daylight saving transition. Use {@code make_interval(secs => extract(epoch from ...))} to add an
+ * exact duration to a timestamp.
  *
  * <p>jOOQ parses seconds as floating point, so values are rounded to the server's microsecond
  * precision.

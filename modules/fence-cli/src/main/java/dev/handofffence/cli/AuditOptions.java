@@ -4,7 +4,7 @@ import dev.handofffence.operator.AuditInfo;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options that are recorded in a job's history. */
+/** The options that say who runs a command and why. They are recorded for auditing. */
 @SuppressWarnings("NullAway.Init") // picocli sets the fields
 final class AuditOptions {
 

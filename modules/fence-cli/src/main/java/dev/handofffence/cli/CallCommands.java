@@ -9,6 +9,7 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
+/** The {@code fence calls} commands, for completion callbacks and reconcilers that are failing. */
 @Command(
     name = "calls",
     description = "Lists and retries failing completion callbacks and reconcilers.",
@@ -50,7 +51,7 @@ final class CallCommands {
       } else if (calls.size() > MAX_CALLS) {
         err().println("Showing the first " + MAX_CALLS + ". Add a filter to see others.");
       }
-      return Exit.OK;
+      return ExitCode.OK;
     }
   }
 

@@ -6,6 +6,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
+/** The {@code fence completion} command, which prints a script for tab completion in the shell. */
 @Command(
     name = "completion",
     description = {"Prints a completion script for bash and zsh.", "source <(fence completion)"})
@@ -18,6 +19,6 @@ final class CompletionCommand implements Callable<Integer> {
   public Integer call() {
     spec.commandLine().getOut().print(AutoComplete.bash("fence", spec.root().commandLine()));
     spec.commandLine().getOut().flush();
-    return Exit.OK;
+    return ExitCode.OK;
   }
 }

@@ -9,7 +9,7 @@ import java.util.function.BiFunction;
 import java.util.function.UnaryOperator;
 import picocli.CommandLine.Option;
 
-/** The options and the prompt of commands that preview their effect. */
+/** The options and the prompt of commands that ask for confirmation before they change jobs. */
 final class Confirmation {
 
   @Option(names = "--dry-run", description = "Reports the result without changing anything.")
@@ -22,13 +22,20 @@ final class Confirmation {
 
   private final UnaryOperator<String> terminal;
 
-  /** The terminal function displays a prompt and returns the user's answer. */
+  /**
+   * Creates the options.
+   *
+   * @param terminal displays a prompt and returns the user's answer
+   */
   Confirmation(UnaryOperator<String> terminal) {
     this.terminal = terminal;
   }
 
   /**
-   * Previews a job command, and applies it to exactly the confirmed jobs. Returns the exit code.
+   * Applies a change to the matching jobs and returns the exit code.
+   *
+   * <p>Normally the user confirms a dry run first, and only the jobs of that dry run are changed.
+   * There is no prompt with {@code --yes}, or if the filter identifies its jobs by key or ID.
    */
   int execute(
       StoreCommand command,
@@ -43,13 +50,13 @@ final class Confirmation {
     CommandResult dryRun = change.apply(operator.dryRun(), filter);
     Output.printCounts(command.err(), dryRun);
     if (dryRun.changed() > 0 && !confirm(command, "Change %s?".formatted(jobs(dryRun.changed())))) {
-      return Exit.USAGE;
+      return ExitCode.USAGE;
     }
     CommandResult result = change.apply(operator, WorkFilter.exactly(dryRun.preview().jobs()));
     return Output.printResult(command, result.plus(CommandResult.of(0, dryRun.refused())), false);
   }
 
-  /** Prompts on the system console. Without one, the answer is empty. */
+  /** Prompts on the terminal. Returns an empty string if the process has no terminal. */
   @SuppressWarnings("SystemConsoleNull") // null without a terminal on JDK 17
   static String readLine(String prompt) {
     Console console = System.console();

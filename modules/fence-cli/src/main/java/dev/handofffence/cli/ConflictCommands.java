@@ -11,6 +11,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
+/** The {@code fence conflicts} commands, for outcomes that contradict a job's record. */
 @Command(
     name = "conflicts",
     description = "Lists and acknowledges outcomes that contradict a job's record.",
@@ -49,7 +50,7 @@ final class ConflictCommands {
       if (conflicts.size() == MAX_ROWS) {
         err().println("Showing the oldest " + MAX_ROWS + " conflicts. There may be more.");
       }
-      return Exit.OK;
+      return ExitCode.OK;
     }
   }
 

@@ -14,6 +14,7 @@ import picocli.CommandLine.Option;
 /** Connection options and environment variables, compatible with psql. */
 final class ConnectionOptions {
 
+  /** The driver property that corresponds to each of these psql environment variables. */
   private static final Map<String, PGProperty> VARIABLES =
       Map.of(
           "PGSSLMODE", PGProperty.SSL_MODE,
@@ -117,11 +118,13 @@ final class ConnectionOptions {
     return source;
   }
 
+  /**
+   * Returns the host. A Unix socket directory is replaced by localhost, because the driver supports
+   * only TCP.
+   */
   private String host() {
     String configured = optionOrEnvironment(host, "PGHOST", "localhost");
-    return configured.startsWith("/")
-        ? "localhost"
-        : configured; // no Unix socket support in pgJDBC
+    return configured.startsWith("/") ? "localhost" : configured;
   }
 
   private int port() {

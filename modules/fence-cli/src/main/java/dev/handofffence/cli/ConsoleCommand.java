@@ -17,6 +17,10 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
+/**
+ * The {@code fence console} command, which serves the web console on localhost. The console has no
+ * login, so a random path in its URL acts as the password.
+ */
 @Command(
     name = "console",
     description = {
@@ -56,9 +60,9 @@ final class ConsoleCommand extends StoreCommand {
     try (HikariDataSource pool = new HikariDataSource(poolConfig);
         ConsoleServer server = serve(pool, path)) {
       out().println("http://localhost:" + server.address().getPort() + path + "/");
-      new CountDownLatch(1).await();
+      new CountDownLatch(1).await(); // blocks until the process is stopped
     }
-    return Exit.OK;
+    return ExitCode.OK;
   }
 
   private ConsoleServer serve(HikariDataSource pool, String path) throws IOException {

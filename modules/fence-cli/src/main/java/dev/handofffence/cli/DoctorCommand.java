@@ -7,6 +7,7 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
+/** The {@code fence doctor} command, which prints the findings of {@link WorkStore#diagnose}. */
 @Command(
     name = "doctor",
     description = {
@@ -40,6 +41,6 @@ final class DoctorCommand extends StoreCommand {
             out().println("  " + Rows.escape(finding.fix()));
           });
     }
-    return findings.isEmpty() ? Exit.OK : Exit.PROBLEMS_FOUND;
+    return findings.isEmpty() ? ExitCode.OK : ExitCode.PROBLEMS_FOUND;
   }
 }

@@ -9,6 +9,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
+/**
+ * The {@code fence epoch} commands, which lock out old processes after a restore and then let the
+ * suspended jobs continue.
+ */
 @Command(
     name = "epoch",
     description = "Manages the epoch, which locks out old processes after a restore.",
@@ -30,7 +34,7 @@ final class EpochCommands {
       Rows.of("epoch")
           .add(WorkStore.of(database.dataSource()).epoch().map(UUID::toString).orElse("none"))
           .printOne(out(), asJson);
-      return Exit.OK;
+      return ExitCode.OK;
     }
   }
 
@@ -47,10 +51,10 @@ final class EpochCommands {
 
     @Override
     public Integer call() throws SQLException {
-      UUID epoch = WorkStore.of(Owner.of(database)).rotateEpoch(audit.actor(), audit.reason);
+      UUID epoch = WorkStore.of(SchemaOwner.of(database)).rotateEpoch(audit.actor(), audit.reason);
       Rows.of("epoch").add(epoch).printOne(out(), asJson);
       err().println("Epoch rotated. Restart all processes, then run fence epoch release.");
-      return Exit.OK;
+      return ExitCode.OK;
     }
   }
 
@@ -76,7 +80,7 @@ final class EpochCommands {
           })
       private boolean isRestored;
 
-      @SuppressWarnings("UnusedVariable") // required by the exclusive group
+      @SuppressWarnings("UnusedVariable") // declared so that the user must choose explicitly
       @Option(names = "--not-restored", description = "No commits were lost. All jobs continue.")
       private boolean isNotRestored;
     }

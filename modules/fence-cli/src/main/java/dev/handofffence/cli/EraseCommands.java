@@ -6,6 +6,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
+/** The {@code fence erase} commands, which permanently remove the data of a job or a scope. */
 @Command(
     name = "erase",
     description = "Permanently removes the data of a job or a scope. Requires the retention role.",
@@ -21,7 +22,7 @@ final class EraseCommands {
   @SuppressWarnings("NullAway.Init") // picocli sets the fields
   static final class Job extends StoreCommand {
 
-    @Parameters(paramLabel = "KEY")
+    @Parameters(paramLabel = "KEY", description = "The job's key.")
     private String key;
 
     @Option(
@@ -45,10 +46,10 @@ final class EraseCommands {
       if (!WorkStore.of(database.dataSource())
           .eraseWork(scope, contract, key, audit.actor(), audit.reason)) {
         err().println("No job has this key. Check --scope and --contract.");
-        return Exit.NO_MATCH;
+        return ExitCode.NO_MATCH;
       }
       Rows.of("erased").add(1).printOne(out(), asJson);
-      return Exit.OK;
+      return ExitCode.OK;
     }
   }
 
@@ -59,7 +60,7 @@ final class EraseCommands {
   @SuppressWarnings("NullAway.Init") // picocli sets the fields
   static final class Scope extends StoreCommand {
 
-    @Parameters(paramLabel = "NAME")
+    @Parameters(paramLabel = "NAME", description = "The scope to erase.")
     private String scope;
 
     @Mixin private AuditOptions audit;
@@ -69,7 +70,7 @@ final class EraseCommands {
       long erased =
           WorkStore.of(database.dataSource()).eraseScope(scope, audit.actor(), audit.reason);
       Rows.of("erased").add(erased).printOne(out(), asJson);
-      return Exit.OK;
+      return ExitCode.OK;
     }
   }
 }

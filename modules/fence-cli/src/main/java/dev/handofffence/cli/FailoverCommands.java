@@ -11,6 +11,9 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
+/**
+ * The {@code fence failover} commands, for database failovers, restores and planned switchovers.
+ */
 @Command(
     name = "failover",
     description = "Reviews failovers and restores, and prepares switchovers.",
@@ -44,25 +47,28 @@ final class FailoverCommands {
             each.reason().orElse(null));
       }
       rows.print(out(), asJson);
-      return Exit.OK;
+      return ExitCode.OK;
     }
+  }
+
+  /** The base class of commands that record an operator's review of one failover. */
+  @SuppressWarnings("NullAway.Init") // picocli sets the fields
+  abstract static class Review extends PreviewableCommand {
+    @Parameters(paramLabel = "ID", description = "The ID shown by fence failover list.")
+    int id;
+
+    @Mixin AuditOptions audit;
   }
 
   @Command(
       name = "acknowledge",
       description = "Clears the alert for a failover. Ambiguous jobs stay ambiguous.")
-  @SuppressWarnings("NullAway.Init") // picocli sets the fields
-  static final class Acknowledge extends PreviewableCommand {
-    @Parameters(paramLabel = "ID", description = "The ID shown by fence failover list.")
-    private int id;
-
-    @Mixin private AuditOptions audit;
-
+  static final class Acknowledge extends Review {
     @Override
     int execute() {
       operator().acknowledgeFailover(id, audit.toAuditInfo());
       Rows.of("acknowledged").add(id).printOne(out(), asJson);
-      return Exit.OK;
+      return ExitCode.OK;
     }
   }
 
@@ -72,19 +78,13 @@ final class FailoverCommands {
         "Declares that a failover lost no commits, so that its jobs continue.",
         "If commits were lost, these jobs can repeat their effects."
       })
-  @SuppressWarnings("NullAway.Init") // picocli sets the fields
-  static final class NoDataLoss extends PreviewableCommand {
-    @Parameters(paramLabel = "ID", description = "The ID shown by fence failover list.")
-    private int id;
-
-    @Mixin private AuditOptions audit;
-
+  static final class NoDataLoss extends Review {
     @Override
     int execute() {
       Rows.of("changed")
           .add(operator().confirmNoDataLoss(id, audit.toAuditInfo()))
           .printOne(out(), asJson);
-      return Exit.OK;
+      return ExitCode.OK;
     }
   }
 
@@ -92,7 +92,8 @@ final class FailoverCommands {
       name = "prepare",
       description = {
         "Pauses claims for a planned switchover and waits for running attempts.",
-        "The pause cannot be shortened. Fails if attempts still run after half of it."
+        "Fails if attempts are still running halfway through the pause.",
+        "The pause cannot be shortened."
       })
   @SuppressWarnings("NullAway.Init") // picocli sets the fields
   static final class Prepare extends PreviewableCommand {
@@ -108,7 +109,7 @@ final class FailoverCommands {
     int execute() {
       boolean drained = operator().prepareSwitchover(pause);
       Rows.of("drained").add(drained).printOne(out(), asJson);
-      return drained ? Exit.OK : Exit.FAILED;
+      return drained ? ExitCode.OK : ExitCode.FAILED;
     }
   }
 
@@ -125,7 +126,8 @@ final class FailoverCommands {
         names = "--sentinel",
         arity = "1",
         paramLabel = "BOOLEAN",
-        description = "Also detects disk snapshots, and treats crashes as possible data loss.")
+        description =
+            "Also detects restored disk snapshots, and treats crashes as possible data loss.")
     private @Nullable Boolean sentinel;
 
     @Override
@@ -133,11 +135,11 @@ final class FailoverCommands {
       if (synchronous == null && sentinel == null) {
         throw usageError("Specify --synchronous or --sentinel.");
       }
-      WorkStore store = WorkStore.of(Owner.of(database));
+      WorkStore store = WorkStore.of(SchemaOwner.of(database));
       Optional.ofNullable(synchronous).ifPresent(store::declareSynchronousReplication);
       Optional.ofNullable(sentinel).ifPresent(store::useSentinel);
       err().println("The settings apply to future failovers. Run fence doctor to check them.");
-      return Exit.OK;
+      return ExitCode.OK;
     }
   }
 }

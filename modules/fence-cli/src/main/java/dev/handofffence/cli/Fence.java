@@ -60,7 +60,8 @@ import picocli.CommandLine.UnmatchedArgumentException;
     })
 public final class Fence {
 
-  private static final Set<Problem> UNUSABLE =
+  /** The problems that result in the exit code {@link ExitCode#STORE_UNUSABLE}. */
+  private static final Set<Problem> UNUSABLE_STORE_PROBLEMS =
       Set.of(
           Problem.STORE_UNAVAILABLE,
           Problem.STORE_MISMATCH,
@@ -90,7 +91,8 @@ public final class Fence {
    * @param arguments the command and its options
    */
   public static void main(String[] arguments) {
-    LogManager.getLogManager().reset(); // the driver logs a malformed URL with its password
+    // Disable the driver's logging, which would print the password of a malformed URL.
+    LogManager.getLogManager().reset();
     System.setProperty("org.jooq.no-logo", "true");
     System.setProperty("org.jooq.no-tips", "true");
     PrintWriter out = new PrintWriter(System.out, true, Charset.defaultCharset());
@@ -113,6 +115,10 @@ public final class Fence {
         .execute(arguments.length == 0 ? new String[] {"--help"} : arguments);
   }
 
+  /**
+   * Builds the command tree, and passes the environment and the terminal to the options that need
+   * them.
+   */
   static CommandLine commandLine(Map<String, String> environment, UnaryOperator<String> terminal) {
     IFactory factory =
         new IFactory() {
@@ -134,20 +140,22 @@ public final class Fence {
     if (!UnmatchedArgumentException.printSuggestions(failure, err)) {
       failure.getCommandLine().usage(err);
     }
-    return Exit.USAGE;
+    return ExitCode.USAGE;
   }
 
   private static int handleFailure(Exception failure, PrintWriter err) {
     if (failure instanceof FenceException fenceException) {
       printError(err, fenceException.getMessage());
-      return UNUSABLE.contains(fenceException.problem()) ? Exit.STORE_UNUSABLE : Exit.FAILED;
+      return UNUSABLE_STORE_PROBLEMS.contains(fenceException.problem())
+          ? ExitCode.STORE_UNUSABLE
+          : ExitCode.FAILED;
     } else if (failure instanceof DataAccessException && failure.getCause() != null) {
       printError(err, failure.getMessage());
       printError(err, failure.getCause().getMessage());
     } else {
       printError(err, failure.getMessage() == null ? failure.toString() : failure.getMessage());
     }
-    return Exit.FAILED;
+    return ExitCode.FAILED;
   }
 
   private static void printError(PrintWriter err, @Nullable String message) {

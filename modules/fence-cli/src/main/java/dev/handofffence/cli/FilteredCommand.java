@@ -32,7 +32,7 @@ abstract class FilteredCommand extends StoreCommand {
   public final Integer call() {
     if (!filters.hasCriteria() && !selectsAll) {
       err().println("No jobs selected. Pass a key, a filter such as --state, or --all.");
-      return Exit.USAGE;
+      return ExitCode.USAGE;
     }
     WorkOperator operator = operator().onProgress(this::reportProgress);
     WorkFilter filter = filters.filter(operator);
@@ -46,7 +46,7 @@ abstract class FilteredCommand extends StoreCommand {
       }
       err().println(e.getMessage());
       err().println("Pass the job ID, or the key with --scope or --contract.");
-      return Exit.USAGE;
+      return ExitCode.USAGE;
     }
   }
 

@@ -16,7 +16,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Commands for pauses and provider limits. */
+/** The {@code fence flow} commands, for pauses and provider limits. */
 @Command(
     name = "flow",
     description = "Pauses and resumes jobs, and manages provider limits.",
@@ -79,10 +79,11 @@ final class FlowCommands {
         out().println(pauses.isEmpty() ? "Nothing is paused." : "");
         pauses.print(out(), false);
       }
-      return Exit.OK;
+      return ExitCode.OK;
     }
   }
 
+  /** The base class of commands that change the flow control of a provider, contract or scope. */
   @SuppressWarnings("NullAway.Init") // picocli sets the fields
   abstract static class Change extends PreviewableCommand {
 
@@ -97,7 +98,7 @@ final class FlowCommands {
 
     @Mixin private AuditOptions audit;
 
-    /** Returns whether anything changed. */
+    /** Applies the command and returns whether anything changed. */
     abstract boolean apply(FlowTarget target, AuditInfo info);
 
     @Override
@@ -112,9 +113,10 @@ final class FlowCommands {
       Rows.of("target", "changed")
           .add(target, apply(target, audit.toAuditInfo()))
           .printOne(out(), asJson);
-      return Exit.OK;
+      return ExitCode.OK;
     }
 
+    /** Builds a value from the options, and reports an invalid value as a usage error. */
     final <T> T parseOptions(Supplier<T> options) {
       try {
         return options.get();
@@ -135,7 +137,8 @@ final class FlowCommands {
 
   @Command(
       name = "resume",
-      description = "Removes a pause. For a provider, also closes its circuit and ends its hold.")
+      description =
+          "Removes a pause. For a provider, also closes its circuit breaker and ends its hold.")
   static final class Resume extends Change {
 
     @Override
@@ -146,7 +149,8 @@ final class FlowCommands {
 
   @Command(
       name = "limit",
-      description = "Replaces a provider's whole limit: an omitted part is unlimited.")
+      description =
+          "Overrides a provider's concurrency and rate. If you omit one, it is unlimited.")
   @SuppressWarnings("NullAway.Init") // picocli sets the fields
   static final class SetLimit extends Change {
 

@@ -13,6 +13,10 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
+/**
+ * The {@code fence init} command, which sets up a store and prints the Spring Boot properties for
+ * connecting to it.
+ */
 @Command(
     name = "init",
     description = {
@@ -67,7 +71,7 @@ final class InitCommand extends StoreCommand {
     } else {
       properties.forEach((name, value) -> out().println(name + "=" + value));
     }
-    return Exit.OK;
+    return ExitCode.OK;
   }
 
   private void deployWithSingleRole(RolesSql roles) throws SQLException {
@@ -97,8 +101,8 @@ final class InitCommand extends StoreCommand {
   }
 
   /**
-   * Drops the roles of a failed run. Their passwords were never printed, and a second run would not
-   * reset them.
+   * Drops the roles that this command created before it failed. They would be unusable: their
+   * passwords were never printed, and running the command again keeps existing passwords.
    */
   private void dropNewRoles(RolesSql roles) {
     for (String role : newRoles) {
@@ -112,7 +116,10 @@ final class InitCommand extends StoreCommand {
     }
   }
 
-  /** Granting to new roles would revoke the privileges of those that are in use. */
+  /**
+   * Fails if the store already has roles with another prefix. Granting privileges to the new roles
+   * would revoke them from the roles that the application is using.
+   */
   private void refuseToReplaceRoles(RolesSql roles) {
     if (roles.hasOtherOperatorThan(prefix + "_operator")) {
       throw usageError(
@@ -122,7 +129,10 @@ final class InitCommand extends StoreCommand {
     }
   }
 
-  /** An existing schema keeps its owner, such as the role that ran Flyway. */
+  /**
+   * Returns the role that will own the schema, and creates that role if necessary. An existing
+   * schema keeps its owner, such as the role that ran Flyway.
+   */
   private String prepareOwner(RolesSql roles, String runtime) throws SQLException {
     String defaultOwner = prefix + "_owner";
     String owner = RolesSql.schemaOwner(database.dataSource()).orElse(defaultOwner);
@@ -148,6 +158,10 @@ final class InitCommand extends StoreCommand {
     return owner;
   }
 
+  /**
+   * Creates a login role unless it exists, adds its credentials to the printed properties, and
+   * returns its name.
+   */
   private String createRole(RolesSql roles, String role, String propertyPrefix)
       throws SQLException {
     properties.put(propertyPrefix + ".username", role);

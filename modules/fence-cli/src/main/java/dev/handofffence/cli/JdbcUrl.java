@@ -17,7 +17,7 @@ record JdbcUrl(String address, Map<String, String> parameters) {
   /** Returns a copy with the parameter added, unless this URL already sets it. */
   JdbcUrl withDefault(String name, String value) {
     Map<String, String> all = new LinkedHashMap<>(parameters);
-    // The driver treats the ssl parameter as sslmode=verify-full.
+    // A URL with ssl=true implicitly sets sslmode=verify-full, which a default must not weaken.
     if (!name.equals("sslmode") || all.getOrDefault("ssl", "false").equals("false")) {
       all.putIfAbsent(name, URLEncoder.encode(value, StandardCharsets.UTF_8));
     }
@@ -32,7 +32,7 @@ record JdbcUrl(String address, Map<String, String> parameters) {
             .collect(Collectors.joining("&", address + "?", ""));
   }
 
-  /** Omits credentials. */
+  /** Returns the URL without the user name and passwords. */
   @Override
   public String toString() {
     Map<String, String> settings = new LinkedHashMap<>(parameters);
@@ -47,7 +47,7 @@ record JdbcUrl(String address, Map<String, String> parameters) {
         .replaceAll("(//[^:/@\\s]*:).*@", "$1***@");
   }
 
-  /** Rejects a malformed URL without echoing it. */
+  /** Parses {@code --url}. The error message omits the URL, which may contain a password. */
   static final class Converter implements ITypeConverter<JdbcUrl> {
     @Override
     public JdbcUrl convert(String text) {

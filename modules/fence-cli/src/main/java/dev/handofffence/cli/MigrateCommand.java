@@ -4,6 +4,9 @@ import dev.handofffence.store.WorkStore;
 import java.sql.SQLException;
 import picocli.CommandLine.Command;
 
+/**
+ * The {@code fence migrate} command, which applies the library's migrations as the schema owner.
+ */
 @Command(
     name = "migrate",
     description = {
@@ -14,8 +17,8 @@ final class MigrateCommand extends StoreCommand {
 
   @Override
   public Integer call() throws SQLException {
-    WorkStore.of(Owner.of(database)).deploy();
+    WorkStore.of(SchemaOwner.of(database)).deploy();
     out().println("The schema is up to date.");
-    return Exit.OK;
+    return ExitCode.OK;
   }
 }

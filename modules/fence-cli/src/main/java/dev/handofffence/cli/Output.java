@@ -16,6 +16,7 @@ final class Output {
 
   private Output() {}
 
+  /** Prints how many jobs a command changed or refused to change, and returns the exit code. */
   static int printResult(StoreCommand command, CommandResult result, boolean isDryRun) {
     Rows refused = Rows.of("count", "code", "problem", "fix");
     result
@@ -41,9 +42,9 @@ final class Output {
                           count, problem.code(), problem.message(), problem.fix()));
     }
     if (!refused.isEmpty()) {
-      return Exit.PROBLEMS_FOUND;
+      return ExitCode.PROBLEMS_FOUND;
     }
-    return result.changed() == 0 ? Exit.NO_MATCH : Exit.OK;
+    return result.changed() == 0 ? ExitCode.NO_MATCH : ExitCode.OK;
   }
 
   /** Prints the jobs of a dry run by contract, state and code. */

@@ -7,6 +7,9 @@ import java.time.Duration;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
+/**
+ * The {@code fence retention} command, which purges old jobs and keys until none are left to purge.
+ */
 @Command(
     name = "retention",
     description = {
@@ -55,6 +58,6 @@ final class RetentionCommand extends StoreCommand {
       }
     }
     Rows.of("removedWork", "removedKeys").add(removedJobs, removedKeys).printOne(out(), asJson);
-    return Exit.OK;
+    return ExitCode.OK;
   }
 }

@@ -65,7 +65,10 @@ final class RolesSql {
     return !rolesOf("operator").stream().allMatch(role::equals);
   }
 
-  /** Returns the roles that {@code durable.service_role} marks for a service. */
+  /**
+   * Returns the roles for a service, such as {@code operator}. The store records such a role by
+   * granting it a privilege on that service's column of {@code durable.service_role}.
+   */
   private List<String> rolesOf(String service) {
     return db.fetch(
             """
@@ -84,10 +87,10 @@ final class RolesSql {
             .where(field("rolname", String.class).eq(role)));
   }
 
-  /** Creates the NOLOGIN owner role and makes the current user a member. */
+  /** Creates the role that owns the schema, and lets the current user act as that role. */
   void createOwner(String role) {
     if (!exists(role)) {
-      // Citus connects to its data nodes as the owner.
+      // The owner needs LOGIN only on Citus, which connects to its data nodes as the owner.
       boolean hasCitus =
           db.fetchExists(
               table("pg_catalog.pg_extension"), field("extname", String.class).eq("citus"));
@@ -115,7 +118,7 @@ final class RolesSql {
     db.execute("drop role {0}", name(role));
   }
 
-  /** Only a hash of the password is sent to the server. */
+  /** Sets a role's password. Only a hash of the password is sent to the server. */
   void setPassword(String role, String password) throws SQLException {
     connection
         .unwrap(PGConnection.class)

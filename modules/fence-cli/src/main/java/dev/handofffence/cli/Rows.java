@@ -5,7 +5,6 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationFeature;
 import java.io.PrintWriter;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -125,16 +124,17 @@ final class Rows {
   }
 
   private static String pad(String text, int width) {
-    char[] spaces = new char[Math.max(0, width - text.length())];
-    Arrays.fill(spaces, ' ');
-    return text + new String(spaces);
+    return text + " ".repeat(Math.max(0, width - text.length()));
   }
 
   private static String text(@Nullable Object value) {
     return escape(value instanceof java.time.Duration time ? Times.text(time) : Times.text(value));
   }
 
-  /** Uses JSON escapes, so that stored text cannot control the terminal or forge a line. */
+  /**
+   * Replaces control characters with JSON escapes, so that text from the database cannot control
+   * the terminal or forge a line of output.
+   */
   static String escape(String text) {
     return UNSAFE
         .matcher(text)

@@ -8,7 +8,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Commands for recurring schedules. */
+/** The {@code fence schedule} commands, for recurring schedules. */
 @Command(
     name = "schedule",
     description = "Lists, pauses, resumes and deletes recurring schedules.",
@@ -64,10 +64,11 @@ final class ScheduleCommands {
             each.error());
       }
       rows.print(out(), asJson);
-      return Exit.OK;
+      return ExitCode.OK;
     }
   }
 
+  /** The base class of commands that change one schedule. */
   @SuppressWarnings("NullAway.Init") // picocli sets the fields
   abstract static class Change extends PreviewableCommand {
     @Parameters(paramLabel = "NAME", description = "The schedule's name.")
@@ -86,7 +87,7 @@ final class ScheduleCommands {
     @Override
     final int execute() {
       Rows.of("schedule", "changed").add(name, apply(audit.toAuditInfo())).printOne(out(), asJson);
-      return Exit.OK;
+      return ExitCode.OK;
     }
   }
 

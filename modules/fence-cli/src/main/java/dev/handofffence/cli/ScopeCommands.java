@@ -5,6 +5,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
+/** The {@code fence scopes} commands, which list and disable scopes. */
 @Command(
     name = "scopes",
     description = "Lists and disables scopes.",
@@ -29,7 +30,7 @@ final class ScopeCommands {
             scope.changeReason());
       }
       rows.print(out(), asJson);
-      return Exit.OK;
+      return ExitCode.OK;
     }
   }
 
@@ -39,7 +40,7 @@ final class ScopeCommands {
   @SuppressWarnings("NullAway.Init") // picocli sets the fields
   static final class Disable extends StoreCommand {
 
-    @Parameters(paramLabel = "NAME")
+    @Parameters(paramLabel = "NAME", description = "The scope to disable.")
     private String scope;
 
     @Mixin private AuditOptions audit;
@@ -51,11 +52,11 @@ final class ScopeCommands {
       long affected = operator().dryRun().disableScope(scope, audit.toAuditInfo());
       if (confirmation.isDryRun) {
         Rows.of("suspended", "dryRun").add(affected, true).printOne(out(), asJson);
-        return Exit.OK;
+        return ExitCode.OK;
       } else if (!confirmation.confirm(
           this,
           "Permanently disable %s and suspend %s?".formatted(scope, Confirmation.jobs(affected)))) {
-        return Exit.USAGE;
+        return ExitCode.USAGE;
       }
       long suspended = operator().disableScope(scope, audit.toAuditInfo());
       if (asJson) {
@@ -63,7 +64,7 @@ final class ScopeCommands {
       } else {
         out().printf("%s is disabled; %,d suspended%n", scope, suspended);
       }
-      return Exit.OK;
+      return ExitCode.OK;
     }
   }
 }

@@ -12,11 +12,13 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
+/** The {@code fence stats} command, which prints the same statistics as the console's overview. */
 @Command(
     name = "stats",
     description = "Shows throughput, the backlog trend, failures by cause and job counts.")
 final class StatsCommand extends StoreCommand {
 
+  /** The maximum number of error groups that {@link WorkStatistics} contains. */
   private static final int MAX_CAUSES = 100;
 
   @Option(names = "--day", description = "Covers the last 24 hours instead of the last hour.")
@@ -35,7 +37,7 @@ final class StatsCommand extends StoreCommand {
       err()
           .println(
               "No such contract. Known contracts: " + String.join(", ", statistics.contracts()));
-      return Exit.NO_MATCH;
+      return ExitCode.NO_MATCH;
     }
     Rows causes = causes(statistics);
     Rows jobs = jobs(operator);
@@ -60,7 +62,7 @@ final class StatsCommand extends StoreCommand {
     if (statistics.errors().size() == MAX_CAUSES) {
       err().println("Only the first " + MAX_CAUSES + " causes are shown.");
     }
-    return Exit.OK;
+    return ExitCode.OK;
   }
 
   private void printSummary(WorkStatistics statistics) {

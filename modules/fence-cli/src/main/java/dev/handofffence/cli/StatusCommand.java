@@ -8,6 +8,7 @@ import java.sql.SQLException;
 import java.util.List;
 import picocli.CommandLine.Command;
 
+/** The {@code fence status} command, which prints a short summary of the store. */
 @Command(name = "status", description = "Shows the store ID, the epoch, and worker and job counts.")
 final class StatusCommand extends StoreCommand {
 
@@ -46,7 +47,7 @@ final class StatusCommand extends StoreCommand {
             count(counts, WorkStatus.NEEDS_ATTENTION),
             count(counts, WorkStatus.FAILED))
         .printOne(out(), asJson);
-    return Exit.OK;
+    return ExitCode.OK;
   }
 
   private static long count(List<WorkCount> counts, WorkStatus status) {

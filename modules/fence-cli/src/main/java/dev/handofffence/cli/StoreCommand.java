@@ -41,6 +41,7 @@ abstract class StoreCommand implements Callable<Integer> {
   /** Lists jobs, and reports on standard error if the list is truncated. */
   final List<WorkView> list(FilterOptions filters, int limit, String advice) {
     WorkOperator operator = operator();
+    // Request one extra job, if the maximum allows it, to find out whether there are more.
     List<WorkView> jobs =
         operator.list(filters.filter(operator), limit > 0 && limit < MAX_ROWS ? limit + 1 : limit);
     if (jobs.size() <= limit && jobs.size() < MAX_ROWS) {
@@ -55,7 +56,7 @@ abstract class StoreCommand implements Callable<Integer> {
     if (!hasMatches) {
       err().println(filters.noMatchMessage());
     }
-    return hasMatches ? Exit.OK : Exit.NO_MATCH;
+    return hasMatches ? ExitCode.OK : ExitCode.NO_MATCH;
   }
 
   final ParameterException usageError(String message) {

@@ -24,6 +24,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
+/** The {@code fence work} commands, which inspect and change jobs. */
 @Command(
     name = "work",
     description = "Lists, retries, resolves and cancels jobs.",
@@ -213,7 +214,7 @@ final class WorkCommands {
       name = "retry",
       description = {
         "Runs ready, suspended, failed or canceled jobs again.",
-        "Without a key, canceled jobs require --state and rejected jobs require --code.",
+        "A bulk retry includes canceled jobs only with --state, and rejected jobs only with --code.",
         "The provider key does not change."
       })
   static final class Retry extends FilteredCommand {
@@ -229,7 +230,7 @@ final class WorkCommands {
     }
   }
 
-  @Command(name = "reschedule", description = "Moves the next attempt of ready jobs.")
+  @Command(name = "reschedule", description = "Changes the time of the next attempt of ready jobs.")
   @SuppressWarnings("NullAway.Init") // picocli sets the fields
   static final class Reschedule extends FilteredCommand {
 
@@ -281,7 +282,7 @@ final class WorkCommands {
       @Option(names = "--applied", description = "The effect happened. The job succeeds.")
       private boolean isApplied;
 
-      @SuppressWarnings("UnusedVariable") // required by the exclusive group
+      @SuppressWarnings("UnusedVariable") // declared so that the user must choose explicitly
       @Option(
           names = "--not-applied",
           description =

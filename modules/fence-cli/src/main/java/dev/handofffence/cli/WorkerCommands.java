@@ -6,6 +6,7 @@ import java.util.UUID;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
+/** The {@code fence workers} commands, which list, drain and resume workers. */
 @Command(
     name = "workers",
     description = "Lists, drains and resumes workers.",
@@ -35,7 +36,7 @@ final class WorkerCommands {
             worker.workerId());
       }
       rows.print(out(), asJson);
-      return Exit.OK;
+      return ExitCode.OK;
     }
 
     private static String state(WorkerView worker) {
@@ -55,6 +56,7 @@ final class WorkerCommands {
     @Parameters(paramLabel = "WORKER", description = "The worker's ID or name.")
     private String worker;
 
+    /** Records the request for a worker. Returns false if the worker has stopped. */
     abstract boolean send(UUID id);
 
     @Override
@@ -70,12 +72,12 @@ final class WorkerCommands {
       long updated = running.stream().filter(candidate -> send(candidate.workerId())).count();
       if (updated == 0) {
         err().println("No running worker has this ID or name. See fence workers list.");
-        return Exit.NO_MATCH;
+        return ExitCode.NO_MATCH;
       }
       if (!isDryRun) {
         out().println("The request takes effect at the worker's next heartbeat.");
       }
-      return Exit.OK;
+      return ExitCode.OK;
     }
   }
 

@@ -28,16 +28,16 @@ class CliSecurityTest {
 
   @BeforeAll
   static void init() {
-    assertThat(SHELL.init().exit()).isEqualTo(Exit.OK);
+    assertThat(SHELL.init().exit()).isEqualTo(ExitCode.OK);
   }
 
   @Test
   void sslModeVariable_appliesUnlessTheUrlOverridesIt() {
     environment.put("PGSSLMODE", "verify-full");
 
-    assertThat(Shell.run(environment, "stats", "--url", url).exit()).isNotEqualTo(Exit.OK);
+    assertThat(Shell.run(environment, "stats", "--url", url).exit()).isNotEqualTo(ExitCode.OK);
     assertThat(Shell.run(environment, "stats", "--url", url + "&sslmode=disable").exit())
-        .isEqualTo(Exit.OK);
+        .isEqualTo(ExitCode.OK);
   }
 
   @ParameterizedTest
@@ -53,7 +53,7 @@ class CliSecurityTest {
   void mistypedUrl_doesNotRevealThePassword(String argument) {
     Shell.Result result = SHELL.fence("init", argument.replace("ADDRESS", address));
 
-    assertThat(result.exit()).isEqualTo(Exit.USAGE);
+    assertThat(result.exit()).isEqualTo(ExitCode.USAGE);
     assertThat(result.out() + result.err()).isNotBlank().doesNotContain("hunter2");
   }
 
@@ -79,7 +79,7 @@ class CliSecurityTest {
   void failedInit_leavesNoRoleWithAnUnknownPassword(String role) {
     try (Shell shell = new Shell()) {
       shell.sql("CREATE ROLE " + role + " LOGIN CREATEDB");
-      assertThat(shell.init().exit()).isEqualTo(Exit.FAILED);
+      assertThat(shell.init().exit()).isEqualTo(ExitCode.FAILED);
       shell.sql("ALTER ROLE " + role + " NOCREATEDB");
 
       assertThat(shell.init().out().lines().filter(line -> line.contains(".password="))).hasSize(4);
@@ -109,10 +109,10 @@ class CliSecurityTest {
     assertThat(SHELL.fence(job.split(" ")).err()).contains("DUR425", "not finished");
     acme.cancel(CHARGE, "order-2");
 
-    assertThat(SHELL.fence(job.split(" ")).exit()).isEqualTo(Exit.OK);
+    assertThat(SHELL.fence(job.split(" ")).exit()).isEqualTo(ExitCode.OK);
     assertThat(SHELL.fence(scope).err()).contains("DUR425", "not disabled");
     SHELL.fence("scopes", "disable", "--yes", "acme", "--reason", "left");
     assertThat(SHELL.fence(scope).out()).containsPattern("erased +1");
-    assertThat(SHELL.fence(job.split(" ")).exit()).isEqualTo(Exit.NO_MATCH);
+    assertThat(SHELL.fence(job.split(" ")).exit()).isEqualTo(ExitCode.NO_MATCH);
   }
 }

@@ -28,7 +28,7 @@ class DoctorCommandTest {
 
   @BeforeAll
   static void init() {
-    assertThat(SHELL.init().exit()).isEqualTo(Exit.OK);
+    assertThat(SHELL.init().exit()).isEqualTo(ExitCode.OK);
   }
 
   @AfterAll
@@ -71,7 +71,7 @@ class DoctorCommandTest {
       SHELL.sql(findings.get(0).get("fix").asText().replaceFirst(";.*", ""));
     } else {
       assertThat(findings.get(0).get("fix").asText()).contains("fence migrate");
-      assertThat(SHELL.fence("migrate").exit()).isEqualTo(Exit.OK);
+      assertThat(SHELL.fence("migrate").exit()).isEqualTo(ExitCode.OK);
     }
     assertThat(findings()).isEmpty();
   }
@@ -153,7 +153,8 @@ class DoctorCommandTest {
         WorkContract.of("mail", String.class, String.class, ProviderSafety.PROVIDER_KEYED);
     WorkQueue.of(PostgresServer.shared().superuser(SHELL.database))
         .enqueueAndCommit(contract.request("mail-1", "a note"));
-    assertThat(SHELL.fence("epoch", "rotate", "--reason", "restored").exit()).isEqualTo(Exit.OK);
+    assertThat(SHELL.fence("epoch", "rotate", "--reason", "restored").exit())
+        .isEqualTo(ExitCode.OK);
 
     assertThat(findings())
         .singleElement()
@@ -178,7 +179,7 @@ class DoctorCommandTest {
     try (Shell empty = new Shell()) {
       Shell.Result result = empty.fence("doctor");
 
-      assertThat(result.exit()).isEqualTo(Exit.PROBLEMS_FOUND);
+      assertThat(result.exit()).isEqualTo(ExitCode.PROBLEMS_FOUND);
       assertThat(result.out()).contains("The durable schema is missing");
     }
   }

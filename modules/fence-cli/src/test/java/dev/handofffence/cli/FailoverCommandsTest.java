@@ -13,11 +13,11 @@ class FailoverCommandsTest {
 
   @Test
   void failover_isListedAndAcknowledged() {
-    assertThat(shell.init().exit()).isEqualTo(Exit.OK);
+    assertThat(shell.init().exit()).isEqualTo(ExitCode.OK);
     DSL.using(PostgresServer.shared().superuser(shell.database), SQLDialect.POSTGRES)
         .execute("UPDATE durable.server SET timeline = 0");
 
-    assertThat(shell.fence("failover", "configure").exit()).isEqualTo(Exit.USAGE);
+    assertThat(shell.fence("failover", "configure").exit()).isEqualTo(ExitCode.USAGE);
     run("configure --synchronous=false --sentinel=true");
     assertThat(run("list")).contains("RECOVERY", "false");
     run("acknowledge 1 --reason compared");
@@ -29,7 +29,7 @@ class FailoverCommandsTest {
 
   private String run(String arguments) {
     var result = shell.fence(("failover " + arguments).split(" "));
-    assertThat(result.exit()).as(result.toString()).isEqualTo(Exit.OK);
+    assertThat(result.exit()).as(result.toString()).isEqualTo(ExitCode.OK);
     return result.out();
   }
 }

@@ -55,7 +55,7 @@ class FenceTest {
 
   @BeforeAll
   static void init() {
-    assertThat(SHELL.init().exit()).isEqualTo(Exit.OK);
+    assertThat(SHELL.init().exit()).isEqualTo(ExitCode.OK);
   }
 
   @AfterAll
@@ -76,7 +76,7 @@ class FenceTest {
     queue.scope("globex").enqueueAndCommit(CHARGE.request("order-9", "a note"));
 
     assertThat(SHELL.fence("work", "cancel", "order-9", "--reason", "a mistake").exit())
-        .isEqualTo(Exit.USAGE);
+        .isEqualTo(ExitCode.USAGE);
     for (String scope : List.of("acme", "globex")) {
       assertThat(
               SHELL
@@ -119,7 +119,7 @@ class FenceTest {
     }
     String cancel = "work cancel order-17 --scope acme --reason mistake";
 
-    assertThat(SHELL.fence(cancel.split(" ")).exit()).isEqualTo(Exit.USAGE);
+    assertThat(SHELL.fence(cancel.split(" ")).exit()).isEqualTo(ExitCode.USAGE);
     for (String name : contracts) {
       assertThat(SHELL.fence((cancel + " --contract " + name).split(" ")).out())
           .startsWith("1 changed");
@@ -169,10 +169,10 @@ class FenceTest {
     Function<String, Shell.Result> flow =
         line -> SHELL.fence(("flow " + line + " --reason outage").split(" "));
 
-    assertThat(flow.apply("pause").exit()).isEqualTo(Exit.USAGE);
+    assertThat(flow.apply("pause").exit()).isEqualTo(ExitCode.USAGE);
     assertThat(flow.apply("pause --provider smss").err()).contains("DUR145");
     assertThat(flow.apply("pause --contract sms").out()).contains("true");
-    assertThat(flow.apply("limit --provider sms --rate 0").exit()).isEqualTo(Exit.USAGE);
+    assertThat(flow.apply("limit --provider sms --rate 0").exit()).isEqualTo(ExitCode.USAGE);
     assertThat(flow.apply("limit --provider sms --rate 5 --per 1m").exit()).isZero();
     assertThat(SHELL.fence("flow", "status").out()).contains("5 per 1 minute", "outage");
     assertThat(SHELL.fence("work", "show", "sms-1").out()).containsPattern("waiting +paused");
@@ -211,7 +211,7 @@ class FenceTest {
                 .fence(
                     "work resolve order-8 --not-applied --result ch_1 --reason checked".split(" "))
                 .exit())
-        .isEqualTo(Exit.USAGE);
+        .isEqualTo(ExitCode.USAGE);
   }
 
   @Test
@@ -224,7 +224,7 @@ class FenceTest {
     assertThat(SHELL.fence("work", "retry", "order-4711", "--reason", "again"))
         .satisfies(
             result -> {
-              assertThat(result.exit()).isEqualTo(Exit.PROBLEMS_FOUND);
+              assertThat(result.exit()).isEqualTo(ExitCode.PROBLEMS_FOUND);
               assertThat(result.out()).contains("0 changed").contains("DUR117");
             });
 
@@ -244,7 +244,7 @@ class FenceTest {
             "--actor",
             "anna");
 
-    assertThat(resolved.exit()).isEqualTo(Exit.OK);
+    assertThat(resolved.exit()).isEqualTo(ExitCode.OK);
     assertThat(SHELL.fence("work", "show", "order-4711").out())
         .contains("SUCCEEDED")
         .contains("anna")
@@ -271,17 +271,18 @@ class FenceTest {
 
     assertThat(json(SHELL.fence(dryRun)).get("changed").asInt()).isEqualTo(2);
     Shell.Result unconfirmed = SHELL.fence(retry);
-    assertThat(unconfirmed.exit()).isEqualTo(Exit.USAGE);
+    assertThat(unconfirmed.exit()).isEqualTo(ExitCode.USAGE);
     assertThat(unconfirmed.err()).contains("2 " + CHARGE.name() + " failed card_declined", "--yes");
     String[] confirmed = dryRun.clone();
     confirmed[retry.length] = "--yes";
     assertThat(json(SHELL.fence(confirmed)).get("changed").asInt()).isEqualTo(2);
 
-    assertThat(SHELL.fence("work", "list", "--state", "failed").exit()).isEqualTo(Exit.NO_MATCH);
+    assertThat(SHELL.fence("work", "list", "--state", "failed").exit())
+        .isEqualTo(ExitCode.NO_MATCH);
     assertThat(SHELL.fence("work", "cancel", "order-1", "--reason", "tidy up").exit())
-        .isEqualTo(Exit.OK);
+        .isEqualTo(ExitCode.OK);
     assertThat(SHELL.fence("work", "cancel", "order-2", "--reason", "tidy up").exit())
-        .isEqualTo(Exit.OK);
+        .isEqualTo(ExitCode.OK);
   }
 
   @Test
@@ -291,8 +292,9 @@ class FenceTest {
         .enqueueAndCommit(CHARGE.request("order-30", "a note"));
     String disable = "scopes disable closing --reason closed";
 
-    assertThat(SHELL.fence(disable.split(" ")).exit()).isEqualTo(Exit.USAGE);
-    assertThat(SHELL.fence((disable + " --dry-run --yes").split(" ")).exit()).isEqualTo(Exit.OK);
+    assertThat(SHELL.fence(disable.split(" ")).exit()).isEqualTo(ExitCode.USAGE);
+    assertThat(SHELL.fence((disable + " --dry-run --yes").split(" ")).exit())
+        .isEqualTo(ExitCode.OK);
     assertThat(
             SHELL
                 .fence(
@@ -308,7 +310,7 @@ class FenceTest {
   void partialKey_doesNotMatch() {
     Shell.Result result = SHELL.fence("work", "show", "4711");
 
-    assertThat(result.exit()).isEqualTo(Exit.NO_MATCH);
+    assertThat(result.exit()).isEqualTo(ExitCode.NO_MATCH);
     assertThat(result.err()).contains("Keys must match exactly");
   }
 
@@ -316,7 +318,7 @@ class FenceTest {
   void commandWithoutAFilter_requiresAll() {
     Shell.Result result = SHELL.fence("work", "cancel", "--reason", "a slip of the finger");
 
-    assertThat(result.exit()).isEqualTo(Exit.USAGE);
+    assertThat(result.exit()).isEqualTo(ExitCode.USAGE);
     assertThat(result.err()).contains("--all");
   }
 
@@ -330,7 +332,7 @@ class FenceTest {
           .containsEntry("spring.datasource.username", shell.prefix + "_runtime")
           .containsKeys(
               "spring.datasource.url", "spring.datasource.password", "fence.operator.password");
-      assertThat(asViewer(first, "work", "list").exit()).isEqualTo(Exit.NO_MATCH);
+      assertThat(asViewer(first, "work", "list").exit()).isEqualTo(ExitCode.NO_MATCH);
       assertThat(asViewer(first, "epoch", "rotate", "--reason", "restored").err())
           .contains("Log in as " + shell.prefix + "_owner");
       assertThat(shell.init().out()).doesNotContain("password=");
@@ -349,7 +351,7 @@ class FenceTest {
   @Test
   void init_supportsASingleRole() {
     try (Shell shell = new Shell()) {
-      assertThat(shell.fence("init", "--single-role").exit()).isEqualTo(Exit.OK);
+      assertThat(shell.fence("init", "--single-role").exit()).isEqualTo(ExitCode.OK);
       assertThat(shell.fence("status").out())
           .contains("epoch")
           .containsPattern("roles +single\n")
@@ -361,8 +363,9 @@ class FenceTest {
   @Test
   void connectionAndUsageErrors_haveDifferentExitCodes() {
     assertThat(Shell.run(Map.of("PGHOST", "localhost", "PGPORT", "1"), "status").exit())
-        .isEqualTo(Exit.STORE_UNUSABLE);
-    assertThat(Shell.run(Map.of(), "work", "list", "--state", "lost").exit()).isEqualTo(Exit.USAGE);
+        .isEqualTo(ExitCode.STORE_UNUSABLE);
+    assertThat(Shell.run(Map.of(), "work", "list", "--state", "lost").exit())
+        .isEqualTo(ExitCode.USAGE);
   }
 
   @Test
@@ -386,7 +389,7 @@ class FenceTest {
           .migrate();
       String owner = shell.environment().getOrDefault("PGUSER", "");
 
-      assertThat(shell.fence("init", "--single-role").exit()).isEqualTo(Exit.OK);
+      assertThat(shell.fence("init", "--single-role").exit()).isEqualTo(ExitCode.OK);
       assertThat(shell.fence("init", "--prefix", shell.prefix, "--application", owner).err())
           .contains("owns the schema");
       assertThat(shell.init().out()).contains("fence.operator.password=");
@@ -398,7 +401,7 @@ class FenceTest {
   void initWithAnotherPrefix_isRefused() {
     Shell.Result result = SHELL.fence("init", "--prefix", "mistyped");
 
-    assertThat(result.exit()).isEqualTo(Exit.USAGE);
+    assertThat(result.exit()).isEqualTo(ExitCode.USAGE);
     assertThat(result.err()).contains("Pass their --prefix");
   }
 

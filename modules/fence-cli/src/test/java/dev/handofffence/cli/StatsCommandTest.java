@@ -63,6 +63,6 @@ class StatsCommandTest {
             "Jobs that");
     assertThat(shell.fence("stats", "--day", "--contract", "charge-card", "--json").out())
         .contains("\"causes\"", "\"buckets\"", "SHRINKING");
-    assertThat(shell.fence("stats", "--contract", "typo").exit()).isEqualTo(Exit.NO_MATCH);
+    assertThat(shell.fence("stats", "--contract", "typo").exit()).isEqualTo(ExitCode.NO_MATCH);
   }
 }

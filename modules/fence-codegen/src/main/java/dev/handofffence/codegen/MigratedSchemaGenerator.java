@@ -67,7 +67,7 @@ public final class MigratedSchemaGenerator extends JavaGenerator {
     try {
       String inputs = inputs(base, migrations);
       if (Files.exists(inputsFile) && Files.readString(inputsFile).equals(inputs)) {
-        // Without a connection, onUnused would report every forced type as unused.
+        // The sources are up to date. Mark the forced types as used, or jOOQ would report them.
         database.getConfiguredForcedTypes().forEach(database::markUsed);
         return;
       }
@@ -82,7 +82,10 @@ public final class MigratedSchemaGenerator extends JavaGenerator {
     }
   }
 
-  /** Describes all inputs. Sources are regenerated only when this value changes. */
+  /**
+   * Returns the tool versions, the migrations and the build configuration as one string. Sources
+   * are regenerated only when this string changes.
+   */
   private static String inputs(Path base, Path migrations) throws IOException {
     StringBuilder inputs =
         new StringBuilder(Constants.FULL_VERSION)

@@ -16,7 +16,7 @@ import java.util.Locale;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** The actions on jobs, in display order. */
+/** The actions that an operator can apply to jobs, in display order. */
 enum Action {
   RETRY("Retry now", "Retry jobs"),
   RESCHEDULE("Reschedule", "Reschedule jobs"),
@@ -37,7 +37,7 @@ enum Action {
     return Arrays.stream(values()).filter(action -> action.value().equals(value)).findAny();
   }
 
-  /** Returns the form value. */
+  /** Returns the value that identifies this action in a form. */
   String value() {
     return name().toLowerCase(Locale.ROOT);
   }
@@ -75,7 +75,7 @@ enum Action {
   /** Describes what the action would do to a job. */
   String consequence(WorkView work) {
     return switch (this) {
-      case RETRY -> "The job runs again with the same provider key. " + repetition(work);
+      case RETRY -> "The job runs again with the same provider key. " + retryRisk(work);
       case RESCHEDULE -> "Moves the next attempt to the time that you enter.";
       case APPLIED -> "Marks the job as succeeded without calling the provider.";
       case NOT_APPLIED ->
@@ -91,7 +91,10 @@ enum Action {
     };
   }
 
-  /** CSS shows this field only while {@link #RESCHEDULE} is selected. */
+  /**
+   * Renders the input for the new start time. CSS shows it only while {@link #RESCHEDULE} is
+   * selected.
+   */
   static Html timeField(String value) {
     return Html.of(
         "<label class=\"run-at\">New start time (UTC)<input type=\"datetime-local\" name=\"runAt\" value=\"{}\"></label>",
@@ -111,7 +114,8 @@ enum Action {
     }
   }
 
-  private static String repetition(WorkView work) {
+  /** Tells the operator whether a retry could repeat the job's effect. */
+  private static String retryRisk(WorkView work) {
     if (work.rejected()) {
       return "The provider has rejected this key and will probably do so again.";
     } else if (!work.ambiguous()) {
@@ -121,7 +125,8 @@ enum Action {
       case PROVIDER_KEYED ->
           "The provider deduplicates repeated calls within the idempotency window.";
       case IDEMPOTENT -> "An earlier call may have succeeded, but the effect is idempotent.";
-      case RECONCILE_BEFORE_RETRY, MANUAL_RESOLUTION -> "An earlier call may have arrived.";
+      case RECONCILE_BEFORE_RETRY, MANUAL_RESOLUTION ->
+          "An earlier call may have reached the provider.";
     };
   }
 }

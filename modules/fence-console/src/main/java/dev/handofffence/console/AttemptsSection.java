@@ -14,8 +14,8 @@ import java.util.Optional;
 /**
  * Shows the attempts of a job with their handoffs and exceptions, newest first.
  *
- * @param showsMessages whether the user may read application data; others see only exception
- *     classes
+ * @param showsMessages whether to show exception messages and stack traces, which may contain
+ *     application data
  */
 record AttemptsSection(WorkDetails details, List<WorkError> errors, boolean showsMessages) {
 
@@ -74,9 +74,9 @@ record AttemptsSection(WorkDetails details, List<WorkError> errors, boolean show
   private static Html outcome(PermitState state) {
     return switch (state) {
       case ADMITTED -> Labels.status(WorkStatus.RUNNING);
-      case NO_EFFECT -> Labels.pill("no", "no effect");
-      case APPLIED -> Labels.pill("succeeded", "effect happened");
-      case UNRESOLVED -> Labels.pill("unknown", "outcome unknown");
+      case NO_EFFECT -> Labels.badge("no", "no effect");
+      case APPLIED -> Labels.badge("succeeded", "effect happened");
+      case UNRESOLVED -> Labels.badge("unknown", "ambiguous");
     };
   }
 

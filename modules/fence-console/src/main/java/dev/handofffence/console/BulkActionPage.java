@@ -19,16 +19,19 @@ import java.util.Optional;
  */
 final class BulkActionPage {
 
-  /** Each checkbox has its own name, because a request keeps one value per name. */
+  /**
+   * The prefix of the checkbox names, followed by the job ID. The names must differ because {@link
+   * ConsoleRequest} keeps only one value per name.
+   */
   private static final String ROW_FIELD_PREFIX = "row.";
 
   private final PageContext context;
-  private final Selection selection;
+  private final SearchCriteria criteria;
   private final String runAt;
 
   BulkActionPage(PageContext context) {
     this.context = context;
-    this.selection = Selection.of(context.request());
+    this.criteria = SearchCriteria.of(context.request());
     this.runAt = context.field("runAt");
   }
 
@@ -73,21 +76,30 @@ final class BulkActionPage {
         </form>
         """,
         context.path("/work"),
-        selection.hidden(),
+        criteria.hidden(),
         context.token(subject()),
         actions,
         Action.timeField(""),
-        selection.isEmpty() ? Html.EMPTY : Html.of("<button>Preview all matches</button>"));
+        criteria.isEmpty() ? Html.EMPTY : Html.of("<button>Preview all matches</button>"));
   }
 
+  /** Returns the text that the token of the preview form signs. See {@link FormTokens}. */
   private String subject() {
-    return "many " + selection.query();
+    return "preview " + criteria.query();
   }
 
+  /**
+   * Returns the text that the token of the confirmation form signs, so that it confirms only the
+   * previewed action and jobs.
+   */
   private String subject(Action action, String jobs) {
-    return "confirm " + selection.query() + " " + action.value() + " " + runAt + " " + jobs;
+    return "confirm " + criteria.query() + " " + action.value() + " " + runAt + " " + jobs;
   }
 
+  /**
+   * Handles both forms. The first requests a preview. The second confirms the preview, and carries
+   * its jobs in the {@code jobs} field.
+   */
   ConsoleResponse submit() {
     ConsoleRequest request = context.request();
     Optional<Action> action = request.parameter("action").flatMap(Action::of);
@@ -96,9 +108,9 @@ final class BulkActionPage {
         || !context
             .tokens()
             .isValid(request, jobs.isPresent() ? subject(action.get(), jobs.get()) : subject())) {
-      return Messages.of(request, 403, Messages.STALE_FORM);
+      return ErrorPage.of(request, 403, ErrorPage.STALE_FORM);
     } else if (action.get().lacksTime(runAt)) {
-      return Messages.of(request, 400, Messages.TIME_REQUIRED);
+      return ErrorPage.of(request, 400, ErrorPage.TIME_REQUIRED);
     }
     AuditInfo audit = context.audit();
     WorkOperator operator = context.operator();
@@ -107,9 +119,9 @@ final class BulkActionPage {
       return resultPage(action.get().execute(operator, previewed, null, runAt, audit));
     }
     WorkFilter filter =
-        selection.isEmpty() || request.parameter("rows").isPresent()
+        criteria.isEmpty() || request.parameter("rows").isPresent()
             ? WorkFilter.exactly(selectedRows())
-            : selection.filter(operator);
+            : criteria.filter(operator);
     if (filter.jobs().filter(List::isEmpty).isPresent()) {
       return context.page(
           400,
@@ -140,12 +152,12 @@ final class BulkActionPage {
                 </form>
                 """,
             context.path("/work"),
-            selection.hidden(),
+            criteria.hidden(),
             context.token(subject(action, jobs)),
             runAt,
             jobs,
             action.value(),
-            context.request().parameter("reason").orElse(""),
+            context.field("reason"),
             action.bulkLabel());
   }
 
@@ -168,9 +180,9 @@ final class BulkActionPage {
             {}{}""",
             action.bulkLabel(),
             Labels.count(result.changed(), "job would change", "jobs would change"),
-            selection.describe(),
+            criteria.describe(),
             action == Action.RESCHEDULE ? Layout.fact("New start time (UTC)", runAt) : Html.EMPTY,
-            context.request().parameter("reason").orElse(""),
+            context.field("reason"),
             counts,
             confirmation(action, PreviewedJobs.encode(result.preview().jobs())),
             refused(result),
@@ -190,12 +202,10 @@ final class BulkActionPage {
 
   private Html backLink() {
     return Html.of(
-        "<p><a href=\"{}?{}\">Back to the search</a></p>",
-        context.path("/work"),
-        selection.query());
+        "<p><a href=\"{}?{}\">Back to the search</a></p>", context.path("/work"), criteria.query());
   }
 
-  /** Renders the refused jobs by problem. */
+  /** Renders how many jobs a command refused to change, with one row per reason. */
   static Html refused(CommandResult result) {
     if (result.refused().isEmpty()) {
       return Html.EMPTY;

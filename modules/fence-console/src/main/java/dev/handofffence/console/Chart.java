@@ -11,7 +11,10 @@ import java.util.function.Function;
 import java.util.function.ToLongFunction;
 import java.util.stream.IntStream;
 
-/** A stacked bar chart. The SVG stretches to any width, so its labels are HTML. */
+/**
+ * A stacked bar chart with one bar per time interval. The SVG stretches to any width, which would
+ * distort text, so the labels are HTML elements outside it.
+ */
 record Chart(List<Bucket> buckets, List<Series> series) {
 
   static final DateTimeFormatter TIME =

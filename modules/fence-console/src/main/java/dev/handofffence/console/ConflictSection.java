@@ -5,7 +5,9 @@ import dev.handofffence.operator.WorkDetails;
 import java.util.List;
 import java.util.Map;
 
-/** Shows and acknowledges the open conflicts of a job. */
+/**
+ * The part of the job page that shows unacknowledged conflicts, each with a form to acknowledge it.
+ */
 final class ConflictSection {
 
   private final PageContext context;
@@ -51,6 +53,7 @@ final class ConflictSection {
             Html.button("acknowledge", "Acknowledge")));
   }
 
+  /** Returns the text that the form's token signs, so that it is valid only for this conflict. */
   private static String subject(WorkConflict conflict) {
     return subject(conflict.work().workId(), conflict.number());
   }

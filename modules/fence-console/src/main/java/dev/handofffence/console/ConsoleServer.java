@@ -30,6 +30,11 @@ public final class ConsoleServer implements AutoCloseable {
   private static final Duration IO_TIMEOUT = Duration.ofSeconds(10);
   private static final Pattern LOCALHOST_OR_ADDRESS =
       Pattern.compile("localhost|\\d+(\\.\\d+){3}|\\[[0-9a-f:.]+]");
+
+  /**
+   * The maximum size of a request body. It fits the longest list of previewed jobs after URL
+   * encoding.
+   */
   private static final int MAX_FORM_BYTES = 4 * PreviewedJobs.MAX_LENGTH;
 
   private final HttpServer server;

@@ -57,7 +57,7 @@ final class ContractsPage {
               : Html.of(
                   "<a href=\"{}?{}\">{}</a>",
                   context.path("/work"),
-                  Selection.of(contract, state, "").query(),
+                  SearchCriteria.of(contract, state, "").query(),
                   Labels.count(number)));
     }
     return cells;

@@ -15,11 +15,14 @@ import java.util.Set;
  * The top of the job page: whether the effect happened, the job's status, and its IDs at the
  * provider.
  *
- * @param content empty if the user may not read it
+ * @param flow the pause, limit, hold or circuit breaker that delays the job, if any
+ * @param content the payload and result, or empty if the user may not read them
  */
 record EffectSection(WorkDetails details, Optional<FlowWait> flow, Optional<WorkContent> content) {
 
-  /** A longer result is shown only with the payload. */
+  /**
+   * The longest result shown in this section. Longer results appear only in the payload section.
+   */
   private static final int MAX_RESULT_BYTES = 200;
 
   Html render() {
@@ -64,7 +67,7 @@ record EffectSection(WorkDetails details, Optional<FlowWait> flow, Optional<Work
       case YES ->
           state == WorkState.SUCCEEDED
               ? "The effect is confirmed."
-              : "The effect was confirmed by an outcome that the job's state does not reflect.";
+              : "The effect is confirmed, although the job is not marked as succeeded.";
       case NO ->
           state.isTerminal()
               ? "The job finished without an effect."

@@ -11,6 +11,8 @@ import java.util.Map;
 final class FailingCallsPage {
 
   private static final int LIMIT = 100;
+
+  /** The prefix of the text that the form's token signs. See {@link FormTokens}. */
   private static final String SUBJECT = "calls ";
 
   private final PageContext context;
@@ -24,9 +26,9 @@ final class FailingCallsPage {
   }
 
   private ConsoleResponse show(Html notice) {
-    Selection selection = Selection.of(context.request());
+    SearchCriteria criteria = SearchCriteria.of(context.request());
     List<FailingCall> calls =
-        context.operator().failingCalls(selection.filter(context.operator()), LIMIT + 1);
+        context.operator().failingCalls(criteria.filter(context.operator()), LIMIT + 1);
     return context.page(
         "/attention",
         "Callbacks and reconcilers",
@@ -35,7 +37,7 @@ final class FailingCallsPage {
             notice,
             calls.isEmpty()
                 ? Layout.notice("plain", "No matching callback or reconciler is failing.")
-                : section(selection, calls)));
+                : section(criteria, calls)));
   }
 
   /** Renders the failing call of a job, if it has one. */
@@ -46,10 +48,10 @@ final class FailingCallsPage {
             .failingCalls(WorkFilter.byId(work.workId()).withScope(work.scope()), LIMIT);
     return calls.isEmpty()
         ? Html.EMPTY
-        : section(new Selection(Map.of(Selection.KEY, work.workId().toString())), calls);
+        : section(new SearchCriteria(Map.of(SearchCriteria.KEY, work.workId().toString())), calls);
   }
 
-  private Html section(Selection selection, List<FailingCall> calls) {
+  private Html section(SearchCriteria criteria, List<FailingCall> calls) {
     return Html.of(
         """
     <section class="alert"><h2>Failing calls</h2>
@@ -65,8 +67,8 @@ final class FailingCallsPage {
             calls.stream().limit(LIMIT).map(this::row).toList()),
         context.form(
             "/calls",
-            SUBJECT + selection.query(),
-            selection.hidden(),
+            SUBJECT + criteria.query(),
+            criteria.hidden(),
             Html.button("retry", "Retry now")));
   }
 
@@ -81,12 +83,12 @@ final class FailingCallsPage {
   }
 
   ConsoleResponse submit() {
-    Selection selection = Selection.of(context.request());
+    SearchCriteria criteria = SearchCriteria.of(context.request());
     return context.ifSigned(
-        SUBJECT + selection.query(),
+        SUBJECT + criteria.query(),
         () -> {
           CommandResult result =
-              context.operator().retryCalls(selection.filter(context.operator()), context.audit());
+              context.operator().retryCalls(criteria.filter(context.operator()), context.audit());
           return show(
               Html.of(
                   "{}{}",

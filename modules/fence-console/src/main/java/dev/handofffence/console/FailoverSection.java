@@ -4,9 +4,10 @@ import dev.handofffence.operator.FailoverView;
 import dev.handofffence.operator.WorkStatus;
 import java.util.List;
 
-/** Lists detected failovers and restores, and records their review. */
+/** The part of the Store page that lists failovers and restores, with forms to acknowledge them. */
 final class FailoverSection {
 
+  /** The prefix of the text that the form's token signs. See {@link FormTokens}. */
   private static final String SUBJECT = "failover ";
 
   private final PageContext context;
@@ -55,7 +56,7 @@ final class FailoverSection {
     <input type="hidden" name="failover" value="{}">
     <fieldset><legend>Could the database have lost commits?</legend>
     <label class="choice"><input type="radio" name="loss" value="possible" required>
-    <strong>Possibly</strong><span>The outcomes of the affected jobs stay unknown.</span></label>
+    <strong>Possibly</strong><span>The outcomes of the affected jobs stay ambiguous.</span></label>
     <label class="choice"><input type="radio" name="loss" value="none" required>
     <strong>Nothing was lost</strong><span>The affected jobs continue. If commits were lost, they can repeat their effects.</span></label>
     </fieldset>

@@ -34,6 +34,7 @@ public final class FenceConsole {
 
   private static final Logger LOG = LoggerFactory.getLogger(FenceConsole.class);
   private static final int SECRET_BYTES = 32;
+  private static final String INSUFFICIENT_PRIVILEGE = "42501";
 
   private final DataSource operator;
   private final DataSource viewer;
@@ -97,19 +98,19 @@ public final class FenceConsole {
       return switch (request.method()) {
         case "GET", "HEAD" -> get(request);
         case "POST" -> post(request);
-        default -> Messages.of(request, 405, "Method not allowed.");
+        default -> ErrorPage.of(request, 405, "Method not allowed.");
       };
     } catch (FenceException e) {
       LOG.warn("Console request failed with {}", e.problem().code());
-      return Messages.of(request, Messages.status(e.problem()), String.valueOf(e.getMessage()));
+      return ErrorPage.of(request, ErrorPage.status(e.problem()), String.valueOf(e.getMessage()));
     } catch (DataAccessException e) {
       LOG.warn("Console request failed with SQLSTATE {}", e.sqlState());
-      return e.sqlState().equals("42501")
-          ? Messages.of(
+      return e.sqlState().equals(INSUFFICIENT_PRIVILEGE)
+          ? ErrorPage.of(
               request,
               403,
               "The database role lacks the required privileges. Configure the console with the operator role.")
-          : Messages.of(request, 500, "The query failed with SQLSTATE " + e.sqlState() + ".");
+          : ErrorPage.of(request, 500, "The query failed with SQLSTATE " + e.sqlState() + ".");
     }
   }
 
@@ -131,15 +132,15 @@ public final class FenceConsole {
       case "/store" -> new StorePage(context).show();
       case "/console.css" -> asset("text/css; charset=utf-8", "console.css");
       case "/icon.svg" -> asset("image/svg+xml", "icon.svg");
-      default -> Messages.of(request, 404, "Page not found.");
+      default -> ErrorPage.of(request, 404, "Page not found.");
     };
   }
 
   private ConsoleResponse post(ConsoleRequest request) {
     if (isFromAnotherSite(request)) {
-      return Messages.of(request, 403, "Cross-site form submissions are not allowed.");
+      return ErrorPage.of(request, 403, "Cross-site form submissions are not allowed.");
     } else if (!request.user().has(Permission.OPERATE)) {
-      return Messages.of(request, 403, "You have read-only access.");
+      return ErrorPage.of(request, 403, "You have read-only access.");
     }
     PageContext context = context(request);
     String path = request.path();
@@ -155,7 +156,7 @@ public final class FenceConsole {
       case "/conflicts" -> new ConflictSection(context).submit();
       case "/calls" -> new FailingCallsPage(context).submit();
       case "/providers" -> new ProvidersPage(context).submit();
-      default -> Messages.of(request, 404, "Page not found.");
+      default -> ErrorPage.of(request, 404, "Page not found.");
     };
   }
 

@@ -13,8 +13,10 @@ import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * Signs forms for one user and subject. Each form has its own command ID, so submitting it twice
- * applies the action once.
+ * Creates and verifies the CSRF tokens of forms. A token signs the user's name and a subject, which
+ * is a string that identifies what the form acts on, such as a job and its revision.
+ *
+ * <p>Each form also gets its own command ID, so submitting it twice applies the action once.
  */
 final class FormTokens {
 
@@ -32,7 +34,7 @@ final class FormTokens {
   /**
    * Returns the hidden fields of a form.
    *
-   * @param subject identifies the jobs or worker that the form acts on
+   * @param subject identifies what the form acts on
    */
   Html fields(ConsoleUser user, String subject) {
     String commandId = UUID.randomUUID().toString();

@@ -21,13 +21,15 @@ final class Labels {
   private static final DateTimeFormatter TIMESTAMP =
       DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss", Locale.ROOT).withZone(ZoneOffset.UTC);
 
+  /** A maximum of this many attempts or more is displayed as no maximum. */
   private static final int UNLIMITED_ATTEMPTS = 1_000;
+
   private static final int MAX_KEY_LENGTH = 36;
 
   private Labels() {}
 
   static Html status(WorkStatus status) {
-    return pill(lower(status), lower(status).replace('_', ' '));
+    return badge(lower(status), lower(status).replace('_', ' '));
   }
 
   static Html explanation(Explanation explanation) {
@@ -61,7 +63,8 @@ final class Labels {
     };
   }
 
-  static Html pill(String kind, String text) {
+  /** Renders a colored label. {@code kind} is the CSS class that selects the color. */
+  static Html badge(String kind, String text) {
     return Html.of("<span class=\"state {}\">{}</span>", kind, text);
   }
 

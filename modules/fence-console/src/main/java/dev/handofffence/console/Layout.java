@@ -97,6 +97,10 @@ final class Layout {
     return Html.of("<dt>{}</dt><dd>{}</dd>\n", name, value);
   }
 
+  /**
+   * Renders a message box. {@code kind} is a CSS class, such as {@code good}, {@code bad} or {@code
+   * plain}.
+   */
   static Html notice(String kind, Object text) {
     return Html.of("<p class=\"notice {}\" role=\"status\">{}</p>\n", kind, text);
   }

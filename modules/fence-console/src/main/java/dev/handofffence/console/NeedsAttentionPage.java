@@ -58,7 +58,7 @@ final class NeedsAttentionPage {
     addJobs(
         FAILED,
         Html.of(
-            "After an outage, retry the {}. A bulk retry skips the provider's rejections.",
+            "After an outage, retry the {}. A bulk retry skips jobs that the provider rejected.",
             context.link("/work?state=failed&since=hour", "failures of the last hour")),
         counts.stream().filter(count -> count.status() == WorkStatus.FAILED));
     return context.page(
@@ -89,7 +89,8 @@ final class NeedsAttentionPage {
         count.code().map(Labels::reason).orElse(Labels.status(count.status())),
         context.link(
             "/work?"
-                + Selection.of(count.contract(), count.status(), count.code().orElse("")).query(),
+                + SearchCriteria.of(count.contract(), count.status(), count.code().orElse(""))
+                    .query(),
             Labels.count(count.count(), "job", "jobs")),
         Labels.duration(count.status() == WorkStatus.RETRYING ? count.failingFor() : count.age()));
   }
@@ -129,14 +130,7 @@ final class NeedsAttentionPage {
   private void addPausesAndHolds() {
     List<List<Object>> rows = new ArrayList<>();
     for (PauseView pause : context.operator().pauses()) {
-      rows.add(
-          List.of(
-              ProvidersPage.name(pause.target()),
-              Html.of(
-                  "Paused by {} at {}: {}",
-                  pause.actor(),
-                  Labels.timestamp(pause.pausedAt()),
-                  pause.reason())));
+      rows.add(List.of(ProvidersPage.name(pause.target()), ProvidersPage.describe(pause)));
     }
     context.operator().providers().stream()
         .filter(ProvidersPage::isHeld)
@@ -181,7 +175,7 @@ final class NeedsAttentionPage {
                 worker ->
                     List.<Object>of(
                         context.link("/workers", worker.displayName()),
-                        WorkersPage.pill(worker),
+                        WorkersPage.badge(worker),
                         Labels.duration(worker.sinceHeartbeat())))
             .toList();
     addSection(
@@ -198,7 +192,7 @@ final class NeedsAttentionPage {
               Html.of(
                   "{} {}",
                   title,
-                  Labels.pill(title.equals(FAILED) ? "plain" : "urgent", Labels.count(count))),
+                  Labels.badge(title.equals(FAILED) ? "plain" : "urgent", Labels.count(count))),
               Html.of("<p>{}</p>{}", advice, table)));
     }
   }

@@ -15,7 +15,10 @@ import java.util.Map;
 final class OverviewPage {
 
   private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(30);
+
+  /** The maximum number of error groups that {@link WorkStatistics} contains. */
   private static final int MAX_CAUSES = 100;
+
   private static final List<WorkStatus> STATUSES =
       List.of(
           WorkStatus.SCHEDULED,
@@ -31,11 +34,10 @@ final class OverviewPage {
   private final boolean refreshes;
 
   OverviewPage(PageContext context) {
-    ConsoleRequest request = context.request();
     this.context = context;
-    this.contract = request.parameter("contract").orElse("");
-    this.period = request.parameter("period").orElse("").equals("day") ? Period.DAY : Period.HOUR;
-    this.refreshes = !request.parameter("refresh").orElse("").equals("off");
+    this.contract = context.field("contract");
+    this.period = context.field("period").equals("day") ? Period.DAY : Period.HOUR;
+    this.refreshes = !context.field("refresh").equals("off");
   }
 
   ConsoleResponse show() {
@@ -44,7 +46,7 @@ final class OverviewPage {
             ? context.operator().statistics(period)
             : context.operator().statistics(period, contract);
     if (!contract.isEmpty() && !statistics.contracts().contains(contract)) {
-      return Messages.of(context.request(), 404, "Contract not found.");
+      return ErrorPage.of(context.request(), 404, "Contract not found.");
     }
     OverviewCharts charts = new OverviewCharts(statistics);
     ConsoleResponse page =
@@ -67,6 +69,7 @@ final class OverviewPage {
     return "/work?state=" + Labels.lower(status) + parameter("contract", contract);
   }
 
+  /** Formats an additional query parameter, or returns an empty string for an empty value. */
   static String parameter(String name, String value) {
     return value.isEmpty()
         ? ""
@@ -121,7 +124,7 @@ final class OverviewPage {
         count > 0 && status == WorkStatus.NEEDS_ATTENTION ? "caution" : "",
         context.path(jobs(contract, status)),
         Labels.count(count),
-        Labels.capitalized(status).replace('_', ' '));
+        Labels.capitalized(status));
   }
 
   private Html causes(WorkStatistics statistics) {
@@ -143,7 +146,7 @@ final class OverviewPage {
     return List.of(
         Html.of(
             "{} {}{}",
-            group.declined() ? Labels.pill("plain", "declined") : Labels.pill("failed", "error"),
+            group.declined() ? Labels.badge("plain", "declined") : Labels.badge("failed", "error"),
             group.code(),
             group.exceptionClass().map(name -> Html.of("<small>{}</small>", name))),
         Html.of(

@@ -7,7 +7,10 @@ import dev.handofffence.operator.WorkView;
 import dev.handofffence.store.WorkStore;
 import java.util.function.Supplier;
 
-/** A request, with database access through the role that matches the user's permissions. */
+/**
+ * What every page needs to handle a request: the request itself, database access, and helpers for
+ * links and forms. The database role depends on the user's permissions.
+ */
 record PageContext(
     ConsoleRequest request, WorkOperator operator, WorkStore store, FormTokens tokens) {
 
@@ -20,7 +23,12 @@ record PageContext(
     return request.basePath() + relativePath;
   }
 
-  /** Returns the hidden CSRF fields of a form. */
+  /**
+   * Returns the hidden CSRF fields of a form.
+   *
+   * @param subject identifies what the form acts on, such as a job. The token is valid only for
+   *     this subject.
+   */
   Html token(String subject) {
     return Html.of(
         "{}{}", tokens.fields(request.user(), subject), Html.hidden(request.formFields()));
@@ -49,11 +57,14 @@ record PageContext(
         : Html.EMPTY;
   }
 
-  /** Handles a form if it was signed for the subject. */
+  /**
+   * Runs the handler if the submitted token is valid for the subject. Otherwise responds with
+   * status 403.
+   */
   ConsoleResponse ifSigned(String subject, Supplier<ConsoleResponse> handler) {
     return tokens.isValid(request, subject)
         ? handler.get()
-        : Messages.of(request, 403, Messages.STALE_FORM);
+        : ErrorPage.of(request, 403, ErrorPage.STALE_FORM);
   }
 
   /** Returns a request parameter, or an empty string. */
@@ -62,9 +73,9 @@ record PageContext(
   }
 
   AuditInfo audit() {
-    return AuditInfo.reason(request.parameter("reason").orElse(""))
+    return AuditInfo.reason(field("reason"))
         .actor(request.user().name())
-        .commandId(request.parameter("commandId").orElse(""));
+        .commandId(field("commandId"));
   }
 
   ConsoleResponse page(String tab, String title, Html content) {

@@ -10,13 +10,16 @@ import java.util.UUID;
 import java.util.regex.Pattern;
 
 /**
- * Carries the previewed jobs in a form field, so that any console instance can accept the
- * confirmation. The format is {@code id*revision*scope}, separated by spaces. A repeated scope is
- * left empty.
+ * Encodes the jobs of a bulk action's preview in a form field, so that any console instance can
+ * process the confirmation. Each job is written as {@code id*revision*scope}, and jobs are
+ * separated by spaces. The scope is omitted if it equals that of the previous job.
  */
 final class PreviewedJobs {
 
-  /** Keeps the form below common limits for request bodies. */
+  /**
+   * The maximum number of characters in the field. It keeps the form below common size limits for
+   * request bodies.
+   */
   static final int MAX_LENGTH = 500_000;
 
   private static final Pattern JOB =

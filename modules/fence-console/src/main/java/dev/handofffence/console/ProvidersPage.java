@@ -45,16 +45,7 @@ final class ProvidersPage {
     List<PauseView> pauses = context.operator().pauses();
     List<ProviderView> providers = providers(pauses);
     List<Html> parts = new ArrayList<>(List.of(notice));
-    pauses.forEach(
-        pause ->
-            parts.add(
-                resumeSection(
-                    pause.target(),
-                    Html.of(
-                        "Paused by {} at {}: {}",
-                        pause.actor(),
-                        Labels.timestamp(pause.pausedAt()),
-                        pause.reason()))));
+    pauses.forEach(pause -> parts.add(resumeSection(pause.target(), describe(pause))));
     providers.stream()
         .filter(ProvidersPage::isHeld)
         .forEach(provider -> parts.add(resumeSection(provider.target(), state(provider))));
@@ -74,7 +65,10 @@ final class ProvidersPage {
     return context.page(status, PATH, "Providers", Html.of("{}", parts));
   }
 
-  /** Includes each contract without a declared provider, which is its own provider. */
+  /**
+   * Returns all providers, sorted by name. A contract that declares no provider is listed as a
+   * provider with the contract's name.
+   */
   private List<ProviderView> providers(List<PauseView> pauses) {
     WorkOperator operator = context.operator();
     List<ProviderView> providers = new ArrayList<>(operator.providers());
@@ -106,7 +100,7 @@ final class ProvidersPage {
     return providers;
   }
 
-  /** Whether the circuit is open or the provider has requested a delay. */
+  /** Whether the circuit breaker is open or the provider has requested a delay. */
   static boolean isHeld(ProviderView provider) {
     return provider
         .waiting()
@@ -114,6 +108,14 @@ final class ProvidersPage {
         .filter(
             reason -> reason == FlowWait.Reason.CIRCUIT_OPEN || reason == FlowWait.Reason.THROTTLED)
         .isPresent();
+  }
+
+  static Html describe(PauseView pause) {
+    return Html.of(
+        "Paused by {} at {}: {}",
+        pause.actor(),
+        Labels.timestamp(pause.pausedAt()),
+        pause.reason());
   }
 
   static String name(FlowTarget target) {
@@ -134,7 +136,7 @@ final class ProvidersPage {
         .waiting()
         .map(Explanation::of)
         .map(Labels::explanation)
-        .orElse(Labels.pill("succeeded", "active"));
+        .orElse(Labels.badge("succeeded", "active"));
   }
 
   private static List<Object> row(ProviderView provider) {
@@ -179,7 +181,7 @@ final class ProvidersPage {
     return Layout.section(
         "Pause",
         Html.of(
-            "<p>Workers claim no more jobs until you resume. Claimed attempts finish, and waiting uses no retries.</p>{}",
+            "<p>Workers claim no more jobs until you resume. Running attempts finish. Waiting jobs do not use up their retries.</p>{}",
             context.form(PATH, PATH, fields, Html.button("pause", "Pause"))));
   }
 
@@ -198,7 +200,7 @@ final class ProvidersPage {
     return Layout.section(
         "Override a limit",
         Html.of(
-            "<p>An override replaces both declared limits and survives deployments.</p>{}",
+            "<p>An override replaces both the concurrency and the rate that the application declares. It stays in effect after a deployment.</p>{}",
             context.form(
                 PATH,
                 PATH,
@@ -222,7 +224,8 @@ final class ProvidersPage {
             return show(200, Layout.notice("good", execute()));
           } catch (FenceException e) {
             return show(
-                Messages.status(e.problem()), Layout.notice("bad", String.valueOf(e.getMessage())));
+                ErrorPage.status(e.problem()),
+                Layout.notice("bad", String.valueOf(e.getMessage())));
           }
         });
   }

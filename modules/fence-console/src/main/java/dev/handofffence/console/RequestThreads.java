@@ -13,8 +13,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Runs HTTP exchanges with an I/O timeout, which the JDK's server offers only as a JVM-wide system
- * property. Interrupting a thread that is blocked on a client closes that connection.
+ * The thread pool of {@link ConsoleServer}. It disconnects slow clients: when a thread has waited
+ * too long for network I/O, a timer interrupts it, which closes the connection. The JDK's HTTP
+ * server has its own timeouts, but they can only be set for the whole JVM.
  */
 final class RequestThreads implements Executor, AutoCloseable {
   private static final int MAX_EXCHANGES = 256;
@@ -66,7 +67,8 @@ final class RequestThreads implements Executor, AutoCloseable {
 
   private synchronized void stopTimeout() {
     deadlines.remove(Thread.currentThread());
-    Thread.interrupted(); // a timeout that came after the I/O must not affect the handler
+    // Clear any interrupt that arrived after the I/O finished, so that it cannot abort the handler.
+    Thread.interrupted();
   }
 
   private synchronized void interruptOverdue() {

@@ -83,13 +83,13 @@ final class SchedulesPage {
 
   private static Html status(ScheduleView schedule) {
     return switch (schedule.status()) {
-      case ACTIVE -> Labels.pill("succeeded", "active");
-      case PAUSED -> Labels.pill("canceled", "paused");
+      case ACTIVE -> Labels.badge("succeeded", "active");
+      case PAUSED -> Labels.badge("canceled", "paused");
       case OVERDUE ->
           Html.of(
-              "{} No worker is firing it. Delete it if it was removed from the code.",
-              Labels.pill("failed", "overdue"));
-      case FAILING -> Html.of("{} {}", Labels.pill("failed", "failing"), schedule.error());
+              "{} No worker is enqueueing its jobs. Delete the schedule if it was removed from the code.",
+              Labels.badge("failed", "overdue"));
+      case FAILING -> Html.of("{} {}", Labels.badge("failed", "failing"), schedule.error());
     };
   }
 

@@ -15,10 +15,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** The job search. */
+/** The Jobs page: a search form, the matching jobs, and the form for bulk actions. */
 final class SearchPage {
 
-  /** Kept small because each listed job reads about 20 database pages. */
+  /**
+   * The number of jobs shown at first. It is small because PostgreSQL reads about 20 pages for each
+   * listed job.
+   */
   private static final int DEFAULT_LIMIT = 25;
 
   private static final int MAX_LIMIT = 1_000;
@@ -28,15 +31,18 @@ final class SearchPage {
       List.of("Key", "Contract", "State", "Details", "Attempt", "Changed");
 
   private final PageContext context;
-  private final Selection selection;
+  private final SearchCriteria criteria;
   private final int limit;
 
-  /** Flow control is the same for all jobs of a contract and scope. */
+  /**
+   * Caches the reason why flow control delays a job. The key is the contract name and the scope,
+   * because all jobs that share them have the same reason.
+   */
   private final Map<List<String>, Optional<FlowWait>> waits = new HashMap<>();
 
   SearchPage(PageContext context) {
     this.context = context;
-    this.selection = Selection.of(context.request());
+    this.criteria = SearchCriteria.of(context.request());
     this.limit = context.request().parameter(MORE).isPresent() ? MAX_LIMIT : DEFAULT_LIMIT;
   }
 
@@ -44,7 +50,7 @@ final class SearchPage {
     WorkFilter filter;
     List<WorkView> matches;
     try {
-      filter = selection.filter(context.operator());
+      filter = criteria.filter(context.operator());
       matches = context.operator().list(filter, limit);
     } catch (FenceException e) {
       if (e.problem() != Problem.INVALID_REQUEST) {
@@ -86,11 +92,11 @@ final class SearchPage {
         </form>
         """,
         context.path("/work"),
-        selection.get(Selection.KEY),
-        selection.get(Selection.SCOPE),
-        selection.get(Selection.CONTRACT),
-        selection.get(Selection.STATE),
-        selection.get(Selection.CODE),
+        criteria.get(SearchCriteria.KEY),
+        criteria.get(SearchCriteria.SCOPE),
+        criteria.get(SearchCriteria.CONTRACT),
+        criteria.get(SearchCriteria.STATE),
+        criteria.get(SearchCriteria.CODE),
         periods());
   }
 
@@ -107,16 +113,16 @@ final class SearchPage {
     return Html.of(
         "<a href=\"{}?{}\"{}>{}</a>",
         context.path("/work"),
-        selection.with(Selection.STATE, value).query(),
-        value.equalsIgnoreCase(selection.get(Selection.STATE))
+        criteria.with(SearchCriteria.STATE, value).query(),
+        value.equalsIgnoreCase(criteria.get(SearchCriteria.STATE))
             ? Html.of(" aria-current=\"true\"")
             : Html.EMPTY,
         label);
   }
 
   private List<Html> periods() {
-    String selected = selection.get(Selection.SINCE);
-    return Stream.concat(Stream.of(""), Selection.PERIODS.keySet().stream())
+    String selected = criteria.get(SearchCriteria.SINCE);
+    return Stream.concat(Stream.of(""), SearchCriteria.PERIODS.keySet().stream())
         .map(
             value ->
                 Html.of(
@@ -146,7 +152,7 @@ final class SearchPage {
     } else if (limit == MAX_LIMIT) {
       return Html.of("The newest {} matches", MAX_LIMIT);
     }
-    String showAllUrl = context.path("/work") + "?" + selection.query() + "&" + MORE + "=1";
+    String showAllUrl = context.path("/work") + "?" + criteria.query() + "&" + MORE + "=1";
     return Html.of(
         "The newest {} matches (<a href=\"{}\">show up to {}</a>)",
         DEFAULT_LIMIT,

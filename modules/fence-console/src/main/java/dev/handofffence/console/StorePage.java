@@ -45,13 +45,16 @@ final class StorePage {
             """,
             notice,
             new FailoverSection(context).render(),
-            suspendedJobs > 0 ? release(suspendedJobs) : Html.EMPTY,
+            suspendedJobs > 0 ? releaseSection(suspendedJobs) : Html.EMPTY,
             diagnostics(),
             context.store().storeId(),
             context.store().epoch().map(UUID::toString).orElse("none")));
   }
 
-  /** Runs on request only, because the integrity check reads every job. */
+  /**
+   * Renders the diagnostics, or a button that runs them. They run only on request because they read
+   * every job.
+   */
   private Html diagnostics() {
     if (context.field("diagnose").isEmpty()) {
       return Html.of(
@@ -72,7 +75,7 @@ final class StorePage {
     return Html.of("<li>{}<br><code>{}</code></li>\n", finding.message(), finding.fix());
   }
 
-  private Html release(long suspendedJobs) {
+  private Html releaseSection(long suspendedJobs) {
     Html form =
         context.canOperate()
             ? Html.of(
@@ -95,7 +98,10 @@ final class StorePage {
         form);
   }
 
-  /** Binds the form to the epoch, so that it cannot release the jobs of a later rotation. */
+  /**
+   * Returns the text that the token of the release form signs. It includes the epoch, so that an
+   * old form cannot release the jobs of a later rotation.
+   */
   private String releaseSubject() {
     return "release " + context.store().epoch().orElseThrow();
   }
@@ -104,7 +110,7 @@ final class StorePage {
     ConsoleRequest request = context.request();
     Optional<String> restored = request.parameter("restored");
     if (restored.isEmpty() || !context.tokens().isValid(request, releaseSubject())) {
-      return Messages.of(request, 403, Messages.STALE_FORM);
+      return ErrorPage.of(request, 403, ErrorPage.STALE_FORM);
     }
     CommandResult outcome =
         restored.get().equals("no")

@@ -30,7 +30,10 @@ final class WorkPage {
 
   private static final int MAX_HEX_BYTES = 512;
 
-  /** Actions refused for these reasons need no explanation. */
+  /**
+   * The problems that mean an action does not apply to the job's state. The page hides such an
+   * action instead of explaining why it is unavailable.
+   */
   private static final Set<Problem> NOT_APPLICABLE =
       Set.of(Problem.TRANSITION_REJECTED, Problem.WORK_TERMINAL, Problem.NOT_AMBIGUOUS);
 
@@ -62,7 +65,7 @@ final class WorkPage {
   private ConsoleResponse show(int status, Html notice) {
     Optional<WorkDetails> found = find();
     if (found.isEmpty()) {
-      return Messages.of(context.request(), 404, "Job not found. It may have been purged.");
+      return ErrorPage.of(context.request(), 404, "Job not found. It may have been purged.");
     }
     WorkDetails details = found.get();
     WorkView work = details.work();
@@ -100,7 +103,10 @@ final class WorkPage {
     return Html.of("<ol class=\"timeline\">\n{}</ol>", entries);
   }
 
-  /** Entries with an actor have a free-text reason. Other entries have a code. */
+  /**
+   * Renders why an event happened: the actor and their reason if the entry has an actor, and
+   * otherwise its code.
+   */
   private static Html reason(WorkHistoryEntry entry) {
     return entry
         .actor()
@@ -110,6 +116,7 @@ final class WorkPage {
         .orElse(Html.EMPTY);
   }
 
+  /** Renders the actions for a job. A dry run of each action determines whether it is available. */
   private Html choices(WorkView work) {
     if (work.isPurged() || work.status() == WorkStatus.SUCCEEDED) {
       return Html.EMPTY;
@@ -119,9 +126,9 @@ final class WorkPage {
     Map<Action, Optional<Problem>> refusals = new EnumMap<>(Action.class);
     for (Action action : Action.values()) {
       if (action == Action.RESCHEDULE && work.state() != WorkState.READY) {
-        continue; // saves a dry run
+        continue; // only ready jobs can be rescheduled, so no dry run is needed
       }
-      // These two resolutions have the same preconditions, so they share a dry run.
+      // REJECTED and NOT_APPLIED have the same preconditions, so they share a dry run.
       Action checked = action == Action.REJECTED ? Action.NOT_APPLIED : action;
       Optional<Problem> refusal = refusals.computeIfAbsent(checked, key -> refusal(key, work));
       if (refusal.isEmpty()) {
@@ -164,7 +171,10 @@ final class WorkPage {
         submitted("reason"));
   }
 
-  /** CSS shows this field only while "The effect happened" is selected. */
+  /**
+   * Renders the input for the provider's result. CSS shows it only while "The effect happened" is
+   * selected.
+   */
   private Html resultField(String format) {
     return format.equals("none")
         ? Html.EMPTY
@@ -174,19 +184,28 @@ final class WorkPage {
             submitted("result"));
   }
 
-  /** Preserves the selected action of a rejected form, unless the job has changed. */
+  /**
+   * Whether to preselect an action after a failed submission. The user must choose again if the job
+   * has changed.
+   */
   private boolean isChosen(Action action, WorkView work) {
     return submitted("action").equals(action.value())
         && submitted("revision").equals(String.valueOf(work.revision()));
   }
 
-  /** Preserves the input of a rejected form. */
+  /**
+   * Returns the submitted value of a field, so that the user's input is kept after a failed
+   * submission.
+   */
   private String submitted(String field) {
     ConsoleRequest request = context.request();
     return request.method().equals("POST") ? request.parameter(field).orElse("") : "";
   }
 
-  /** Checks the action's preconditions with a dry run. */
+  /**
+   * Returns the problem that would prevent an action, if any. It makes a dry run with placeholders
+   * for the result, start time, reason and actor.
+   */
   private Optional<Problem> refusal(Action action, WorkView work) {
     WorkFilter filter = WorkFilter.byId(work.workId()).withScope(work.scope());
     String result = work.resultFormat().equals("none") ? null : "0"; // valid as text and JSON
@@ -223,6 +242,10 @@ final class WorkPage {
     };
   }
 
+  /**
+   * Returns the text that the form's token signs, so that it is valid only for this revision of the
+   * job.
+   */
   private static String subject(String work, String revision) {
     return "work " + work + " " + revision;
   }
@@ -230,12 +253,12 @@ final class WorkPage {
   ConsoleResponse submit() {
     ConsoleRequest request = context.request();
     String id = request.path().substring(PATH.length());
-    String revision = request.parameter("revision").orElse("");
+    String revision = context.field("revision");
     Optional<Action> action = request.parameter("action").flatMap(Action::of);
     if (!context.tokens().isValid(request, subject(id, revision)) || action.isEmpty()) {
-      return Messages.of(request, 403, Messages.STALE_FORM);
+      return ErrorPage.of(request, 403, ErrorPage.STALE_FORM);
     } else if (action.get().lacksTime(context.field("runAt"))) {
-      return show(400, Layout.notice("bad", Messages.TIME_REQUIRED));
+      return show(400, Layout.notice("bad", ErrorPage.TIME_REQUIRED));
     }
     WorkOperator operator = context.operator();
     CommandResult outcome =
@@ -255,16 +278,16 @@ final class WorkPage {
 
   private static String refusal(Action action, Map<Problem, Long> refused) {
     if (action == Action.APPLIED && refused.containsKey(Problem.RESULT_INVALID)) {
-      return "Not applied: enter the provider result in the contract's result format.";
+      return "Nothing was changed: enter the provider result in the contract's result format.";
     }
     if (refused.containsKey(Problem.REVISION_CONFLICT)
         || refused.containsKey(Problem.WORK_TERMINAL)) {
-      return "Not applied: the job has changed since you opened the page. Review its current state.";
+      return "The action failed: the job has changed since you opened the page. Review its current state.";
     }
     return refused.keySet().stream()
         .findAny()
-        .map(problem -> "Not applied. " + problem.message() + " " + problem.fix())
-        .orElse("Not applied: the job no longer exists.");
+        .map(problem -> "Nothing was changed. " + problem.message() + " " + problem.fix())
+        .orElse("Nothing was changed: the job no longer exists.");
   }
 
   private static Html facts(WorkView work) {

@@ -18,9 +18,9 @@ final class WorkersPage {
     this.context = context;
   }
 
-  static Html pill(WorkerView worker) {
+  static Html badge(WorkerView worker) {
     String state = state(worker);
-    return Labels.pill(state, state);
+    return Labels.badge(state, state);
   }
 
   private static String state(WorkerView worker) {
@@ -69,7 +69,7 @@ final class WorkersPage {
         new ArrayList<>(
             List.of(
                 worker.displayName(),
-                pill(worker),
+                badge(worker),
                 Labels.timestamp(worker.startedAt()),
                 Labels.duration(worker.sinceHeartbeat()) + " ago"));
     if (context.canOperate()) {
@@ -92,6 +92,7 @@ final class WorkersPage {
         worker.displayName());
   }
 
+  /** Returns the text that the form's token signs, so that it is valid only for this worker. */
   private static String subject(String worker) {
     return "worker " + worker;
   }
@@ -100,11 +101,11 @@ final class WorkersPage {
     ConsoleRequest request = context.request();
     Optional<String> worker = request.parameter(WORKER);
     if (worker.isEmpty() || !context.tokens().isValid(request, subject(worker.get()))) {
-      return Messages.of(request, 403, Messages.STALE_FORM);
+      return ErrorPage.of(request, 403, ErrorPage.STALE_FORM);
     }
     UUID id = UUID.fromString(worker.get());
     boolean isUpdated =
-        request.parameter("action").orElse("").equals(DRAIN)
+        context.field("action").equals(DRAIN)
             ? context.operator().drain(id)
             : context.operator().resume(id);
     return show(

@@ -38,7 +38,10 @@ class ConsoleAutoConfiguration {
     return request -> byRoles(properties.console().roles(), request);
   }
 
-  /** Requires a configured role, because an authenticated user may be a customer. */
+  /**
+   * Maps a user's application roles to console permissions. A user needs at least one of the
+   * configured roles: being logged in is not enough, because customers log in too.
+   */
   private static Optional<ConsoleUser> byRoles(Roles roles, HttpServletRequest request) {
     Principal principal = request.getUserPrincipal();
     Set<Permission> permissions = EnumSet.noneOf(Permission.class);

@@ -86,8 +86,8 @@ final class ConsoleServlet extends HttpServlet {
   }
 
   /**
-   * Returns the CSRF token that forms must submit. Looks it up by name because Spring Security is
-   * optional.
+   * Returns Spring Security's CSRF token as a form field, if the request has one. The token is read
+   * by reflection because Spring Security is an optional dependency.
    */
   private static Map<String, String> csrfToken(HttpServletRequest request) {
     Object token = request.getAttribute("_csrf");

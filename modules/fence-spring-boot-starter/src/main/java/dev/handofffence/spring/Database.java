@@ -14,8 +14,9 @@ import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 import org.springframework.jdbc.datasource.UserCredentialsDataSourceAdapter;
 
 /**
- * The application's database. Data sources for other roles are not beans, because a second
- * DataSource bean would disable the auto-configured one.
+ * Holds the application's DataSource, and creates data sources that connect to the same database as
+ * other roles. Those are not registered as beans, because Spring Boot would then stop
+ * auto-configuring the application's DataSource.
  */
 final class Database {
 

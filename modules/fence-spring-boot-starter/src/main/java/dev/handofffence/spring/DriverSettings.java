@@ -13,8 +13,9 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.util.ClassUtils;
 
 /**
- * Derives unpooled data sources that keep the application's driver settings, such as TLS. A
- * connection's metadata is not enough, because its URL omits settings passed as properties.
+ * Creates unpooled data sources with the same driver settings as the application's pool, such as
+ * TLS. The settings are read from the pool, because the URL in a connection's metadata omits those
+ * that were passed as properties.
  */
 final class DriverSettings {
 
@@ -40,13 +41,19 @@ final class DriverSettings {
     return unpooled;
   }
 
-  /** Removes credentials from the URL, because the driver would prefer them to the role's. */
+  /**
+   * Returns a data source for a URL. Credentials are removed from the URL, because they would
+   * override those passed to {@code getConnection}.
+   */
   static DataSource of(String url, Properties properties) {
     return new DriverManagerDataSource(
         url.replaceAll("(?<=[?&])(user|password)=[^&]*&?", ""), properties);
   }
 
-  /** Loaded only if HikariCP is on the class path. */
+  /**
+   * Reads the settings of a HikariCP pool. This is a separate class so that it is loaded only if
+   * HikariCP is on the class path.
+   */
   private static final class Hikari {
 
     static @Nullable DataSource unpooled(DataSource source) {

@@ -14,7 +14,11 @@ import org.springframework.jdbc.UncategorizedSQLException;
 import org.springframework.jdbc.support.SQLErrorCodeSQLExceptionTranslator;
 import org.springframework.util.ReflectionUtils;
 
-/** Translates the database errors of a bean, and of the views it returns, to Spring's hierarchy. */
+/**
+ * A proxy that translates jOOQ exceptions to Spring's {@code DataAccessException} hierarchy. If a
+ * method returns another queue or operator, as {@code queue.scope(..)} does, that object is proxied
+ * too.
+ */
 record ExceptionTranslation(Object target) implements InvocationHandler {
 
   static <T> T around(Class<T> type, T target) {
@@ -40,12 +44,15 @@ record ExceptionTranslation(Object target) implements InvocationHandler {
     }
   }
 
-  /** Keeps the library's message, because the server's may contain application data. */
+  /**
+   * Chooses the Spring exception by SQLSTATE. It gets the library's message, because PostgreSQL's
+   * message may contain application data.
+   */
   private static RuntimeException translate(String task, DataAccessException failure) {
     SQLException cause = new SQLException(failure.getMessage(), failure.sqlState(), failure);
     RuntimeException translated =
         new SQLErrorCodeSQLExceptionTranslator("PostgreSQL").translate(task, null, cause);
-    // A BadSqlGrammarException would omit the message, which explains missing privileges.
+    // Spring maps a missing privilege to BadSqlGrammarException, which would hide the message.
     return translated == null || translated instanceof BadSqlGrammarException
         ? new UncategorizedSQLException(task, null, cause)
         : translated;

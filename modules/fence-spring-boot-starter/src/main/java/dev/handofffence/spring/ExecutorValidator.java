@@ -16,7 +16,10 @@ final class ExecutorValidator {
 
   private ExecutorValidator() {}
 
-  /** A transaction around the whole attempt would hold its locks during the provider call. */
+  /**
+   * Fails if an executor is {@code @Transactional}. A transaction around the whole attempt would
+   * hold its locks during the provider call.
+   */
   static void rejectTransactional(Map<String, WorkExecutor<?, ?>> executors) {
     var transactions = new AnnotationTransactionAttributeSource(false);
     executors.forEach(

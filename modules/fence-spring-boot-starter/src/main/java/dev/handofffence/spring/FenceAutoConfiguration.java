@@ -52,8 +52,8 @@ import org.springframework.util.function.SingletonSupplier;
 class FenceAutoConfiguration {
 
   @Bean
-  static LiveTransactions fenceLiveTransactions() {
-    return new LiveTransactions();
+  static OpenTransactions fenceOpenTransactions() {
+    return new OpenTransactions();
   }
 
   @Bean
@@ -66,7 +66,10 @@ class FenceAutoConfiguration {
     return new SchemaDeployment(properties, fenceDatabase);
   }
 
-  /** The unused deployment parameter ensures that the schema is migrated first. */
+  /**
+   * Creates the queue. The unused {@code fenceSchemaDeployment} parameter makes Spring migrate the
+   * schema first.
+   */
   @Bean
   @ConditionalOnMissingBean
   WorkQueue workQueue(
@@ -114,7 +117,8 @@ class FenceAutoConfiguration {
       ObjectProvider<LifecycleProperties> lifecycle,
       Map<String, WorkExecutor<?, ?>> executors) {
     ExecutorValidator.rejectTransactional(executors);
-    TransactionManagers.of(fenceDatabase.source(), managers); // fail at startup
+    // Report a missing transaction manager at startup instead of at the first handoff.
+    TransactionManagers.of(fenceDatabase.source(), managers);
     ShutdownTimeouts shutdown =
         ShutdownTimeouts.within(
             lifecycle.getIfAvailable(LifecycleProperties::new).getTimeoutPerShutdownPhase());
@@ -140,7 +144,7 @@ class FenceAutoConfiguration {
   }
 
   @Bean
-  @Conditional(OperatorAccess.class)
+  @Conditional(OperatorAccessCondition.class)
   @ConditionalOnMissingBean
   WorkOperator workOperator(
       FenceProperties properties, Database fenceDatabase, SchemaDeployment fenceSchemaDeployment) {
@@ -151,7 +155,10 @@ class FenceAutoConfiguration {
             credentials == null ? fenceDatabase.source() : fenceDatabase.as(credentials)));
   }
 
-  /** The unused queue parameter ensures that the schema is validated first. */
+  /**
+   * Schedules retention. The unused {@code queue} parameter makes Spring create the queue first,
+   * which validates the schema.
+   */
   @Bean
   @ConditionalOnProperty("fence.retention.work-ttl")
   RetentionScheduler fenceRetention(

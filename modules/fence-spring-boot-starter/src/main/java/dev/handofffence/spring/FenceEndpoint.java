@@ -14,11 +14,13 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.boot.actuate.endpoint.annotation.Endpoint;
 import org.springframework.boot.actuate.endpoint.annotation.ReadOperation;
 
-/** Reports overdue, retrying and suspended jobs, and the active workers. */
+/**
+ * The Actuator endpoint that reports overdue, retrying and suspended jobs, and the active workers.
+ */
 @Endpoint(id = "fence")
 final class FenceEndpoint {
 
-  /** The queue lag above which a job is reported as overdue. */
+  /** A job is reported as overdue once it has been due for longer than this. */
   private static final Duration OVERDUE = Duration.ofMinutes(1);
 
   private final @Nullable Worker worker;

@@ -42,7 +42,10 @@ final class FenceFailureAnalyzer implements FailureAnalyzer {
     return String.valueOf(error.getMessage()).contains("org/jooq/");
   }
 
-  /** Prefers a fix in terms of Spring properties to the framework-neutral one. */
+  /**
+   * Returns advice that names the relevant Spring properties, or the problem's general advice if no
+   * property applies.
+   */
   private static String fix(Problem problem) {
     return switch (problem) {
       case SCHEMA_MISSING, SCHEMA_TOO_OLD, EPOCH_MISMATCH ->

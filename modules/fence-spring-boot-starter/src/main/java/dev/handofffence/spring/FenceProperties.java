@@ -116,6 +116,7 @@ record FenceProperties(
    */
   record Credentials(String username, @Nullable String password) {
 
+    /** Whether this process can connect as the role, which requires its password. */
     boolean isUsable() {
       return password != null;
     }

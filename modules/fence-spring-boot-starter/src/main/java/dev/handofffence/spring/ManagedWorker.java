@@ -9,12 +9,15 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.context.SmartLifecycle;
 
 /**
- * Ties a worker to the Spring lifecycle. It drains concurrently with the web server, before
- * connection pools are closed.
+ * Starts and stops a worker with the application context. At shutdown, the worker drains while the
+ * web server finishes its requests, before the connection pools are closed.
  */
 final class ManagedWorker implements Worker, SmartLifecycle {
 
-  /** The web server's graceful shutdown phase. Spring's constant moved between Boot 3 and 4. */
+  /**
+   * The lifecycle phase of the web server's graceful shutdown. The value is repeated here because
+   * Spring Boot 3 and 4 define it in different packages.
+   */
   static final int PHASE = DEFAULT_PHASE - 1024;
 
   private final Worker.Builder builder;

@@ -23,14 +23,21 @@ import org.springframework.context.annotation.Bean;
 @ConditionalOnBean({Database.class, MeterRegistry.class})
 class MetricsAutoConfiguration {
 
-  /** Registered with the queue like any other listener bean. */
+  /**
+   * Creates the listener that publishes metrics. The queue picks it up like any other listener
+   * bean.
+   */
   @Bean
   @ConditionalOnMissingBean
   WorkMetrics workMetrics(MeterRegistry registry) {
     return new WorkMetrics(registry);
   }
 
-  /** Binds late to avoid a cycle: the worker needs the queue, which needs its listeners. */
+  /**
+   * Registers the worker and store gauges after all beans exist. Doing so in {@link #workMetrics}
+   * would create a dependency cycle, because the worker needs the queue and the queue needs its
+   * listeners.
+   */
   @Bean
   SmartInitializingSingleton fenceMetricsBinding(
       WorkMetrics metrics, ObjectProvider<Worker> worker, ObjectProvider<WorkOperator> operator) {

@@ -36,6 +36,10 @@ record ProviderSettings(
       @Nullable Integer rate,
       @DurationUnit(ChronoUnit.SECONDS) @Nullable Duration period) {
 
+    /**
+     * Returns the limit declared in the code, with each configured value replacing the declared
+     * one.
+     */
     Limit applyTo(Limit declared) {
       Limit result =
           concurrency == null && declared.maxConcurrency() == 0
@@ -51,7 +55,10 @@ record ProviderSettings(
     }
   }
 
-  /** Returns the provider that the executors declare under a name, with these limits. */
+  /**
+   * Finds the named provider in the executors' contracts, and returns a copy with the configured
+   * limits.
+   */
   Provider applyTo(String name, Collection<WorkExecutor<?, ?>> executors) {
     try {
       Provider declared =

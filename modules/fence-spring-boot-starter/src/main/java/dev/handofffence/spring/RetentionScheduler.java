@@ -55,7 +55,8 @@ final class RetentionScheduler implements SmartInitializingSingleton, Disposable
         complete = result.complete();
       }
       LOG.info("Retention removed {} jobs", removed);
-    } catch (RuntimeException | Error e) { // the message may contain SQL
+    } catch (RuntimeException | Error e) {
+      // Log only the class, because the message may contain SQL.
       LOG.warn("Retention failed with {}; retrying in {}", e.getClass().getName(), interval);
     }
   }

@@ -11,8 +11,8 @@ import org.jooq.TransactionProvider;
 import org.jooq.exception.DataAccessException;
 
 /**
- * Maps {@code tx.transaction(..)} to a savepoint. jOOQ's default provider would commit the
- * enclosing Spring transaction.
+ * Implements jOOQ's nested transactions, {@code DSLContext.transaction(..)}, with savepoints.
+ * jOOQ's default {@link TransactionProvider} would commit the enclosing Spring transaction.
  */
 record Savepoints(ConnectionProvider connections) implements TransactionProvider {
 

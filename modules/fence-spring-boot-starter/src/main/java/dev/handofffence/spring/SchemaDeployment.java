@@ -65,7 +65,10 @@ final class SchemaDeployment implements InitializingBean {
         .roles(viewer == null ? roles : roles.viewer(viewer.username()));
   }
 
-  /** Without a separate owner, the runtime role would own the schema and be unrestricted. */
+  /**
+   * Fails if restricted roles are configured without an owner role. The runtime role would then own
+   * the schema, so its privileges could not be restricted.
+   */
   private void rejectRestrictedRoles() {
     if (properties.dispatcher() != null || properties.operator() != null) {
       throw new SetupException(

@@ -3,8 +3,9 @@ package dev.handofffence.spring;
 import java.time.Duration;
 
 /**
- * Splits Spring's shutdown phase timeout. Attempts must finish within it, because outcomes cannot
- * be recorded after the pool closes.
+ * The worker's two shutdown timeouts, which together fit into {@code
+ * spring.lifecycle.timeout-per-shutdown-phase}. After that time Spring closes the connection pool,
+ * and attempts can no longer record their outcomes.
  *
  * @param drain how long to wait before canceling running attempts
  * @param stop how long to wait after canceling them
@@ -14,6 +15,10 @@ record ShutdownTimeouts(Duration drain, Duration stop) {
   private static final Duration MARGIN = Duration.ofSeconds(3);
   private static final Duration MAX_STOP_TIMEOUT = Duration.ofSeconds(10);
 
+  /**
+   * Subtracts a safety margin from Spring's timeout. Up to a third of the remainder is for
+   * stopping, and the rest is for draining.
+   */
   static ShutdownTimeouts within(Duration phaseTimeout) {
     Duration usable = phaseTimeout.minus(min(MARGIN, phaseTimeout.dividedBy(4)));
     Duration stop = min(MAX_STOP_TIMEOUT, usable.dividedBy(3));

@@ -30,8 +30,8 @@ final class SpringTransactions implements TransactionRunner {
   private final Supplier<Configuration> configuration;
 
   /**
-   * Resolves dependencies lazily, because entity listeners may need the queue before the
-   * transaction manager exists.
+   * Creates a runner. The suppliers are called only when needed, because JPA entity listeners may
+   * need the queue before the transaction manager exists.
    *
    * @param configuration the application's jOOQ configuration
    */
@@ -65,7 +65,7 @@ final class SpringTransactions implements TransactionRunner {
     } catch (RuntimeException | Error e) {
       throw e;
     } catch (Throwable e) {
-      throw new DataAccessException("Rollback caused", e); // as jOOQ does
+      throw new DataAccessException("Rollback caused", e); // jOOQ wraps checked exceptions this way
     }
   }
 
@@ -78,18 +78,19 @@ final class SpringTransactions implements TransactionRunner {
 
   @Override
   public Optional<Configuration> current() {
-    return LiveTransactions.existsOn(database) ? Optional.of(joined()) : Optional.empty();
+    return OpenTransactions.existsOn(database) ? Optional.of(joined()) : Optional.empty();
   }
 
   @Override
   public boolean isOutsideTransaction(Connection connection) throws SQLException {
     return TransactionSynchronizationManager.getResource(database) instanceof ConnectionHolder bound
         && bound.getConnectionHandle() != null
-        && !LiveTransactions.existsOn(database)
+        && !OpenTransactions.existsOn(database)
         && bound.getConnection().unwrap(PGConnection.class)
             == connection.unwrap(PGConnection.class);
   }
 
+  /** Returns a jOOQ configuration that runs its statements in the current Spring transaction. */
   private Configuration joined() {
     JoinedConnection connection = new JoinedConnection(database);
     return configuration.get().derive(connection).derive(new Savepoints(connection));

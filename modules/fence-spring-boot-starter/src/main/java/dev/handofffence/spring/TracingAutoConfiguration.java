@@ -20,7 +20,9 @@ import org.springframework.context.annotation.Bean;
 @ConditionalOnBean({Database.class, OpenTelemetry.class})
 class TracingAutoConfiguration {
 
-  /** Registered with the queue like any other listener bean. */
+  /**
+   * Creates the listener that records spans. The queue picks it up like any other listener bean.
+   */
   @Bean
   @ConditionalOnMissingBean
   WorkTraces workTraces(FenceProperties properties, OpenTelemetry telemetry) {

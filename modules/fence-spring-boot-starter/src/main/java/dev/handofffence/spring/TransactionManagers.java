@@ -35,7 +35,10 @@ final class TransactionManagers {
     return dataSource(manager).filter(managed -> isSame(managed, database)).isPresent();
   }
 
-  /** The JDBC, JPA and Hibernate managers expose their DataSource without a common interface. */
+  /**
+   * Returns a manager's DataSource, if it has one. The property is read by reflection because the
+   * JDBC, JPA and Hibernate managers share no interface for it.
+   */
   static Optional<DataSource> dataSource(PlatformTransactionManager manager) {
     BeanWrapperImpl properties = new BeanWrapperImpl(manager);
     return properties.isReadableProperty("dataSource")

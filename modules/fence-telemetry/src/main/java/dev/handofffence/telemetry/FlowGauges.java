@@ -4,59 +4,46 @@ import dev.handofffence.operator.FlowWait;
 import dev.handofffence.operator.PauseView;
 import dev.handofffence.operator.ProviderView;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
-/** Gauges for providers and pauses. Scopes are counted rather than used as tags. */
+/**
+ * Gauges for providers and pauses. To limit the number of time series, the gauge of blocked
+ * providers counts the affected scopes instead of having a scope tag.
+ */
 final class FlowGauges {
 
-  private final MultiGauge running;
-  private final MultiGauge blocked;
-  private final MultiGauge paused;
+  private final CountGauge running;
+  private final CountGauge blocked;
+  private final CountGauge paused;
 
   FlowGauges(MeterRegistry registry) {
     running =
-        MultiGauge.builder(WorkMetrics.PROVIDER_RUNNING)
-            .description("Leased jobs of a provider in all workers")
-            .register(registry);
+        new CountGauge(
+            registry, WorkMetrics.PROVIDER_RUNNING, "Leased jobs of a provider in all workers");
     blocked =
-        MultiGauge.builder(WorkMetrics.PROVIDER_BLOCKED)
-            .description("Providers, or scopes within them, whose jobs cannot be claimed")
-            .register(registry);
-    paused = MultiGauge.builder(WorkMetrics.PAUSES).description("Active pauses").register(registry);
+        new CountGauge(
+            registry,
+            WorkMetrics.PROVIDER_BLOCKED,
+            "Providers, or scopes within them, whose jobs cannot be claimed");
+    paused = new CountGauge(registry, WorkMetrics.PAUSES, "Active pauses");
   }
 
   void update(List<ProviderView> providers, List<PauseView> pauses) {
-    running.register(
-        providers.stream()
-            .filter(each -> each.target().scope().isEmpty())
-            .<MultiGauge.Row<?>>map(
-                each -> MultiGauge.Row.of(Tags.of("provider", each.name()), each.running()))
-            .toList(),
-        true);
-    count(
-        blocked,
-        providers.stream().flatMap(each -> each.waiting().map(wait -> tags(each, wait)).stream()));
-    count(paused, pauses.stream().map(each -> Tags.of("target", each.target().toString())));
+    running.set(
+        providers.stream().filter(provider -> provider.target().scope().isEmpty()),
+        provider -> Tags.of("provider", provider.name()),
+        ProviderView::running);
+    blocked.set(
+        providers.stream().filter(provider -> provider.waiting().isPresent()),
+        FlowGauges::blockedTags,
+        provider -> 1);
+    paused.set(pauses.stream(), pause -> Tags.of("target", pause.target().toString()), pause -> 1);
   }
 
-  private static Tags tags(ProviderView provider, FlowWait wait) {
-    return Tags.of(
-        "provider", provider.name(), "reason", wait.reason().name().toLowerCase(Locale.ROOT));
-  }
-
-  private static void count(MultiGauge gauge, Stream<Tags> items) {
-    Map<Tags, Long> counts =
-        items.collect(Collectors.groupingBy(tags -> tags, Collectors.counting()));
-    gauge.register(
-        counts.entrySet().stream()
-            .<MultiGauge.Row<?>>map(each -> MultiGauge.Row.of(each.getKey(), each.getValue()))
-            .toList(),
-        true);
+  private static Tags blockedTags(ProviderView provider) {
+    FlowWait.Reason reason = provider.waiting().orElseThrow().reason();
+    return Tags.of("provider", provider.name(), "reason", reason.name().toLowerCase(Locale.ROOT));
   }
 }

@@ -1,7 +1,6 @@
 package dev.handofffence.telemetry;
 
 import static java.util.stream.Collectors.groupingBy;
-import static java.util.stream.Collectors.summingLong;
 
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
@@ -20,46 +19,47 @@ import io.micrometer.core.instrument.Tags;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Store-wide gauges, refreshed on a background thread. */
+/**
+ * The gauges that describe the whole store rather than one worker. A background thread refreshes
+ * them from the database.
+ */
 final class StoreGauges implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger("dev.handofffence.metrics");
 
   private static final long INTERVAL_NANOS = Duration.ofSeconds(15).toNanos();
 
-  /** Limits the query to about 5% of elapsed time on a large store. */
+  /**
+   * After a refresh, the thread waits at least this many times as long as the refresh took. On a
+   * large store, the queries therefore run at most about 5% of the time.
+   */
   private static final int MIN_IDLE_RATIO = 20;
 
   private final FlowGauges flow;
-  private final MultiGauge schedules;
+  private final CountGauge schedules;
   private final MultiGauge failovers;
   private final MultiGauge queueLag;
-  private final MultiGauge retrying;
-  private final MultiGauge suspended;
-  private final MultiGauge failingCalls;
-  private final MultiGauge pending;
-  private final MultiGauge conflicts;
+  private final CountGauge retrying;
+  private final CountGauge suspended;
+  private final CountGauge failingCalls;
+  private final CountGauge pending;
+  private final CountGauge conflicts;
   private final Function<Optional<String>, String> codeTag;
   private final CountDownLatch stopped = new CountDownLatch(1);
-  private boolean isUnreachable;
+  private boolean lastRefreshFailed;
 
   StoreGauges(MeterRegistry registry, Function<Optional<String>, String> codeTag) {
     this.codeTag = codeTag;
     this.flow = new FlowGauges(registry);
-    this.schedules =
-        MultiGauge.builder(WorkMetrics.SCHEDULES)
-            .description("Recurring schedules")
-            .register(registry);
+    this.schedules = new CountGauge(registry, WorkMetrics.SCHEDULES, "Recurring schedules");
     this.failovers =
         MultiGauge.builder(WorkMetrics.FAILOVERS)
             .description("Failovers that may have lost commits and are not acknowledged")
@@ -69,26 +69,20 @@ final class StoreGauges implements AutoCloseable {
             .description("Time since the oldest ready job became due")
             .baseUnit("seconds")
             .register(registry);
-    this.retrying =
-        MultiGauge.builder(WorkMetrics.RETRYING)
-            .description("Jobs waiting for a retry")
-            .register(registry);
+    this.retrying = new CountGauge(registry, WorkMetrics.RETRYING, "Jobs waiting for a retry");
     this.failingCalls =
-        MultiGauge.builder(WorkMetrics.FAILING_CALLS)
-            .description("Failing completion callbacks and reconcilers")
-            .register(registry);
+        new CountGauge(
+            registry, WorkMetrics.FAILING_CALLS, "Failing completion callbacks and reconcilers");
     this.pending =
-        MultiGauge.builder(WorkMetrics.PENDING)
-            .description("Jobs waiting for an asynchronous outcome")
-            .register(registry);
+        new CountGauge(registry, WorkMetrics.PENDING, "Jobs waiting for an asynchronous outcome");
     this.conflicts =
-        MultiGauge.builder(WorkMetrics.CONFLICTS)
-            .description("Unacknowledged outcomes that contradict a job's record")
-            .register(registry);
+        new CountGauge(
+            registry,
+            WorkMetrics.CONFLICTS,
+            "Unacknowledged outcomes that contradict a job's record");
     this.suspended =
-        MultiGauge.builder(WorkMetrics.SUSPENDED)
-            .description("Jobs waiting for a reconciler or an operator")
-            .register(registry);
+        new CountGauge(
+            registry, WorkMetrics.SUSPENDED, "Jobs waiting for a reconciler or an operator");
   }
 
   void start(WorkOperator operator) {
@@ -113,7 +107,8 @@ final class StoreGauges implements AutoCloseable {
   /**
    * Refreshes the gauges. Clears them on failure, because stale values would hide an outage.
    *
-   * @return whether the store was reachable, so that the elapsed time reflects the query's cost
+   * @return false if the database was unreachable. Time spent trying to connect must not delay the
+   *     next refresh.
    */
   private boolean refresh(WorkOperator operator) {
     try {
@@ -123,19 +118,20 @@ final class StoreGauges implements AutoCloseable {
       updateFailingCalls(operator.failingCallCounts());
       updateConflicts(operator.conflicts());
       updateSchedules(operator.scheduleCounts());
-      isUnreachable = false;
+      lastRefreshFailed = false;
       return true;
-    } catch (RuntimeException | Error e) { // the message may contain SQL
+    } catch (RuntimeException | Error e) {
       failovers.register(List.of(), true);
       update(List.of());
       flow.update(List.of(), List.of());
       updateFailingCalls(List.of());
       updateConflicts(List.of());
       updateSchedules(List.of());
-      if (!isUnreachable) {
+      if (!lastRefreshFailed) {
+        // Log only the class, because the message may contain SQL.
         LOG.warn("Failed to query store metrics: {}", e.getClass().getName());
       }
-      isUnreachable = true;
+      lastRefreshFailed = true;
       return !(e instanceof FenceException failure
           && failure.problem() == Problem.STORE_UNAVAILABLE);
     }
@@ -151,43 +147,22 @@ final class StoreGauges implements AutoCloseable {
             .map(each -> Row.of(Tags.of("contract", each.getKey()), maxAgeSeconds(each.getValue())))
             .toList(),
         true);
-    retrying.register(
-        rows(counts, each -> each.status() == WorkStatus.RETRYING && each.code().isPresent()),
-        true);
-    suspended.register(rows(counts, each -> each.state() == WorkState.SUSPENDED), true);
-    pending.register(rows(counts, each -> each.state() == WorkState.PENDING), true);
+    setJobs(
+        retrying, counts, each -> each.status() == WorkStatus.RETRYING && each.code().isPresent());
+    setJobs(suspended, counts, each -> each.state() == WorkState.SUSPENDED);
+    setJobs(pending, counts, each -> each.state() == WorkState.PENDING);
   }
 
   void updateConflicts(List<WorkConflict> open) {
-    conflicts.register(
-        rows(
-            open.stream()
-                .collect(
-                    groupingBy(
-                        each ->
-                            Tags.of(
-                                "contract",
-                                each.work().contractName(),
-                                "kind",
-                                each.kind().name().toLowerCase(Locale.ROOT)),
-                        Collectors.counting()))),
-        true);
+    conflicts.set(
+        open.stream(), each -> tags(each.work().contractName(), "kind", each.kind()), each -> 1);
   }
 
   void updateSchedules(List<ScheduleView.Count> counts) {
-    schedules.register(
-        counts.stream()
-            .map(
-                each ->
-                    Row.of(
-                        Tags.of(
-                            "contract",
-                            each.contract(),
-                            "status",
-                            each.status().name().toLowerCase(Locale.ROOT)),
-                        each.count()))
-            .toList(),
-        true);
+    schedules.set(
+        counts.stream(),
+        each -> tags(each.contract(), "status", each.status()),
+        ScheduleView.Count::count);
   }
 
   void updateFailovers(List<FailoverView> all) {
@@ -196,41 +171,26 @@ final class StoreGauges implements AutoCloseable {
   }
 
   void updateFailingCalls(List<FailingCall.Count> counts) {
-    failingCalls.register(
-        counts.stream()
-            .map(
-                each ->
-                    Row.of(
-                        Tags.of(
-                            "contract",
-                            each.contract(),
-                            "source",
-                            each.source().name().toLowerCase(Locale.ROOT)),
-                        each.count()))
-            .toList(),
-        true);
+    failingCalls.set(
+        counts.stream(),
+        each -> tags(each.contract(), "source", each.source()),
+        FailingCall.Count::count);
   }
 
   private static double maxAgeSeconds(List<WorkCount> counts) {
     return counts.stream().mapToLong(each -> each.age().toMillis()).max().orElse(0) / 1000.0;
   }
 
-  private List<Row<?>> rows(List<WorkCount> counts, Predicate<WorkCount> filter) {
-    Map<Tags, Long> countsByTags =
-        counts.stream()
-            .filter(filter)
-            .collect(
-                groupingBy(
-                    each ->
-                        Tags.of("contract", each.contract(), "code", codeTag.apply(each.code())),
-                    summingLong(WorkCount::count)));
-    return rows(countsByTags);
+  /** Sets a gauge to the number of matching jobs, by contract and code. */
+  private void setJobs(CountGauge gauge, List<WorkCount> counts, Predicate<WorkCount> filter) {
+    gauge.set(
+        counts.stream().filter(filter),
+        each -> Tags.of("contract", each.contract(), "code", codeTag.apply(each.code())),
+        WorkCount::count);
   }
 
-  private static List<Row<?>> rows(Map<Tags, Long> countsByTags) {
-    return countsByTags.entrySet().stream()
-        .<Row<?>>map(each -> Row.of(each.getKey(), each.getValue()))
-        .toList();
+  private static Tags tags(String contract, String name, Enum<?> value) {
+    return Tags.of("contract", contract, name, value.name().toLowerCase(Locale.ROOT));
   }
 
   @Override

@@ -52,9 +52,10 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
   /** Gauge: failovers that may have lost commits and are not acknowledged. */
   public static final String FAILOVERS = "fence.failovers.unacknowledged";
 
+  /** Gauge: failing completion callbacks and reconcilers, by contract and source. */
   static final String FAILING_CALLS = "fence.calls.failing";
 
-  /** Gauge: jobs that wait for an asynchronous outcome within its timeout, by contract and code. */
+  /** Gauge: pending jobs, whose provider will report the outcome later, by contract and code. */
   public static final String PENDING = "fence.work.pending";
 
   /** Gauge: unacknowledged conflicts, by contract and kind. Counts up to 1,000 in total. */
@@ -81,7 +82,10 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
   /** Counter: attempts that lost their lease while running. */
   public static final String LEASES_LOST = "fence.leases.lost";
 
-  /** Bounds tag cardinality, because outcome codes are defined by the application. */
+  /**
+   * The maximum number of distinct values of the {@code code} tag. Applications can define any
+   * number of codes, so further ones are reported as {@code other}.
+   */
   private static final int MAX_CODES = 100;
 
   private static final Duration[] BUCKETS = {
@@ -141,7 +145,10 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
     return this;
   }
 
-  /** Also registers the lost-lease counter at 0 so that Prometheus detects its first increase. */
+  /**
+   * Records how long the job waited. Also registers {@link #LEASES_LOST} at 0, so that Prometheus
+   * detects the counter's first increase.
+   */
   @Override
   public void onAttemptStarted(Event event) {
     timer(WAIT, "Time from due time to attempt start", event).record(event.duration());

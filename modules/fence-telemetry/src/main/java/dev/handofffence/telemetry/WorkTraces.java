@@ -59,7 +59,7 @@ public final class WorkTraces implements WorkListener {
   /**
    * Starts a new trace for each attempt, linked to the trace that enqueued the job.
    *
-   * @param telemetry provides the tracer and propagators
+   * @param telemetry provides the tracer
    * @return a listener to add to the queue
    */
   public static WorkTraces linked(OpenTelemetry telemetry) {
@@ -69,7 +69,7 @@ public final class WorkTraces implements WorkListener {
   /**
    * Continues the enqueueing trace in the first attempt. Retries start linked traces.
    *
-   * @param telemetry provides the tracer and propagators
+   * @param telemetry provides the tracer
    * @return a listener to add to the queue
    */
   public static WorkTraces continued(OpenTelemetry telemetry) {
@@ -130,7 +130,10 @@ public final class WorkTraces implements WorkListener {
     span.end(now);
   }
 
-  /** Marks the span as an error if the exit has a code, which all exits except success do. */
+  /**
+   * Ends the attempt's span. The span is marked as an error if the attempt ended with a code; a
+   * successful attempt has none.
+   */
   @Override
   public void onAttemptFinished(Event event) {
     ActiveSpan attempt = activeSpan.get();

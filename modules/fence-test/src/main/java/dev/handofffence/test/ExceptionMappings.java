@@ -3,8 +3,10 @@ package dev.handofffence.test;
 import java.lang.reflect.Modifier;
 
 /**
- * Detects {@code ifThrown} mappings that the scenarios cannot test. A client's base exception
- * usually includes timeouts, but only the test can create one.
+ * Detects {@code ifThrown} mappings that may be too broad. The base exception of a provider's
+ * client usually also covers timeouts, after which the effect may have happened. The test kit
+ * cannot create such exceptions itself, so the test must register them with {@link
+ * FakeProvider#mayThrow}.
  */
 final class ExceptionMappings {
 
@@ -12,8 +14,11 @@ final class ExceptionMappings {
 
   private ExceptionMappings() {}
 
-  /** Fails for an abstract type, and warns for any other type that may have subclasses. */
-  static void check(Run baseline, FakeProvider<?> provider) {
+  /**
+   * Checks the mapped exception types if the test has registered no exceptions. An abstract type
+   * fails the test, and any other non-final type logs a warning.
+   */
+  static void check(ScenarioRun baseline, FakeProvider<?> provider) {
     if (provider.ambiguousFailures().isEmpty()) {
       baseline.attempts().stream()
           .flatMap(attempt -> attempt.mappedTypes().stream())

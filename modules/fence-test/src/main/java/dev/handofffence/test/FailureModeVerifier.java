@@ -14,7 +14,10 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Supplier;
 
-/** Runs an executor once per fault scenario. */
+/**
+ * Implements {@link TestWorker#verifyFailureModes}. It runs an executor once without faults and
+ * once per {@link FaultScenario}, and reports the mistakes that it observes.
+ */
 final class FailureModeVerifier<P, R> implements Faults.OtherWorkers {
 
   /** Upper bound on the iterations needed to recover from one fault. */
@@ -22,18 +25,18 @@ final class FailureModeVerifier<P, R> implements Faults.OtherWorkers {
 
   private final WorkQueue queue;
   private final StoreTime store;
-  private final DrivenWorker worker;
+  private final ManualWorker worker;
   private final Supplier<WorkRequest<P, R>> requests;
   private final FakeProvider<?> provider;
   private final WorkContract<P, R> contract;
   private final boolean reconciles;
   private final Faults faults;
-  private Run run = new Run(Faults.NONE);
+  private ScenarioRun run = new ScenarioRun(Faults.NONE);
 
   FailureModeVerifier(
       WorkQueue queue,
       StoreTime store,
-      DrivenWorker applicationWorker,
+      ManualWorker applicationWorker,
       Supplier<WorkRequest<P, R>> requests,
       FakeProvider<?> provider) {
     this.queue = queue;
@@ -47,7 +50,7 @@ final class FailureModeVerifier<P, R> implements Faults.OtherWorkers {
             && contract.providerSafety() != ProviderSafety.MANUAL_RESOLUTION;
     store.attach(provider);
     this.worker =
-        applicationWorker.ignoringEarlyStops().register(WatchedExecutor.of(executor, () -> run));
+        applicationWorker.ignoringEarlyStops().register(RecordingExecutor.of(executor, () -> run));
     this.faults = new Faults(queue, contract, store.owner(), this);
   }
 
@@ -55,13 +58,13 @@ final class FailureModeVerifier<P, R> implements Faults.OtherWorkers {
   void check() {
     Report report = new Report(contract);
     try {
-      Outcome baseline = runScenario(Faults.NONE);
+      ScenarioResult baseline = runScenario(Faults.NONE);
       baseline.requireCall();
       report.add(baseline);
       report.throwIfAny();
       baseline.requireSuccess();
       ExceptionMappings.check(run, provider);
-      boolean usesFence = run.attempts().stream().anyMatch(WatchedAttempt::hasUsedFence);
+      boolean usesFence = run.attempts().stream().anyMatch(RecordedAttempt::hasUsedFence);
       for (FaultScenario scenario : faults.all(provider.ambiguousFailures(), usesFence)) {
         report.add(runScenario(scenario));
       }
@@ -74,9 +77,9 @@ final class FailureModeVerifier<P, R> implements Faults.OtherWorkers {
     report.throwIfAny();
   }
 
-  private Outcome runScenario(FaultScenario scenario) {
+  private ScenarioResult runScenario(FaultScenario scenario) {
     store.clear();
-    run = new Run(scenario);
+    run = new ScenarioRun(scenario);
     WorkQueue scoped =
         scenario.disablesScope() ? queue.scope("failure-modes." + UUID.randomUUID()) : queue;
     WorkRequest<P, R> request = request("");
@@ -88,7 +91,7 @@ final class FailureModeVerifier<P, R> implements Faults.OtherWorkers {
           finish(scoped, request.key());
         });
     Work<P, R> work = scoped.find(contract, request.key()).orElseThrow();
-    return new Outcome(contract, run, work, awaitsCompletion(work));
+    return new ScenarioResult(contract, run, work, awaitsCompletion(work));
   }
 
   private void enqueue(WorkQueue scoped, WorkRequest<P, R> request) {
@@ -103,7 +106,10 @@ final class FailureModeVerifier<P, R> implements Faults.OtherWorkers {
             .transactionResult(tx -> StoreFaultsSql.awaitsCompletion(tx.dsl(), work.id()));
   }
 
-  /** Copies the application's request without limits that could finish the job early. */
+  /**
+   * Copies the key, payload and headers of the application's request. The copy has no deadline and
+   * many attempts, so that the job can always recover from the fault.
+   */
   private WorkRequest<P, R> request(String suffix) {
     WorkRequest<P, R> original = requests.get();
     WorkRequest<P, R> request =
@@ -116,6 +122,7 @@ final class FailureModeVerifier<P, R> implements Faults.OtherWorkers {
     return request;
   }
 
+  /** Advances time and runs the job until it can make no more progress. */
   private void finish(WorkQueue scoped, String key) {
     for (int step = 0; step < MAX_STEPS && canProgress(scoped, key); step++) {
       Optional<Duration> next = store.nextEvent();
@@ -137,9 +144,13 @@ final class FailureModeVerifier<P, R> implements Faults.OtherWorkers {
     };
   }
 
-  /** Skips reconciliation, because the running attempt could still invalidate its result. */
+  /**
+   * Runs the job on another worker while the given attempt is still running. If the job is
+   * suspended, time is not advanced to its reconciliation: the attempt could still cause an effect
+   * after the reconciler has found none.
+   */
   @Override
-  public void finish(WatchedAttempt attempt) {
+  public void finish(RecordedAttempt attempt) {
     worker.runDue();
     WorkQueue scoped = queue.scope(attempt.work().scope());
     Work<P, R> work = scoped.find(contract, attempt.work().key()).orElseThrow();
@@ -154,7 +165,7 @@ final class FailureModeVerifier<P, R> implements Faults.OtherWorkers {
   }
 
   @Override
-  public void runAnother(WatchedAttempt attempt) {
+  public void runAnother(RecordedAttempt attempt) {
     enqueue(queue.scope(attempt.work().scope()), request(".2"));
     worker.runDue();
   }

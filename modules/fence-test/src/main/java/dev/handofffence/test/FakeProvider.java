@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class FakeProvider<R extends @Nullable Object> {
 
-  /** Recorded for calls without a key. */
+  /** The key that is recorded for calls without an idempotency key. */
   static final UUID NO_KEY = new UUID(0, 0);
 
   private final Supplier<? extends R> response;
@@ -45,10 +45,14 @@ public final class FakeProvider<R extends @Nullable Object> {
   private Duration keyLifetime = Duration.ofHours(24);
   private Duration now = Duration.ZERO;
 
-  /** The first request with a key. Its response may throw. */
+  /**
+   * What the provider remembers about the first request with a key. {@code response} returns the
+   * original response or throws the original error.
+   */
   private record Stored<R extends @Nullable Object>(
       Duration receivedAt, Object parameters, Supplier<R> response, boolean applied) {}
 
+  /** The result of one call. {@code isNew} is true if this call caused an effect. */
   private record Reply<R extends @Nullable Object>(Stored<R> stored, boolean isNew) {}
 
   /** An error response that the provider stores under the key. */
@@ -130,7 +134,7 @@ public final class FakeProvider<R extends @Nullable Object> {
       behavior.after(reply.isNew);
       return reply.stored.response.get();
     } catch (Exception e) {
-      throw Sneaky.thrown(e);
+      throw SneakyThrow.thrown(e);
     }
   }
 
@@ -172,7 +176,7 @@ public final class FakeProvider<R extends @Nullable Object> {
           now,
           parameters,
           () -> {
-            throw Sneaky.thrown(failure.error);
+            throw SneakyThrow.thrown(failure.error);
           },
           failure.applied);
     }
@@ -283,7 +287,7 @@ public final class FakeProvider<R extends @Nullable Object> {
   public void dropResponse(Exception failure) {
     duringNextCall(
         () -> {
-          throw Sneaky.thrown(failure);
+          throw SneakyThrow.thrown(failure);
         });
   }
 

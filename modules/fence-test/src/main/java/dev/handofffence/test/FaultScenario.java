@@ -3,21 +3,26 @@ package dev.handofffence.test;
 /**
  * A fault injected once, into a job's first attempt.
  *
- * @param description describes the fault, completing "Seen when ..."
+ * @param description the text that follows "Seen when" in the failure report
+ * @param point where in the attempt the fault is injected
  * @param expectation the acceptable final states
  * @param disablesScope whether the fault disables the scope
  */
 record FaultScenario(
-    String description, Point point, Fault fault, Expectation expectation, boolean disablesScope) {
+    String description,
+    FaultPoint point,
+    Fault fault,
+    Expectation expectation,
+    boolean disablesScope) {
 
-  FaultScenario(String description, Point point, Fault fault, Expectation expectation) {
+  FaultScenario(String description, FaultPoint point, Fault fault, Expectation expectation) {
     this(description, point, fault, expectation, false);
   }
 
   /** Injects the fault. An exception propagates to the executor. */
   @FunctionalInterface
   interface Fault {
-    void inject(WatchedAttempt attempt) throws Exception;
+    void inject(RecordedAttempt attempt) throws Exception;
   }
 
   /** The acceptable results after a fault. */

@@ -20,11 +20,12 @@ import org.jooq.SQLDialect;
 import org.jooq.exception.DataAccessException;
 import org.jooq.impl.DSL;
 
-/** The catalog of fault scenarios. */
+/** The faults that {@link TestWorker#verifyFailureModes} injects into an executor's attempts. */
 final class Faults {
 
   static final FaultScenario NONE =
-      new FaultScenario("no fault was injected", Point.BEGUN, attempt -> {}, Expectation.ANY);
+      new FaultScenario(
+          "no fault was injected", FaultPoint.STARTED, attempt -> {}, Expectation.ANY);
 
   static final String KEY_EXPIRY = "the response was lost and no worker ran until the key expired";
 
@@ -44,13 +45,13 @@ final class Faults {
   interface OtherWorkers {
 
     /** Runs the job until it is finished or suspended. */
-    void finish(WatchedAttempt attempt);
+    void finish(RecordedAttempt attempt);
 
     /** Recovers expired leases and runs due jobs. */
     void runDue();
 
     /** Enqueues and runs another job of the same contract. */
-    void runAnother(WatchedAttempt attempt);
+    void runAnother(RecordedAttempt attempt);
   }
 
   Faults(
@@ -61,6 +62,12 @@ final class Faults {
     this.otherWorkers = otherWorkers;
   }
 
+  /**
+   * Returns the scenarios that apply to every contract.
+   *
+   * @param clientFailures the exceptions registered with {@link FakeProvider#mayThrow}
+   * @param usesFence whether the executor calls the fence directly instead of using {@code handOff}
+   */
   List<FaultScenario> all(List<Supplier<? extends Exception>> clientFailures, boolean usesFence) {
     List<FaultScenario> scenarios = new ArrayList<>(refusals());
     scenarios.addAll(databaseFaults());
@@ -77,42 +84,49 @@ final class Faults {
           store.advance(keyLifetime);
           throw new IllegalStateException("connection reset");
         };
-    return new FaultScenario(KEY_EXPIRY, Point.APPLIED, outage, Expectation.ANY);
+    return new FaultScenario(KEY_EXPIRY, FaultPoint.APPLIED, outage, Expectation.ANY);
   }
 
   private List<FaultScenario> refusals() {
     return List.of(
-        scenario("the lease expired before the handoff", Point.BEGUN, this::expireLease),
-        scenario("another worker took over before the handoff", Point.BEGUN, this::takeOver),
+        scenario("the lease expired before the handoff", FaultPoint.STARTED, this::expireLease),
+        scenario("another worker took over before the handoff", FaultPoint.STARTED, this::takeOver),
         new FaultScenario(
             "the scope was disabled before the handoff",
-            Point.BEGUN,
+            FaultPoint.STARTED,
             this::disableScope,
             Expectation.ANY,
             true),
         new FaultScenario(
-            "the job was canceled before the handoff", Point.BEGUN, this::cancel, Expectation.ANY),
+            "the job was canceled before the handoff",
+            FaultPoint.STARTED,
+            this::cancel,
+            Expectation.ANY),
         new FaultScenario(
             "the deadline passed before the handoff",
-            Point.BEGUN,
+            FaultPoint.STARTED,
             this::expireDeadline,
             Expectation.ANY),
-        scenario("the epoch was rotated before the handoff", Point.BEGUN, this::rotateEpoch),
-        scenario("the permit was settled before the handoff", Point.BEGUN, this::settlePermit),
+        scenario("the epoch was rotated before the handoff", FaultPoint.STARTED, this::rotateEpoch),
         scenario(
-            "the lease expired during the callback", Point.CALLBACK_RETURNED, this::expireLease));
+            "the permit was settled before the handoff", FaultPoint.STARTED, this::settlePermit),
+        scenario(
+            "the lease expired during the callback",
+            FaultPoint.CALLBACK_RETURNED,
+            this::expireLease));
   }
 
   private static List<FaultScenario> databaseFaults() {
     return List.of(
-        scenario("a statement of the callback failed", Point.CALLBACK, Faults::failNextStatement),
+        scenario(
+            "a statement of the callback failed", FaultPoint.CALLBACK, Faults::failNextStatement),
         scenario(
             "the connection of the callback was lost",
-            Point.CALLBACK_RETURNED,
+            FaultPoint.CALLBACK_RETURNED,
             attempt -> StoreFaultsSql.loseConnection(attempt.transaction())),
         scenario(
             "the commit of the handoff failed",
-            Point.CALLBACK_RETURNED,
+            FaultPoint.CALLBACK_RETURNED,
             attempt -> StoreFaultsSql.failCommit(attempt.transaction())));
   }
 
@@ -120,19 +134,26 @@ final class Faults {
     List<FaultScenario> scenarios = new ArrayList<>();
     scenarios.add(
         scenario(
-            "another job ran between commit and send", Point.COMMITTED, otherWorkers::runAnother));
+            "another job ran between commit and send",
+            FaultPoint.COMMITTED,
+            otherWorkers::runAnother));
     scenarios.add(
         scenario(
-            "another worker took over between commit and send", Point.COMMITTED, this::takeOver));
+            "another worker took over between commit and send",
+            FaultPoint.COMMITTED,
+            this::takeOver));
     scenarios.add(
         scenario(
-            "another worker took over while the provider was slow", Point.APPLIED, this::takeOver));
-    if (usesFence) { // thenSend checks the token itself
+            "another worker took over while the provider was slow",
+            FaultPoint.APPLIED,
+            this::takeOver));
+    // Only an executor that calls the fence directly must check the token. Otherwise thenSend does.
+    if (usesFence) {
       scenarios.add(
           scenario(
               "the token was canceled between commit and send",
-              Point.COMMITTED,
-              WatchedAttempt::cancel));
+              FaultPoint.COMMITTED,
+              RecordedAttempt::cancel));
     }
     return scenarios;
   }
@@ -145,52 +166,58 @@ final class Faults {
         };
     return List.of(
         new FaultScenario(
-            "the provider failed before its effect" + name, Point.CALLED, fault, Expectation.ANY),
-        scenario("the provider's response was lost" + name, Point.APPLIED, fault));
+            "the provider failed before its effect" + name,
+            FaultPoint.CALLED,
+            fault,
+            Expectation.ANY),
+        scenario("the provider's response was lost" + name, FaultPoint.APPLIED, fault));
   }
 
   private List<FaultScenario> crashes() {
     return List.of(
-        scenario("the process died before the handoff", Point.BEGUN, this::crash),
+        scenario("the process died before the handoff", FaultPoint.STARTED, this::crash),
         scenario(
-            "the process died in the callback", Point.CALLBACK_RETURNED, this::crashInCallback),
-        scenario("the process died between commit and send", Point.COMMITTED, this::crash),
-        scenario("the process died before the effect", Point.CALLED, this::crash),
-        scenario("the process died after the effect", Point.APPLIED, this::crash),
-        scenario("the process died before recording the outcome", Point.RETURNED, this::crash));
+            "the process died in the callback",
+            FaultPoint.CALLBACK_RETURNED,
+            this::crashInCallback),
+        scenario("the process died between commit and send", FaultPoint.COMMITTED, this::crash),
+        scenario("the process died before the effect", FaultPoint.CALLED, this::crash),
+        scenario("the process died after the effect", FaultPoint.APPLIED, this::crash),
+        scenario(
+            "the process died before recording the outcome", FaultPoint.RETURNED, this::crash));
   }
 
   private static FaultScenario scenario(
-      String description, Point point, FaultScenario.Fault fault) {
+      String description, FaultPoint point, FaultScenario.Fault fault) {
     return new FaultScenario(description, point, fault, Expectation.SUCCESS);
   }
 
-  private void expireLease(WatchedAttempt attempt) {
+  private void expireLease(RecordedAttempt attempt) {
     owner.transaction(tx -> StoreFaultsSql.expireLease(tx.dsl(), attempt.work().id()));
   }
 
-  private void takeOver(WatchedAttempt attempt) {
+  private void takeOver(RecordedAttempt attempt) {
     expireLease(attempt);
     otherWorkers.finish(attempt);
   }
 
-  private void disableScope(WatchedAttempt attempt) {
+  private void disableScope(RecordedAttempt attempt) {
     owner.transaction(tx -> StoreFaultsSql.disableScope(tx.dsl(), attempt.work().scope()));
   }
 
-  private void cancel(WatchedAttempt attempt) {
+  private void cancel(RecordedAttempt attempt) {
     queue.scope(attempt.work().scope()).cancel(contract, attempt.work().key());
   }
 
-  private void expireDeadline(WatchedAttempt attempt) {
+  private void expireDeadline(RecordedAttempt attempt) {
     owner.transaction(tx -> StoreFaultsSql.passDeadline(tx.dsl(), attempt.work().id()));
   }
 
-  private void settlePermit(WatchedAttempt attempt) {
+  private void settlePermit(RecordedAttempt attempt) {
     owner.transaction(tx -> StoreFaultsSql.settlePermits(tx.dsl(), attempt.work().id()));
   }
 
-  private void rotateEpoch(WatchedAttempt attempt) {
+  private void rotateEpoch(RecordedAttempt attempt) {
     UUID previousEpoch = activate(UUID.randomUUID());
     attempt.addCleanup(() -> activate(previousEpoch));
   }
@@ -199,15 +226,18 @@ final class Faults {
     return owner.transactionResult(tx -> StoreFaultsSql.activateEpoch(tx.dsl(), epoch));
   }
 
-  private void crash(WatchedAttempt attempt) {
-    Crash crash = attempt.die();
+  private void crash(RecordedAttempt attempt) {
+    Crash crash = attempt.crash();
     expireLease(attempt);
     otherWorkers.runDue();
     throw crash;
   }
 
-  /** Closes the connection first, as a real crash would. */
-  private void crashInCallback(WatchedAttempt attempt) {
+  /**
+   * Simulates a crash in the handoff callback. It closes the connection first, which releases the
+   * handoff's locks as a real crash would.
+   */
+  private void crashInCallback(RecordedAttempt attempt) {
     try {
       StoreFaultsSql.loseConnection(attempt.transaction());
     } catch (DataAccessException e) {
@@ -216,7 +246,7 @@ final class Faults {
     crash(attempt);
   }
 
-  private static void failNextStatement(WatchedAttempt attempt) {
+  private static void failNextStatement(RecordedAttempt attempt) {
     attempt.transaction(
         attempt.transaction().configuration().deriveAppending(new FailingStatement()).dsl());
   }

@@ -42,7 +42,10 @@ final class FenceExtension
     fixture(context).store().clear();
   }
 
-  /** A nested class shares the database of its enclosing class. */
+  /**
+   * Drops the database if this test class created it. A nested class shares the database of its
+   * enclosing class and leaves it in place.
+   */
   @Override
   public void afterAll(ExtensionContext context) {
     Fixture fixture = context.getStore(NAMESPACE).remove(Fixture.class, Fixture.class);
@@ -62,12 +65,18 @@ final class FenceExtension
         .apply(context);
   }
 
-  /** First called with the class context, so all test methods inherit the fixture. */
+  /**
+   * Returns the test class's fixture. {@link #beforeAll} creates it in the context of the class,
+   * from which all test methods inherit it.
+   */
   private static Fixture fixture(ExtensionContext context) {
     return getOrCreate(context, Fixture.class, () -> newFixture(context));
   }
 
-  /** Avoids the store's compute methods, which differ between JUnit 5 and 6. */
+  /**
+   * Returns a value from JUnit's extension store, and creates it if it is missing. JUnit's own
+   * methods for this differ between versions 5 and 6.
+   */
   private static <T> T getOrCreate(ExtensionContext context, Class<T> type, Supplier<T> factory) {
     Store store = context.getStore(NAMESPACE);
     T found = store.get(type, type);
@@ -92,7 +101,10 @@ final class FenceExtension
         .orElseGet(() -> settings(Objects.requireNonNull(type).getEnclosingClass()));
   }
 
-  /** A worker belongs to a test method, so that each registers its own executors. */
+  /**
+   * Returns the worker of the current test. Each test method gets a new one, so that it can
+   * register its own executors.
+   */
   private static TestWorker worker(ExtensionContext context) {
     Fixture fixture = fixture(context);
     return getOrCreate(context, TestWorker.class, fixture::newWorker);

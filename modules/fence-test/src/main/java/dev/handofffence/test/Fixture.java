@@ -5,7 +5,7 @@ import org.jooq.DSLContext;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 
-/** Objects that all tests of a class share. */
+/** The database, queue and simulated clock that all tests of a {@link FenceTest} class share. */
 record Fixture(TestDatabase database, WorkQueue queue, DSLContext dsl, StoreTime store) {
 
   static Fixture of(TestDatabase database) {
@@ -17,6 +17,6 @@ record Fixture(TestDatabase database, WorkQueue queue, DSLContext dsl, StoreTime
   }
 
   TestWorker newWorker() {
-    return new DrivenWorker(queue, database.dispatcher(), store);
+    return new ManualWorker(queue, database.dispatcher(), store);
   }
 }

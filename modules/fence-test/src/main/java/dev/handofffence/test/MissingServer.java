@@ -2,7 +2,10 @@ package dev.handofffence.test;
 
 import java.util.Locale;
 
-/** Builds error messages that list the missing server dependencies. */
+/**
+ * The error messages that tell the user which dependencies to add to get a PostgreSQL server for
+ * tests.
+ */
 final class MissingServer {
 
   static final String EMBEDDED =

@@ -1,6 +1,9 @@
 package dev.handofffence.test;
 
-/** Detectable executor bugs, each with a symptom and a fix. */
+/**
+ * The executor bugs that {@link TestWorker#verifyFailureModes} detects, each with a symptom and a
+ * fix.
+ */
 enum Mistake {
   SENT_IN_CALLBACK(
       "The executor called the provider inside the callback, before the commit.",

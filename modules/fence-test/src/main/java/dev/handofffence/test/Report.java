@@ -7,20 +7,23 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** Groups scenario outcomes by mistake and formats the assertion message. */
+/**
+ * Builds the assertion error of {@link TestWorker#verifyFailureModes}. For each mistake, it lists
+ * the scenarios that revealed it.
+ */
 final class Report {
 
   private static final int MAX_LISTED = 5;
   private static final int WIDTH = 100;
 
   private final WorkContract<?, ?> contract;
-  private final Map<Mistake, List<Outcome>> outcomes = new EnumMap<>(Mistake.class);
+  private final Map<Mistake, List<ScenarioResult>> outcomes = new EnumMap<>(Mistake.class);
 
   Report(WorkContract<?, ?> contract) {
     this.contract = contract;
   }
 
-  void add(Outcome outcome) {
+  void add(ScenarioResult outcome) {
     for (Mistake mistake : outcome.mistakes()) {
       outcomes.computeIfAbsent(mistake, key -> new ArrayList<>()).add(outcome);
     }
@@ -51,12 +54,12 @@ final class Report {
     }
   }
 
-  private static String describe(Mistake mistake, List<Outcome> outcomes) {
-    Outcome first = outcomes.get(0);
+  private static String describe(Mistake mistake, List<ScenarioResult> outcomes) {
+    ScenarioResult first = outcomes.get(0);
     StringBuilder text = new StringBuilder(mistake.symptom());
     text.append("\n  Seen when ").append(first.run().scenario().description()).append(':');
-    List<WatchedAttempt> attempts = first.run().attempts();
-    for (WatchedAttempt attempt : attempts) {
+    List<RecordedAttempt> attempts = first.run().attempts();
+    for (RecordedAttempt attempt : attempts) {
       text.append("\n    attempt ")
           .append(attempts.indexOf(attempt) + 1)
           .append(attempt.work().id().equals(first.work().id()) ? ": " : " of another job: ")
@@ -88,7 +91,7 @@ final class Report {
     return text.append(rest).toString();
   }
 
-  private static String listScenarios(List<Outcome> outcomes) {
+  private static String listScenarios(List<ScenarioResult> outcomes) {
     String listed =
         outcomes.stream()
             .limit(MAX_LISTED)

@@ -9,7 +9,7 @@ import org.jooq.SQLDialect;
 import org.jooq.exception.DataAccessException;
 import org.jooq.impl.DSL;
 
-/** Creates roles and databases. */
+/** Creates the roles and databases for tests, and drops the databases. */
 final class ServerSql {
 
   private static final String DUPLICATE_OBJECT = "42710";
@@ -17,7 +17,10 @@ final class ServerSql {
 
   private ServerSql() {}
 
-  /** Roles are cluster-wide, so another JVM may create them first or concurrently. */
+  /**
+   * Creates login roles, skipping those that exist. Roles belong to the whole server, so another
+   * test JVM may have created them or be creating them now.
+   */
   static void createRoles(DataSource superuser, List<String> roles, String password) {
     DSLContext dsl = dsl(superuser);
     for (String role : roles) {
@@ -42,7 +45,7 @@ final class ServerSql {
     dsl(superuser).execute("drop database if exists {0} with (force)", name(database));
   }
 
-  static void allowSchemas(DataSource owner, String database, String role) {
+  static void grantCreateSchema(DataSource owner, String database, String role) {
     dsl(owner).execute("grant create on database {0} to {1}", name(database), name(role));
   }
 

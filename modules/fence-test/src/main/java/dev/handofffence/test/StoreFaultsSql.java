@@ -5,8 +5,8 @@ import java.util.UUID;
 import org.jooq.DSLContext;
 
 /**
- * Simulates concurrent changes to a running job, as the schema owner. See {@link StoreTimeSql} for
- * why this is plain SQL.
+ * The statements that inject faults into a running job, such as an expired lease or a failed
+ * commit. They are plain SQL because the generated jOOQ types are not exported to the test kit.
  */
 final class StoreFaultsSql {
 
@@ -22,7 +22,10 @@ final class StoreFaultsSql {
         work);
   }
 
-  /** Equal requests have equal provider keys, but scenarios must not deduplicate each other. */
+  /**
+   * Gives a job a new provider key. Every scenario may enqueue the same request, so the provider
+   * would otherwise treat its call as a duplicate from an earlier scenario.
+   */
   static void replaceProviderKey(DSLContext tx, UUID work) {
     StoreTimeSql.showAllScopes(tx);
     tx.execute("update durable.work set provider_key = default where work_id = ?", work);
@@ -73,7 +76,7 @@ final class StoreFaultsSql {
         scope);
   }
 
-  /** Returns the epoch that was active before. */
+  /** Activates an epoch and returns the one that was active before. */
   static UUID activateEpoch(DSLContext tx, UUID epoch) {
     tx.fetch("select durable.lock_exclusively(durable.epoch_lock_key(), interval '30 seconds')");
     UUID before = tx.fetchSingle("select active_epoch from durable.store").get(0, UUID.class);
@@ -86,7 +89,7 @@ final class StoreFaultsSql {
     tx.fetch("select pg_terminate_backend(pg_backend_pid())");
   }
 
-  /** Makes the transaction fail at commit. */
+  /** Makes the transaction fail at commit by violating a deferred constraint. */
   static void failCommit(DSLContext tx) {
     tx.execute(
         "create temporary table fence_commit_fault (id integer unique deferrable initially deferred) on"

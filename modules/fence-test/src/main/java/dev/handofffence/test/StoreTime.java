@@ -13,7 +13,8 @@ import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 
 /**
- * Simulates elapsed time by shifting stored timestamps, because the database clock cannot be set.
+ * The simulated clock of a test's store. The database clock cannot be set, so this class advances
+ * time by moving stored timestamps into the past. It also lists and deletes jobs for the test kit.
  */
 final class StoreTime {
 
@@ -35,7 +36,10 @@ final class StoreTime {
     StoreTimeSql.disableJitter(owner);
   }
 
-  /** Runs a worker's task on a new thread, from which providers can find this clock. */
+  /**
+   * Runs a worker's task on a new thread. A {@link FakeProvider} that is called on that thread
+   * finds this clock with {@link #ofCurrentThread}.
+   */
   void execute(Runnable task) {
     Thread thread =
         new Thread(
@@ -57,7 +61,10 @@ final class StoreTime {
     providers.add(provider);
   }
 
-  /** Shifts timestamps into the past, except those of attempts and history. */
+  /**
+   * Advances the time of the store and the attached providers. The timestamps of attempts and
+   * history entries stay unchanged.
+   */
   void advance(Duration time) {
     owner.transaction(tx -> StoreTimeSql.advance(tx.dsl(), time));
     providers.forEach(provider -> provider.advance(time));
@@ -77,7 +84,7 @@ final class StoreTime {
    * Summarizes due jobs and completion events.
    *
    * @param count the number of due rows
-   * @param changes their total number of changes
+   * @param changes the sum of their version counters, such as a job's revision
    */
   record Due(long count, long changes) {}
 
@@ -89,7 +96,10 @@ final class StoreTime {
     return owner.transactionResult(tx -> enqueued(tx, contract));
   }
 
-  /** Lists jobs in an application transaction, whose role may see only one scope at a time. */
+  /**
+   * Returns a contract's jobs as an application transaction sees them. Row-level security may hide
+   * scopes from that transaction, so all scopes are made visible during the query.
+   */
   List<JobKey> enqueued(Configuration transaction, WorkContract<?, ?> contract) {
     DSLContext tx = transaction.dsl();
     String previousScopes = StoreTimeSql.scopes(tx);

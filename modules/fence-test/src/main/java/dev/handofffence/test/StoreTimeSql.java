@@ -8,12 +8,16 @@ import java.util.concurrent.TimeUnit;
 import org.jooq.DSLContext;
 
 /**
- * Cross-scope statements for the schema owner. They use plain SQL because the generated types are
- * not exported to the test kit.
+ * The statements of {@link StoreTime}, which cover all scopes. They are plain SQL because the
+ * generated jOOQ types are not exported to the test kit.
  */
 final class StoreTimeSql {
 
-  /** Selects each row's next event time and change count. */
+  /**
+   * A subquery of everything that a worker waits for, such as due times, deadlines and lease
+   * expirations. {@code at} is the time of the event. {@code changes} is a version counter that
+   * reveals when a worker has processed the row.
+   */
   private static final String EVENTS =
       """
       (select due_at as at, revision as changes from durable.dispatch where state = 'ready'
@@ -33,7 +37,7 @@ final class StoreTimeSql {
     setScopes(tx, allScopes(tx));
   }
 
-  /** Returns all scopes in the format of the session setting. */
+  /** Returns all scopes in the format of the {@code durable.scopes} setting. */
   static String allScopes(DSLContext tx) {
     return text(tx, "select coalesce(array_agg(scope_key)::text, '') from durable.all_scopes");
   }
@@ -124,7 +128,10 @@ final class StoreTimeSql {
         micros);
   }
 
-  /** The table is append-only. Other transactions never see its trigger disabled. */
+  /**
+   * Shifts the activation times of the epochs if there has been a rotation. A trigger forbids
+   * updates of the table, so it is disabled and enabled again within this transaction.
+   */
   private static void advanceEpochs(DSLContext tx, long micros) {
     if (tx.fetch("select 1 from durable.epoch where epoch_no > 1").isEmpty()) {
       return;
@@ -137,8 +144,12 @@ final class StoreTimeSql {
   }
 
   /**
-   * Keeps pending outcomes before the end of their job, so it must run before jobs are shifted.
-   * Other outcomes are compared with permits and history, which are not shifted.
+   * Shifts the pending outcomes that were recorded before their job finished. Otherwise they would
+   * appear to have arrived after the job finished. Call this before shifting the jobs, because it
+   * reads their original finish times.
+   *
+   * <p>Other outcomes keep their times, like the permits and history entries that they are compared
+   * with.
    */
   private static void advancePendingOutcomes(DSLContext tx, long micros) {
     tx.execute(
@@ -181,8 +192,8 @@ final class StoreTimeSql {
     tx.execute("delete from durable.attempt_rollup");
     tx.execute("delete from durable.backlog_sample");
     tx.execute("delete from durable.dispatch");
-    tx.execute(
-        "delete from durable.completion_event"); // includes rows created by the previous delete
+    // Deleting dispatch rows can create completion events, so the events are deleted afterward.
+    tx.execute("delete from durable.completion_event");
     tx.execute("delete from durable.handoff");
     tx.execute("delete from durable.permit");
     tx.execute("delete from durable.attempt_error");

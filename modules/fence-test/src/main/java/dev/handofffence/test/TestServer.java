@@ -36,7 +36,10 @@ final class TestServer {
     this.server = server;
   }
 
-  /** Settings that databases of several test classes can share. */
+  /**
+   * The settings of a template database. Test classes with equal settings get copies of the same
+   * template, so its migrations run only once.
+   */
   record Template(List<String> migrations, boolean restrictedRoles) {}
 
   /**
@@ -87,7 +90,7 @@ final class TestServer {
     try (HikariDataSource application = pool(database, APPLICATION);
         HikariDataSource owner = pool(database, OWNER)) {
       if (template.restrictedRoles) {
-        ServerSql.allowSchemas(application, database, OWNER);
+        ServerSql.grantCreateSchema(application, database, OWNER);
         WorkStore.of(owner).roles(DatabaseRoles.of(APPLICATION, DISPATCHER, OPERATOR)).deploy();
       } else {
         WorkStore.of(application).deploy();

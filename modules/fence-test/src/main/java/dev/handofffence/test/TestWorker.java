@@ -32,7 +32,7 @@ public interface TestWorker {
    * @return a worker with no executors
    */
   static TestWorker on(WorkQueue queue, DataSource owner) {
-    return new DrivenWorker(queue, owner, new StoreTime(owner));
+    return new ManualWorker(queue, owner, new StoreTime(owner));
   }
 
   /**

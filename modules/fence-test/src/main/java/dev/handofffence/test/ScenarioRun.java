@@ -2,7 +2,7 @@ package dev.handofffence.test;
 
 import dev.handofffence.WorkContext;
 import dev.handofffence.test.FakeProvider.Behavior;
-import dev.handofffence.test.WatchedAttempt.Call;
+import dev.handofffence.test.RecordedAttempt.Call;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -10,18 +10,20 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * One execution of a scenario. Attempts are sequential or nested, so the most recently started one
- * is always the active one.
+ * One execution of a {@link FaultScenario}. It injects the fault and collects the attempts.
+ *
+ * <p>Attempts never run in parallel: if a fault starts a second attempt, the first one waits for
+ * it. A provider call therefore belongs to the newest attempt that is still running.
  */
-final class Run {
+final class ScenarioRun {
 
   private final FaultScenario scenario;
-  private final List<WatchedAttempt> attempts = new ArrayList<>();
-  private final Deque<WatchedAttempt> running = new ArrayDeque<>();
+  private final List<RecordedAttempt> attempts = new ArrayList<>();
+  private final Deque<RecordedAttempt> running = new ArrayDeque<>();
   private final List<Runnable> cleanups = new ArrayList<>();
   private boolean injected;
 
-  Run(FaultScenario scenario) {
+  ScenarioRun(FaultScenario scenario) {
     this.scenario = scenario;
   }
 
@@ -29,14 +31,14 @@ final class Run {
     return scenario;
   }
 
-  synchronized WatchedAttempt begin(WorkContext<?, ?> work) {
-    WatchedAttempt attempt = new WatchedAttempt(this, work);
+  synchronized RecordedAttempt begin(WorkContext<?, ?> work) {
+    RecordedAttempt attempt = new RecordedAttempt(this, work);
     attempts.add(attempt);
     running.push(attempt);
     return attempt;
   }
 
-  synchronized void end(WatchedAttempt attempt) {
+  synchronized void end(RecordedAttempt attempt) {
     running.remove(attempt);
     cleanups.forEach(Runnable::run);
     cleanups.clear();
@@ -47,7 +49,7 @@ final class Run {
     cleanups.add(cleanup);
   }
 
-  synchronized List<WatchedAttempt> attempts() {
+  synchronized List<RecordedAttempt> attempts() {
     return List.copyOf(attempts);
   }
 
@@ -59,7 +61,7 @@ final class Run {
   }
 
   /** Injects the fault the first time its point is reached. */
-  void reach(Point point, WatchedAttempt attempt) throws Exception {
+  void reach(FaultPoint point, RecordedAttempt attempt) throws Exception {
     if (shouldInject(point)) {
       if (!scenario.equals(Faults.NONE)) {
         attempt.note("[" + scenario.description() + "]");
@@ -68,23 +70,23 @@ final class Run {
     }
   }
 
-  private synchronized boolean shouldInject(Point point) {
+  private synchronized boolean shouldInject(FaultPoint point) {
     boolean shouldInject = !injected && point == scenario.point();
     injected |= shouldInject;
     return shouldInject;
   }
 
-  /** Observes a call of the provider. */
+  /** Records a provider call, and returns the hooks that inject faults into it. */
   synchronized Behavior called(UUID key) {
-    WatchedAttempt attempt = running.peek();
+    RecordedAttempt attempt = running.peek();
     return attempt == null ? new Behavior() {} : new ObservedCall(attempt, attempt.called(key));
   }
 
-  private record ObservedCall(WatchedAttempt attempt, Call call) implements Behavior {
+  private record ObservedCall(RecordedAttempt attempt, Call call) implements Behavior {
 
     @Override
     public void before() throws Exception {
-      attempt.reach(Point.CALLED);
+      attempt.reach(FaultPoint.CALLED);
     }
 
     @Override
@@ -95,10 +97,10 @@ final class Run {
 
     @Override
     public void after(boolean isNew) throws Exception {
-      call.applied = true;
-      call.effective = isNew;
+      call.reachedProvider = true;
+      call.causedEffect = isNew;
       attempt.note(isNew ? "effect" : "repeated key");
-      attempt.reach(Point.APPLIED);
+      attempt.reach(FaultPoint.APPLIED);
       call.responded = true;
     }
   }

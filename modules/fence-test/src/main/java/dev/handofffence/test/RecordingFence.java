@@ -6,14 +6,17 @@ import dev.handofffence.HandoffCallback;
 import dev.handofffence.HandoffFence;
 import dev.handofffence.HandoffResult;
 import dev.handofffence.OperationResult;
-import dev.handofffence.test.WatchedAttempt.Phase;
+import dev.handofffence.test.RecordedAttempt.Phase;
 import java.sql.Connection;
 import org.jooq.Configuration;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 
-/** Records direct calls to the fence. */
-record WatchedFence(HandoffFence fence, WatchedAttempt attempt) implements HandoffFence {
+/**
+ * Wraps the fence to record handoffs and inject faults, for an executor under test that calls the
+ * fence directly.
+ */
+record RecordingFence(HandoffFence fence, RecordedAttempt attempt) implements HandoffFence {
 
   private interface Decision<X extends Exception> {
     OperationResult<HandoffResult> decide() throws X;

@@ -13,26 +13,28 @@ import dev.handofffence.WorkReconciler;
 import java.util.function.Supplier;
 import org.jooq.DSLContext;
 
-/** Wraps an executor to record its behavior. */
-class WatchedExecutor<P, R> implements WorkExecutor<P, R>, WorkCompletionHandler<P, R> {
+/** Wraps the executor under test to record its attempts and inject faults into them. */
+class RecordingExecutor<P, R> implements WorkExecutor<P, R>, WorkCompletionHandler<P, R> {
 
   private final WorkExecutor<P, R> delegate;
-  private final Supplier<Run> currentRun;
+  private final Supplier<ScenarioRun> currentRun;
 
-  private WatchedExecutor(WorkExecutor<P, R> delegate, Supplier<Run> currentRun) {
+  private RecordingExecutor(WorkExecutor<P, R> delegate, Supplier<ScenarioRun> currentRun) {
     this.delegate = delegate;
     this.currentRun = currentRun;
   }
 
-  static <P, R> WorkExecutor<P, R> of(WorkExecutor<P, R> delegate, Supplier<Run> currentRun) {
+  static <P, R> WorkExecutor<P, R> of(
+      WorkExecutor<P, R> delegate, Supplier<ScenarioRun> currentRun) {
     return delegate instanceof WorkReconciler<?, ?>
         ? new Reconciling<>(delegate, currentRun)
-        : new WatchedExecutor<>(delegate, currentRun);
+        : new RecordingExecutor<>(delegate, currentRun);
   }
 
   /**
-   * Removes provider limits, which would delay the competing attempts of a scenario. The provider
-   * is renamed because other contracts may share the original.
+   * Returns the contract without provider limits, which would delay the competing attempts of a
+   * scenario. The unlimited provider has its own name, because other contracts may still declare
+   * limits under the original name.
    */
   @Override
   public WorkContract<P, R> contract() {
@@ -45,13 +47,13 @@ class WatchedExecutor<P, R> implements WorkExecutor<P, R>, WorkCompletionHandler
 
   @Override
   public WorkExit<R> execute(WorkContext<P, R> work) throws Exception {
-    Run run = currentRun.get();
-    WatchedAttempt attempt = run.begin(work);
+    ScenarioRun run = currentRun.get();
+    RecordedAttempt attempt = run.begin(work);
     try {
-      attempt.reach(Point.BEGUN);
-      WorkExit<R> exit = delegate.execute(new WatchedWork<>(work, attempt));
+      attempt.reach(FaultPoint.STARTED);
+      WorkExit<R> exit = delegate.execute(new RecordingContext<>(work, attempt));
       attempt.returned(exit);
-      attempt.reach(Point.RETURNED);
+      attempt.reach(FaultPoint.RETURNED);
       return exit;
     } catch (Throwable e) {
       attempt.threw(e);
@@ -75,14 +77,17 @@ class WatchedExecutor<P, R> implements WorkExecutor<P, R>, WorkCompletionHandler
     }
   }
 
-  /** Preserves the reconciler interface, which the worker detects by type. */
-  private static final class Reconciling<P, R> extends WatchedExecutor<P, R>
+  /**
+   * The wrapper for an executor that is also a reconciler. It is a separate class because the
+   * worker finds reconcilers with {@code instanceof}.
+   */
+  private static final class Reconciling<P, R> extends RecordingExecutor<P, R>
       implements WorkReconciler<P, R> {
 
     private final WorkReconciler<P, R> reconciler;
 
     @SuppressWarnings("unchecked") // the executor and the reconciler share a contract
-    Reconciling(WorkExecutor<P, R> delegate, Supplier<Run> currentRun) {
+    Reconciling(WorkExecutor<P, R> delegate, Supplier<ScenarioRun> currentRun) {
       super(delegate, currentRun);
       this.reconciler = (WorkReconciler<P, R>) delegate;
     }

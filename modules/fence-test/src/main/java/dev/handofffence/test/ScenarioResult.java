@@ -5,20 +5,22 @@ import dev.handofffence.Work;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkState;
-import dev.handofffence.test.WatchedAttempt.Call;
-import dev.handofffence.test.WatchedAttempt.Phase;
+import dev.handofffence.test.RecordedAttempt.Call;
+import dev.handofffence.test.RecordedAttempt.Phase;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 
 /**
- * Evaluates the result of one scenario.
+ * The result of running an executor under one {@link FaultScenario}. It finds the executor's
+ * mistakes by comparing the recorded attempts, the provider's effects and the job's final state.
  *
  * @param work the job after the scenario
- * @param completionFailed whether the completion callback is still undelivered
+ * @param completionFailed whether the completion callback has yet to commit
  */
-record Outcome(WorkContract<?, ?> contract, Run run, Work<?, ?> work, boolean completionFailed) {
+record ScenarioResult(
+    WorkContract<?, ?> contract, ScenarioRun run, Work<?, ?> work, boolean completionFailed) {
 
   /** Returns the mistakes found in the attempts or, if there are none, in the final state. */
   Set<Mistake> mistakes() {
@@ -66,11 +68,14 @@ record Outcome(WorkContract<?, ?> contract, Run run, Work<?, ?> work, boolean co
     return work.state() + work.code().map(code -> " (" + code + ")").orElse("");
   }
 
-  /** Counts the provider's effects for the job. */
+  /**
+   * Counts the job's effects. Unless the contract is idempotent or keyed, the real provider is not
+   * expected to deduplicate, so every call that reached the provider counts.
+   */
   long effects() {
     return isRepeatable()
-        ? calls().stream().filter(call -> call.effective).count()
-        : calls().stream().filter(call -> call.applied).count();
+        ? calls().stream().filter(call -> call.causedEffect).count()
+        : calls().stream().filter(call -> call.reachedProvider).count();
   }
 
   private List<Call> calls() {
@@ -89,7 +94,7 @@ record Outcome(WorkContract<?, ?> contract, Run run, Work<?, ?> work, boolean co
     return contract.providerSafety() == ProviderSafety.IDEMPOTENT;
   }
 
-  private void evaluate(WatchedAttempt attempt, Set<Mistake> mistakes) {
+  private void evaluate(RecordedAttempt attempt, Set<Mistake> mistakes) {
     attempt.calls().forEach(call -> evaluate(call, attempt, mistakes));
     if (hasCalledAgain(attempt.calls())) {
       mistakes.add(Mistake.SENT_TWICE);
@@ -97,12 +102,12 @@ record Outcome(WorkContract<?, ?> contract, Run run, Work<?, ?> work, boolean co
     if (attempt.wasDenied() && hasCommittedBefore(attempt)) {
       mistakes.add(Mistake.RETRY_DENIED);
     }
-    if (!attempt.isDead()) {
+    if (!attempt.hasCrashed()) {
       evaluateExit(attempt, mistakes);
     }
   }
 
-  private void evaluate(Call call, WatchedAttempt attempt, Set<Mistake> mistakes) {
+  private void evaluate(Call call, RecordedAttempt attempt, Set<Mistake> mistakes) {
     if (call.phase == Phase.IN_CALLBACK) {
       mistakes.add(Mistake.SENT_IN_CALLBACK);
     } else if (call.phase == Phase.NONE && attempt.hasHandedOff()) {
@@ -132,7 +137,10 @@ record Outcome(WorkContract<?, ?> contract, Run run, Work<?, ?> work, boolean co
     return run.attempts().stream().anyMatch(attempt -> attempt.work().providerKey().equals(key));
   }
 
-  /** Retrying a call that got no response is allowed if the effect is safe to repeat. */
+  /**
+   * Whether an attempt repeated a provider call that it should not have. An idempotent contract may
+   * repeat any call, and a keyed contract may repeat a call that got no response.
+   */
   private boolean hasCalledAgain(List<Call> calls) {
     return !isIdempotent()
         && calls.stream()
@@ -140,14 +148,14 @@ record Outcome(WorkContract<?, ?> contract, Run run, Work<?, ?> work, boolean co
             .anyMatch(call -> call.responded || !isRepeatable());
   }
 
-  private boolean hasCommittedBefore(WatchedAttempt attempt) {
+  private boolean hasCommittedBefore(RecordedAttempt attempt) {
     return run.attempts().stream()
         .takeWhile(earlier -> earlier != attempt)
         .anyMatch(
             earlier -> earlier.hasCommitted() && earlier.work().id().equals(attempt.work().id()));
   }
 
-  private void evaluateExit(WatchedAttempt attempt, Set<Mistake> mistakes) {
+  private void evaluateExit(RecordedAttempt attempt, Set<Mistake> mistakes) {
     if ((attempt.exit() instanceof WorkExit.NoEffect<?>
             || attempt.exit() instanceof WorkExit.Rejected<?>)
         && attempt.hasEffect()) {

@@ -1,9 +1,9 @@
 package dev.handofffence.test;
 
 /** Throws checked exceptions without declaring them, to simulate client failures. */
-final class Sneaky {
+final class SneakyThrow {
 
-  private Sneaky() {}
+  private SneakyThrow() {}
 
   /** Always throws. The return type lets callers write {@code throw}. */
   @SuppressWarnings("unchecked") // the cast is erased

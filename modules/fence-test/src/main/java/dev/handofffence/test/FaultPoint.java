@@ -1,9 +1,9 @@
 package dev.handofffence.test;
 
 /** Fault injection points within an attempt. */
-enum Point {
+enum FaultPoint {
   /** The executor is about to run. */
-  BEGUN,
+  STARTED,
   /** The callback is about to run in the handoff transaction. */
   CALLBACK,
   /** The callback has returned and the transaction is still open. */

@@ -1,7 +1,7 @@
 package dev.handofffence.cli;
 
-/** Process exit codes. */
-final class Exit {
+/** The exit codes of the CLI. The help text in {@link Fence} describes each one. */
+final class ExitCode {
 
   static final int OK = 0;
   static final int FAILED = 1;
@@ -10,5 +10,5 @@ final class Exit {
   static final int PROBLEMS_FOUND = 4;
   static final int NO_MATCH = 5;
 
-  private Exit() {}
+  private ExitCode() {}
 }

@@ -13,38 +13,38 @@ import java.util.function.Function;
 import org.jooq.DSLContext;
 
 /** Wraps the executor's context to record handoffs and inject faults. */
-final class WatchedWork<P, R> implements WorkContext<P, R> {
+final class RecordingContext<P, R> implements WorkContext<P, R> {
 
   private final WorkContext<P, R> work;
-  private final WatchedAttempt watched;
+  private final RecordedAttempt recorded;
 
-  WatchedWork(WorkContext<P, R> work, WatchedAttempt watched) {
+  RecordingContext(WorkContext<P, R> work, RecordedAttempt recorded) {
     this.work = work;
-    this.watched = watched;
+    this.recorded = recorded;
   }
 
   @Override
   public Handoff<Void, R> handOff(Callback callback) {
-    return new WatchedHandoff<>(
-        work.handOff(tx -> watched.callback(tx, callback::authorizeAndRecord, allowed -> allowed)),
-        watched);
+    return new RecordingHandoff<>(
+        work.handOff(tx -> recorded.callback(tx, callback::authorizeAndRecord, allowed -> allowed)),
+        recorded);
   }
 
   @Override
   public <T> Handoff<T, R> handOffWith(Function<DSLContext, Optional<T>> callback) {
-    return new WatchedHandoff<>(
-        work.handOffWith(tx -> watched.callback(tx, callback::apply, Optional::isPresent)),
-        watched);
+    return new RecordingHandoff<>(
+        work.handOffWith(tx -> recorded.callback(tx, callback::apply, Optional::isPresent)),
+        recorded);
   }
 
   @Override
   public CancellationToken cancellation() {
-    return watched.token();
+    return recorded.token();
   }
 
   @Override
   public HandoffFence fence() {
-    return new WatchedFence(work.fence(), watched);
+    return new RecordingFence(work.fence(), recorded);
   }
 
   @Override

@@ -17,12 +17,14 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.util.function.SingletonSupplier;
 
 /**
- * Tracks which thread-bound connections have a transaction that has not completed.
+ * Determines whether the current thread has an open transaction on a given DataSource. To track
+ * transactions, it adds a listener to every transaction manager bean.
  *
- * <p>Spring does not expose this. It reports an active transaction and a bound connection during
- * after-commit callbacks, and also inside a transaction on another DataSource.
+ * <p>Spring's {@link TransactionSynchronizationManager} is not precise enough. It still reports an
+ * active transaction during after-commit callbacks, and it does not say which DataSource the
+ * transaction belongs to.
  */
-final class LiveTransactions implements BeanPostProcessor, PriorityOrdered {
+final class OpenTransactions implements BeanPostProcessor, PriorityOrdered {
 
   @Override
   public int getOrder() {
@@ -42,9 +44,10 @@ final class LiveTransactions implements BeanPostProcessor, PriorityOrdered {
   }
 
   /**
-   * Returns whether this thread has a live transaction on a DataSource.
+   * Returns whether this thread has an open transaction on a DataSource.
    *
-   * @throws FenceException DUR101 if that is unknown
+   * @throws FenceException DUR101 if the current transaction is not tracked, because its manager is
+   *     not a bean
    */
   static boolean existsOn(DataSource source) {
     Object holder = TransactionSynchronizationManager.getResource(source);
@@ -68,9 +71,15 @@ final class LiveTransactions implements BeanPostProcessor, PriorityOrdered {
             .noneMatch(Completion.class::isInstance);
   }
 
-  /** A resource key that is bound for the duration of a connection holder's transaction. */
+  /**
+   * Marks a connection as being in a transaction. The key is bound to the thread as a Spring
+   * resource until the transaction ends.
+   *
+   * @param holder Spring's {@code ConnectionHolder} for the connection
+   */
   private record TransactionKey(Object holder) {}
 
+  /** Binds a {@link TransactionKey} when a transaction begins. */
   private record BeginListener(Supplier<Optional<DataSource>> source)
       implements TransactionExecutionListener {
 
@@ -86,14 +95,18 @@ final class LiveTransactions implements BeanPostProcessor, PriorityOrdered {
               .get()
               .map(TransactionSynchronizationManager::getResource)
               .map(TransactionKey::new)
-              // A JDBC manager reuses the connection of an enclosing JPA transaction.
+              // The key is already bound if a JDBC transaction manager reuses the connection
+              // of an enclosing JPA transaction.
               .filter(key -> !TransactionSynchronizationManager.hasResource(key));
       started.ifPresent(key -> TransactionSynchronizationManager.bindResource(key, true));
       TransactionSynchronizationManager.registerSynchronization(new Completion(started));
     }
   }
 
-  /** Runs before the application's callbacks. */
+  /**
+   * Unbinds the {@link TransactionKey} when the transaction ends, before the application's
+   * after-commit callbacks run.
+   */
   private record Completion(Optional<TransactionKey> transaction)
       implements TransactionSynchronization, PriorityOrdered {
 

@@ -2,23 +2,26 @@ package dev.handofffence.test;
 
 import dev.handofffence.Handoff;
 import dev.handofffence.WorkExit;
-import dev.handofffence.test.WatchedAttempt.Phase;
+import dev.handofffence.test.RecordedAttempt.Phase;
 import java.util.function.Function;
 
-/** Records the progress of a handoff. */
-record WatchedHandoff<T, R>(Handoff<T, R> handoff, WatchedAttempt attempt)
+/**
+ * Wraps a handoff of the executor under test to record whether it committed and what the send
+ * threw.
+ */
+record RecordingHandoff<T, R>(Handoff<T, R> handoff, RecordedAttempt attempt)
     implements Handoff<T, R> {
 
   @Override
   public Handoff<T, R> ifDenied(WorkExit.NoEffect<R> exit) {
-    return new WatchedHandoff<>(handoff.ifDenied(exit), attempt);
+    return new RecordingHandoff<>(handoff.ifDenied(exit), attempt);
   }
 
   @Override
   public <X extends Exception> Handoff<T, R> ifThrown(
       Class<X> type, Function<? super X, ? extends WorkExit<R>> exit) {
     attempt.recordMappedType(type);
-    return new WatchedHandoff<>(handoff.ifThrown(type, exit), attempt);
+    return new RecordingHandoff<>(handoff.ifThrown(type, exit), attempt);
   }
 
   @Override

@@ -2,27 +2,30 @@ package dev.handofffence.console;
 
 import dev.handofffence.Problem;
 
-/** Error pages. */
-final class Messages {
+/**
+ * Renders the page for a failed request, and defines the error messages that several pages share.
+ */
+final class ErrorPage {
 
   static final String STALE_FORM =
       "This form has expired or is invalid. Reload the page and try again. If the error persists,"
           + " make sure that all console processes use the same secret.";
 
   static final String TIME_REQUIRED =
-      "Not applied: enter the new start time in UTC, such as 2030-01-31T09:00.";
+      "Nothing was changed: enter the new start time in UTC, such as 2030-01-31T09:00.";
 
-  private Messages() {}
+  private ErrorPage() {}
 
   static ConsoleResponse of(ConsoleRequest request, int status, String text) {
     Html content =
         Html.of(
-            "{}<p><a href=\"{}/\">Back to the home page</a></p>",
+            "{}<p><a href=\"{}/\">Back to the overview</a></p>",
             Layout.notice("bad", text),
             request.basePath());
     return ConsoleResponse.page(status, Layout.page(request, "", "Request failed", content));
   }
 
+  /** Returns the HTTP status code for a problem. */
   static int status(Problem problem) {
     return switch (problem) {
       case INVALID_REQUEST -> 400;

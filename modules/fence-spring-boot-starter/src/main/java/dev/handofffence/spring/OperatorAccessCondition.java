@@ -6,10 +6,10 @@ import org.springframework.core.env.Environment;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 
 /**
- * Matches if the application can read all scopes, either with a single role or with the operator
- * role's credentials.
+ * The condition for creating the {@code WorkOperator} bean. It matches if the application has the
+ * operator role's password, or uses a single role for everything.
  */
-final class OperatorAccess implements Condition {
+final class OperatorAccessCondition implements Condition {
 
   @Override
   public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {

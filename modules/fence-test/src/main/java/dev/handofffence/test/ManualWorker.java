@@ -20,14 +20,20 @@ import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.jooq.Configuration;
 
-/** Implements {@link TestWorker} with single worker runs and shifted timestamps. */
-final class DrivenWorker implements TestWorker {
+/**
+ * Implements {@link TestWorker}. It runs jobs on demand with {@link Worker.Builder#runOnce}, and
+ * simulates the passing of time with {@link StoreTime}.
+ */
+final class ManualWorker implements TestWorker {
 
   private static final int MAX_JOBS = 10_000;
   private static final Duration RUN_TIMEOUT = Duration.ofMinutes(10);
   private static final int MAX_STEPS = 10_000;
 
-  /** Enough for tests whose attempts wait for each other. */
+  /**
+   * The default number of slots. There are several so that a test's attempts can wait for each
+   * other.
+   */
   private static final int CONCURRENCY = 8;
 
   private final WorkQueue queue;
@@ -37,22 +43,25 @@ final class DrivenWorker implements TestWorker {
   private final int concurrency;
   private final Map<String, WorkExecutor<?, ?>> executors = new LinkedHashMap<>();
 
-  /** One worker per nesting level. The store sees them as separate processes. */
+  /**
+   * One worker per nesting level. Calls are nested when a test runs jobs from inside an attempt,
+   * for example to simulate a takeover. The store sees each level as a separate process.
+   */
   private final List<Worker.Builder> workers = new ArrayList<>();
 
   private int nestingDepth;
 
-  DrivenWorker(WorkQueue queue, DataSource dispatcher, StoreTime store) {
-    this(queue, dispatcher, store, DrivenWorker::fail, CONCURRENCY);
+  ManualWorker(WorkQueue queue, DataSource dispatcher, StoreTime store) {
+    this(queue, dispatcher, store, ManualWorker::fail, CONCURRENCY);
   }
 
   /**
    * Creates an idle worker.
    *
-   * @param onEarlyStop receives the reason if a run stops early
+   * @param onEarlyStop receives the problem, such as an epoch mismatch, if one stops the worker
    * @param concurrency the maximum number of concurrent attempts
    */
-  private DrivenWorker(
+  private ManualWorker(
       WorkQueue queue,
       DataSource dispatcher,
       StoreTime store,
@@ -71,16 +80,17 @@ final class DrivenWorker implements TestWorker {
   }
 
   /**
-   * Returns a copy that tolerates runs that stop early. It has one slot, so an outer run cannot
-   * claim jobs intended for a nested run.
+   * Returns a copy for fault injection, which does not throw when a problem stops the worker. The
+   * copy has one slot, so that it cannot claim the jobs intended for a nested worker while an
+   * attempt is running.
    */
-  DrivenWorker ignoringEarlyStops() {
-    return new DrivenWorker(queue, dispatcher, store, problem -> {}, 1)
+  ManualWorker ignoringEarlyStops() {
+    return new ManualWorker(queue, dispatcher, store, problem -> {}, 1)
         .register(executors.values().toArray(WorkExecutor<?, ?>[]::new));
   }
 
   @Override
-  public DrivenWorker register(WorkExecutor<?, ?>... added) {
+  public ManualWorker register(WorkExecutor<?, ?>... added) {
     for (WorkExecutor<?, ?> executor : added) {
       executors.put(executor.contract().name(), executor);
     }
@@ -183,7 +193,9 @@ final class DrivenWorker implements TestWorker {
   }
 
   /**
-   * Reads the next event before the last run, so that a wait that ends in between is not skipped.
+   * Runs everything that is due, and returns the time until something else becomes due. That time
+   * is read before the jobs run. If it were read afterward, a job that became due between the two
+   * steps would be missed by both.
    */
   private Optional<Duration> runUntilNextEvent() {
     while (true) {

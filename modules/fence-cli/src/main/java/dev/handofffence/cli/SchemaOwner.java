@@ -4,10 +4,13 @@ import java.sql.SQLException;
 import java.util.Optional;
 import javax.sql.DataSource;
 
-/** Connects as the schema owner, which is usually a NOLOGIN role. */
-final class Owner {
+/**
+ * Provides connections that switch to the role that owns the schema. That role usually cannot log
+ * in itself.
+ */
+final class SchemaOwner {
 
-  private Owner() {}
+  private SchemaOwner() {}
 
   static DataSource of(ConnectionOptions database) throws SQLException {
     Optional<String> owner = RolesSql.schemaOwner(database.dataSource());

@@ -12,16 +12,25 @@ import java.util.function.Predicate;
 import org.jooq.DSLContext;
 import org.jspecify.annotations.Nullable;
 
-/** Records the events of one attempt. Not thread-safe. */
-final class WatchedAttempt {
+/**
+ * What an executor did during one attempt of {@link TestWorker#verifyFailureModes}: its handoff,
+ * provider calls and exit. Not thread-safe.
+ */
+final class RecordedAttempt {
 
   /** The progress of the attempt's handoff. */
   enum Phase {
+    /** No handoff has started. */
     NONE,
+    /** The handoff callback is running. */
     IN_CALLBACK,
+    /** The handoff has started and has no result yet. The callback is not running. */
     DECIDING,
+    /** The fence's checks have passed, but the commit is not confirmed yet. */
     PREPARED,
+    /** The commit is confirmed, so the provider may be called. */
     COMMITTED,
+    /** The handoff was denied, was refused or failed. */
     REFUSED
   }
 
@@ -31,11 +40,10 @@ final class WatchedAttempt {
     final Phase phase;
     final boolean afterCancellation;
 
-    /** Whether the call has reached the provider. */
-    boolean applied;
+    boolean reachedProvider;
 
-    /** Whether the call had a new effect. */
-    boolean effective;
+    /** Whether the call caused an effect instead of being deduplicated. */
+    boolean causedEffect;
 
     boolean responded;
 
@@ -49,7 +57,7 @@ final class WatchedAttempt {
     }
   }
 
-  private final Run run;
+  private final ScenarioRun run;
   private final WorkContext<?, ?> work;
   private final CancellationSource cancellation;
   private final List<Throwable> errors = new CopyOnWriteArrayList<>();
@@ -61,11 +69,11 @@ final class WatchedAttempt {
   private boolean usedFence;
   private boolean committed;
   private boolean denied;
-  private boolean dead;
+  private boolean crashed;
   private @Nullable DSLContext transaction;
   private @Nullable WorkExit<?> exit;
 
-  WatchedAttempt(Run run, WorkContext<?, ?> work) {
+  RecordedAttempt(ScenarioRun run, WorkContext<?, ?> work) {
     this.run = run;
     this.work = work;
     this.cancellation = CancellationSource.linkedTo(work.cancellation());
@@ -86,13 +94,13 @@ final class WatchedAttempt {
   }
 
   /** Injects the scenario's fault if it belongs to this point. */
-  void reach(Point point) throws Exception {
+  void reach(FaultPoint point) throws Exception {
     requireAlive();
     run.reach(point, this);
   }
 
   private void requireAlive() {
-    if (dead) {
+    if (crashed) {
       throw new Crash();
     }
   }
@@ -103,9 +111,9 @@ final class WatchedAttempt {
   }
 
   /** Marks the attempt as crashed, which blocks further effects. */
-  Crash die() {
+  Crash crash() {
     note("died");
-    dead = true;
+    crashed = true;
     return new Crash();
   }
 
@@ -118,17 +126,18 @@ final class WatchedAttempt {
     return mappedTypes;
   }
 
-  boolean isDead() {
-    return dead;
+  boolean hasCrashed() {
+    return crashed;
   }
 
+  /** Adds an event to the attempt's description in the failure report. */
   void note(String event) {
     events.add(event);
   }
 
   /** Keeps an exception for the failure report, unless it simulates a crash. */
   void threw(Throwable error) {
-    if (!dead && !errors.contains(error)) {
+    if (!crashed && !errors.contains(error)) {
       errors.add(error);
     }
   }
@@ -177,15 +186,15 @@ final class WatchedAttempt {
     enter(Phase.IN_CALLBACK);
     transaction = tx;
     try {
-      reach(Point.CALLBACK);
+      reach(FaultPoint.CALLBACK);
       T result = callback.run(transaction);
       note(isAllowed.test(result) ? "callback allowed" : "callback denied");
       denied |= !isAllowed.test(result);
-      reach(Point.CALLBACK_RETURNED);
+      reach(FaultPoint.CALLBACK_RETURNED);
       return result;
     } catch (Exception e) {
       threw(e);
-      throw Sneaky.thrown(e);
+      throw SneakyThrow.thrown(e);
     } finally {
       transaction = null;
       enter(Phase.DECIDING);
@@ -202,13 +211,13 @@ final class WatchedAttempt {
     note("handoff committed");
     enter(Phase.COMMITTED);
     try {
-      reach(Point.COMMITTED);
+      reach(FaultPoint.COMMITTED);
     } catch (Exception e) {
-      throw Sneaky.thrown(e);
+      throw SneakyThrow.thrown(e);
     }
   }
 
-  /** The handoff was denied, refused or has failed. */
+  /** Records that the handoff was denied, was refused or failed. */
   void refused() {
     note("no handoff");
     enter(Phase.REFUSED);
@@ -239,7 +248,7 @@ final class WatchedAttempt {
   }
 
   boolean hasEffect() {
-    return calls.stream().anyMatch(call -> call.applied);
+    return calls.stream().anyMatch(call -> call.reachedProvider);
   }
 
   void returned(@Nullable WorkExit<?> returnedExit) {

@@ -17,8 +17,12 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.stream.Collectors;
 
-/** The non-empty search criteria, by form field name. */
-record Selection(Map<String, String> fields) {
+/**
+ * The criteria of a job search.
+ *
+ * @param fields the non-empty values of the search form, by field name
+ */
+record SearchCriteria(Map<String, String> fields) {
 
   static final String KEY = "q";
   static final String SCOPE = "scope";
@@ -48,22 +52,22 @@ record Selection(Map<String, String> fields) {
     return periods;
   }
 
-  static Selection of(ConsoleRequest request) {
+  static SearchCriteria of(ConsoleRequest request) {
     Map<String, String> fields = new LinkedHashMap<>();
     for (String name : NAMES) {
       request.parameter(name).ifPresent(value -> fields.put(name, value));
     }
-    return new Selection(fields);
+    return new SearchCriteria(fields);
   }
 
-  static Selection of(String contract, WorkStatus state, String code) {
+  static SearchCriteria of(String contract, WorkStatus state, String code) {
     Map<String, String> fields = new LinkedHashMap<>();
     fields.put(CONTRACT, contract);
     fields.put(STATE, Labels.lower(state));
     if (!code.isEmpty()) {
       fields.put(CODE, code);
     }
-    return new Selection(fields);
+    return new SearchCriteria(fields);
   }
 
   String get(String name) {
@@ -71,18 +75,18 @@ record Selection(Map<String, String> fields) {
   }
 
   /** Returns a copy with one field replaced; an empty value removes it. */
-  Selection with(String name, String value) {
+  SearchCriteria with(String name, String value) {
     Map<String, String> changed = new LinkedHashMap<>(fields);
     changed.put(name, value);
     changed.remove(name, "");
-    return new Selection(changed);
+    return new SearchCriteria(changed);
   }
 
   boolean isEmpty() {
     return fields.isEmpty();
   }
 
-  /** Returns the query string, which is also the subject of the bulk form's token. */
+  /** Returns the criteria as a URL query string. */
   String query() {
     return fields.entrySet().stream()
         .map(
