@@ -24,24 +24,21 @@ select
   pg_catalog.set_config('max_parallel_workers_per_gather', '0', true),
   pg_catalog.set_config('jit', 'off', true);
 
--- CommandSql.COUNT[0]: SearchSql.PREAMBLE
--- CommandSql.COUNT[1]: CommandSql.COUNT_CHANGED
-
 -- CommandSql.COUNT_CHANGED
 select cast(
   count(*)
   as bigint
-) as changed
+) as row_count
 from
   unnest(cast(
     :scope_keys
     as bigint[]
-  )) as given (scope_key),
+  )) as batch (scope_key),
   lateral (
     select 1 as one
     from durable.operator_command
     where (
-      durable.operator_command.scope_key = given.scope_key
+      durable.operator_command.scope_key = batch.scope_key
       and durable.operator_command.command_id > (:command_id || ':')
       and durable.operator_command.command_id < (:command_id || ';')
       and durable.operator_command.fingerprint = :fingerprint
@@ -49,12 +46,8 @@ from
     offset 0 rows
   ) as command;
 
--- CommandSql.IS_JSON[0]: CommandSql.VALIDATE_JSON
-
 -- CommandSql.LOCK_SCOPE[0]
 select pg_catalog.pg_advisory_xact_lock_shared(:scope_key);
-
--- CommandSql.PREAMBLE[0]: CommandPreambleSql.PREAMBLE
 
 -- CommandSql.PREVIOUS_COMMANDS
 select previous.command_id, previous.fingerprint, previous.affected
@@ -118,5 +111,3 @@ where (
 
 -- CommandSql.VALIDATE_JSON
 select pg_catalog.pg_input_is_valid(:text, 'json') as valid_json;
-
--- CommandSql.WAKE[0]: WakeSql.NOTIFY_IF_IDLE

@@ -1,6 +1,44 @@
--- ConflictSql.ACKNOWLEDGE[0]: ConflictSql.DELETED
+-- ConflictSql.ACKNOWLEDGE
+with
+  deleted as (
+    delete from durable.conflict
+    where (
+      durable.conflict.scope_key = :scope_key
+      and durable.conflict.work_id = cast(:work_id as uuid)
+      and durable.conflict.entry = :entry
+    )
+    returning
+      durable.conflict.work_id,
+      durable.conflict.kind,
+      0 as lease_generation
+  ),
+  audit as (
+    insert into durable.work_event (
+      recorded_at,
+      scope_key,
+      lease_generation,
+      work_id,
+      event,
+      code,
+      actor,
+      reason
+    )
+    select
+      pg_catalog.clock_timestamp(),
+      :scope_key,
+      deleted.lease_generation,
+      deleted.work_id,
+      :kind,
+      deleted.kind,
+      :actor,
+      :reason
+    from deleted
+    returning durable.work_event.work_id
+  )
+select deleted.kind
+from deleted;
 
--- ConflictSql.CONFLICTS
+-- ConflictSql.LIST
 select
   oldest.entry,
   oldest.kind,
@@ -140,47 +178,7 @@ from
   ) as reported
 order by oldest.work_id, oldest.entry;
 
--- ConflictSql.DELETED
-with
-  deleted as (
-    delete from durable.conflict
-    where (
-      durable.conflict.scope_key = :scope_key
-      and durable.conflict.work_id = cast(:work_id as uuid)
-      and durable.conflict.entry = :entry
-    )
-    returning
-      durable.conflict.work_id,
-      durable.conflict.kind,
-      0 as lease_generation
-  ),
-  audit as (
-    insert into durable.work_event (
-      recorded_at,
-      scope_key,
-      lease_generation,
-      work_id,
-      event,
-      code,
-      actor,
-      reason
-    )
-    select
-      pg_catalog.clock_timestamp(),
-      :scope_key,
-      deleted.lease_generation,
-      deleted.work_id,
-      :kind,
-      deleted.kind,
-      :actor,
-      :reason
-    from deleted
-    returning durable.work_event.work_id
-  )
-select deleted.kind
-from deleted;
-
--- ConflictSql.LIST[0]
+-- ConflictSql.USE_SCOPES
 select
   pg_catalog.set_config(
     'durable.scopes',
@@ -208,5 +206,3 @@ from (
   order by durable.open_conflict.work_id, durable.open_conflict.entry
   fetch next 1000 rows only
 ) as oldest;
-
--- ConflictSql.LIST[1]: ConflictSql.CONFLICTS

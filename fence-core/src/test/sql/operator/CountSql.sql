@@ -6,14 +6,14 @@ select
   cast(
     count(*)
     as bigint
-  ) as number,
+  ) as row_count,
   (pg_catalog.clock_timestamp() - min(since)) as age,
   (pg_catalog.clock_timestamp() - min(first_failure)) as failing_for
 from
   unnest(cast(
     :scope_keys
     as bigint[]
-  )) as given (scope_key),
+  )) as batch (scope_key),
   lateral (
     select
       durable.dispatch.contract_key,
@@ -104,7 +104,7 @@ from
         )
       end as first_failure
     from durable.dispatch
-    where durable.dispatch.scope_key = given.scope_key
+    where durable.dispatch.scope_key = batch.scope_key
     union all
     select
       durable.work.contract_key,
@@ -114,7 +114,7 @@ from
       durable.work.finished_at
     from durable.work
     where (
-      durable.work.scope_key = given.scope_key
+      durable.work.scope_key = batch.scope_key
       and durable.work.final_state is not null
       and durable.work.payload is not null
     )
@@ -131,14 +131,14 @@ select
   cast(
     count(*)
     as bigint
-  ) as number,
+  ) as row_count,
   (pg_catalog.clock_timestamp() - min(since)) as age,
   (pg_catalog.clock_timestamp() - min(first_failure)) as failing_for
 from
   unnest(cast(
     :scope_keys
     as bigint[]
-  )) as given (scope_key),
+  )) as batch (scope_key),
   lateral (
     select
       durable.dispatch.contract_key,
@@ -229,7 +229,7 @@ from
         )
       end as first_failure
     from durable.dispatch
-    where durable.dispatch.scope_key = given.scope_key
+    where durable.dispatch.scope_key = batch.scope_key
   ) as jobs
     join durable.contract
       on durable.contract.contract_key = jobs.contract_key

@@ -4,7 +4,8 @@ select
   failing.source,
   failing.calls,
   failing.next_call_at,
-  failing.exception_class
+  failing.exception_class,
+  failing.contract_name
 from
   unnest(cast(
     :target_command_id
@@ -18,7 +19,12 @@ from
       durable.failing_call.source,
       durable.failing_call.calls,
       durable.failing_call.due_at as next_call_at,
-      durable.failing_call.exception_class
+      durable.failing_call.exception_class,
+      (
+        select durable.contract.name
+        from durable.contract
+        where durable.contract.contract_key = durable.failing_call.contract_key
+      ) as contract_name
     from durable.failing_call
     where (
       durable.failing_call.scope_key = :scope_key
@@ -34,39 +40,21 @@ select
   cast(
     count(*)
     as bigint
-  ) as number
+  ) as row_count
 from
   unnest(cast(
     :scope_keys
     as bigint[]
-  )) as given (scope_key),
+  )) as batch (scope_key),
   lateral (
     select durable.failing_call.work_id, durable.failing_call.contract_key, durable.failing_call.source
     from durable.failing_call
-    where durable.failing_call.scope_key = given.scope_key
+    where durable.failing_call.scope_key = batch.scope_key
     offset 0 rows
   ) as failing,
   durable.contract
 where durable.contract.contract_key = failing.contract_key
 group by durable.contract.name, failing.source;
-
--- FailingCallSql.ERRORS
-select
-  durable.attempt_error.recorded_at,
-  durable.attempt_error.scope_key,
-  durable.attempt_error.number,
-  durable.attempt_error.slot,
-  durable.attempt_error.work_id,
-  durable.attempt_error.source,
-  durable.attempt_error.exception_class,
-  durable.attempt_error.message,
-  durable.attempt_error.stack_trace
-from durable.attempt_error
-where (
-  durable.attempt_error.scope_key = :scope_key
-  and durable.attempt_error.work_id = cast(:work_id as uuid)
-)
-order by durable.attempt_error.recorded_at;
 
 -- FailingCallSql.RETRY
 with

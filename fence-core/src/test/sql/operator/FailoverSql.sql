@@ -14,13 +14,17 @@ select jobs_ambiguous_only_by.scope_id, jobs_ambiguous_only_by.work_id, jobs_amb
 from durable.jobs_ambiguous_only_by(:failover_id);
 
 -- FailoverSql.CONFIRM_NO_DATA_LOSS
-select durable.confirm_no_data_loss(:failover_id, :actor, :reason) as cleared;
+select durable.confirm_no_data_loss(
+  id := :failover_id,
+  confirmed_by := :actor,
+  justification := :reason
+) as cleared;
 
 -- FailoverSql.COUNT_AMBIGUOUS
 select cast(
   count(*)
   as bigint
-) as changed
+) as row_count
 from durable.jobs_ambiguous_only_by(:failover_id);
 
 -- FailoverSql.LIST
@@ -37,13 +41,13 @@ select
 from durable.failover
 order by durable.failover.failover_id desc;
 
--- FailoverSql.PREAMBLE
+-- FailoverSql.PREPARE_SWITCHOVER
+select durable.prepare_switchover((:pause_micros * interval '1 microsecond'));
+
+-- FailoverSql.REQUIRE_DURABLE_COMMIT
 select (case
   when pg_catalog.current_setting('synchronous_commit') in (
     'on', 'remote_apply'
   ) then pg_catalog.current_setting('synchronous_commit')
   else pg_catalog.set_config('synchronous_commit', 'on', true)
 end || pg_catalog.set_config('client_min_messages', 'warning', true));
-
--- FailoverSql.PREPARE_SWITCHOVER
-select durable.prepare_switchover((:pause_micros * interval '1 microsecond'));

@@ -17,7 +17,7 @@ on conflict
 do nothing
 returning durable.pause.scope_key;
 
--- FlowSql.KNOWN
+-- FlowSql.FIND_TARGET
 select 1 as one
 where (
   (exists (select 1 as one
@@ -66,7 +66,7 @@ select durable.lock_exclusively(
   (:lock_timeout_micros * interval '1 microsecond')
 );
 
--- FlowSql.LOCK[3]: FlowSql.KNOWN
+-- FlowSql.LOCK[3]: FlowSql.FIND_TARGET
 
 -- FlowSql.OVERRIDE_LIMIT[0]
 select durable.add_default_provider(:provider)

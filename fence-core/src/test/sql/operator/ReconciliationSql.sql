@@ -40,12 +40,12 @@ set
   )))
 from
   (
-    select r.contract_key
-    from durable.dispatch as r
+    select candidate.contract_key
+    from durable.dispatch as candidate
     where (
-      r.scope_key = :scope_key
-      and r.work_id = cast(:work_id as uuid)
-      and r.epoch_no = (
+      candidate.scope_key = :scope_key
+      and candidate.work_id = cast(:work_id as uuid)
+      and candidate.epoch_no = (
         select durable.store.epoch_no
         from durable.store
         where (
@@ -57,17 +57,17 @@ from
           and durable.store.min_writer_version <= durable.store.schema_version
         )
       )
-      and ((r.reconcile_at <= pg_catalog.clock_timestamp()) is true)
+      and ((candidate.reconcile_at <= pg_catalog.clock_timestamp()) is true)
     )
     for no key update skip locked
-  ) as held,
+  ) as locked,
   durable.contract,
   durable.work,
   durable.scope
 where (
   durable.dispatch.scope_key = :scope_key
   and durable.dispatch.work_id = cast(:work_id as uuid)
-  and durable.contract.contract_key = held.contract_key
+  and durable.contract.contract_key = locked.contract_key
   and durable.work.scope_key = :scope_key
   and durable.work.work_id = cast(:work_id as uuid)
   and durable.scope.scope_key = :scope_key
@@ -127,19 +127,19 @@ returning
 
 -- ReconciliationSql.DUE_WORK
 with recursive
-  wanted as materialized (
+  contracts as materialized (
     select durable.contract.contract_key
     from durable.contract
       join unnest(cast(
-        :given_name
+        :registered_name
         as varchar[]
       ), cast(
-        :given_version
+        :registered_version
         as varchar[]
-      )) with ordinality as given (name, version, ordinality)
+      )) with ordinality as registered (name, version, ordinality)
         on (
-          durable.contract.name = given.name
-          and durable.contract.version = given.version
+          durable.contract.name = registered.name
+          and durable.contract.version = registered.version
         )
   ),
   visited as (
@@ -155,7 +155,7 @@ with recursive
       lateral (
         select entry.scope_key, entry.contract_key, entry.work_id, entry.reconcile_at
         from
-          wanted,
+          contracts,
           lateral (
             select durable.dispatch_queue.scope_key, durable.dispatch_queue.contract_key, durable.dispatch_queue.work_id, durable.dispatch_queue.reconcile_at
             from durable.dispatch_queue
@@ -164,7 +164,7 @@ with recursive
                 select durable.store.epoch_no
                 from durable.store
               )
-              and durable.dispatch_queue.contract_key = wanted.contract_key
+              and durable.dispatch_queue.contract_key = contracts.contract_key
               and durable.dispatch_queue.reconcile_at is not null
               and durable.dispatch_queue.scope_key > visited.scope_key
             )
@@ -181,7 +181,7 @@ from visited
   left outer join lateral (
     select entry.scope_key, entry.contract_key, entry.work_id, entry.reconcile_at
     from
-      wanted,
+      contracts,
       lateral (
         select durable.dispatch_queue.scope_key, durable.dispatch_queue.contract_key, durable.dispatch_queue.work_id, durable.dispatch_queue.reconcile_at
         from durable.dispatch_queue
@@ -190,7 +190,7 @@ from visited
             select durable.store.epoch_no
             from durable.store
           )
-          and durable.dispatch_queue.contract_key = wanted.contract_key
+          and durable.dispatch_queue.contract_key = contracts.contract_key
           and durable.dispatch_queue.reconcile_at is not null
           and durable.dispatch_queue.scope_key = visited.scope_key
           and durable.dispatch_queue.reconcile_at <= pg_catalog.now()

@@ -7,7 +7,10 @@ select
     when durable.all_schedules.overdue = true then 'OVERDUE'
     else 'ACTIVE'
   end as status,
-  count(*) as total,
+  cast(
+    count(*)
+    as bigint
+  ) as row_count,
   cast(
     sum(durable.all_schedules.skipped_runs)
     as bigint

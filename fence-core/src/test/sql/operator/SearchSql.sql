@@ -1,23 +1,3 @@
--- SearchSql.PREAMBLE
-select
-  pg_catalog.set_config(
-    'durable.scopes',
-    cast(cast(
-      :scope_keys
-      as bigint[]
-    ) as varchar),
-    true
-  ),
-  pg_catalog.set_config('plan_cache_mode', 'force_generic_plan', true),
-  pg_catalog.set_config('enable_seqscan', 'off', true),
-  pg_catalog.set_config('enable_bitmapscan', 'off', true),
-  pg_catalog.set_config('enable_hashjoin', 'off', true),
-  pg_catalog.set_config('enable_mergejoin', 'off', true),
-  pg_catalog.set_config('enable_material', 'off', true),
-  pg_catalog.set_config('enable_memoize', 'off', true),
-  pg_catalog.set_config('max_parallel_workers_per_gather', '0', true),
-  pg_catalog.set_config('jit', 'off', true);
-
 -- SearchSql.QUERIES[ALL]
 select
   examined.id,
@@ -80,63 +60,63 @@ from (
     source.id,
     row_number() over (order by source.id desc) as number
   from (
-    select given.scope_key, newest.work_id
+    select batch.scope_key, newest.work_id
     from
       unnest(cast(
         :scope_keys
         as bigint[]
-      )) as given (scope_key),
+      )) as batch (scope_key),
       lateral (
         select durable.dispatch.work_id
         from durable.dispatch
         where (
-          durable.dispatch.scope_key = given.scope_key
+          durable.dispatch.scope_key = batch.scope_key
           and durable.dispatch.work_id < cast(:before as uuid)
           and true
         )
         order by durable.dispatch.work_id desc
-        fetch next :examine rows only
+        fetch next :page_size rows only
       ) as newest
     union all
-    select given.scope_key, newest.work_id
+    select batch.scope_key, newest.work_id
     from
       unnest(cast(
         :scope_keys
         as bigint[]
-      )) as given (scope_key),
+      )) as batch (scope_key),
       lateral (
         select durable.work.work_id
         from durable.work
         where (
-          durable.work.scope_key = given.scope_key
+          durable.work.scope_key = batch.scope_key
           and durable.work.work_id < cast(:before as uuid)
           and durable.work.final_state is not null
           and durable.work.payload is not null
         )
         order by durable.work.work_id desc
-        fetch next :examine rows only
+        fetch next :page_size rows only
       ) as newest
     union all
-    select given.scope_key, newest.work_id
+    select batch.scope_key, newest.work_id
     from
       unnest(cast(
         :scope_keys
         as bigint[]
-      )) as given (scope_key),
+      )) as batch (scope_key),
       lateral (
         select durable.permit.work_id
         from durable.permit
         where (
-          durable.permit.scope_key = given.scope_key
+          durable.permit.scope_key = batch.scope_key
           and durable.permit.work_id < cast(:before as uuid)
           and durable.permit.state = cast('applied' as durable.permit_state)
         )
         order by durable.permit.work_id desc
-        fetch next :examine rows only
+        fetch next :page_size rows only
       ) as newest
   ) as source (scope_key, id)
   order by source.id desc
-  fetch next :examine rows only
+  fetch next :page_size rows only
 ) as examined
   left outer join lateral (
     select
@@ -251,7 +231,7 @@ where (
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   )
-  or examined.number = :examine
+  or examined.number = :page_size
 )
 order by examined.id desc;
 
@@ -317,22 +297,22 @@ from (
     source.id,
     row_number() over (order by source.id desc) as number
   from (
-    select given.scope_key, newest.work_id
+    select batch.scope_key, newest.work_id
     from
       unnest(cast(
         :scope_keys
         as bigint[]
-      )) as given (scope_key),
+      )) as batch (scope_key),
       lateral (
         select durable.work.work_id
         from durable.work
         where (
-          durable.work.scope_key = given.scope_key
+          durable.work.scope_key = batch.scope_key
           and durable.work.work_id < cast(:before as uuid)
           and durable.work.work_id = cast(:work_id as uuid)
         )
         order by durable.work.work_id desc
-        fetch next :examine rows only
+        fetch next :page_size rows only
       ) as newest
     union
     select durable.work.scope_key, durable.work.work_id
@@ -349,7 +329,7 @@ from (
     )
   ) as source (scope_key, id)
   order by source.id desc
-  fetch next :examine rows only
+  fetch next :page_size rows only
 ) as examined
   left outer join lateral (
     select
@@ -464,7 +444,7 @@ where (
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   )
-  or examined.number = :examine
+  or examined.number = :page_size
 )
 order by examined.id desc;
 
@@ -530,17 +510,17 @@ from (
     source.id,
     row_number() over (order by source.id desc) as number
   from (
-    select given.scope_key, keys.work_id
+    select batch.scope_key, keys.work_id
     from
       unnest(cast(
         :scope_keys
         as bigint[]
-      )) as given (scope_key),
+      )) as batch (scope_key),
       lateral (
         select durable.work.work_id
         from durable.work
         where (
-          durable.work.scope_key = given.scope_key
+          durable.work.scope_key = batch.scope_key
           and durable.work.idempotency_key between :key and :key
         )
         order by durable.work.idempotency_key desc
@@ -549,7 +529,7 @@ from (
     where keys.work_id < cast(:before as uuid)
   ) as source (scope_key, id)
   order by source.id desc
-  fetch next :examine rows only
+  fetch next :page_size rows only
 ) as examined
   left outer join lateral (
     select
@@ -664,7 +644,7 @@ where (
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   )
-  or examined.number = :examine
+  or examined.number = :page_size
 )
 order by examined.id desc;
 
@@ -730,17 +710,17 @@ from (
     source.id,
     row_number() over (order by source.id desc) as number
   from (
-    select given.scope_key, keys.work_id
+    select batch.scope_key, keys.work_id
     from
       unnest(cast(
         :scope_keys
         as bigint[]
-      )) as given (scope_key),
+      )) as batch (scope_key),
       lateral (
         select durable.work.work_id
         from durable.work
         where (
-          durable.work.scope_key = given.scope_key
+          durable.work.scope_key = batch.scope_key
           and durable.work.idempotency_key between :key_prefix and (:key_prefix || pg_catalog.chr(1114111))
         )
         order by durable.work.idempotency_key desc
@@ -749,7 +729,7 @@ from (
     where keys.work_id < cast(:before as uuid)
   ) as source (scope_key, id)
   order by source.id desc
-  fetch next :examine rows only
+  fetch next :page_size rows only
 ) as examined
   left outer join lateral (
     select
@@ -864,7 +844,208 @@ where (
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   )
-  or examined.number = :examine
+  or examined.number = :page_size
+)
+order by examined.id desc;
+
+-- SearchSql.QUERIES[FAILED_OR_CANCELED]
+select
+  examined.id,
+  examined.number,
+  (
+    (
+      :state = ''
+      or job.state = :state
+    )
+    and (
+      :status = ''
+      or job.status = :status
+    )
+    and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
+    and (
+      :scope_id = ''
+      or job.scope_id = :scope_id
+    )
+    and (
+      :contract = ''
+      or job.name = :contract
+    )
+    and (
+      :code = ''
+      or job.code = :code
+      or job.reason = :code
+    )
+    and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
+  ) as matches,
+  job.work_id,
+  job.provider_key,
+  job.scope_id,
+  job.idempotency_key,
+  job.purged,
+  job.name,
+  job.version,
+  job.provider_safety,
+  job.result_format,
+  job.max_attempts,
+  job.state,
+  job.status,
+  job.is_due,
+  job.reason,
+  job.code,
+  job.revision,
+  job.attempt,
+  job.ambiguous,
+  job.rejected,
+  job.enqueued_at,
+  job.changed_at,
+  job.due_at,
+  job.not_before,
+  job.repeat_until,
+  job.lease_expires_at,
+  job.deadline_at,
+  job.cancel_requested_at
+from (
+  select
+    source.scope_key,
+    source.id,
+    row_number() over (order by source.id desc) as number
+  from (
+    select batch.scope_key, newest.work_id
+    from
+      unnest(cast(
+        :scope_keys
+        as bigint[]
+      )) as batch (scope_key),
+      lateral (
+        select durable.work.work_id
+        from durable.work
+        where (
+          durable.work.scope_key = batch.scope_key
+          and durable.work.work_id < cast(:before as uuid)
+          and durable.work.final_state is not null
+          and durable.work.payload is not null
+        )
+        order by durable.work.work_id desc
+        fetch next :page_size rows only
+      ) as newest
+  ) as source (scope_key, id)
+  order by source.id desc
+  fetch next :page_size rows only
+) as examined
+  left outer join lateral (
+    select
+      durable.work_state.work_id,
+      durable.work_state.provider_key,
+      durable.scope.scope_id,
+      durable.work_state.idempotency_key,
+      durable.work_state.purged,
+      durable.contract.name,
+      durable.contract.version,
+      durable.contract.provider_safety,
+      durable.contract.result_format,
+      durable.contract.max_attempts,
+      durable.work_state.state,
+      case
+        when durable.work_state.state = 'leased' then 'running'
+        when durable.work_state.state = 'suspended' then 'needs_attention'
+        when durable.work_state.state <> 'ready' then durable.work_state.state
+        when durable.work_state.not_before > pg_catalog.statement_timestamp() then 'scheduled'
+        when (
+          durable.work_state.attempt > 0
+          or durable.work_state.due_at > pg_catalog.statement_timestamp()
+        ) then 'retrying'
+        else 'queued'
+      end as status,
+      (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
+      durable.work_state.reason,
+      case
+        when durable.work_state.state <> 'succeeded' then coalesce(
+          durable.work_state.code,
+          (
+            select durable.permit.code
+            from durable.permit
+            where (
+              durable.permit.scope_key = durable.work_state.scope_key
+              and durable.permit.work_id = durable.work_state.work_id
+              and durable.permit.code is not null
+            )
+            order by durable.permit.lease_generation desc
+            fetch next 1 rows only
+          )
+        )
+      end as code,
+      durable.work_state.revision,
+      durable.work_state.attempt,
+      durable.work_state.ambiguous,
+      durable.work_state.rejected,
+      durable.work_state.enqueued_at,
+      coalesce(
+        durable.work_state.finished_at,
+        case
+          when durable.work_state.state = 'suspended' then durable.work_state.due_at
+        end,
+        (
+          select coalesce(durable.permit.resolved_at, durable.permit.settled_at, durable.permit.granted_at)
+          from durable.permit
+          where (
+            durable.permit.scope_key = durable.work_state.scope_key
+            and durable.permit.work_id = durable.work_state.work_id
+          )
+          order by durable.permit.lease_generation desc
+          fetch next 1 rows only
+        ),
+        durable.work_state.enqueued_at
+      ) as changed_at,
+      durable.work_state.due_at,
+      durable.work_state.not_before,
+      case
+        when durable.work_state.ambiguous then coalesce(
+          durable.work_state.repeat_until,
+          (durable.work_state.enqueued_at + make_interval(secs => (pg_catalog.date_part('epoch', durable.contract.idempotency_window) - pg_catalog.date_part('epoch', durable.contract.attempt_timeout))))
+        )
+      end as repeat_until,
+      durable.work_state.lease_expires_at,
+      durable.work_state.deadline_at,
+      durable.work_state.cancel_requested_at
+    from durable.work_state
+      join durable.contract
+        on durable.contract.contract_key = durable.work_state.contract_key
+      join durable.scope
+        on durable.scope.scope_key = durable.work_state.scope_key
+    where (
+      durable.work_state.scope_key = examined.scope_key
+      and durable.work_state.work_id = examined.id
+    )
+    offset 0 rows
+  ) as job
+    on true
+where (
+  (
+    (
+      :state = ''
+      or job.state = :state
+    )
+    and (
+      :status = ''
+      or job.status = :status
+    )
+    and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
+    and (
+      :scope_id = ''
+      or job.scope_id = :scope_id
+    )
+    and (
+      :contract = ''
+      or job.name = :contract
+    )
+    and (
+      :code = ''
+      or job.code = :code
+      or job.reason = :code
+    )
+    and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
+  )
+  or examined.number = :page_size
 )
 order by examined.id desc;
 
@@ -930,26 +1111,26 @@ from (
     source.id,
     row_number() over (order by source.id desc) as number
   from (
-    select given.scope_key, newest.work_id
+    select batch.scope_key, newest.work_id
     from
       unnest(cast(
         :scope_keys
         as bigint[]
-      )) as given (scope_key),
+      )) as batch (scope_key),
       lateral (
         select durable.failing_call.work_id
         from durable.failing_call
         where (
-          durable.failing_call.scope_key = given.scope_key
+          durable.failing_call.scope_key = batch.scope_key
           and durable.failing_call.work_id < cast(:before as uuid)
           and true
         )
         order by durable.failing_call.work_id desc
-        fetch next :examine rows only
+        fetch next :page_size rows only
       ) as newest
   ) as source (scope_key, id)
   order by source.id desc
-  fetch next :examine rows only
+  fetch next :page_size rows only
 ) as examined
   left outer join lateral (
     select
@@ -1064,7 +1245,7 @@ where (
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   )
-  or examined.number = :examine
+  or examined.number = :page_size
 )
 order by examined.id desc;
 
@@ -1143,10 +1324,10 @@ from (
       and ((durable.dispatch.work_id < cast(:before as uuid)) is true)
     )
     order by durable.dispatch.work_id desc
-    fetch next :examine rows only
+    fetch next :page_size rows only
   ) as source (scope_key, id)
   order by source.id desc
-  fetch next :examine rows only
+  fetch next :page_size rows only
 ) as examined
   left outer join lateral (
     select
@@ -1261,7 +1442,7 @@ where (
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   )
-  or examined.number = :examine
+  or examined.number = :page_size
 )
 order by examined.id desc;
 
@@ -1327,45 +1508,45 @@ from (
     source.id,
     row_number() over (order by source.id desc) as number
   from (
-    select given.scope_key, newest.work_id
+    select batch.scope_key, newest.work_id
     from
       unnest(cast(
         :scope_keys
         as bigint[]
-      )) as given (scope_key),
+      )) as batch (scope_key),
       lateral (
         select durable.dispatch.work_id
         from durable.dispatch
         where (
-          durable.dispatch.scope_key = given.scope_key
+          durable.dispatch.scope_key = batch.scope_key
           and durable.dispatch.work_id < cast(:before as uuid)
           and true
         )
         order by durable.dispatch.work_id desc
-        fetch next :examine rows only
+        fetch next :page_size rows only
       ) as newest
     union all
-    select given.scope_key, newest.work_id
+    select batch.scope_key, newest.work_id
     from
       unnest(cast(
         :scope_keys
         as bigint[]
-      )) as given (scope_key),
+      )) as batch (scope_key),
       lateral (
         select durable.work.work_id
         from durable.work
         where (
-          durable.work.scope_key = given.scope_key
+          durable.work.scope_key = batch.scope_key
           and durable.work.work_id < cast(:before as uuid)
           and durable.work.final_state is not null
           and durable.work.payload is not null
         )
         order by durable.work.work_id desc
-        fetch next :examine rows only
+        fetch next :page_size rows only
       ) as newest
   ) as source (scope_key, id)
   order by source.id desc
-  fetch next :examine rows only
+  fetch next :page_size rows only
 ) as examined
   left outer join lateral (
     select
@@ -1480,7 +1661,7 @@ where (
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   )
-  or examined.number = :examine
+  or examined.number = :page_size
 )
 order by examined.id desc;
 
@@ -1546,17 +1727,17 @@ from (
     source.id,
     row_number() over (order by source.id desc) as number
   from (
-    select given.scope_key, newest.work_id
+    select batch.scope_key, newest.work_id
     from
       unnest(cast(
         :scope_keys
         as bigint[]
-      )) as given (scope_key),
+      )) as batch (scope_key),
       lateral (
         select durable.dispatch.work_id
         from durable.dispatch
         where (
-          durable.dispatch.scope_key = given.scope_key
+          durable.dispatch.scope_key = batch.scope_key
           and durable.dispatch.work_id < cast(:before as uuid)
           and durable.dispatch.epoch_no < (
             select durable.store.epoch_no
@@ -1564,11 +1745,11 @@ from (
           )
         )
         order by durable.dispatch.work_id desc
-        fetch next :examine rows only
+        fetch next :page_size rows only
       ) as newest
   ) as source (scope_key, id)
   order by source.id desc
-  fetch next :examine rows only
+  fetch next :page_size rows only
 ) as examined
   left outer join lateral (
     select
@@ -1683,7 +1864,7 @@ where (
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   )
-  or examined.number = :examine
+  or examined.number = :page_size
 )
 order by examined.id desc;
 
@@ -1749,26 +1930,26 @@ from (
     source.id,
     row_number() over (order by source.id desc) as number
   from (
-    select given.scope_key, newest.work_id
+    select batch.scope_key, newest.work_id
     from
       unnest(cast(
         :scope_keys
         as bigint[]
-      )) as given (scope_key),
+      )) as batch (scope_key),
       lateral (
         select durable.permit.work_id
         from durable.permit
         where (
-          durable.permit.scope_key = given.scope_key
+          durable.permit.scope_key = batch.scope_key
           and durable.permit.work_id < cast(:before as uuid)
           and durable.permit.state = cast('applied' as durable.permit_state)
         )
         order by durable.permit.work_id desc
-        fetch next :examine rows only
+        fetch next :page_size rows only
       ) as newest
   ) as source (scope_key, id)
   order by source.id desc
-  fetch next :examine rows only
+  fetch next :page_size rows only
 ) as examined
   left outer join lateral (
     select
@@ -1883,7 +2064,7 @@ where (
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   )
-  or examined.number = :examine
+  or examined.number = :page_size
 )
 order by examined.id desc;
 
@@ -1949,35 +2130,35 @@ from (
     source.id,
     row_number() over (order by source.id desc) as number
   from (
-    select given.scope_key, newest.work_id
+    select batch.scope_key, newest.work_id
     from
       unnest(cast(
         :scope_keys
         as bigint[]
-      )) as given (scope_key),
+      )) as batch (scope_key),
       lateral (
         select durable.dispatch.work_id
         from durable.dispatch
         where (
-          durable.dispatch.scope_key = given.scope_key
+          durable.dispatch.scope_key = batch.scope_key
           and durable.dispatch.work_id < cast(:before as uuid)
           and durable.dispatch.state = cast('suspended' as durable.dispatch_state)
         )
         order by durable.dispatch.work_id desc
-        fetch next :examine rows only
+        fetch next :page_size rows only
       ) as newest
     union all
-    select given.scope_key, newest.work_id
+    select batch.scope_key, newest.work_id
     from
       unnest(cast(
         :scope_keys
         as bigint[]
-      )) as given (scope_key),
+      )) as batch (scope_key),
       lateral (
         select durable.dispatch.work_id
         from durable.dispatch
         where (
-          durable.dispatch.scope_key = given.scope_key
+          durable.dispatch.scope_key = batch.scope_key
           and durable.dispatch.work_id < cast(:before as uuid)
           and not (durable.dispatch.state = cast('suspended' as durable.dispatch_state))
           and durable.dispatch.epoch_no < (
@@ -1995,7 +2176,7 @@ from (
                 durable.dispatch.state = cast('ready' as durable.dispatch_state)
                 and durable.dispatch.epoch_no = durable.epoch.epoch_no
                 and durable.dispatch.contract_key = durable.contract.contract_key
-                and durable.dispatch.scope_key = given.scope_key
+                and durable.dispatch.scope_key = batch.scope_key
               )
               fetch next 1 rows only
             ) as ready
@@ -2008,7 +2189,7 @@ from (
           from durable.dispatch
           where (
             durable.dispatch.state = cast('leased' as durable.dispatch_state)
-            and ((durable.dispatch.scope_key = given.scope_key) is true)
+            and ((durable.dispatch.scope_key = batch.scope_key) is true)
             and ((durable.dispatch.epoch_no < (
               select durable.store.epoch_no
               from durable.store
@@ -2016,11 +2197,11 @@ from (
           )))
         )
         order by durable.dispatch.work_id desc
-        fetch next :examine rows only
+        fetch next :page_size rows only
       ) as newest
   ) as source (scope_key, id)
   order by source.id desc
-  fetch next :examine rows only
+  fetch next :page_size rows only
 ) as examined
   left outer join lateral (
     select
@@ -2135,7 +2316,7 @@ where (
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   )
-  or examined.number = :examine
+  or examined.number = :page_size
 )
 order by examined.id desc;
 
@@ -2201,26 +2382,26 @@ from (
     source.id,
     row_number() over (order by source.id desc) as number
   from (
-    select given.scope_key, newest.work_id
+    select batch.scope_key, newest.work_id
     from
       unnest(cast(
         :scope_keys
         as bigint[]
-      )) as given (scope_key),
+      )) as batch (scope_key),
       lateral (
         select durable.dispatch.work_id
         from durable.dispatch
         where (
-          durable.dispatch.scope_key = given.scope_key
+          durable.dispatch.scope_key = batch.scope_key
           and durable.dispatch.work_id < cast(:before as uuid)
           and true
         )
         order by durable.dispatch.work_id desc
-        fetch next :examine rows only
+        fetch next :page_size rows only
       ) as newest
   ) as source (scope_key, id)
   order by source.id desc
-  fetch next :examine rows only
+  fetch next :page_size rows only
 ) as examined
   left outer join lateral (
     select
@@ -2335,207 +2516,6 @@ where (
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   )
-  or examined.number = :examine
-)
-order by examined.id desc;
-
--- SearchSql.QUERIES[WITHOUT_EFFECT]
-select
-  examined.id,
-  examined.number,
-  (
-    (
-      :state = ''
-      or job.state = :state
-    )
-    and (
-      :status = ''
-      or job.status = :status
-    )
-    and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
-    and (
-      :scope_id = ''
-      or job.scope_id = :scope_id
-    )
-    and (
-      :contract = ''
-      or job.name = :contract
-    )
-    and (
-      :code = ''
-      or job.code = :code
-      or job.reason = :code
-    )
-    and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
-  ) as matches,
-  job.work_id,
-  job.provider_key,
-  job.scope_id,
-  job.idempotency_key,
-  job.purged,
-  job.name,
-  job.version,
-  job.provider_safety,
-  job.result_format,
-  job.max_attempts,
-  job.state,
-  job.status,
-  job.is_due,
-  job.reason,
-  job.code,
-  job.revision,
-  job.attempt,
-  job.ambiguous,
-  job.rejected,
-  job.enqueued_at,
-  job.changed_at,
-  job.due_at,
-  job.not_before,
-  job.repeat_until,
-  job.lease_expires_at,
-  job.deadline_at,
-  job.cancel_requested_at
-from (
-  select
-    source.scope_key,
-    source.id,
-    row_number() over (order by source.id desc) as number
-  from (
-    select given.scope_key, newest.work_id
-    from
-      unnest(cast(
-        :scope_keys
-        as bigint[]
-      )) as given (scope_key),
-      lateral (
-        select durable.work.work_id
-        from durable.work
-        where (
-          durable.work.scope_key = given.scope_key
-          and durable.work.work_id < cast(:before as uuid)
-          and durable.work.final_state is not null
-          and durable.work.payload is not null
-        )
-        order by durable.work.work_id desc
-        fetch next :examine rows only
-      ) as newest
-  ) as source (scope_key, id)
-  order by source.id desc
-  fetch next :examine rows only
-) as examined
-  left outer join lateral (
-    select
-      durable.work_state.work_id,
-      durable.work_state.provider_key,
-      durable.scope.scope_id,
-      durable.work_state.idempotency_key,
-      durable.work_state.purged,
-      durable.contract.name,
-      durable.contract.version,
-      durable.contract.provider_safety,
-      durable.contract.result_format,
-      durable.contract.max_attempts,
-      durable.work_state.state,
-      case
-        when durable.work_state.state = 'leased' then 'running'
-        when durable.work_state.state = 'suspended' then 'needs_attention'
-        when durable.work_state.state <> 'ready' then durable.work_state.state
-        when durable.work_state.not_before > pg_catalog.statement_timestamp() then 'scheduled'
-        when (
-          durable.work_state.attempt > 0
-          or durable.work_state.due_at > pg_catalog.statement_timestamp()
-        ) then 'retrying'
-        else 'queued'
-      end as status,
-      (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
-      durable.work_state.reason,
-      case
-        when durable.work_state.state <> 'succeeded' then coalesce(
-          durable.work_state.code,
-          (
-            select durable.permit.code
-            from durable.permit
-            where (
-              durable.permit.scope_key = durable.work_state.scope_key
-              and durable.permit.work_id = durable.work_state.work_id
-              and durable.permit.code is not null
-            )
-            order by durable.permit.lease_generation desc
-            fetch next 1 rows only
-          )
-        )
-      end as code,
-      durable.work_state.revision,
-      durable.work_state.attempt,
-      durable.work_state.ambiguous,
-      durable.work_state.rejected,
-      durable.work_state.enqueued_at,
-      coalesce(
-        durable.work_state.finished_at,
-        case
-          when durable.work_state.state = 'suspended' then durable.work_state.due_at
-        end,
-        (
-          select coalesce(durable.permit.resolved_at, durable.permit.settled_at, durable.permit.granted_at)
-          from durable.permit
-          where (
-            durable.permit.scope_key = durable.work_state.scope_key
-            and durable.permit.work_id = durable.work_state.work_id
-          )
-          order by durable.permit.lease_generation desc
-          fetch next 1 rows only
-        ),
-        durable.work_state.enqueued_at
-      ) as changed_at,
-      durable.work_state.due_at,
-      durable.work_state.not_before,
-      case
-        when durable.work_state.ambiguous then coalesce(
-          durable.work_state.repeat_until,
-          (durable.work_state.enqueued_at + make_interval(secs => (pg_catalog.date_part('epoch', durable.contract.idempotency_window) - pg_catalog.date_part('epoch', durable.contract.attempt_timeout))))
-        )
-      end as repeat_until,
-      durable.work_state.lease_expires_at,
-      durable.work_state.deadline_at,
-      durable.work_state.cancel_requested_at
-    from durable.work_state
-      join durable.contract
-        on durable.contract.contract_key = durable.work_state.contract_key
-      join durable.scope
-        on durable.scope.scope_key = durable.work_state.scope_key
-    where (
-      durable.work_state.scope_key = examined.scope_key
-      and durable.work_state.work_id = examined.id
-    )
-    offset 0 rows
-  ) as job
-    on true
-where (
-  (
-    (
-      :state = ''
-      or job.state = :state
-    )
-    and (
-      :status = ''
-      or job.status = :status
-    )
-    and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
-    and (
-      :scope_id = ''
-      or job.scope_id = :scope_id
-    )
-    and (
-      :contract = ''
-      or job.name = :contract
-    )
-    and (
-      :code = ''
-      or job.code = :code
-      or job.reason = :code
-    )
-    and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
-  )
-  or examined.number = :examine
+  or examined.number = :page_size
 )
 order by examined.id desc;

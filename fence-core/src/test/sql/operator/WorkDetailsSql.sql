@@ -1,3 +1,21 @@
+-- WorkDetailsSql.ERRORS
+select
+  durable.attempt_error.recorded_at,
+  durable.attempt_error.scope_key,
+  durable.attempt_error.number,
+  durable.attempt_error.slot,
+  durable.attempt_error.work_id,
+  durable.attempt_error.source,
+  durable.attempt_error.exception_class,
+  durable.attempt_error.message,
+  durable.attempt_error.stack_trace
+from durable.attempt_error
+where (
+  durable.attempt_error.scope_key = :scope_key
+  and durable.attempt_error.work_id = cast(:work_id as uuid)
+)
+order by durable.attempt_error.recorded_at;
+
 -- WorkDetailsSql.HISTORY
 select
   durable.work_history.recorded_at,
@@ -62,7 +80,7 @@ select
       and durable.outcome.work_id = durable.work.work_id
       and durable.outcome.kind = 'rejected'
     )))
-  )) is true) as may_hide_effect,
+  )) is true) as may_have_unrecorded_effect,
   coalesce(
     (
       select durable.outcome.reference
@@ -155,7 +173,7 @@ where (
 order by durable.permit.lease_generation desc
 fetch next 100 rows only;
 
--- WorkDetailsSql.READ[0]: CommandPreambleSql.PREAMBLE
+-- WorkDetailsSql.READ[0]: OperatorSql.USE_SCOPE
 -- WorkDetailsSql.READ[1]: WorkDetailsSql.PERMITS
 -- WorkDetailsSql.READ[2]: WorkDetailsSql.HISTORY
 -- WorkDetailsSql.READ[3]: WorkDetailsSql.OUTCOMES

@@ -16,7 +16,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class AuditInfo {
 
-  /** Leaves space for the job ID, which is appended when the command is stored. */
+  /**
+   * The maximum length of a command ID. It leaves space for the job ID, which is appended when the
+   * command is stored.
+   */
   private static final int MAX_COMMAND_ID_LENGTH = 150;
 
   private static final int MAX_ACTOR_LENGTH = 200;

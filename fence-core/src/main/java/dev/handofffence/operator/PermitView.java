@@ -6,8 +6,8 @@ import java.util.Optional;
 /**
  * A permit: the record that an attempt may call the provider. Times use the database clock.
  *
- * @param attempt the position among the job's claims, starting at 1, whether or not they count
- *     toward the retry limit
+ * @param attempt the number of the claim, starting at 1. All claims of the job are numbered,
+ *     including those that do not count toward the retry limit
  * @param leaseGeneration the lease generation of the attempt
  * @param state what is known about the effect
  * @param grantedAt when the permit was granted

@@ -4,7 +4,7 @@ import dev.handofffence.Problem;
 
 /** The reason why a job is suspended (protocol section 1). */
 public enum SuspendReason {
-  /** An earlier permit is unresolved and no further attempt is allowed. */
+  /** An earlier attempt may have had an effect, and no further attempt is allowed. */
   AMBIGUOUS_OUTCOME(Problem.AMBIGUOUS_OUTCOME),
   /** The outcome is ambiguous and must be resolved by a reconciler or an operator. */
   RECONCILIATION_REQUIRED(Problem.AMBIGUOUS_OUTCOME),

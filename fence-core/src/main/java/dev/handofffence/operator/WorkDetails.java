@@ -10,7 +10,7 @@ import java.util.Optional;
  * @param permits the last 100 permits, oldest first
  * @param history the last 100 history entries, oldest first
  * @param effect whether the effect has happened
- * @param reference the provider's latest ID of the operation, if a pending attempt or a webhook
+ * @param reference the provider's ID of the latest operation, if a pending attempt or a webhook
  *     reported one
  */
 public record WorkDetails(

@@ -126,8 +126,8 @@ public final class WorkFilter {
 
   /**
    * Matches idempotency keys that start with a prefix, which is case-sensitive and has no
-   * wildcards. Commands apply to all matches. A list that can contain succeeded jobs considers the
-   * last 1,000 matching keys of each scope, in key order.
+   * wildcards. Commands apply to all matches. If the filter allows succeeded jobs, {@link
+   * WorkOperator#list} searches only the 1,000 highest matching keys of each scope.
    *
    * @param prefix 1 to 200 printable characters
    * @return a copy with this condition
@@ -288,7 +288,9 @@ public final class WorkFilter {
     return new WorkFilter(copy);
   }
 
-  /** Never modified once it belongs to a filter. */
+  /**
+   * The conditions of a filter. Only a new copy is modified, before a filter is created from it.
+   */
   private static final class Criteria {
     @Nullable String key;
     @Nullable String keyPrefix;

@@ -4,8 +4,8 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * An entry in a job's history: a state change, an operator command, an outcome from outside a live
- * claim, or a conflict.
+ * An entry in a job's history: a state change, an operator command, an outcome from a webhook or a
+ * stale claim, or a conflict.
  *
  * @param recordedAt when the event occurred, by the database clock
  * @param event the event type, such as {@code claimed}
@@ -25,6 +25,6 @@ public record WorkHistoryEntry(
   /** Omits the actor and reason, which may contain personal data. */
   @Override
   public String toString() {
-    return "WorkHistoryEntry[" + event + code.map(c -> ":" + c).orElse("") + "]";
+    return "WorkHistoryEntry[" + event + code.map(text -> ":" + text).orElse("") + "]";
   }
 }

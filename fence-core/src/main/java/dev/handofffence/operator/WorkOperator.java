@@ -72,9 +72,9 @@ public interface WorkOperator {
   /**
    * Lists matching jobs.
    *
-   * <p>The scan is limited to the newest 20,000 candidates for a single scope, and to 2,000 per 100
-   * scopes otherwise. It can therefore miss older matches. A key, ID or state narrows the
-   * candidates before this limit applies.
+   * <p>The search can miss older matches. In a single scope, it examines the newest 20,000 jobs.
+   * Across scopes, it examines the newest 2,000 jobs in each batch of 100 scopes. If the filter has
+   * a key, ID or state, an index narrows the search before these limits apply.
    *
    * @param filter the jobs to list
    * @param limit the maximum number of results, 1 to 1,000
@@ -164,9 +164,9 @@ public interface WorkOperator {
    * </ul>
    *
    * <p>A job is refused if it is leased (DUR116), has succeeded (DUR110), is past its deadline
-   * (DUR123) or belongs to a disabled scope (DUR107). A job with an ambiguous effect that is unsafe
-   * to repeat (DUR117) or past its idempotency window (DUR130) must be {@linkplain #resolve
-   * resolved} first.
+   * (DUR123) or belongs to a disabled scope (DUR107). An ambiguous job must be {@linkplain #resolve
+   * resolved} first if it is unsafe to repeat (DUR117) or its idempotency window has ended
+   * (DUR130).
    *
    * @param filter the jobs to retry
    * @param audit the reason, actor and command ID
@@ -176,8 +176,8 @@ public interface WorkOperator {
 
   /**
    * Moves the next attempt of ready jobs. Scheduled jobs are skipped as in {@link #retry}. A job is
-   * refused if it is not ready (DUR110, DUR116), or if the time misses its deadline (DUR123) or
-   * idempotency window (DUR130).
+   * refused if it is not ready (DUR110, DUR116), or if the time is too late for its deadline
+   * (DUR123) or idempotency window (DUR130).
    *
    * @param filter the jobs to move
    * @param runAt an instant before the year 10000; a past instant makes the jobs due immediately
@@ -225,8 +225,8 @@ public interface WorkOperator {
 
   /**
    * Releases jobs of earlier epochs after a rotation that lost no commits. Every job continues from
-   * its recorded state. If commits may have been lost, use {@link #releaseAfterRestore}: this
-   * method could then repeat an effect.
+   * its recorded state. If commits may have been lost, that could repeat an effect, so use {@link
+   * #releaseAfterRestore} instead.
    *
    * @param filter the jobs to release
    * @param audit the reason, actor and command ID
@@ -274,9 +274,9 @@ public interface WorkOperator {
 
   /**
    * Stops workers from claiming the target's jobs until it is resumed. No permit is granted after
-   * this method returns (protocol section 4). Attempts that are already claimed, enqueueing,
-   * reconcilers and completion callbacks continue. Waiting uses neither attempts nor the retry
-   * budget, but deadlines still apply.
+   * this method returns (protocol section 4). The pause does not affect enqueueing, reconcilers,
+   * completion callbacks or jobs that are already claimed. Waiting uses neither attempts nor the
+   * retry budget, but deadlines still apply.
    *
    * @param target the jobs to pause
    * @param audit the reason, actor and command ID

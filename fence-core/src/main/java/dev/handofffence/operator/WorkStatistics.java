@@ -13,8 +13,9 @@ import java.util.function.ToLongFunction;
  *
  * @param readAt when the statistics were read
  * @param buckets the time series without gaps, oldest first; the last bucket is incomplete
- * @param errors at most 100 causes. Errors precede declines. Within each group, causes seen in the
- *     last five minutes come first, followed by the rest, each in order of frequency
+ * @param errors up to 100 causes of unsuccessful attempts. They are sorted by three criteria:
+ *     errors before declined attempts, causes seen in the last five minutes before older ones, and
+ *     frequent causes before rare ones
  * @param unfinished the current counts of unfinished jobs, largest first
  * @param earlierBacklog the oldest backlog sample of the last five minutes; empty if no worker took
  *     one
@@ -29,15 +30,13 @@ public record WorkStatistics(
     List<String> contracts) {
 
   /**
-   * Copies the lists.
+   * Creates statistics with immutable copies of the lists.
    *
    * @param readAt when the statistics were read
-   * @param buckets the time series without gaps, oldest first; the last bucket is incomplete
-   * @param errors at most 100 causes. Errors precede declines. Within each group, causes seen in
-   *     the last five minutes come first, followed by the rest, each in order of frequency
-   * @param unfinished the current counts of unfinished jobs, largest first
-   * @param earlierBacklog the oldest backlog sample of the last five minutes; empty if no worker
-   *     took one
+   * @param buckets the time series
+   * @param errors the causes of unsuccessful attempts
+   * @param unfinished the counts of unfinished jobs
+   * @param earlierBacklog the oldest backlog sample of the last five minutes
    * @param contracts the names of all stored contracts, sorted
    */
   public WorkStatistics {

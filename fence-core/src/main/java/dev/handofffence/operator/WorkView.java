@@ -91,8 +91,8 @@ public interface WorkView {
   Optional<Instant> notBefore();
 
   /**
-   * {@return the time from which the idempotency window allows no further attempt; present while a
-   * {@code PROVIDER_KEYED} job is ambiguous}
+   * {@return the time by which another attempt must start to stay within the idempotency window;
+   * present while a {@code PROVIDER_KEYED} job is ambiguous}
    */
   Optional<Instant> repeatUntil();
 

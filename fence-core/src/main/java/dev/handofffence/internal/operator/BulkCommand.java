@@ -1,9 +1,14 @@
 package dev.handofffence.internal.operator;
 
+import static dev.handofffence.internal.operator.OperatorSql.ROW_COUNT;
+import static dev.handofffence.internal.operator.OperatorSql.toText;
+
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
-import dev.handofffence.internal.operator.SearchSql.Source;
-import dev.handofffence.internal.store.StoreIdentity;
+import dev.handofffence.internal.dispatch.Decision;
+import dev.handofffence.internal.operator.SearchSql.Candidates;
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Row;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.Preview;
@@ -11,114 +16,103 @@ import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkRevision;
 import dev.handofffence.operator.WorkView;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
-import java.util.TreeMap;
 import java.util.UUID;
-import java.util.function.Consumer;
 
-/** Applies one command to any number of jobs, in one transaction per batch. Not thread-safe. */
+/**
+ * Applies a command to all jobs that match a filter, in one transaction per batch of jobs. An
+ * instance runs one command.
+ */
 final class BulkCommand {
 
   private static final int BATCH_SIZE = 500;
 
-  private final OperatorContext context;
-  private final StoreIdentity store;
-  private final CommandSpec spec;
-  private final AuditInfo audit;
-  private final WorkFilter filter;
+  /** Executes or previews the command for a batch of jobs that belong to one scope. */
+  private interface BatchAction {
+    CommandResult apply(String scope, List<WorkRevision> jobs);
+  }
 
-  private final List<WorkRevision> previewed = new ArrayList<>();
-  private final Map<String, Long> counts = new TreeMap<>();
+  private final OperatorContext context;
+  private final AuditInfo audit;
+  private final List<WorkRevision> previewJobs = new ArrayList<>();
+  private final Map<String, Long> previewCounts = new HashMap<>();
   private CommandResult total = CommandResult.of(0, Map.of());
 
-  BulkCommand(
-      OperatorContext context,
-      StoreIdentity store,
-      CommandSpec spec,
-      AuditInfo audit,
-      WorkFilter filter) {
+  BulkCommand(OperatorContext context, AuditInfo audit) {
     this.context = context;
-    this.store = store;
-    this.spec = spec;
     this.audit = audit;
-    this.filter = filter;
   }
 
-  CommandResult execute(List<Long[]> scopeBatches) {
-    if (filter.key().isPresent() || spec.result() != null) {
-      List<WorkRevision> matches = new ArrayList<>();
-      select(
-          scopeBatches,
-          page -> {
-            matches.addAll(page);
-            requireAtMostOne(matches);
-          });
-      apply(matches);
+  /** Cancels, retries, reschedules, resolves or releases jobs. */
+  CommandResult changeJobs(CommandSpec spec) {
+    Command command = spec.toCommand(context.verifyStore(), context.withDefaults(audit));
+    Search search = Search.of(context, spec.filter(), spec.candidates());
+    boolean hasResult = spec.result() != null;
+    if (hasResult && !spec.filter().namesJobs() && totalChanged(command, search) > 0) {
+      // The result has already been given to one job. The filter may match another job by now.
+      return CommandResult.of(context.dryRun() ? 0 : 1, Map.of());
+    }
+    return run(
+        command,
+        search,
+        hasResult,
+        (scope, jobs) -> {
+          Map<UUID, OptionalLong> revisions = new LinkedHashMap<>();
+          jobs.forEach(job -> revisions.put(job.workId(), expectedRevision(spec, job)));
+          CommandBatch batch = new CommandBatch(spec, command, scope, revisions);
+          return context.dryRun()
+              ? batch.dryRun(context.dataSource(), work -> preview(work.view()))
+              : batch.execute(context.dataSource());
+        });
+  }
+
+  /** Makes the failing completion callbacks and reconcilers of the matching jobs due. */
+  CommandResult retryCalls(WorkFilter filter) {
+    Command command = context.command("retry_call", audit);
+    Search search = Search.of(context, filter, Candidates.FAILING_CALL);
+    FailingCalls calls = new FailingCalls(context);
+    return run(
+        command, search, false, (scope, jobs) -> calls.retry(command, scope, jobs, this::preview));
+  }
+
+  private CommandResult run(Command command, Search search, boolean hasResult, BatchAction action) {
+    if (search.filter().key().isPresent()) {
+      apply(search.atMostOne("the key exists in several scopes or contracts"), action);
+    } else if (hasResult) {
+      apply(search.atMostOne("a result can resolve only one job"), action);
     } else {
-      select(scopeBatches, this::apply);
+      search.forEachPage(jobs -> apply(jobs, action));
     }
-    return total.withPreview(new Preview(previewed, counts));
-  }
-
-  private void requireAtMostOne(List<WorkRevision> matches) {
-    if (matches.size() > 1) {
-      throw new FenceException(
-          Problem.SEVERAL_JOBS_MATCH,
-          filter.key().isPresent()
-              ? "the key exists in several scopes or contracts"
-              : "a result can resolve only one job");
+    if (context.dryRun()) {
+      return total.withPreview(new Preview(previewJobs, previewCounts));
     }
+    return audit.commandId().isEmpty()
+        ? total
+        : CommandResult.of(totalChanged(command, search), total.refused());
   }
 
-  private void select(List<Long[]> scopeBatches, Consumer<List<WorkRevision>> pageConsumer) {
-    if (filter.jobs().isPresent()) {
-      pageConsumer.accept(filter.jobs().get());
-      return;
-    }
-    Source source = Search.source(filter, spec.defaultSource());
-    for (Long[] scopes : scopeBatches) {
-      Search search = new Search(context, filter, scopes, source);
-      List<WorkRevision> firstPage = nextPage(search);
-      if (search.isAtEnd()) {
-        pageConsumer.accept(firstPage);
-        continue;
-      }
-      for (Long scopeKey : scopes) { // large results are faster to read one scope at a time
-        Search scopeSearch = new Search(context, filter, new Long[] {scopeKey}, source);
-        while (!scopeSearch.isAtEnd()) {
-          pageConsumer.accept(nextPage(scopeSearch));
-        }
-      }
-    }
-  }
-
-  private static List<WorkRevision> nextPage(Search search) {
-    return search.next().stream().map(BulkCommand::toRevision).toList();
-  }
-
-  private static WorkRevision toRevision(WorkView work) {
-    return new WorkRevision(work.scope(), work.workId(), work.revision());
-  }
-
-  private void apply(List<WorkRevision> jobs) {
+  private void apply(List<WorkRevision> jobs, BatchAction action) {
     Map<String, List<WorkRevision>> byScope = new LinkedHashMap<>();
     jobs.forEach(job -> byScope.computeIfAbsent(job.scope(), scope -> new ArrayList<>()).add(job));
     for (List<WorkRevision> scopeJobs : byScope.values()) {
-      for (int from = 0; from < scopeJobs.size(); from += BATCH_SIZE) {
-        int to = Math.min(from + BATCH_SIZE, scopeJobs.size());
-        total = total.plus(applyOrBisect(scopeJobs.subList(from, to)));
+      for (List<WorkRevision> batch : OperatorContext.batches(scopeJobs, BATCH_SIZE)) {
+        total = total.plus(applyOrSplit(batch, action));
         context.listener().accept(total);
       }
     }
   }
 
-  /** After a lock timeout, the batch is bisected so that only the locked jobs are refused. */
-  private CommandResult applyOrBisect(List<WorkRevision> jobs) {
+  /**
+   * Applies the action to a batch. After a lock timeout, it tries each half separately, so that
+   * only the locked jobs are refused in the end.
+   */
+  private static CommandResult applyOrSplit(List<WorkRevision> jobs, BatchAction action) {
     try {
-      return applyBatch(jobs);
+      return action.apply(jobs.get(0).scope(), jobs);
     } catch (FenceException e) {
       if (e.problem() != Problem.COMMAND_IN_PROGRESS) {
         throw e;
@@ -126,39 +120,44 @@ final class BulkCommand {
         return CommandResult.of(0, Map.of(Problem.COMMAND_IN_PROGRESS, 1L));
       }
       int half = jobs.size() / 2;
-      return applyOrBisect(jobs.subList(0, half))
-          .plus(applyOrBisect(jobs.subList(half, jobs.size())));
+      return applyOrSplit(jobs.subList(0, half), action)
+          .plus(applyOrSplit(jobs.subList(half, jobs.size()), action));
     }
   }
 
-  private CommandResult applyBatch(List<WorkRevision> jobs) {
-    Map<UUID, OptionalLong> revisions = new LinkedHashMap<>();
-    jobs.forEach(job -> revisions.put(job.workId(), revision(job)));
-    CommandBatch batch = new CommandBatch(store, spec, audit, jobs.get(0).scope(), revisions);
-    return context.dryRun()
-        ? batch.dryRun(context.dataSource(), this::preview)
-        : batch.execute(context.dataSource());
-  }
-
-  private void preview(LockedWork work) {
-    WorkView view = work.view();
-    String state = WorkStatusSql.text(view.status());
-    String label = String.join(" ", view.contractName(), state, view.code().orElse(""));
-    previewed.add(toRevision(view));
-    counts.merge(label.strip(), 1L, Long::sum);
-  }
-
   /**
-   * Returns the revision that the job must still have. A job selected by state or code may stop
-   * matching before it is locked. A job selected by ID or key can be canceled at any revision.
+   * Returns the revision that a job must have when it is locked. This is normally the revision at
+   * which it was selected, because a job that has changed may no longer match the filter. A
+   * cancellation by ID or key accepts any revision.
    */
-  private OptionalLong revision(WorkRevision work) {
+  private static OptionalLong expectedRevision(CommandSpec spec, WorkRevision work) {
+    WorkFilter filter = spec.filter();
     if (filter.revision().isPresent()) {
       return OptionalLong.of(filter.revision().get());
     }
     boolean isByIdOrKey = filter.workId().isPresent() || filter.key().isPresent();
-    return isByIdOrKey && !spec.checksRevision()
+    return isByIdOrKey && spec.decision() == Decision.CANCELED
         ? OptionalLong.empty()
         : OptionalLong.of(work.revision());
+  }
+
+  private void preview(WorkView work) {
+    String label = work.contractName() + " " + toText(work.status()) + " " + work.code().orElse("");
+    preview(Search.toRevision(work), label.strip());
+  }
+
+  private void preview(WorkRevision job, String label) {
+    previewJobs.add(job);
+    previewCounts.merge(label, 1L, Long::sum);
+  }
+
+  /** Counts the jobs changed by this and all earlier calls with the same command ID. */
+  private long totalChanged(Command command, Search search) {
+    Binds binds =
+        new Binds()
+            .set(CommandSql.COMMAND_ID, command.audit().commandId().orElseThrow())
+            .set(CommandSql.FINGERPRINT, command.fingerprint());
+    List<Row> counts = context.queryScopes(search.scopeKeys(), CommandSql.COUNT_CHANGED, binds);
+    return counts.stream().mapToLong(row -> row.get(ROW_COUNT)).sum();
   }
 }

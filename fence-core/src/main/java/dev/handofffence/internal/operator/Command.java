@@ -1,64 +1,123 @@
 package dev.handofffence.internal.operator;
 
+import static dev.handofffence.generated.Tables.OPERATOR_COMMAND;
+import static dev.handofffence.internal.operator.OperatorSql.NO_WORK;
+
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
 import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Results;
+import dev.handofffence.internal.sql.RoundTrip;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.store.CanonicalDigest;
+import dev.handofffence.internal.store.StoreCheck;
+import dev.handofffence.internal.store.StoreIdentity;
+import dev.handofffence.internal.store.StoreSql;
 import dev.handofffence.operator.AuditInfo;
 import java.security.MessageDigest;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 
-/** The identity of a command. It is stored for each changed job, which makes repeats idempotent. */
-final class Command {
+/**
+ * The identity of an operator command, which makes the command idempotent (protocol section 7).
+ *
+ * <p>The command ID and a fingerprint of the arguments are stored for each job or setting that the
+ * command changes. A repeat with the same ID skips those targets. If its fingerprint differs, it is
+ * reported as DUR102.
+ *
+ * @param store the store and epoch in which the command must run
+ * @param kind the name of the command in the audit records, such as {@code retry}
+ * @param audit must have an actor and a command ID
+ * @param arguments any other arguments that belong in the fingerprint
+ */
+record Command(StoreIdentity store, String kind, AuditInfo audit, String arguments) {
 
-  private static final String PURPOSE = "handoff-fence-command-1";
-
-  private final CommandKind kind;
-  private final String scope;
-  private final AuditInfo audit;
-  private final byte[] fingerprint;
-
-  /**
-   * Creates a command.
-   *
-   * @param audit must have an actor and a command ID
-   * @param content the remaining arguments, for the fingerprint
-   */
-  Command(CommandKind kind, String scope, AuditInfo audit, String content) {
-    this.kind = kind;
-    this.scope = scope;
-    this.audit = audit;
-    this.fingerprint = fingerprint(kind, audit, content);
-  }
-
-  static byte[] fingerprint(CommandKind kind, AuditInfo audit, String content) {
-    return new CanonicalDigest(PURPOSE)
-        .text(kind.text())
+  byte[] fingerprint() {
+    return new CanonicalDigest("handoff-fence-command-1")
+        .text(kind)
         .text(audit.commandId().orElseThrow())
         .text(audit.actor().orElseThrow())
         .text(audit.reason())
-        .text(content)
+        .text(arguments)
         .sum();
   }
 
-  /** Returns the ID under which the command is stored for one job. */
-  String idFor(UUID workId) {
-    return audit.commandId().orElseThrow() + ":" + workId;
+  /** Binds the parameters of {@link CommandSql} for some jobs of a scope. */
+  Binds bindJobs(String scope, Collection<UUID> jobs) {
+    return bind(scope, jobs.stream().map(id -> new CommandSql.Target(storedId(id), id)).toList());
   }
 
-  /** Whether a stored command with the same ID also had the same arguments. */
-  boolean hasFingerprint(byte[] previous) {
-    return MessageDigest.isEqual(previous, fingerprint);
+  /** Binds the parameters of {@link CommandSql} for a single setting, such as a pause. */
+  Binds bindSetting(String scope, UUID settingId) {
+    return bind(scope, List.of(new CommandSql.Target(storedId(settingId), NO_WORK)));
   }
 
-  Binds binds(Collection<UUID> jobs) {
-    List<CommandSql.Target> targets =
-        jobs.stream().map(workId -> new CommandSql.Target(idFor(workId), workId)).toList();
+  private Binds bind(String scope, List<CommandSql.Target> targets) {
     return CommandSql.TARGETS
-        .bind(CommandPreambleSql.scope(scope), targets)
-        .set(CommandSql.FINGERPRINT, fingerprint)
-        .set(CommandSql.KIND, kind.text())
+        .bind(OperatorSql.binds(scope), targets)
+        .set(CommandSql.FINGERPRINT, fingerprint())
+        .set(CommandSql.KIND, kind)
         .set(CommandSql.ACTOR, audit.actor().orElseThrow())
-        .set(CommandSql.REASON, audit.reason());
+        .set(CommandSql.REASON, audit.reason())
+        .set(CommandSql.AFFECTED, 1L);
+  }
+
+  private String storedId(UUID target) {
+    return audit.commandId().orElseThrow() + ":" + target;
+  }
+
+  /**
+   * Runs a script that includes {@link CommandSql#READ}.
+   *
+   * @throws FenceException if the store ID, epoch or schema version is not the expected one
+   */
+  Results read(Connection connection, Script script, Binds binds) throws SQLException {
+    Results results = RoundTrip.execute(connection, script, binds);
+    StoreCheck.verify(StoreSql.store(results.of(StoreSql.READ)), store);
+    return results;
+  }
+
+  /**
+   * Returns the jobs for which this command ID has not been stored yet.
+   *
+   * @param results the results of {@link #read}
+   * @param refused updated to count the jobs for which the ID was stored with other arguments
+   */
+  Set<UUID> remainingJobs(Results results, List<UUID> jobs, Map<Problem, Long> refused) {
+    Map<String, UUID> remaining = new HashMap<>();
+    jobs.forEach(id -> remaining.put(storedId(id), id));
+    for (Row previous : results.of(CommandSql.PREVIOUS_COMMANDS)) {
+      UUID job = remaining.remove(previous.get(OPERATOR_COMMAND.COMMAND_ID));
+      if (job != null && hasOtherArguments(previous)) {
+        refused.merge(Problem.IDEMPOTENCY_CONFLICT, 1L, Long::sum);
+      }
+    }
+    return Set.copyOf(remaining.values());
+  }
+
+  /**
+   * Returns the number of changes that a command for a setting made, if it has already run.
+   *
+   * @param results the results of {@link #read}
+   * @throws FenceException DUR102 if it ran with other arguments
+   */
+  Optional<Long> previousResult(Results results) {
+    Optional<Row> previous = results.of(CommandSql.PREVIOUS_COMMANDS).optional();
+    if (previous.isPresent() && hasOtherArguments(previous.get())) {
+      throw new FenceException(Problem.IDEMPOTENCY_CONFLICT);
+    }
+    return previous.map(row -> row.get(OPERATOR_COMMAND.AFFECTED));
+  }
+
+  private boolean hasOtherArguments(Row previous) {
+    return !MessageDigest.isEqual(previous.get(OPERATOR_COMMAND.FINGERPRINT), fingerprint());
   }
 }

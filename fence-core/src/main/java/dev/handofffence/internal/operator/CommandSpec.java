@@ -1,159 +1,152 @@
 package dev.handofffence.internal.operator;
 
+import static dev.handofffence.internal.operator.OperatorSql.toText;
+
 import dev.handofffence.Evidence;
 import dev.handofffence.Problem;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkState;
 import dev.handofffence.internal.codec.PayloadCodecs;
 import dev.handofffence.internal.dispatch.Decision;
-import dev.handofffence.internal.operator.SearchSql.Source;
-import dev.handofffence.operator.SuspendReason;
+import dev.handofffence.internal.operator.SearchSql.Candidates;
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.store.StoreIdentity;
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkStatus;
 import java.time.Instant;
 import java.util.HexFormat;
-import java.util.function.Function;
+import java.util.Optional;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A command with its preconditions (protocol section 7). {@link
- * dev.handofffence.internal.dispatch.TransitionSql} determines the next state.
+ * A command that changes the state of jobs, with its arguments and preconditions (protocol section
+ * 7). {@link CommandBatch} executes it.
  *
- * @param defaultSource the candidates if the filter has no ID, key or state
- * @param result the result of the effect, or null if there is none
- * @param wasRestored whether commits of earlier epochs may have been lost
- * @param refusal returns why a job is refused, or null if it is eligible
- * @param startTime the new start time; used only by a reschedule
+ * @param kind the name of the command in the audit records
+ * @param filter how the caller selected the jobs
  * @param code the job's code if the command finishes it
+ * @param result the result of the effect, or null if there is none
+ * @param wasRestored whether commits of earlier epochs may have been lost; only a release can rule
+ *     this out
+ * @param startTime the new start time; used only by a reschedule
  */
 record CommandSpec(
-    CommandKind kind,
-    Source defaultSource,
+    String kind,
     Decision decision,
-    @Nullable KnownResult result,
+    WorkFilter filter,
+    String code,
+    @Nullable EncodedResult result,
     boolean wasRestored,
-    Function<LockedWork, @Nullable Problem> refusal,
-    Instant startTime,
-    String code) {
+    Instant startTime) {
 
-  private CommandSpec(
-      CommandKind kind,
-      Source defaultSource,
-      Decision decision,
-      @Nullable KnownResult result,
-      boolean wasRestored,
-      Function<LockedWork, @Nullable Problem> refusal) {
-    this(kind, defaultSource, decision, result, wasRestored, refusal, Instant.EPOCH, kind.text());
-  }
+  /** The kind of command that records an operator's evidence. */
+  static final String RESOLVE = "resolve";
 
-  static CommandSpec cancel() {
+  /** The kind of command that records a reconciler's evidence. */
+  static final String RECONCILE = "reconcile";
+
+  static CommandSpec cancel(WorkFilter filter) {
     return new CommandSpec(
-        CommandKind.CANCEL, Source.UNFINISHED, Decision.CANCELED, null, true, work -> null);
-  }
-
-  /**
-   * Resolves an ambiguous effect.
-   *
-   * @param kind RESOLVE or RECONCILE; manual-resolution contracts refuse the latter
-   */
-  static CommandSpec resolve(CommandKind kind, Evidence<?> evidence, @Nullable KnownResult result) {
-    boolean isApplied = evidence.isApplied();
-    Decision withoutEffect =
-        evidence.rejectionCode().isPresent() ? Decision.FAILED : Decision.NOT_APPLIED;
-    return new CommandSpec(
-        kind,
-        Source.SUSPENDED,
-        isApplied ? Decision.APPLIED : withoutEffect,
-        result,
-        true,
-        work -> {
-          if (work.isLeased() || !(isSuspended(work) || work.isAmbiguous())) {
-            return Problem.TRANSITION_REJECTED;
-          }
-          if (!work.isAmbiguous()) {
-            return Problem.NOT_AMBIGUOUS;
-          } else if (kind != CommandKind.RESOLVE && isManual(work)) {
-            return Problem.EVIDENCE_REQUIRED;
-          }
-          boolean isResultValid =
-              result == null
-                  ? !isApplied || !isManual(work) || !hasResult(work)
-                  : result.isCompatible(work.resultFormat());
-          return isResultValid ? null : Problem.RESULT_INVALID;
-        },
-        Instant.EPOCH,
-        evidence.rejectionCode().orElse(kind.text()));
+        "cancel", Decision.CANCELED, filter, "cancel", null, true, Instant.EPOCH);
   }
 
   static CommandSpec retry(WorkFilter filter) {
-    return new CommandSpec(
-        CommandKind.RETRY,
-        Source.NOT_SUCCEEDED,
-        Decision.RETRIED,
-        null,
-        true,
-        work -> isRequested(work, filter) ? retryRefusal(work) : Problem.NOT_REQUESTED);
+    return new CommandSpec("retry", Decision.RETRIED, filter, "retry", null, true, Instant.EPOCH);
   }
 
   static CommandSpec reschedule(WorkFilter filter, Instant startTime) {
     return new CommandSpec(
-        CommandKind.RESCHEDULE,
-        Source.UNFINISHED,
-        Decision.RESCHEDULED,
-        null,
-        true,
-        work -> {
-          if (work.view().state() != WorkState.READY) {
-            return Problem.TRANSITION_REJECTED;
-          }
-          return isRequested(work, filter)
-              ? work.refusalToStartAt(startTime)
-              : Problem.NOT_REQUESTED;
-        },
-        startTime,
-        CommandKind.RESCHEDULE.text());
+        "reschedule", Decision.RESCHEDULED, filter, "reschedule", null, true, startTime);
   }
 
-  static CommandSpec release(boolean wasRestored) {
+  static CommandSpec release(WorkFilter filter, boolean wasRestored) {
     return new CommandSpec(
-        CommandKind.RELEASE,
-        Source.OLD_EPOCH,
-        Decision.RELEASED,
-        null,
-        wasRestored,
-        work -> awaitsRelease(work) || work.hasOldEpoch() ? null : Problem.TRANSITION_REJECTED);
+        "release", Decision.RELEASED, filter, "release", null, wasRestored, Instant.EPOCH);
   }
 
-  /** Whether the command makes jobs runnable, which a disabled scope forbids. */
-  boolean makesRunnable() {
-    return decision == Decision.RETRIED || decision == Decision.RELEASED;
+  /**
+   * Creates the command that records evidence for ambiguous jobs.
+   *
+   * @param kind {@link #RESOLVE} or {@link #RECONCILE}
+   */
+  static CommandSpec resolve(
+      String kind, WorkFilter filter, Evidence<?> evidence, @Nullable EncodedResult result) {
+    Optional<String> rejection = evidence.rejectionCode();
+    Decision withoutEffect = rejection.isPresent() ? Decision.FAILED : Decision.NOT_APPLIED;
+    Decision decision = evidence.isApplied() ? Decision.APPLIED : withoutEffect;
+    return new CommandSpec(
+        kind, decision, filter, rejection.orElse(kind), result, true, Instant.EPOCH);
   }
 
-  /** Whether the command is valid only for the revision that was read. */
-  boolean checksRevision() {
-    return decision != Decision.CANCELED;
+  /** Returns the identity under which this command is stored. */
+  Command toCommand(StoreIdentity store, AuditInfo audit) {
+    String resultHex = result == null ? "" : HexFormat.of().formatHex(result.bytes());
+    String arguments =
+        decision + " " + wasRestored + " " + startTime + " " + code + " " + resultHex;
+    return new Command(store, kind, audit, arguments);
   }
 
+  /** Adds the parameters of {@link WorkUpdateSql} to the bind values. */
+  Binds bind(Binds binds) {
+    return binds
+        .set(WorkUpdateSql.DECISION, toText(decision))
+        .set(WorkUpdateSql.RESULT_ARRAY, new byte[][] {result == null ? null : result.bytes()})
+        .set(WorkUpdateSql.CODE, code)
+        .set(WorkUpdateSql.TIMEOUT_SECONDS, 0.0)
+        .set(WorkUpdateSql.RESTORED, wasRestored)
+        .set(WorkUpdateSql.START_TIME, startTime.toString());
+  }
+
+  /** Returns the set of jobs to search, unless the filter allows a smaller one. */
+  Candidates candidates() {
+    return switch (decision) {
+      case CANCELED, RESCHEDULED -> Candidates.UNFINISHED;
+      case RETRIED -> Candidates.NOT_SUCCEEDED;
+      case RELEASED -> Candidates.OLD_EPOCH;
+      case APPLIED, NOT_APPLIED, FAILED, ACCEPTED -> Candidates.SUSPENDED;
+    };
+  }
+
+  /**
+   * Whether the job stays in its state. For example, canceling a running job only records the
+   * request.
+   */
   boolean keepsStateOf(LockedWork work) {
     return work.isLeased()
         || (decision == Decision.CANCELED && work.awaitsOutcome())
-        || (decision == Decision.RELEASED && !awaitsRelease(work));
+        || (decision == Decision.RELEASED && !work.awaitsRelease());
   }
 
-  /** Returns the arguments that are part of the command's fingerprint. */
-  String content() {
-    return decision
-        + (decision == Decision.RESCHEDULED ? " " + startTime : "")
-        + (wasRestored ? " restored" : "")
-        + (decision == Decision.FAILED ? " " + code : "")
-        + (result == null ? "" : " " + HexFormat.of().formatHex(result.bytes()));
+  /** Returns why the command cannot change a job, or null if it can. */
+  @Nullable Problem refusal(LockedWork work, OptionalLong revision, boolean isScopeDisabled) {
+    boolean isRetry = decision == Decision.RETRIED;
+    if (work.is(WorkState.SUCCEEDED) || (work.isFailedOrCanceled() && !isRetry)) {
+      return Problem.WORK_TERMINAL;
+    } else if (revision.isPresent() && revision.getAsLong() != work.view().revision()) {
+      return Problem.REVISION_CONFLICT;
+    } else if (isScopeDisabled && (isRetry || decision == Decision.RELEASED)) {
+      return Problem.SCOPE_DISABLED;
+    }
+    return switch (decision) {
+      case CANCELED -> null;
+      case RETRIED -> isRequested(work) ? retryRefusal(work) : Problem.NOT_REQUESTED;
+      case RESCHEDULED -> rescheduleRefusal(work);
+      case RELEASED ->
+          work.awaitsRelease() || work.hasOldEpoch() ? null : Problem.TRANSITION_REJECTED;
+      case APPLIED, NOT_APPLIED, FAILED, ACCEPTED -> resolveRefusal(work);
+    };
   }
 
-  /** A broad filter must not start jobs that were deliberately delayed or stopped. */
-  private static boolean isRequested(LockedWork work, WorkFilter filter) {
+  /**
+   * Whether the filter is specific enough to start this job. Canceled, rejected and scheduled jobs
+   * were stopped or delayed on purpose, so the filter must ask for them explicitly.
+   */
+  private boolean isRequested(LockedWork work) {
     if (filter.namesJobs()) {
       return true;
-    } else if (work.view().state() == WorkState.CANCELED) {
+    } else if (work.is(WorkState.CANCELED)) {
       return filter.state().isPresent();
     } else if (work.view().rejected()) {
       return filter.code().isPresent();
@@ -167,37 +160,40 @@ record CommandSpec(
     Problem timeRefusal = work.refusalToStartAt(work.retryTime());
     if (work.isLeased()) {
       return Problem.TRANSITION_REJECTED;
-    } else if (work.hasLateEffect()) {
+    } else if (work.hasAppliedOutcome()) {
       return Problem.EFFECT_CONFIRMED;
     } else if (work.awaitsOutcome()) {
       return Problem.OUTCOME_PENDING;
     } else if (timeRefusal != null) {
       return timeRefusal;
-    } else if (isSuspended(work) && work.view().cancelRequestedAt().isPresent()) {
+    } else if (work.is(WorkState.SUSPENDED) && work.view().cancelRequestedAt().isPresent()) {
       return Problem.CANCELLATION_REQUESTED;
     }
-    return work.isAmbiguous() && !mayBeRepeated(work) ? Problem.EVIDENCE_REQUIRED : null;
+    boolean isSafeToRepeat =
+        work.is(ProviderSafety.IDEMPOTENT) || work.is(ProviderSafety.PROVIDER_KEYED);
+    return work.view().ambiguous() && !isSafeToRepeat ? Problem.EVIDENCE_REQUIRED : null;
   }
 
-  private static boolean isSuspended(LockedWork work) {
-    return work.view().state() == WorkState.SUSPENDED && !work.isLeased();
+  private @Nullable Problem rescheduleRefusal(LockedWork work) {
+    if (!work.is(WorkState.READY)) {
+      return Problem.TRANSITION_REJECTED;
+    }
+    return isRequested(work) ? work.refusalToStartAt(startTime) : Problem.NOT_REQUESTED;
   }
 
-  private static boolean awaitsRelease(LockedWork work) {
-    SuspendReason reason = work.view().suspendReason().orElse(null);
-    return reason == SuspendReason.CONTRACT_UNAVAILABLE || reason == SuspendReason.EPOCH_CHANGED;
-  }
-
-  private static boolean mayBeRepeated(LockedWork work) {
-    ProviderSafety safety = work.view().providerSafety();
-    return safety == ProviderSafety.IDEMPOTENT || safety == ProviderSafety.PROVIDER_KEYED;
-  }
-
-  private static boolean hasResult(LockedWork work) {
-    return !work.resultFormat().equals(PayloadCodecs.NONE);
-  }
-
-  private static boolean isManual(LockedWork work) {
-    return work.view().providerSafety() == ProviderSafety.MANUAL_RESOLUTION;
+  private @Nullable Problem resolveRefusal(LockedWork work) {
+    boolean isManual = work.is(ProviderSafety.MANUAL_RESOLUTION);
+    if (work.isLeased()) {
+      return Problem.TRANSITION_REJECTED;
+    } else if (!work.view().ambiguous()) {
+      return work.is(WorkState.SUSPENDED) ? Problem.NOT_AMBIGUOUS : Problem.TRANSITION_REJECTED;
+    } else if (isManual && kind.equals(RECONCILE)) {
+      return Problem.EVIDENCE_REQUIRED;
+    }
+    String format = work.view().resultFormat();
+    boolean needsResult =
+        isManual && decision == Decision.APPLIED && !format.equals(PayloadCodecs.NONE);
+    boolean isResultValid = result == null ? !needsResult : result.isCompatible(format);
+    return isResultValid ? null : Problem.RESULT_INVALID;
   }
 }

@@ -4,7 +4,9 @@ import static dev.handofffence.generated.Tables.CONFLICT;
 import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.OPEN_CONFLICT;
 import static dev.handofffence.generated.Tables.OUTCOME;
-import static dev.handofffence.generated.Tables.WORK_STATE;
+import static dev.handofffence.internal.operator.OperatorSql.NOW;
+import static dev.handofffence.internal.operator.OperatorSql.isBoundJob;
+import static dev.handofffence.internal.operator.OperatorSql.toEnum;
 import static dev.handofffence.internal.sql.Columns.column;
 import static org.jooq.impl.DSL.coalesce;
 import static org.jooq.impl.DSL.deleteFrom;
@@ -16,13 +18,11 @@ import static org.jooq.impl.DSL.with;
 
 import dev.handofffence.internal.sql.PlannerSql;
 import dev.handofffence.internal.sql.Row;
-import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.StoreSql;
 import dev.handofffence.operator.WorkConflict;
 import java.nio.charset.StandardCharsets;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.UUID;
 import org.jooq.CommonTableExpression;
@@ -34,9 +34,8 @@ import org.jooq.impl.SQLDataType;
 /** Lists and acknowledges conflicts. */
 final class ConflictSql {
 
-  private static final int MAX_ROWS = 1_000;
-
-  private static final Table<?> FIRST =
+  /** The unacknowledged conflicts of all scopes, oldest job first. */
+  private static final Table<?> OLDEST =
       select(
               OPEN_CONFLICT.SCOPE_KEY,
               OPEN_CONFLICT.WORK_ID,
@@ -44,35 +43,38 @@ final class ConflictSql {
               OPEN_CONFLICT.KIND)
           .from(OPEN_CONFLICT)
           .orderBy(OPEN_CONFLICT.WORK_ID, OPEN_CONFLICT.ENTRY)
-          .limit(inline(MAX_ROWS))
+          .limit(inline(OperatorContext.MAX_ROWS))
           .asTable("oldest");
 
-  static final Statement CONFLICTS = conflicts();
+  /** Makes the scopes of the listed conflicts visible to row-level security. */
+  static final Statement USE_SCOPES = setVisibleScopes();
 
-  static final Script LIST = Script.of(setVisibleScopes(), CONFLICTS);
+  /** Reads the conflicts with their jobs and outcomes. Must follow {@link #USE_SCOPES}. */
+  static final Statement LIST = conflicts();
 
-  static final Statement DELETED = delete();
-
-  static final Script ACKNOWLEDGE = Script.of(DELETED);
+  /**
+   * Deletes a conflict and adds a history entry to its job. Returns a row if the conflict existed.
+   */
+  static final Statement ACKNOWLEDGE = delete();
 
   private ConflictSql() {}
 
   private static Statement setVisibleScopes() {
     Field<String> scopes =
-        DSL.arrayAggDistinct(column(FIRST, CONFLICT.SCOPE_KEY)).cast(SQLDataType.VARCHAR);
+        DSL.arrayAggDistinct(column(OLDEST, CONFLICT.SCOPE_KEY)).cast(SQLDataType.VARCHAR);
     return Statement.of(
         select(SessionSettings.setLocally(StoreSql.SCOPES, coalesce(scopes, inline(""))))
             .select(PlannerSql.USE_INDEXES)
-            .from(FIRST));
+            .from(OLDEST));
   }
 
   private static Statement conflicts() {
-    Field<Long> scopeKey = column(FIRST, CONFLICT.SCOPE_KEY);
-    Field<UUID> workId = column(FIRST, CONFLICT.WORK_ID);
-    Field<Integer> entry = column(FIRST, CONFLICT.ENTRY);
+    Field<Long> scopeKey = column(OLDEST, CONFLICT.SCOPE_KEY);
+    Field<UUID> workId = column(OLDEST, CONFLICT.WORK_ID);
+    Field<Integer> entry = column(OLDEST, CONFLICT.ENTRY);
     Table<?> job =
-        WorkViewSql.ofAnyScope(WORK_STATE.SCOPE_KEY.eq(scopeKey).and(WORK_STATE.WORK_ID.eq(workId)))
-            .offset(inline(0))
+        WorkViewSql.selectJob(scopeKey, workId)
+            .offset(inline(0)) // prevents flattening into a join
             .asTable("job");
     Table<?> outcome =
         select(OUTCOME.RECORDED_AT, OUTCOME.SOURCE, OUTCOME.REFERENCE, OUTCOME.RESULT)
@@ -80,13 +82,13 @@ final class ConflictSql {
             .where(OUTCOME.SCOPE_KEY.eq(scopeKey))
             .and(OUTCOME.WORK_ID.eq(workId))
             .and(OUTCOME.ENTRY.eq(entry))
-            .offset(inline(0))
+            .offset(inline(0)) // prevents flattening into a join
             .asTable("reported");
     return Statement.ofRows(
-        select(entry, column(FIRST, CONFLICT.KIND))
+        select(entry, column(OLDEST, CONFLICT.KIND))
             .select(outcome.fields())
             .select(job.fields())
-            .from(FIRST, lateral(job), lateral(outcome))
+            .from(OLDEST, lateral(job), lateral(outcome))
             .orderBy(workId, entry));
   }
 
@@ -95,22 +97,20 @@ final class ConflictSql {
         name("deleted")
             .as(
                 deleteFrom(CONFLICT)
-                    .where(OutcomeSql.isJob(CONFLICT.SCOPE_KEY, CONFLICT.WORK_ID))
+                    .where(isBoundJob(CONFLICT))
                     .and(CONFLICT.ENTRY.eq(OutcomeSql.ENTRY))
                     .returning(
                         CONFLICT.WORK_ID, CONFLICT.KIND, inline(0).as(DISPATCH.LEASE_GENERATION)));
     Field<String> kind = column(deleted, CONFLICT.KIND);
     return Statement.ofRows(
-        with(deleted, CommandSql.insertHistory(deleted, SessionSettings.clock(), kind))
-            .select(kind)
-            .from(deleted));
+        with(deleted, CommandSql.insertHistory(deleted, NOW, kind)).select(kind).from(deleted));
   }
 
   static WorkConflict read(Row row) {
     return new WorkConflict(
         WorkViewSql.view(row),
         row.get(CONFLICT.ENTRY),
-        WorkConflict.Kind.valueOf(row.get(CONFLICT.KIND).toUpperCase(Locale.ROOT)),
+        toEnum(WorkConflict.Kind.class, row.get(CONFLICT.KIND)),
         row.get(OUTCOME.RECORDED_AT),
         row.get(OUTCOME.SOURCE),
         Optional.ofNullable(row.get(OUTCOME.REFERENCE)),

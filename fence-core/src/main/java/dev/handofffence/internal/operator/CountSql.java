@@ -4,9 +4,16 @@ import static dev.handofffence.generated.Tables.CONTRACT;
 import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.generated.Tables.WORK;
+import static dev.handofffence.internal.operator.OperatorSql.ACTIVE_EPOCH;
+import static dev.handofffence.internal.operator.OperatorSql.BATCH_SCOPES;
+import static dev.handofffence.internal.operator.OperatorSql.BATCH_SCOPE_KEY;
+import static dev.handofffence.internal.operator.OperatorSql.NOW;
+import static dev.handofffence.internal.operator.OperatorSql.ROW_COUNT;
+import static dev.handofffence.internal.operator.OperatorSql.isSameJob;
+import static dev.handofffence.internal.operator.OperatorSql.timeSince;
+import static dev.handofffence.internal.operator.OperatorSql.toEnum;
 import static dev.handofffence.internal.sql.Columns.column;
 import static org.jooq.impl.DSL.coalesce;
-import static org.jooq.impl.DSL.count;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.lateral;
@@ -18,12 +25,13 @@ import dev.handofffence.generated.enums.DispatchState;
 import dev.handofffence.generated.enums.SuspendReason;
 import dev.handofffence.internal.sql.Columns;
 import dev.handofffence.internal.sql.Row;
-import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.operator.WorkCount;
 import dev.handofffence.operator.WorkStatus;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
 import java.util.Optional;
 import org.jooq.Condition;
 import org.jooq.Field;
@@ -33,47 +41,44 @@ import org.jooq.SortField;
 import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
 
-/** Counts the unfinished, failed and canceled jobs in a batch of scopes. */
+/** Counts the jobs in a batch of scopes, grouped by contract, status and code. */
 final class CountSql {
 
-  private static final Field<String> STATE = Columns.named("state", SQLDataType.CLOB);
+  private static final Field<String> STATUS = Columns.named("state", SQLDataType.CLOB);
   private static final Field<String> CODE = Columns.named("code", SQLDataType.CLOB);
-  private static final Field<Long> NUMBER = count().cast(SQLDataType.BIGINT).as("number");
+
+  /** When a job became due, or was leased, suspended or finished. */
   private static final Field<Instant> SINCE = Columns.named("since", SQLDataType.INSTANT);
+
   private static final Field<Instant> FIRST_FAILURE =
       Columns.named("first_failure", SQLDataType.INSTANT);
-  private static final Field<Duration> AGE = ageOfOldest(SINCE).as("age");
-  private static final Field<Duration> FAILING_FOR = ageOfOldest(FIRST_FAILURE).as("failing_for");
+  private static final Field<Duration> AGE = timeSince(min(SINCE)).as("age");
+  private static final Field<Duration> FAILING_FOR =
+      timeSince(min(FIRST_FAILURE)).as("failing_for");
 
+  /** Counts the unfinished, failed and canceled jobs. */
   static final Statement COUNTS = counts(unfinished().unionAll(failedOrCanceled()));
 
+  /** Counts only the unfinished jobs. */
   static final Statement UNFINISHED = counts(unfinished());
 
   private CountSql() {}
 
-  private static Field<Duration> ageOfOldest(Field<Instant> time) {
-    return field(
-        "({0} - {1})", CONTRACT.LEASE_DURATION.getDataType(), SessionSettings.clock(), min(time));
-  }
-
   private static Statement counts(Select<?> source) {
     Table<?> jobs = source.asTable("jobs");
     return Statement.ofRows(
-        select(CONTRACT.NAME, STATE, CODE, NUMBER, AGE, FAILING_FOR)
-            .from(SearchSql.GIVEN_SCOPES, lateral(jobs))
+        select(CONTRACT.NAME, STATUS, CODE, ROW_COUNT, AGE, FAILING_FOR)
+            .from(BATCH_SCOPES, lateral(jobs))
             .join(CONTRACT)
             .on(CONTRACT.CONTRACT_KEY.eq(column(jobs, CONTRACT.CONTRACT_KEY)))
-            .groupBy(CONTRACT.NAME, STATE, CODE));
+            .groupBy(CONTRACT.NAME, STATUS, CODE));
   }
 
   private static Select<Record5<Long, String, String, Instant, Instant>> unfinished() {
     Condition isSuspended = DISPATCH.STATE.eq(inline(DispatchState.suspended));
-    Condition hasOldEpoch = DISPATCH.EPOCH_NO.lt(CommandPreambleSql.ACTIVE_EPOCH);
+    Condition hasOldEpoch = DISPATCH.EPOCH_NO.lt(ACTIVE_EPOCH);
     Condition isPending =
-        DISPATCH
-            .REASON
-            .eq(inline(SuspendReason.awaiting_outcome))
-            .and(DISPATCH.DUE_AT.gt(SessionSettings.clock()));
+        DISPATCH.REASON.eq(inline(SuspendReason.awaiting_outcome)).and(DISPATCH.DUE_AT.gt(NOW));
     Field<String> lastCode = ofFailedAttempt(PERMIT.CODE, PERMIT.LEASE_GENERATION.desc());
     Field<Instant> firstFailure = ofFailedAttempt(PERMIT.SETTLED_AT, PERMIT.LEASE_GENERATION.asc());
     Field<String> state =
@@ -82,8 +87,8 @@ final class CountSql {
             .otherwise(DISPATCH.STATE.cast(SQLDataType.CLOB));
     return select(
             DISPATCH.CONTRACT_KEY,
-            WorkStatusSql.of(state, DISPATCH.ATTEMPT, DISPATCH.DUE_AT, DISPATCH.NOT_BEFORE)
-                .as(STATE),
+            WorkViewSql.status(state, DISPATCH.ATTEMPT, DISPATCH.DUE_AT, DISPATCH.NOT_BEFORE)
+                .as(STATUS),
             when(isSuspended, DISPATCH.REASON.cast(SQLDataType.CLOB))
                 .when(hasOldEpoch, inline("epoch_changed"))
                 .when(DISPATCH.ATTEMPT.gt(inline(0)), lastCode)
@@ -92,7 +97,7 @@ final class CountSql {
             when(isSuspended.not().and(DISPATCH.LEASE_GENERATION.gt(inline(0))), firstFailure)
                 .as(FIRST_FAILURE))
         .from(DISPATCH)
-        .where(DISPATCH.SCOPE_KEY.eq(SearchSql.GIVEN));
+        .where(DISPATCH.SCOPE_KEY.eq(BATCH_SCOPE_KEY));
   }
 
   private static Select<Record5<Long, String, String, Instant, Instant>> failedOrCanceled() {
@@ -103,17 +108,20 @@ final class CountSql {
             WORK.FINISHED_AT,
             WORK.FINISHED_AT)
         .from(WORK)
-        .where(WORK.SCOPE_KEY.eq(SearchSql.GIVEN))
+        .where(WORK.SCOPE_KEY.eq(BATCH_SCOPE_KEY))
         .and(WORK.FINAL_STATE.isNotNull())
         .and(WORK.PAYLOAD.isNotNull());
   }
 
+  /**
+   * Selects a column from the permit of a job's first or last unsuccessful attempt, depending on
+   * the order.
+   */
   private static <T> Field<T> ofFailedAttempt(Field<T> column, SortField<?> order) {
     return field(
         select(column)
             .from(PERMIT)
-            .where(PERMIT.SCOPE_KEY.eq(DISPATCH.SCOPE_KEY))
-            .and(PERMIT.WORK_ID.eq(DISPATCH.WORK_ID))
+            .where(isSameJob(PERMIT, DISPATCH))
             .and(PERMIT.CODE.isNotNull())
             .orderBy(order)
             .limit(inline(1)));
@@ -122,13 +130,21 @@ final class CountSql {
   static WorkCount read(Row row) {
     Duration age = row.get(AGE);
     Duration failingFor = row.get(FAILING_FOR);
-    WorkStatus status = WorkStatusSql.read(row.get(STATE));
+    WorkStatus status = toEnum(WorkStatus.class, row.get(STATUS));
     return new WorkCount(
         row.get(CONTRACT.NAME),
         status,
         Optional.ofNullable(row.get(CODE)),
-        row.get(NUMBER),
+        row.get(ROW_COUNT),
         age.isNegative() ? Duration.ZERO : age,
         status == WorkStatus.RETRYING && failingFor != null ? failingFor : Duration.ZERO);
+  }
+
+  /** Adds the counts that two batches of scopes returned for the same group. */
+  static WorkCount add(WorkCount a, WorkCount b) {
+    Duration age = Collections.max(List.of(a.age(), b.age()));
+    Duration failingFor = Collections.max(List.of(a.failingFor(), b.failingFor()));
+    return new WorkCount(
+        a.contract(), a.status(), a.code(), a.count() + b.count(), age, failingFor);
   }
 }

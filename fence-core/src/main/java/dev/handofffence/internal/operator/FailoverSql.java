@@ -2,14 +2,16 @@ package dev.handofffence.internal.operator;
 
 import static dev.handofffence.generated.Tables.FAILOVER;
 import static dev.handofffence.generated.Tables.JOBS_AMBIGUOUS_ONLY_BY;
+import static dev.handofffence.internal.operator.OperatorSql.NOW;
+import static dev.handofffence.internal.operator.OperatorSql.ROW_COUNT;
 import static org.jooq.impl.DSL.function;
 import static org.jooq.impl.DSL.name;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.update;
 
+import dev.handofffence.generated.Routines;
 import dev.handofffence.internal.sql.Row;
-import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.sql.Times;
 import dev.handofffence.internal.store.StoreSql;
@@ -18,18 +20,16 @@ import org.jooq.Field;
 import org.jooq.Param;
 import org.jooq.impl.SQLDataType;
 
-/** The statements of the operator commands for failovers. */
+/** Lists and acknowledges failovers, and prepares switchovers. */
 final class FailoverSql {
   static final Param<Integer> ID = param("failover_id", SQLDataType.INTEGER);
-  static final Param<String> ACTOR = param("actor", SQLDataType.VARCHAR);
-  static final Param<String> REASON = param("reason", SQLDataType.VARCHAR);
-  static final Param<Long> PAUSE = param("pause_micros", SQLDataType.BIGINT);
+  static final Param<Long> PAUSE_MICROS = param("pause_micros", SQLDataType.BIGINT);
 
-  static final Field<Long> CLEARED =
-      function(name("durable", "confirm_no_data_loss"), SQLDataType.BIGINT, ID, ACTOR, REASON)
-          .as("cleared");
+  /** Marks a failover as lossless, and returns the number of jobs that are no longer ambiguous. */
+  static final Field<Long> CLEARED_JOBS =
+      Routines.confirmNoDataLoss(ID, CommandSql.ACTOR, CommandSql.REASON).as("cleared");
 
-  static final Statement PREAMBLE = Statement.of(select(StoreSql.durableCommit()));
+  static final Statement REQUIRE_DURABLE_COMMIT = Statement.of(select(StoreSql.durableCommit()));
 
   static final Statement LIST =
       Statement.ofRows(
@@ -38,14 +38,15 @@ final class FailoverSql {
   static final Statement ACKNOWLEDGE =
       Statement.of(
           update(FAILOVER)
-              .set(FAILOVER.ACKNOWLEDGED_AT, SessionSettings.clock())
-              .set(FAILOVER.ACTOR, ACTOR)
-              .set(FAILOVER.REASON, REASON)
+              .set(FAILOVER.ACKNOWLEDGED_AT, NOW)
+              .set(FAILOVER.ACTOR, CommandSql.ACTOR)
+              .set(FAILOVER.REASON, CommandSql.REASON)
               .where(FAILOVER.FAILOVER_ID.eq(ID))
               .and(FAILOVER.ACKNOWLEDGED_AT.isNull()));
 
-  static final Statement CONFIRM_NO_DATA_LOSS = Statement.ofRows(select(CLEARED));
+  static final Statement CONFIRM_NO_DATA_LOSS = Statement.ofRows(select(CLEARED_JOBS));
 
+  /** Lists the jobs that are ambiguous only because of one failover. */
   static final Statement AMBIGUOUS =
       Statement.ofRows(
           select(
@@ -54,8 +55,9 @@ final class FailoverSql {
                   JOBS_AMBIGUOUS_ONLY_BY.REVISION)
               .from(JOBS_AMBIGUOUS_ONLY_BY.call(ID)));
 
+  /** Counts the jobs that {@link #AMBIGUOUS} lists. */
   static final Statement COUNT_AMBIGUOUS =
-      Statement.ofRows(select(CommandSql.CHANGED).from(JOBS_AMBIGUOUS_ONLY_BY.call(ID)));
+      Statement.ofRows(select(ROW_COUNT).from(JOBS_AMBIGUOUS_ONLY_BY.call(ID)));
 
   static final Statement PREPARE_SWITCHOVER =
       Statement.of(
@@ -63,7 +65,7 @@ final class FailoverSql {
               function(
                   name("durable", "prepare_switchover"),
                   SQLDataType.OTHER,
-                  Times.ofMicros(PAUSE))));
+                  Times.ofMicros(PAUSE_MICROS))));
 
   private FailoverSql() {}
 

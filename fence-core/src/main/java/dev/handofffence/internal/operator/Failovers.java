@@ -1,12 +1,12 @@
 package dev.handofffence.internal.operator;
 
 import static dev.handofffence.generated.Tables.FAILOVER;
+import static dev.handofffence.internal.operator.OperatorSql.ROW_COUNT;
+import static dev.handofffence.internal.operator.OperatorSql.toEnum;
 
 import dev.handofffence.Evidence;
-import dev.handofffence.internal.jdbc.AutocommitConnection;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Results;
-import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.Statement;
@@ -17,21 +17,14 @@ import dev.handofffence.operator.WorkFilter;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /** Lists and acknowledges failovers, and prepares switchovers. */
-final class Failovers {
+record Failovers(OperatorContext context) {
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
-
-  private final OperatorContext context;
-
-  Failovers(OperatorContext context) {
-    this.context = context;
-  }
 
   private record Snapshot(
       int id,
@@ -45,7 +38,7 @@ final class Failovers {
       implements FailoverView {}
 
   List<FailoverView> list() {
-    return context.query(FailoverSql.LIST, new Binds()).map(Failovers::view);
+    return context.queryStore(FailoverSql.LIST).map(Failovers::view);
   }
 
   void acknowledge(int id, AuditInfo audit) {
@@ -57,28 +50,33 @@ final class Failovers {
 
   long confirmNoDataLoss(int id, AuditInfo audit) {
     Binds binds = bindExisting(id, audit);
-    if (context.dryRun()) { // takes no lock, unlike the command
-      return context.query(FailoverSql.COUNT_AMBIGUOUS, binds).single().get(CommandSql.CHANGED);
+    if (context.dryRun()) {
+      return context.query(FailoverSql.COUNT_AMBIGUOUS, binds).single().get(ROW_COUNT);
     }
+    Results confirmed = execute(FailoverSql.CONFIRM_NO_DATA_LOSS, binds);
     long cleared =
-        execute(FailoverSql.CONFIRM_NO_DATA_LOSS, binds)
-            .of(FailoverSql.CONFIRM_NO_DATA_LOSS)
-            .single()
-            .get(FailoverSql.CLEARED);
+        confirmed.of(FailoverSql.CONFIRM_NO_DATA_LOSS).single().get(FailoverSql.CLEARED_JOBS);
+    // The remaining jobs were suspended by an attempt or a cancellation, and must be resolved.
     WorkFilter suspended =
         WorkFilter.exactly(context.query(FailoverSql.AMBIGUOUS, binds).map(FailoverSql::job));
-    return cleared
-        + new WorkCommands(context).resolve(suspended, Evidence.notApplied(), audit).changed();
+    CommandSpec resolve =
+        CommandSpec.resolve(CommandSpec.RESOLVE, suspended, Evidence.notApplied(), null);
+    return cleared + new BulkCommand(context, audit).changeJobs(resolve).changed();
   }
 
+  /**
+   * Pauses all claims, and waits up to half of the pause for the running attempts to finish.
+   * Returns whether they did.
+   */
   boolean prepareSwitchover(Duration pause, BooleanSupplier isDrained) {
     Arguments.between("pause", pause, Duration.ofSeconds(1), Duration.ofHours(1));
+    context.verifyStore();
     if (context.dryRun()) {
       return isDrained.getAsBoolean();
     }
     execute(
         FailoverSql.PREPARE_SWITCHOVER,
-        new Binds().set(FailoverSql.PAUSE, TimeUnit.MICROSECONDS.convert(pause)));
+        new Binds().set(FailoverSql.PAUSE_MICROS, TimeUnit.MICROSECONDS.convert(pause)));
     long deadline = System.nanoTime() + pause.toNanos() / 2;
     while (!isDrained.getAsBoolean()) {
       LockSupport.parkNanos(POLL_NANOS);
@@ -96,25 +94,21 @@ final class Failovers {
     }
     return new Binds()
         .set(FailoverSql.ID, id)
-        .set(FailoverSql.ACTOR, audit.actor().orElseThrow())
-        .set(FailoverSql.REASON, audit.reason());
+        .set(CommandSql.ACTOR, context.withDefaults(audit).actor().orElseThrow())
+        .set(CommandSql.REASON, audit.reason());
   }
 
   private Results execute(Statement command, Binds binds) {
-    RoundTrip roundTrip = new RoundTrip().add(Script.of(FailoverSql.PREAMBLE, command), binds);
+    Script begin = Script.of(FailoverSql.REQUIRE_DURABLE_COMMIT);
     return LockTimeouts.translate(
-        () ->
-            AutocommitConnection.with(
-                context.dataSource(),
-                "A failover command",
-                connection -> roundTrip.send(connection, null)));
+        () -> context.update("A failover command", begin, command, binds));
   }
 
   private static FailoverView view(Row row) {
     return new Snapshot(
         row.get(FAILOVER.FAILOVER_ID),
         row.get(FAILOVER.DETECTED_AT),
-        FailoverView.Kind.valueOf(row.get(FAILOVER.KIND).toUpperCase(Locale.ROOT)),
+        toEnum(FailoverView.Kind.class, row.get(FAILOVER.KIND)),
         row.get(FAILOVER.LOSSLESS),
         row.get(FAILOVER.AMBIGUOUS_JOBS),
         Optional.ofNullable(row.get(FAILOVER.ACKNOWLEDGED_AT)),

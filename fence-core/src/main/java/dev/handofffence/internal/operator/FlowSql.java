@@ -7,7 +7,9 @@ import static dev.handofffence.generated.Tables.LIST_PROVIDERS;
 import static dev.handofffence.generated.Tables.PAUSE;
 import static dev.handofffence.generated.Tables.PROVIDER_CONTRACT;
 import static dev.handofffence.generated.Tables.PROVIDER_STATE;
-import static dev.handofffence.internal.operator.CommandPreambleSql.SCOPE_KEY;
+import static dev.handofffence.internal.operator.OperatorSql.NOW;
+import static dev.handofffence.internal.operator.OperatorSql.SCOPE_KEY;
+import static dev.handofffence.internal.operator.OperatorSql.toEnum;
 import static dev.handofffence.internal.sql.JooqCompat.exists;
 import static org.jooq.impl.DSL.deleteFrom;
 import static org.jooq.impl.DSL.inline;
@@ -23,7 +25,6 @@ import dev.handofffence.generated.routines.AddDefaultProvider;
 import dev.handofffence.internal.dispatch.LimitSql;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
-import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.StoreSql;
 import dev.handofffence.operator.FlowTarget;
@@ -32,7 +33,6 @@ import dev.handofffence.operator.PauseView;
 import dev.handofffence.operator.ProviderView;
 import java.time.Instant;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import org.jooq.Condition;
 import org.jooq.Field;
@@ -41,7 +41,11 @@ import org.jooq.impl.SQLDataType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads and changes pauses and limit overrides. An empty name or scope key 0 matches everything.
+ * Reads and changes pauses and limit overrides. Each script that changes one returns a row if it
+ * had an effect.
+ *
+ * <p>The target of a command consists of a provider name, a contract name and a scope key. An empty
+ * name or the scope key 0 means "any".
  */
 final class FlowSql {
 
@@ -49,37 +53,45 @@ final class FlowSql {
   static final Param<String> CONTRACT_NAME = param("contract", SQLDataType.CLOB);
   static final LimitSql LIMIT = LimitSql.named("limit");
 
-  private static final Condition IS_TARGET =
+  private static final Condition IS_STATE_OF_TARGET =
       PROVIDER_STATE.SCOPE_KEY.eq(SCOPE_KEY).and(PROVIDER_STATE.PROVIDER.eq(PROVIDER_NAME));
-  private static final Condition IS_TARGETS_PAUSE =
+  private static final Condition IS_PAUSE_OF_TARGET =
       PAUSE
           .SCOPE_KEY
           .eq(SCOPE_KEY)
           .and(PAUSE.PROVIDER.eq(PROVIDER_NAME))
           .and(PAUSE.CONTRACT_NAME.eq(CONTRACT_NAME));
-  private static final Condition HAS_CONTRACTS =
+  private static final Condition HAS_OPEN_CIRCUIT_OR_HOLD =
+      PROVIDER_STATE.OPEN_UNTIL.isNotNull().or(PROVIDER_STATE.HELD_UNTIL.gt(NOW));
+  private static final Condition PROVIDER_EXISTS =
       exists(
           selectOne().from(PROVIDER_CONTRACT).where(PROVIDER_CONTRACT.PROVIDER.eq(PROVIDER_NAME)));
 
-  /** Returns a row if the provider or contract exists, or if the target is paused. */
-  static final Statement KNOWN =
+  /**
+   * Returns a row if the target is valid: its provider or contract exists, it names only a scope,
+   * or it is already paused. A contract without a declared provider also counts as a provider.
+   */
+  static final Statement FIND_TARGET =
       Statement.ofRows(
           selectOne()
               .where(
-                  HAS_CONTRACTS
-                      .or(isEnqueued(PROVIDER_NAME).andNot(hasProvider(PROVIDER_NAME)))
-                      .or(isEnqueued(CONTRACT_NAME))
+                  PROVIDER_EXISTS
+                      .or(contractExists(PROVIDER_NAME).andNot(hasProvider(PROVIDER_NAME)))
+                      .or(contractExists(CONTRACT_NAME))
                       .or(hasProvider(CONTRACT_NAME))
                       .or(PROVIDER_NAME.concat(CONTRACT_NAME).eq(inline("")))
-                      .orExists(selectOne().from(PAUSE).where(IS_TARGETS_PAUSE))));
+                      .orExists(selectOne().from(PAUSE).where(IS_PAUSE_OF_TARGET))));
 
-  /** Waits for claims in progress. Later claims see this transaction's changes. */
+  /**
+   * Blocks new claims, waits for those in progress, and runs {@link #FIND_TARGET}. Every later
+   * claim sees this transaction's changes.
+   */
   static final Script LOCK =
       Script.of(
           Statement.of(select(StoreSql.LIMIT_IDLE_TIME)),
           StoreSql.lockExclusively(Routines.claimLockKey()),
           StoreSql.lockExclusively(Routines.providerLockKey(PROVIDER_NAME)),
-          KNOWN);
+          FIND_TARGET);
 
   static final Script ADD_PAUSE =
       Script.of(
@@ -93,30 +105,27 @@ final class FlowSql {
                   .onConflictDoNothing()
                   .returningResult(PAUSE.SCOPE_KEY)));
 
+  /** Removes the pause. For a provider, also closes its circuit breaker and ends its hold. */
   static final Script RESUME =
       Script.of(
           Statement.ofRows(
-              deleteFrom(PAUSE).where(IS_TARGETS_PAUSE).returningResult(PAUSE.SCOPE_KEY)),
+              deleteFrom(PAUSE).where(IS_PAUSE_OF_TARGET).returningResult(PAUSE.SCOPE_KEY)),
           Statement.ofRows(
               update(PROVIDER_STATE)
                   .set(PROVIDER_STATE.HELD_UNTIL, inline(null, PROVIDER_STATE.HELD_UNTIL))
                   .set(PROVIDER_STATE.OPEN_UNTIL, inline(null, PROVIDER_STATE.OPEN_UNTIL))
                   .set(PROVIDER_STATE.FAILURES, inline(0))
                   .set(PROVIDER_STATE.PROBES, inline(0))
-                  .set(PROVIDER_STATE.SWITCHED_AT, SessionSettings.clock())
-                  .where(IS_TARGET)
-                  .and(
-                      PROVIDER_STATE
-                          .OPEN_UNTIL
-                          .isNotNull()
-                          .or(PROVIDER_STATE.HELD_UNTIL.gt(SessionSettings.clock())))
+                  .set(PROVIDER_STATE.SWITCHED_AT, NOW)
+                  .where(IS_STATE_OF_TARGET)
+                  .and(HAS_OPEN_CIRCUIT_OR_HOLD)
                   .returningResult(PROVIDER_STATE.SCOPE_KEY)));
 
   static final Script OVERRIDE_LIMIT =
       Script.of(
           Statement.of(
               select(StoreSql.call(new AddDefaultProvider(), PROVIDER_NAME))
-                  .where(HAS_CONTRACTS.not())),
+                  .where(PROVIDER_EXISTS.not())),
           Statement.of(
               insertInto(PROVIDER_STATE)
                   .set(PROVIDER_STATE.SCOPE_KEY, SCOPE_KEY)
@@ -127,7 +136,7 @@ final class FlowSql {
                   .set(PROVIDER_STATE.CONCURRENCY, LIMIT.concurrency())
                   .set(PROVIDER_STATE.RATE, LIMIT.rate())
                   .set(PROVIDER_STATE.PERIOD, LIMIT.period())
-                  .where(IS_TARGET)
+                  .where(IS_STATE_OF_TARGET)
                   .returningResult(PROVIDER_STATE.SCOPE_KEY)));
 
   static final Script RESET_LIMIT =
@@ -137,7 +146,7 @@ final class FlowSql {
                   .set(PROVIDER_STATE.CONCURRENCY, inline(null, PROVIDER_STATE.CONCURRENCY))
                   .set(PROVIDER_STATE.RATE, inline(null, PROVIDER_STATE.RATE))
                   .set(PROVIDER_STATE.PERIOD, inline(null, PROVIDER_STATE.PERIOD))
-                  .where(IS_TARGET)
+                  .where(IS_STATE_OF_TARGET)
                   .and(PROVIDER_STATE.RATE.isNotNull())
                   .returningResult(PROVIDER_STATE.SCOPE_KEY)));
 
@@ -145,13 +154,15 @@ final class FlowSql {
       Statement.ofRows(select(ALL_PAUSES.fields()).from(ALL_PAUSES).orderBy(ALL_PAUSES.PAUSED_AT));
   static final Statement PROVIDERS =
       Statement.ofRows(select(LIST_PROVIDERS.fields()).from(LIST_PROVIDERS.call()));
+
+  /** Reads why flow control currently delays the jobs of one contract in one scope. */
   static final Statement WAIT =
       Statement.ofRows(
           select(CURRENT_WAIT.fields()).from(CURRENT_WAIT.call(CONTRACT_NAME, SCOPE_KEY)));
 
   private FlowSql() {}
 
-  private static Condition isEnqueued(Field<String> contract) {
+  private static Condition contractExists(Field<String> contract) {
     return exists(selectOne().from(CONTRACT).where(CONTRACT.NAME.eq(contract)));
   }
 
@@ -193,7 +204,7 @@ final class FlowSql {
 
   private static Optional<FlowWait> waiting(@Nullable String reason, @Nullable Instant until) {
     return Optional.ofNullable(reason)
-        .map(text -> FlowWait.Reason.valueOf(text.toUpperCase(Locale.ROOT)))
+        .map(text -> toEnum(FlowWait.Reason.class, text))
         .map(cause -> new FlowWait(cause, Optional.ofNullable(until)));
   }
 }

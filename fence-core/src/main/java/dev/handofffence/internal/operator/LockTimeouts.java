@@ -8,9 +8,10 @@ import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.jooq.exception.DataAccessException;
 
-/** Translates lock timeouts to DUR118. */
+/** Translates PostgreSQL lock timeouts to {@link Problem#COMMAND_IN_PROGRESS} (DUR118). */
 public final class LockTimeouts {
 
+  /** The SQLSTATE of a lock timeout. */
   static final String LOCK_NOT_AVAILABLE = "55P03";
 
   private LockTimeouts() {}

@@ -1,6 +1,7 @@
 package dev.handofffence.internal.operator;
 
 import dev.handofffence.Problem;
+import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkState;
 import dev.handofffence.operator.SuspendReason;
 import dev.handofffence.operator.WorkView;
@@ -9,14 +10,15 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A job whose rows are locked by the current transaction.
+ * A job as a command reads it after locking its rows. A dry run reads the same data without locks.
  *
- * @param hasOldEpoch whether it is unfinished and has not been released since the last rotation
- * @param now the database time after locking
- * @param hasLateEffect whether a stored outcome shows an effect that the job's state may not
- *     reflect
+ * @param hasOldEpoch whether the job is unfinished and has not been released since the last epoch
+ *     rotation
+ * @param now the database time at which the job was read
+ * @param hasAppliedOutcome whether a webhook, a reconciler or a stale claim has reported that the
+ *     effect happened
  */
-record LockedWork(WorkView view, boolean hasOldEpoch, Instant now, boolean hasLateEffect) {
+record LockedWork(WorkView view, boolean hasOldEpoch, Instant now, boolean hasAppliedOutcome) {
 
   /** Returns why no attempt can start at the given time, or null if one can. */
   @Nullable Problem refusalToStartAt(Instant requested) {
@@ -34,15 +36,15 @@ record LockedWork(WorkView view, boolean hasOldEpoch, Instant now, boolean hasLa
    * its requested start time.
    */
   Instant retryTime() {
-    return view.state() == WorkState.READY ? now : view.notBefore().orElse(now);
+    return is(WorkState.READY) ? now : view.notBefore().orElse(now);
   }
 
-  String resultFormat() {
-    return view.resultFormat();
+  boolean is(WorkState state) {
+    return view.state() == state;
   }
 
-  boolean isAmbiguous() {
-    return view.ambiguous();
+  boolean is(ProviderSafety safety) {
+    return view.providerSafety() == safety;
   }
 
   UUID id() {
@@ -55,17 +57,23 @@ record LockedWork(WorkView view, boolean hasOldEpoch, Instant now, boolean hasLa
   }
 
   boolean isFailedOrCanceled() {
-    return view.state() == WorkState.FAILED || view.state() == WorkState.CANCELED;
+    return is(WorkState.FAILED) || is(WorkState.CANCELED);
   }
 
   /** Whether the job is ready and waits for the start time that the application requested. */
   boolean isScheduled() {
-    return view.state() == WorkState.READY && view.notBefore().filter(now::isBefore).isPresent();
+    return is(WorkState.READY) && view.notBefore().filter(now::isBefore).isPresent();
   }
 
-  /** Whether the job is pending, before or after its timeout. */
+  /** Whether the job is pending, or is suspended because its pending outcome timed out. */
   boolean awaitsOutcome() {
-    return view.state() == WorkState.PENDING
+    return is(WorkState.PENDING)
         || view.suspendReason().orElse(null) == SuspendReason.AWAITING_OUTCOME;
+  }
+
+  /** Whether the job is suspended for a reason that a release removes. */
+  boolean awaitsRelease() {
+    SuspendReason reason = view.suspendReason().orElse(null);
+    return reason == SuspendReason.CONTRACT_UNAVAILABLE || reason == SuspendReason.EPOCH_CHANGED;
   }
 }

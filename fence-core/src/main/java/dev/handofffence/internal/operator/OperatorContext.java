@@ -1,8 +1,10 @@
 package dev.handofffence.internal.operator;
 
+import static dev.handofffence.internal.operator.OperatorSql.BATCH_SCOPE_KEYS;
+import static dev.handofffence.internal.operator.OperatorSql.ROW_LIMIT;
+import static dev.handofffence.internal.operator.OperatorSql.SCOPE_ID;
+
 import dev.handofffence.internal.jdbc.AutocommitConnection;
-import dev.handofffence.internal.jdbc.OwnTransaction;
-import dev.handofffence.internal.jdbc.SqlFunction;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.RoundTrip;
@@ -21,6 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 
@@ -31,18 +34,22 @@ import javax.sql.DataSource;
  */
 record OperatorContext(DataSource dataSource, boolean dryRun, Consumer<CommandResult> listener) {
 
+  /** The maximum size of a list or a page. */
   static final int MAX_ROWS = 1_000;
 
-  /** Limited because row-level security compares each row with every scope in the batch. */
-  private static final int SCOPES_PER_QUERY = 100;
+  /**
+   * The maximum number of scopes in one query. Row-level security compares each row with all of
+   * them, so a larger batch would be slow.
+   */
+  static final int SCOPES_PER_QUERY = 100;
 
   /** Returns the store identity, or throws if the schema is incompatible. */
-  StoreIdentity store() {
+  StoreIdentity verifyStore() {
     return ActiveStore.find(dataSource, null, null);
   }
 
   /** Fills in the default actor and command ID. */
-  AuditInfo complete(AuditInfo audit) {
+  AuditInfo withDefaults(AuditInfo audit) {
     return audit
         .actor(audit.actor().orElseGet(this::currentRole))
         .commandId(audit.commandId().orElseGet(() -> UUID.randomUUID().toString()));
@@ -55,39 +62,34 @@ record OperatorContext(DataSource dataSource, boolean dryRun, Consumer<CommandRe
         connection -> connection.getMetaData().getUserName());
   }
 
-  /** Runs a command's transaction. A dry run rolls it back. */
-  <T> T transaction(String operation, SqlFunction<T> command) {
-    return LockTimeouts.translate(
-        () ->
-            dryRun
-                ? OwnTransaction.dryRun(dataSource, operation, command)
-                : OwnTransaction.run(dataSource, operation, command));
+  /** Verifies the store and creates the identity of a command that has no arguments. */
+  Command command(String kind, AuditInfo audit) {
+    return new Command(verifyStore(), kind, withDefaults(audit), "");
   }
 
   List<ScopeView> allScopes() {
     List<ScopeView> all = new ArrayList<>();
-    String after = "";
-    List<ScopeView> page;
+    Rows page;
     do {
-      Binds binds = new Binds().set(ScopeListSql.AFTER, after).set(ScopeListSql.LIMIT, MAX_ROWS);
-      page = query(ScopeListSql.LIST, binds).of(ScopeListSql.PAGE).map(ScopeListSql::view);
-      all.addAll(page);
-      after = page.isEmpty() ? after : page.get(page.size() - 1).scope();
+      String after = all.isEmpty() ? "" : all.get(all.size() - 1).scope();
+      page = query(ScopeAdminSql.LIST, new Binds().set(SCOPE_ID, after).set(ROW_LIMIT, MAX_ROWS));
+      all.addAll(page.map(ScopeAdminSql::view));
     } while (page.size() == MAX_ROWS);
     return all;
   }
 
-  List<Long[]> scopeKeyBatches(WorkFilter filter) {
-    List<Long> keys =
-        filter.scope().isPresent()
-            ? List.of(ScopeKey.of(filter.scope().get()))
-            : allScopes().stream().map(view -> ScopeKey.of(view.scope())).toList();
-    List<Long[]> batches = new ArrayList<>();
-    for (int from = 0; from < keys.size(); from += SCOPES_PER_QUERY) {
-      batches.add(
-          keys.subList(from, Math.min(from + SCOPES_PER_QUERY, keys.size())).toArray(Long[]::new));
-    }
-    return batches;
+  /** Returns the key of the filter's scope, or the keys of all scopes if the filter has none. */
+  List<Long> scopeKeys(WorkFilter filter) {
+    return filter.scope().isPresent()
+        ? List.of(ScopeKey.of(filter.scope().get()))
+        : allScopes().stream().map(view -> ScopeKey.of(view.scope())).toList();
+  }
+
+  /** Splits a list into consecutive parts of at most the given size. */
+  static <T> List<List<T>> batches(List<T> list, int size) {
+    return IntStream.iterate(0, from -> from < list.size(), from -> from + size)
+        .mapToObj(from -> list.subList(from, Math.min(from + size, list.size())))
+        .toList();
   }
 
   Results query(Script script, Binds binds) {
@@ -101,13 +103,43 @@ record OperatorContext(DataSource dataSource, boolean dryRun, Consumer<CommandRe
     return query(Script.of(query), binds).of(query);
   }
 
-  /** Runs a query once for each batch of scopes and returns all rows. */
+  /** Runs a query after a statement that makes its scopes visible to row-level security. */
+  Rows query(Statement useScopes, Statement query, Binds binds) {
+    return query(Script.of(useScopes, query), binds).of(query);
+  }
+
+  /**
+   * Verifies the store and runs a query that has no parameters, except for an optional row limit.
+   */
+  Rows queryStore(Statement query) {
+    verifyStore();
+    return query(query, new Binds().set(ROW_LIMIT, MAX_ROWS));
+  }
+
+  /** Runs a query once for each batch of scopes, and returns all rows. */
+  List<Row> queryScopes(List<Long> scopeKeys, Statement query, Binds binds) {
+    List<Row> rows = new ArrayList<>();
+    for (List<Long> batch : batches(scopeKeys, SCOPES_PER_QUERY)) {
+      binds.set(BATCH_SCOPE_KEYS, batch.toArray(Long[]::new));
+      rows.addAll(query(OperatorSql.USE_SCOPE_BATCH, query, binds));
+    }
+    return rows;
+  }
+
+  /** Verifies the store and runs a query without parameters for all scopes. */
   Stream<Row> queryAllScopes(Statement query) {
-    store();
-    Script script = Script.of(SearchSql.PREAMBLE, query);
-    return scopeKeyBatches(WorkFilter.all()).stream()
-        .flatMap(
-            scopes ->
-                query(script, new Binds().set(SearchSql.SCOPE_KEYS, scopes)).of(query).stream());
+    verifyStore();
+    return queryScopes(scopeKeys(WorkFilter.all()), query, new Binds()).stream();
+  }
+
+  /**
+   * Runs {@code begin} and {@code update} as one transaction, in a single round trip.
+   *
+   * @param operation the subject of error messages
+   */
+  Results update(String operation, Script begin, Statement update, Binds binds) {
+    Script script = begin.then(Script.of(update));
+    return AutocommitConnection.with(
+        dataSource, operation, connection -> RoundTrip.execute(connection, script, binds));
   }
 }

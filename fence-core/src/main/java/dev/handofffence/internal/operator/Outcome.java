@@ -9,8 +9,10 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Evidence that arrived outside a live claim.
+ * An outcome that was reported by a webhook, a reconciler or a stale claim, rather than by the
+ * attempt that currently owns the job.
  *
+ * @param source who reported it: {@code application}, {@code reconciler} or {@code worker}
  * @param claim the stale claim, if a worker is the source
  * @param reference the provider's ID of the operation, if known
  * @param timeout how long a pending outcome may take; otherwise zero
@@ -21,7 +23,7 @@ record Outcome(
     @Nullable Claim claim,
     @Nullable String reference,
     @Nullable String code,
-    @Nullable KnownResult result,
+    @Nullable EncodedResult result,
     Duration timeout) {
 
   static final String WORKER = "worker";
@@ -37,7 +39,7 @@ record Outcome(
       String source,
       @Nullable String reference,
       Evidence<?> evidence,
-      @Nullable KnownResult result) {
+      @Nullable EncodedResult result) {
     return new Outcome(
         evidence.isApplied() ? Kind.APPLIED : Kind.REJECTED,
         source,
@@ -56,11 +58,7 @@ record Outcome(
         late.claim(),
         late.reference(),
         late.code(),
-        KnownResult.encoded(late.result()),
+        EncodedResult.ofBytes(late.result()),
         Objects.requireNonNullElse(late.delay(), Duration.ZERO));
-  }
-
-  byte @Nullable [] resultBytes() {
-    return result == null ? null : result.bytes();
   }
 }

@@ -1,22 +1,25 @@
 package dev.handofffence.internal.operator;
 
 import static dev.handofffence.generated.Tables.WORK;
+import static dev.handofffence.internal.operator.OperatorSql.WORK_ID;
+import static dev.handofffence.internal.operator.OperatorSql.toText;
 
 import dev.handofffence.Evidence;
 import dev.handofffence.OutcomeStatus;
 import dev.handofffence.PayloadCodec;
+import dev.handofffence.generated.tables.records.StoreRecord;
 import dev.handofffence.internal.codec.PayloadCodecs;
 import dev.handofffence.internal.dispatch.AttemptOutcome;
 import dev.handofffence.internal.dispatch.Decision;
 import dev.handofffence.internal.dispatch.Leases;
 import dev.handofffence.internal.dispatch.NextState;
-import dev.handofffence.internal.dispatch.TransitionSql;
 import dev.handofffence.internal.jdbc.OwnTransaction;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.store.StoreCheck;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.internal.store.StoreSql;
 import dev.handofffence.internal.validation.Arguments;
@@ -35,25 +38,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores and applies evidence that arrives outside a live claim, using the runtime role.
- * Thread-safe.
+ * Stores an outcome that a webhook, a reconciler or a stale claim has reported, and updates the job
+ * as {@link OutcomeRules} determines. Uses the runtime role. Thread-safe.
  */
-public final class OutcomeRecorder {
+public record OutcomeRecorder(StoreIdentity store, String scope, Outcome outcome) {
 
   private static final Logger LOG = LoggerFactory.getLogger(OutcomeRecorder.class);
   private static final String OPERATION = "Recording an outcome";
 
-  private final StoreIdentity store;
-  private final String scope;
-  private final Outcome outcome;
-
-  OutcomeRecorder(StoreIdentity store, String scope, Outcome outcome) {
-    this.store = store;
-    this.scope = scope;
-    this.outcome = outcome;
-  }
-
-  /** Validates an outcome from the application. */
+  /** Validates an outcome that the application reports, and creates its recorder. */
   public static <R> OutcomeRecorder of(
       StoreIdentity store,
       String scope,
@@ -65,7 +58,7 @@ public final class OutcomeRecorder {
     if (!evidence.isApplied() && evidence.rejectionCode().isEmpty()) {
       throw Arguments.invalid("evidence must be applied() or rejected(), but was " + evidence);
     }
-    KnownResult result = KnownResult.of(evidence, codec);
+    EncodedResult result = EncodedResult.of(evidence, codec);
     if (result != null) {
       Arguments.between("result size in bytes", result.bytes().length, 0, maxResultBytes);
     }
@@ -73,7 +66,10 @@ public final class OutcomeRecorder {
         store, scope, Outcome.of("application", reference, evidence, result));
   }
 
-  /** Calls {@link Leases#finishOne}, and records the outcome as evidence if the claim is stale. */
+  /**
+   * Records the outcome of an attempt. If the attempt has lost its claim but the provider accepted
+   * its request, the outcome is stored as evidence instead.
+   */
   public static NextState finish(
       Leases leases,
       Connection runtime,
@@ -83,7 +79,8 @@ public final class OutcomeRecorder {
       throws SQLException {
     NextState next = leases.finishOne(runtime, outcome, lockTimeout);
     if (next == NextState.LATE && outcome.exit().wasAccepted()) {
-      recordLate(runtime, leases.store(), outcome, providerKey, lockTimeout);
+      new OutcomeRecorder(leases.store(), outcome.claim().scope(), Outcome.of(outcome))
+          .recordLate(runtime, outcome.claim().workId(), providerKey, lockTimeout);
     }
     return next;
   }
@@ -92,22 +89,11 @@ public final class OutcomeRecorder {
    * Records a stale claim's success or pending outcome, in a new transaction on an autocommit
    * connection. Idempotent.
    */
-  private static void recordLate(
-      Connection runtime,
-      StoreIdentity store,
-      AttemptOutcome late,
-      UUID providerKey,
-      Duration lockTimeout)
+  private void recordLate(Connection runtime, UUID work, UUID providerKey, Duration lockTimeout)
       throws SQLException {
-    OutcomeRecorder recorder = new OutcomeRecorder(store, late.claim().scope(), Outcome.of(late));
-    UUID work = late.claim().workId();
-    RoundTrip begin =
-        recorder
-            .begin()
-            .add(
-                OutcomeSql.SET_LOCK_TIMEOUT,
-                new Binds().set(OutcomeSql.LOCK_TIMEOUT, lockTimeout.toMillis() + "ms"));
-    if (OwnTransaction.run(runtime, tx -> recorder.recordOrForward(tx, begin, work, providerKey))
+    Binds timeout = new Binds().set(OutcomeSql.LOCK_TIMEOUT, lockTimeout.toMillis() + "ms");
+    RoundTrip begin = begin().add(OutcomeSql.SET_LOCK_TIMEOUT, timeout);
+    if (OwnTransaction.run(runtime, tx -> recordByIdOrProviderKey(tx, begin, work, providerKey))
         == OutcomeStatus.NOT_FOUND) {
       LOG.error(
           "The provider accepted the request of job {} with provider key {}, but the job no longer exists",
@@ -116,19 +102,19 @@ public final class OutcomeRecorder {
     }
   }
 
-  /** If a failover has lost the job, its client may have enqueued it again under another ID. */
-  private OutcomeStatus recordOrForward(
+  /**
+   * Records the outcome for the job with the given ID. If a failover has lost that job, the
+   * application may have enqueued the request again under a new ID. The outcome is then recorded
+   * for the job with the same provider key.
+   */
+  private OutcomeStatus recordByIdOrProviderKey(
       Connection transaction, RoundTrip begin, UUID work, UUID providerKey) throws SQLException {
     OutcomeStatus status = record(transaction, begin, work);
     if (status != OutcomeStatus.NOT_FOUND) {
       return status;
     }
-    Binds binds = CommandPreambleSql.scope(scope).set(OutcomeSql.PROVIDER_KEY, providerKey);
-    Rows repeated =
-        new RoundTrip()
-            .add(Script.of(OutcomeSql.REPEATED_JOB), binds)
-            .send(transaction, null)
-            .of(OutcomeSql.REPEATED_JOB);
+    Binds binds = OperatorSql.binds(scope).set(OutcomeSql.PROVIDER_KEY, providerKey);
+    Rows repeated = RoundTrip.query(transaction, OutcomeSql.FIND_BY_PROVIDER_KEY, binds);
     return repeated.isEmpty() ? status : record(transaction, repeated.get(0).get(WORK.WORK_ID));
   }
 
@@ -144,29 +130,15 @@ public final class OutcomeRecorder {
 
   private OutcomeStatus record(Connection transaction, RoundTrip begin, UUID id)
       throws SQLException {
-    AuditInfo audit =
-        AuditInfo.reason("reported by the provider")
-            .actor(outcome.source())
-            .commandId(outcome.source());
-    Binds binds =
-        new Command(CommandKind.COMPLETE, scope, audit, "")
-            .binds(List.of(id))
-            .set(CommandPreambleSql.WORK_ID, id);
+    String source = outcome.source();
+    AuditInfo audit = AuditInfo.reason("reported by the provider").actor(source).commandId(source);
+    Binds binds = new Command(store, "complete", audit, "").bindJobs(scope, List.of(id));
     Results results =
-        begin
-            .add(CommandSql.LOCK_SCOPE, binds)
-            .add(DecisionSql.LOCK, binds)
-            .add(CommandSql.READ, binds)
-            .add(DecisionSql.READ, binds)
-            .add(OutcomeSql.READ, binds)
-            .send(transaction, null);
-    StoreIdentity expected =
-        outcome.claim() == null
-            ? store
-            : store.inEpochOf(StoreSql.store(results.of(StoreSql.READ)));
-    CommandState.of(results, expected); // checks the store and epoch
-    LockedWork work =
-        results.of(DecisionSql.LOCKED_WORK).optional().map(DecisionSql::locked).orElse(null);
+        begin.add(OutcomeSql.LOCK_AND_READ, binds.set(WORK_ID, id)).send(transaction, null);
+    StoreRecord actual = StoreSql.store(results.of(StoreSql.READ));
+    // A stale claim may report its outcome even after an epoch rotation.
+    StoreCheck.verify(actual, outcome.claim() == null ? store : store.inEpochOf(actual));
+    LockedWork work = WorkUpdateSql.jobs(results).stream().findAny().orElse(null);
     if (work == null) {
       return OutcomeStatus.NOT_FOUND;
     }
@@ -181,33 +153,32 @@ public final class OutcomeRecorder {
   }
 
   private RoundTrip begin() {
-    return new RoundTrip().add(CommandSql.BEGIN, CommandPreambleSql.scope(scope));
+    return new RoundTrip().add(CommandSql.BEGIN, OperatorSql.binds(scope));
   }
 
   private void bind(Binds binds, LockedWork work, OutcomeRules rules) {
     binds
         .set(OutcomeSql.GENERATION, rules.generation())
-        .set(OutcomeSql.KIND, TransitionSql.text(outcome.kind()))
+        .set(OutcomeSql.KIND, toText(outcome.kind()))
         .set(OutcomeSql.EVENT, outcome.claim() == null ? "outcome" : "late_outcome")
         .set(OutcomeSql.REFERENCE, Objects.requireNonNullElse(outcome.reference(), ""))
         .set(OutcomeSql.IS_REJECTED, rules.rejection().isPresent())
         .set(
-            DecisionSql.CODE,
+            WorkUpdateSql.CODE,
             rules.rejection().orElse(Objects.requireNonNullElse(outcome.code(), "succeeded")))
-        .set(DecisionSql.RESULT_ARRAY, new byte[][] {result(work)})
-        .set(DecisionSql.TIMEOUT_SECONDS, outcome.timeout().toMillis() / 1000.0)
-        .set(DecisionSql.RESTORED, true)
-        .set(DecisionSql.START_TIME, Instant.EPOCH.toString());
+        .set(WorkUpdateSql.RESULT_ARRAY, new byte[][] {result(work)})
+        .set(WorkUpdateSql.TIMEOUT_SECONDS, outcome.timeout().toMillis() / 1000.0)
+        .set(WorkUpdateSql.RESTORED, true)
+        .set(WorkUpdateSql.START_TIME, Instant.EPOCH.toString());
   }
 
   private byte @Nullable [] result(LockedWork work) {
-    KnownResult result = outcome.result();
-    if (result == null
-        || work.view().isPurged()
-        || work.resultFormat().equals(PayloadCodecs.NONE)) {
+    EncodedResult result = outcome.result();
+    String format = work.view().resultFormat();
+    if (result == null || work.view().isPurged() || format.equals(PayloadCodecs.NONE)) {
       return null;
-    } else if (!result.isCompatible(work.resultFormat())) {
-      throw Arguments.invalid("the result must have the job's format " + work.resultFormat());
+    } else if (!result.isCompatible(format)) {
+      throw Arguments.invalid("the result must have the job's format " + format);
     }
     return result.bytes();
   }
@@ -218,17 +189,16 @@ public final class OutcomeRecorder {
     if (conflict != null) {
       LOG.error(
           "Job {} has conflicting evidence ({}). Run `fence conflicts list`.", work.id(), conflict);
-      writes.add(
-          OutcomeSql.INSERT_CONFLICT,
-          binds.set(OutcomeSql.CONFLICT_KIND, TransitionSql.text(conflict)));
+      writes.add(OutcomeSql.INSERT_CONFLICT, binds.set(OutcomeSql.CONFLICT_KIND, toText(conflict)));
     }
     if (!work.view().state().isTerminal()) {
-      writes.add(OutcomeSql.MARK, binds);
+      writes.add(OutcomeSql.UPDATE_JOB, binds);
     }
     Decision decision = rules.decision();
-    return decision == null
-        ? writes
-        : writes.add(
-            DecisionSql.DECIDE, binds.set(DecisionSql.DECISION, TransitionSql.text(decision)));
+    if (decision != null) {
+      binds.set(WorkUpdateSql.DECISION, toText(decision));
+      writes.add(Script.of(WorkUpdateSql.CHANGE_STATE), binds);
+    }
+    return writes;
   }
 }

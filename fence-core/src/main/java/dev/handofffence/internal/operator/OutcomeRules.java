@@ -2,6 +2,7 @@ package dev.handofffence.internal.operator;
 
 import static dev.handofffence.generated.Tables.OUTCOME;
 import static dev.handofffence.generated.Tables.PERMIT;
+import static dev.handofffence.internal.operator.OperatorSql.toText;
 
 import dev.handofffence.OutcomeStatus;
 import dev.handofffence.ProviderSafety;
@@ -9,7 +10,6 @@ import dev.handofffence.WorkState;
 import dev.handofffence.generated.enums.PermitState;
 import dev.handofffence.internal.dispatch.Claim;
 import dev.handofffence.internal.dispatch.Decision;
-import dev.handofffence.internal.dispatch.TransitionSql;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.operator.WorkConflict;
 import java.util.Arrays;
@@ -23,8 +23,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares a new outcome with the permits and earlier outcomes of a locked job (protocol section
- * 7).
+ * Determines what a newly reported outcome means for a job: whether it is a duplicate, whether it
+ * conflicts with the job's record, and which state follows (protocol section 7).
+ *
+ * <p>An operation is one request as the provider knows it, identified by its reference. Several
+ * attempts of a job can create several operations.
  */
 final class OutcomeRules {
 
@@ -42,19 +45,18 @@ final class OutcomeRules {
     this.work = work;
     this.permits = permits;
     this.earlier = earlier;
-    this.matchingPermit =
-        permits.stream().filter(permit -> matches(outcome, permit)).reduce((first, last) -> last);
+    this.matchingPermit = permits.stream().filter(this::matches).reduce((first, last) -> last);
   }
 
-  private static boolean matches(Outcome outcome, Row permit) {
+  private boolean matches(Row permit) {
     Claim claim = outcome.claim();
     return claim == null
-        ? hasReference(outcome, permit.get(PERMIT.REFERENCE))
+        ? hasReference(permit.get(PERMIT.REFERENCE))
         : claim.leaseGeneration() == permit.get(PERMIT.LEASE_GENERATION)
             && claim.leaseOwner().equals(permit.get(PERMIT.LEASE_OWNER));
   }
 
-  private static boolean hasReference(Outcome outcome, @Nullable String reference) {
+  private boolean hasReference(@Nullable String reference) {
     return reference != null && reference.equals(outcome.reference());
   }
 
@@ -73,8 +75,8 @@ final class OutcomeRules {
   }
 
   /**
-   * Returns the rejection code of the operation, which may have arrived before a late pending
-   * outcome.
+   * Returns the code with which the provider rejected the outcome's operation, if it did. For a
+   * pending outcome that arrives late, the rejection may already be stored.
    */
   Optional<String> rejection() {
     return switch (outcome.kind()) {
@@ -86,11 +88,12 @@ final class OutcomeRules {
 
   private Optional<String> earlierRejection() {
     return earlier(Outcome.Kind.REJECTED)
-        .filter(row -> hasReference(outcome, row.get(OUTCOME.REFERENCE)))
+        .filter(row -> hasReference(row.get(OUTCOME.REFERENCE)))
         .map(row -> row.get(OUTCOME.CODE))
         .findFirst();
   }
 
+  /** Returns how the outcome contradicts the job's record, or null if it does not. */
   WorkConflict.@Nullable Kind conflict() {
     if (rejection().isPresent()) {
       return outcome.kind() == Outcome.Kind.REJECTED && rejectsEffect()
@@ -112,24 +115,25 @@ final class OutcomeRules {
   }
 
   private boolean hasEffect() {
-    return work.view().state() == WorkState.SUCCEEDED
-        || earlier(Outcome.Kind.APPLIED).findAny().isPresent();
+    return work.is(WorkState.SUCCEEDED) || earlier(Outcome.Kind.APPLIED).findAny().isPresent();
   }
 
+  /** Whether the rejected operation is the one that was recorded as applied. */
   private boolean rejectsEffect() {
     return hasEffect()
         && appliedReference()
-            .map(applied -> hasReference(outcome, applied))
+            .map(this::hasReference)
             .orElse(!matchingPermitIs(PermitState.no_effect));
   }
 
+  /** Whether the outcome reports an effect in addition to the one that is already recorded. */
   private boolean isSecondEffect() {
-    if (work.view().providerSafety() == ProviderSafety.IDEMPOTENT) {
+    if (work.is(ProviderSafety.IDEMPOTENT)) {
       return false;
     }
     Optional<String> applied = appliedReference();
     if (applied.isPresent() && outcome.reference() != null) {
-      return !hasReference(outcome, applied.get());
+      return !hasReference(applied.get());
     }
     return matchingPermitIs(PermitState.no_effect)
         || (outcome.claim() != null && reportedSuccesses().anyMatch(this::isOtherEffect));
@@ -139,22 +143,23 @@ final class OutcomeRules {
   private Stream<Optional<byte[]>> reportedSuccesses() {
     return Stream.concat(
         permits(PermitState.applied)
-            .filter(
-                permit ->
-                    permit.get(PERMIT.RESOLVED_AT) == null
-                        && permit.get(PERMIT.LEASE_OWNER) != null)
+            .filter(permit -> permit.get(PERMIT.RESOLVED_AT) == null)
+            .filter(permit -> permit.get(PERMIT.LEASE_OWNER) != null)
             .map(permit -> Optional.ofNullable(permit.get(PERMIT.RESULT))),
         earlier(Outcome.Kind.APPLIED)
             .filter(row -> Outcome.WORKER.equals(row.get(OUTCOME.SOURCE)))
             .map(row -> Optional.ofNullable(row.get(OUTCOME.RESULT))));
   }
 
-  /** A provider that deduplicates returns the same result to every attempt. */
+  /**
+   * Whether another attempt's success, with the given result, is a separate effect. If the provider
+   * deduplicates requests, only a different result shows a separate effect.
+   */
   private boolean isOtherEffect(Optional<byte[]> result) {
     return !isKeyed()
         || (result.isPresent()
             && outcome.result() != null
-            && !Arrays.equals(result.get(), outcome.resultBytes()));
+            && !Arrays.equals(result.get(), outcome.result().bytes()));
   }
 
   private Optional<String> appliedReference() {
@@ -165,7 +170,10 @@ final class OutcomeRules {
         .findFirst();
   }
 
-  /** Returns the transition to apply now, if any. A running attempt keeps its lease. */
+  /**
+   * Returns how the state of the job changes, or null if it stays the same. Finished and running
+   * jobs always keep their state.
+   */
   @Nullable Decision decision() {
     if (work.view().state().isTerminal() || work.isLeased()) {
       return null;
@@ -174,17 +182,19 @@ final class OutcomeRules {
     }
     boolean coversAllUnresolved =
         permits(PermitState.unresolved)
-            .allMatch(
-                permit -> matches(outcome, permit) || (isKeyed() && !isOtherOperation(permit)));
+            .allMatch(permit -> matches(permit) || (isKeyed() && !isOtherOperation(permit)));
     if (coversAllUnresolved && rejectsOperationOfLostPermit()) {
-      // Without a provider key, other lost attempts may have had an effect,
-      // so the pending job times out immediately instead of failing.
+      // Unless the provider deduplicates, other lost attempts may have had an effect, so the job
+      // must not fail. ACCEPTED suspends it instead, because a rejection has a timeout of zero.
       return isKeyed() ? Decision.FAILED : Decision.ACCEPTED;
     }
     return matchingPermitIs(PermitState.unresolved) && coversAllUnresolved ? Decision.FAILED : null;
   }
 
-  /** Whether the rejection concerns the only open operation, and no permit has its reference. */
+  /**
+   * Whether the provider rejected the job's only pending operation, and the permit for that
+   * operation is missing. This happens if a failover has lost the permit.
+   */
   private boolean rejectsOperationOfLostPermit() {
     Set<String> open = references(Outcome.Kind.PENDING);
     open.removeAll(references(Outcome.Kind.REJECTED));
@@ -202,7 +212,7 @@ final class OutcomeRules {
 
   private boolean isOtherOperation(Row permit) {
     String reference = permit.get(PERMIT.REFERENCE);
-    return reference != null && !hasReference(outcome, reference);
+    return reference != null && !hasReference(reference);
   }
 
   /** Returns the status of an outcome that is not {@linkplain #isRepeated repeated}. */
@@ -217,11 +227,11 @@ final class OutcomeRules {
   }
 
   private boolean matchesLastPermit() {
-    return matchingPermit.isPresent() && matches(outcome, permits.get(permits.size() - 1));
+    return matchingPermit.isPresent() && matches(permits.get(permits.size() - 1));
   }
 
   private boolean isKeyed() {
-    return work.view().providerSafety() == ProviderSafety.PROVIDER_KEYED;
+    return work.is(ProviderSafety.PROVIDER_KEYED);
   }
 
   private boolean matchingPermitIs(PermitState state) {
@@ -233,6 +243,6 @@ final class OutcomeRules {
   }
 
   private Stream<Row> earlier(Outcome.Kind kind) {
-    return earlier.stream().filter(row -> TransitionSql.text(kind).equals(row.get(OUTCOME.KIND)));
+    return earlier.stream().filter(row -> toText(kind).equals(row.get(OUTCOME.KIND)));
   }
 }

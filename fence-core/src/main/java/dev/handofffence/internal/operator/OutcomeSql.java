@@ -6,6 +6,11 @@ import static dev.handofffence.generated.Tables.OUTCOME;
 import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.generated.Tables.WORK_EVENT;
+import static dev.handofffence.internal.operator.OperatorSql.NOW;
+import static dev.handofffence.internal.operator.OperatorSql.SCOPE_KEY;
+import static dev.handofffence.internal.operator.OperatorSql.WORK_ID;
+import static dev.handofffence.internal.operator.OperatorSql.isBoundJob;
+import static dev.handofffence.internal.operator.OperatorSql.toText;
 import static org.jooq.impl.DSL.coalesce;
 import static org.jooq.impl.DSL.condition;
 import static org.jooq.impl.DSL.field;
@@ -19,7 +24,6 @@ import static org.jooq.impl.DSL.when;
 
 import dev.handofffence.generated.enums.PermitState;
 import dev.handofffence.internal.dispatch.PermitResolutionSql;
-import dev.handofffence.internal.dispatch.TransitionSql;
 import dev.handofffence.internal.sql.Conditions;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
@@ -30,11 +34,17 @@ import org.jooq.Field;
 import org.jooq.Param;
 import org.jooq.impl.SQLDataType;
 
-/** Reads and writes the evidence of one job. The caller holds its work and dispatch locks. */
+/**
+ * Reads and stores the outcomes that webhooks, reconcilers and stale claims report for a job. The
+ * caller must lock the job's work and dispatch rows before it writes.
+ */
 final class OutcomeSql {
 
   static final Param<UUID> PROVIDER_KEY = param("provider_key", SQLDataType.UUID);
+
+  /** The position of an outcome among those of its job, starting at 1. */
   static final Param<Integer> ENTRY = param("entry", SQLDataType.INTEGER);
+
   static final Param<Integer> GENERATION = param("generation", SQLDataType.INTEGER);
   static final Param<String> KIND = param("outcome_kind", SQLDataType.CLOB);
   static final Param<String> EVENT = param("event", SQLDataType.CLOB);
@@ -42,11 +52,9 @@ final class OutcomeSql {
   static final Param<Boolean> IS_REJECTED = param("is_rejected", SQLDataType.BOOLEAN);
   static final Param<String> LOCK_TIMEOUT = param("lock_timeout", SQLDataType.VARCHAR);
 
-  /** Empty if the operation is unknown. */
+  /** The provider's ID of the operation, or an empty string if it is unknown. */
   static final Param<String> REFERENCE = param("reference", SQLDataType.CLOB);
 
-  private static final Param<Long> SCOPE_KEY = CommandPreambleSql.SCOPE_KEY;
-  private static final Param<UUID> WORK_ID = CommandPreambleSql.WORK_ID;
   private static final Field<String> REFERENCE_OR_NULL = nullif(REFERENCE, inline(""));
 
   static final Script SET_LOCK_TIMEOUT =
@@ -62,7 +70,7 @@ final class OutcomeSql {
                   PERMIT.RESOLVED_AT,
                   PERMIT.RESULT)
               .from(PERMIT)
-              .where(isJob(PERMIT.SCOPE_KEY, PERMIT.WORK_ID))
+              .where(isBoundJob(PERMIT))
               .orderBy(PERMIT.LEASE_GENERATION));
 
   static final Statement OUTCOMES =
@@ -75,18 +83,26 @@ final class OutcomeSql {
                   OUTCOME.CODE,
                   OUTCOME.RESULT)
               .from(OUTCOME)
-              .where(isJob(OUTCOME.SCOPE_KEY, OUTCOME.WORK_ID))
+              .where(isBoundJob(OUTCOME))
               .orderBy(OUTCOME.ENTRY));
 
-  /** IS TRUE keeps the planner from scanning the scope. */
-  static final Statement REPEATED_JOB =
+  /**
+   * Finds a job by its provider key. The scope condition is wrapped in IS TRUE, so that the planner
+   * cannot choose to scan the scope.
+   */
+  static final Statement FIND_BY_PROVIDER_KEY =
       Statement.ofRows(
           select(WORK.WORK_ID)
               .from(WORK)
               .where(WORK.PROVIDER_KEY.eq(PROVIDER_KEY))
               .and(Conditions.isTrue(WORK.SCOPE_KEY.eq(SCOPE_KEY))));
 
-  static final Script READ = Script.of(PERMITS, OUTCOMES);
+  /** Locks the scope and the job, and reads the job with its permits and outcomes. */
+  static final Script LOCK_AND_READ =
+      CommandSql.LOCK_SCOPE
+          .then(WorkUpdateSql.LOCK)
+          .then(WorkUpdateSql.READ)
+          .then(Script.of(PERMITS, OUTCOMES));
 
   static final Script INSERT = Script.of(insertOutcome(), insertEvent());
 
@@ -94,7 +110,7 @@ final class OutcomeSql {
    * Updates the dispatch row and permit of an unfinished job. Increments the revision, so that
    * commands based on the previous state are refused.
    */
-  static final Script MARK = Script.of(markDispatch(), markPermit());
+  static final Script UPDATE_JOB = Script.of(updateDispatch(), updatePermit());
 
   static final Script INSERT_CONFLICT =
       Script.of(
@@ -107,13 +123,10 @@ final class OutcomeSql {
 
   private OutcomeSql() {}
 
-  static Condition isJob(Field<Long> scopeKey, Field<UUID> workId) {
-    return scopeKey.eq(SCOPE_KEY).and(workId.eq(WORK_ID));
-  }
-
   /**
-   * The entry can exist only if the caller's snapshot hides it. ON CONFLICT then raises a
-   * serialization failure instead of a unique violation.
+   * Inserts the outcome. At REPEATABLE READ or above, the caller may not see a recent outcome and
+   * may reuse its entry number. ON CONFLICT makes PostgreSQL report this as a serialization
+   * failure, which the caller can retry.
    */
   private static Statement insertOutcome() {
     return Statement.of(
@@ -125,8 +138,8 @@ final class OutcomeSql {
             .set(OUTCOME.KIND, KIND)
             .set(OUTCOME.SOURCE, CommandSql.ACTOR)
             .set(OUTCOME.REFERENCE, REFERENCE_OR_NULL)
-            .set(OUTCOME.CODE, DecisionSql.CODE)
-            .set(OUTCOME.RESULT, DecisionSql.RESULT)
+            .set(OUTCOME.CODE, WorkUpdateSql.CODE)
+            .set(OUTCOME.RESULT, WorkUpdateSql.RESULT)
             .onConflictDoNothing());
   }
 
@@ -137,13 +150,13 @@ final class OutcomeSql {
             .set(WORK_EVENT.WORK_ID, WORK_ID)
             .set(WORK_EVENT.LEASE_GENERATION, GENERATION)
             .set(WORK_EVENT.EVENT, EVENT)
-            .set(WORK_EVENT.CODE, DecisionSql.CODE)
+            .set(WORK_EVENT.CODE, WorkUpdateSql.CODE)
             .set(WORK_EVENT.ACTOR, CommandSql.ACTOR)
             .set(WORK_EVENT.REASON, REFERENCE_OR_NULL));
   }
 
-  private static Statement markDispatch() {
-    Condition isApplied = KIND.eq(inline(TransitionSql.text(Outcome.Kind.APPLIED)));
+  private static Statement updateDispatch() {
+    Condition isApplied = KIND.eq(inline(toText(Outcome.Kind.APPLIED)));
     return Statement.of(
         update(DISPATCH)
             .set(DISPATCH.HAS_OUTCOME, inline(true))
@@ -152,18 +165,22 @@ final class OutcomeSql {
                 DISPATCH.AMBIGUOUS,
                 field(condition(DISPATCH.AMBIGUOUS).orNot(condition(IS_REJECTED))))
             .set(DISPATCH.REVISION, DISPATCH.REVISION.plus(inline(1)))
-            .where(isJob(DISPATCH.SCOPE_KEY, DISPATCH.WORK_ID)));
+            .where(isBoundJob(DISPATCH)));
   }
 
-  /** A permit becomes {@code applied} only in the transition that finishes its job. */
-  private static Statement markPermit() {
+  /**
+   * Updates the settled permit that the outcome refers to. A rejection sets it to {@code
+   * no_effect}, and any other outcome to {@code unresolved}. It becomes {@code applied} later, when
+   * the job succeeds.
+   */
+  private static Statement updatePermit() {
     Field<PermitState> state =
         when(condition(IS_REJECTED), inline(PermitState.no_effect))
             .otherwise(inline(PermitState.unresolved));
     return Statement.of(
-        PermitResolutionSql.resolve(state, SessionSettings.clock())
+        PermitResolutionSql.resolve(state, NOW)
             .set(PERMIT.REFERENCE, coalesce(PERMIT.REFERENCE, REFERENCE_OR_NULL))
-            .where(isJob(PERMIT.SCOPE_KEY, PERMIT.WORK_ID))
+            .where(isBoundJob(PERMIT))
             .and(PERMIT.LEASE_GENERATION.eq(GENERATION))
             .and(PERMIT.STATE.ne(inline(PermitState.admitted))));
   }

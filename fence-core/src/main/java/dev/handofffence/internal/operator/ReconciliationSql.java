@@ -5,6 +5,12 @@ import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.DISPATCH_QUEUE;
 import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.generated.Tables.WORK;
+import static dev.handofffence.internal.operator.OperatorSql.ACTIVE_EPOCH;
+import static dev.handofffence.internal.operator.OperatorSql.NOW;
+import static dev.handofffence.internal.operator.OperatorSql.ROW_LIMIT;
+import static dev.handofffence.internal.operator.OperatorSql.SCOPE_KEY;
+import static dev.handofffence.internal.operator.OperatorSql.WORK_ID;
+import static dev.handofffence.internal.operator.OperatorSql.isBoundJob;
 import static dev.handofffence.internal.sql.Columns.column;
 import static dev.handofffence.internal.sql.Columns.named;
 import static org.jooq.impl.DSL.greatest;
@@ -46,69 +52,82 @@ final class ReconciliationSql {
   record ContractId(String name, String version) {}
 
   private static final ArrayColumn<ContractId, String> NAMES =
-      ArrayColumn.of("given", "name", SQLDataType.VARCHAR, ContractId::name);
+      ArrayColumn.of("registered", "name", SQLDataType.VARCHAR, ContractId::name);
   private static final ArrayColumn<ContractId, String> VERSIONS =
-      ArrayColumn.of("given", "version", SQLDataType.VARCHAR, ContractId::version);
+      ArrayColumn.of("registered", "version", SQLDataType.VARCHAR, ContractId::version);
+
+  /** The contracts for which the worker has a reconciler. */
   static final ArrayTable<ContractId> CONTRACTS = new ArrayTable<>(List.of(NAMES, VERSIONS));
 
   static final Param<Long> AFTER_SCOPE = param("after_scope", SQLDataType.BIGINT);
 
-  static final Param<Integer> LIMIT = param("limit", SQLDataType.INTEGER);
-
   /** The maximum number of scopes that one poll visits. */
-  static final int SCOPES = 100;
+  static final int MAX_SCOPES = 100;
 
-  /** Keeps the backlog of one contract and scope from starving the others. */
+  /**
+   * The maximum number of jobs that a poll returns per contract and scope. It keeps one large
+   * backlog from starving the others.
+   */
   private static final int MAX_JOBS_PER_SCOPE = 4;
 
-  /** Enough doublings to get from the minimum delay (1 ms) past the maximum (366 days). */
+  /** Caps the reconcile count before it is incremented, so that the column cannot overflow. */
+  private static final short MAX_COUNT = 1_000;
+
+  /**
+   * The maximum exponent of the backoff. It is enough to get from the shortest delay (1 ms) past
+   * the longest (366 days).
+   */
   private static final int MAX_DOUBLINGS = 40;
 
-  private static final Field<Instant> NOW = SessionSettings.clock();
-
-  /** Waits at least one lease duration, so that a worker can detect that it lost its lease. */
+  /**
+   * When a job that is suspended now is first reconciled. The delay is at least one lease duration,
+   * so that a worker that still runs the job notices the lost lease first.
+   */
   static final Field<Instant> FIRST_RECONCILE_AT =
       Times.plus(NOW, greatest(CONTRACT.RETRY_INITIAL, CONTRACT.LEASE_DURATION));
 
   /** The position of the visited scope, starting at 1. */
-  static final Field<Integer> NUMBER = named("number", SQLDataType.INTEGER);
+  static final Field<Integer> SCOPE_POSITION = named("number", SQLDataType.INTEGER);
 
   static final Statement DUE_WORK = find();
 
   /**
-   * Visits the scopes after the cursor in key order. A scope with no due job yields a null job ID.
+   * Finds due jobs in the scopes that follow {@link #AFTER_SCOPE} in key order. A visited scope
+   * without a due job yields one row with a null job ID.
    */
   static final Script FIND = Script.of(Statement.of(select(PlannerSql.USE_INDEXES)), DUE_WORK);
 
   static final Statement CLAIMED_WORK = claim();
 
   /**
-   * Claims a job by postponing its next reconciliation; skips locked rows. The commit is
-   * asynchronous, since losing it only repeats a provider query.
+   * Claims a job by postponing its next reconciliation. Returns no job if its row is locked. The
+   * commit is asynchronous, because a lost claim only causes another call of the reconciler.
    */
   static final Script CLAIM =
       Script.of(
-          Statement.of(
-              select(
-                      StoreSql.asyncCommit(),
-                      StoreSql.EPOCH_LOCK,
-                      ServerSql.CHECK,
-                      CommandPreambleSql.SET_SCOPE)
-                  .select(PlannerSql.USE_INDEXES)),
+          OperatorSql.configure(
+              StoreSql.asyncCommit(),
+              StoreSql.EPOCH_LOCK,
+              ServerSql.CHECK,
+              StoreSql.setScope(SCOPE_KEY)),
           StoreSql.READ,
           CLAIMED_WORK);
 
   private ReconciliationSql() {}
 
+  /**
+   * Builds a recursive query that skips from one scope to the next in the index, and joins the due
+   * jobs of each scope.
+   */
   private static Statement find() {
-    var anchor = select(AFTER_SCOPE.as(DISPATCH_QUEUE.SCOPE_KEY), inline(0).as(NUMBER));
+    var anchor = select(AFTER_SCOPE.as(DISPATCH_QUEUE.SCOPE_KEY), inline(0).as(SCOPE_POSITION));
     // The anchor declares the columns that the recursive term refers to.
     Table<?> previous = name("visited").as(select(anchor.getSelect()));
     Field<Long> scopeKey = column(previous, DISPATCH_QUEUE.SCOPE_KEY);
-    Field<Integer> number = column(previous, NUMBER);
+    Field<Integer> number = column(previous, SCOPE_POSITION);
 
     CommonTableExpression<?> contracts =
-        name("wanted")
+        name("contracts")
             .asMaterialized(
                 select(CONTRACT.CONTRACT_KEY)
                     .from(CONTRACT)
@@ -126,18 +145,12 @@ final class ReconciliationSql {
                 anchor.unionAll(
                     select(column(next, DISPATCH_QUEUE.SCOPE_KEY), number.plus(inline(1)))
                         .from(previous, lateral(next))
-                        .where(number.lt(inline(SCOPES)))));
+                        .where(number.lt(inline(MAX_SCOPES)))));
+    Field<Instant> transactionTime = SessionSettings.function("now", SQLDataType.INSTANT);
+    Condition isDue =
+        DISPATCH_QUEUE.SCOPE_KEY.eq(scopeKey).and(DISPATCH_QUEUE.RECONCILE_AT.le(transactionTime));
     Table<?> due =
-        firstPerContract(
-                contracts,
-                DISPATCH_QUEUE
-                    .SCOPE_KEY
-                    .eq(scopeKey)
-                    .and(
-                        DISPATCH_QUEUE.RECONCILE_AT.le(
-                            SessionSettings.function("now", SQLDataType.INSTANT))),
-                DISPATCH_QUEUE.RECONCILE_AT,
-                MAX_JOBS_PER_SCOPE)
+        firstPerContract(contracts, isDue, DISPATCH_QUEUE.RECONCILE_AT, MAX_JOBS_PER_SCOPE)
             .asTable("due");
     return Statement.ofRows(
         withRecursive(contracts, visited)
@@ -151,7 +164,7 @@ final class ReconciliationSql {
             .on(trueCondition())
             .where(number.gt(inline(0)))
             .orderBy(number)
-            .limit(LIMIT));
+            .limit(ROW_LIMIT));
   }
 
   /** Selects the first queue entries, with one index scan per contract. */
@@ -164,7 +177,7 @@ final class ReconciliationSql {
                 DISPATCH_QUEUE.WORK_ID,
                 DISPATCH_QUEUE.RECONCILE_AT)
             .from(DISPATCH_QUEUE)
-            .where(DISPATCH_QUEUE.EPOCH_NO.eq(CommandPreambleSql.ACTIVE_EPOCH))
+            .where(DISPATCH_QUEUE.EPOCH_NO.eq(ACTIVE_EPOCH))
             .and(DISPATCH_QUEUE.CONTRACT_KEY.eq(column(contracts, CONTRACT.CONTRACT_KEY)))
             .and(DISPATCH_QUEUE.RECONCILE_AT.isNotNull())
             .and(condition)
@@ -175,30 +188,28 @@ final class ReconciliationSql {
   }
 
   private static Statement claim() {
-    Dispatch row = DISPATCH.as("r");
+    Dispatch row = DISPATCH.as("candidate");
     Table<?> locked =
         select(row.CONTRACT_KEY)
             .from(row)
-            .where(row.SCOPE_KEY.eq(CommandPreambleSql.SCOPE_KEY))
-            .and(row.WORK_ID.eq(CommandPreambleSql.WORK_ID))
+            .where(isBoundJob(row))
             .and(row.EPOCH_NO.eq(StoreSql.epochNo()))
             .and(Conditions.isTrue(row.RECONCILE_AT.le(NOW))) // keeps the lookup on the primary key
             .forNoKeyUpdate()
             .skipLocked()
-            .asTable("held");
+            .asTable("locked");
     return Statement.ofRows(
         update(DISPATCH)
             .set(
                 DISPATCH.RECONCILE_COUNT,
-                least(DISPATCH.RECONCILE_COUNT, inline((short) 1000)).plus(inline((short) 1)))
+                least(DISPATCH.RECONCILE_COUNT, inline(MAX_COUNT)).plus(inline((short) 1)))
             .set(DISPATCH.RECONCILE_AT, nextReconcileAt())
             .from(locked, CONTRACT, WORK, SCOPE)
-            .where(DISPATCH.SCOPE_KEY.eq(CommandPreambleSql.SCOPE_KEY))
-            .and(DISPATCH.WORK_ID.eq(CommandPreambleSql.WORK_ID))
+            .where(isBoundJob(DISPATCH))
             .and(CONTRACT.CONTRACT_KEY.eq(column(locked, DISPATCH.CONTRACT_KEY)))
-            .and(WORK.SCOPE_KEY.eq(CommandPreambleSql.SCOPE_KEY))
-            .and(WORK.WORK_ID.eq(CommandPreambleSql.WORK_ID))
-            .and(SCOPE.SCOPE_KEY.eq(CommandPreambleSql.SCOPE_KEY))
+            .and(WORK.SCOPE_KEY.eq(SCOPE_KEY))
+            .and(WORK.WORK_ID.eq(WORK_ID))
+            .and(SCOPE.SCOPE_KEY.eq(SCOPE_KEY))
             .returning(
                 SCOPE.SCOPE_ID,
                 CONTRACT.NAME,
@@ -214,22 +225,17 @@ final class ReconciliationSql {
                 DISPATCH.REVISION));
   }
 
-  /** Backs off exponentially, but by at least one lease duration. */
+  /**
+   * Returns when to reconcile the job again. The delay doubles each time, and is at least one lease
+   * duration.
+   */
   private static Field<Instant> nextReconcileAt() {
-    Field<Double> delay =
-        Times.seconds(CONTRACT.RETRY_INITIAL)
-            .times(
-                SessionSettings.function(
-                    "power",
-                    SQLDataType.DOUBLE,
-                    inline(2.0),
-                    least(
-                        DISPATCH.RECONCILE_COUNT.cast(SQLDataType.INTEGER),
-                        inline(MAX_DOUBLINGS))));
-    Field<Double> seconds =
-        greatest(
-            Times.seconds(CONTRACT.LEASE_DURATION),
-            least(Times.seconds(CONTRACT.RETRY_MAXIMUM), delay));
-    return Times.plusSeconds(NOW, seconds);
+    Field<Integer> doublings =
+        least(DISPATCH.RECONCILE_COUNT.cast(SQLDataType.INTEGER), inline(MAX_DOUBLINGS));
+    Field<Double> factor =
+        SessionSettings.function("power", SQLDataType.DOUBLE, inline(2.0), doublings);
+    Field<Double> backoff = Times.seconds(CONTRACT.RETRY_INITIAL).times(factor);
+    Field<Double> capped = least(Times.seconds(CONTRACT.RETRY_MAXIMUM), backoff);
+    return Times.plusSeconds(NOW, greatest(Times.seconds(CONTRACT.LEASE_DURATION), capped));
   }
 }

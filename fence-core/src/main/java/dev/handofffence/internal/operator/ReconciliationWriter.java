@@ -7,57 +7,46 @@ import dev.handofffence.WorkContract;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.WorkFilter;
 import java.util.Collections;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.UUID;
 import javax.sql.DataSource;
 
 /** Records reconciler results as commands, using the runtime role. Thread-safe. */
-public final class ReconciliationWriter {
+public record ReconciliationWriter(StoreIdentity store, DataSource runtime) {
 
   private static final String ACTOR = "reconciler";
 
-  /**
-   * The refusals that a concurrent change to the job causes. They do not invalidate evidence of an
-   * effect.
-   */
-  private static final Set<Problem> STALE =
+  /** The refusals that mean that the job changed while its reconciler was running. */
+  private static final Set<Problem> JOB_CHANGED =
       Set.of(Problem.WORK_TERMINAL, Problem.REVISION_CONFLICT, Problem.IDEMPOTENCY_CONFLICT);
 
-  private final StoreIdentity store;
-  private final DataSource runtime;
-
-  public ReconciliationWriter(StoreIdentity store, DataSource runtime) {
-    this.store = store;
-    this.runtime = runtime;
-  }
-
   /**
-   * Applies conclusive evidence if the job is unchanged since it was claimed. The command ID is
-   * derived from the revision, so concurrent reconcilers apply at most one result.
+   * Resolves a job with a reconciler's evidence, if the job is unchanged since it was claimed. The
+   * command ID is derived from the revision, so concurrent reconcilers apply at most one result.
+   *
+   * <p>Evidence that the effect happened stays true even if the job has changed. In that case it is
+   * recorded in the same way as the outcome from a webhook.
    */
   public <R> CommandResult record(
       AmbiguousWork work, WorkContract<?, R> contract, Evidence<R> evidence) {
+    String finding = evidence.isApplied() ? "happened" : "did not happen";
     AuditInfo audit =
-        AuditInfo.reason(
-                "The reconciler confirmed that the effect "
-                    + (evidence.isApplied() ? "happened" : "did not happen"))
+        AuditInfo.reason("The reconciler confirmed that the effect " + finding)
             .actor(ACTOR)
             .commandId(ACTOR + ":" + work.revision());
+    EncodedResult encoded = EncodedResult.of(evidence, contract.resultCodec());
     CommandSpec spec =
         CommandSpec.resolve(
-            CommandKind.RECONCILE, evidence, KnownResult.of(evidence, contract.resultCodec()));
+            CommandSpec.RECONCILE, WorkFilter.byId(work.workId()), evidence, encoded);
+    Map<UUID, OptionalLong> job = Map.of(work.workId(), OptionalLong.of(work.revision()));
     CommandResult result =
-        new CommandBatch(
-                store,
-                spec,
-                audit,
-                work.scope(),
-                Map.of(work.workId(), OptionalLong.of(work.revision())))
-            .execute(runtime);
-    if (evidence.isApplied() && !Collections.disjoint(result.refused().keySet(), STALE)) {
-      Outcome outcome = Outcome.of(ACTOR, work.reference().orElse(null), evidence, spec.result());
+        new CommandBatch(spec, spec.toCommand(store, audit), work.scope(), job).execute(runtime);
+    if (evidence.isApplied() && !Collections.disjoint(result.refused().keySet(), JOB_CHANGED)) {
+      Outcome outcome = Outcome.of(ACTOR, work.reference().orElse(null), evidence, encoded);
       if (new OutcomeRecorder(store, work.scope(), outcome).record(runtime, work.workId())
           == OutcomeStatus.COMPLETED) {
         return CommandResult.of(1, Map.of());

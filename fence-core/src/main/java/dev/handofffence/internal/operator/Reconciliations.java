@@ -1,6 +1,9 @@
 package dev.handofffence.internal.operator;
 
 import static dev.handofffence.generated.Tables.DISPATCH_QUEUE;
+import static dev.handofffence.internal.operator.OperatorSql.ROW_LIMIT;
+import static dev.handofffence.internal.operator.OperatorSql.SCOPE_KEY;
+import static dev.handofffence.internal.operator.OperatorSql.WORK_ID;
 
 import dev.handofffence.internal.operator.ReconciliationSql.ContractId;
 import dev.handofffence.internal.sql.Binds;
@@ -61,18 +64,23 @@ public final class Reconciliations {
     }
   }
 
+  /**
+   * Polls the scopes that follow {@link #lastScope}. Advances that cursor, or resets it if no
+   * scopes remain.
+   */
   private List<Due> findAfterCursor(Connection dispatcher, int limit) throws SQLException {
     Binds binds =
         ReconciliationSql.CONTRACTS
             .bind(new Binds(), contracts)
             .set(ReconciliationSql.AFTER_SCOPE, lastScope)
-            .set(ReconciliationSql.LIMIT, limit);
+            .set(ROW_LIMIT, limit);
     Rows rows =
         RoundTrip.execute(dispatcher, ReconciliationSql.FIND, binds).of(ReconciliationSql.DUE_WORK);
     lastScope = INITIAL_CURSOR;
     if (!rows.isEmpty()) {
       Row last = rows.get(rows.size() - 1);
-      if (rows.size() == limit || last.get(ReconciliationSql.NUMBER) == ReconciliationSql.SCOPES) {
+      if (rows.size() == limit
+          || last.get(ReconciliationSql.SCOPE_POSITION) == ReconciliationSql.MAX_SCOPES) {
         lastScope = last.get(DISPATCH_QUEUE.SCOPE_KEY);
       }
     }
@@ -95,9 +103,7 @@ public final class Reconciliations {
    */
   public Optional<AmbiguousWork> claim(Connection runtime, Due due) throws SQLException {
     Binds binds =
-        StoreSql.bind(new Binds(), store)
-            .set(CommandPreambleSql.SCOPE_KEY, due.scopeKey())
-            .set(CommandPreambleSql.WORK_ID, due.workId());
+        StoreSql.bind(new Binds(), store).set(SCOPE_KEY, due.scopeKey()).set(WORK_ID, due.workId());
     Results results = RoundTrip.execute(runtime, ReconciliationSql.CLAIM, binds);
     StoreCheck.require(StoreSql.store(results.of(StoreSql.READ)), store);
     return results.of(ReconciliationSql.CLAIMED_WORK).stream()

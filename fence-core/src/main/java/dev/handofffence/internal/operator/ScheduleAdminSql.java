@@ -3,7 +3,10 @@ package dev.handofffence.internal.operator;
 import static dev.handofffence.generated.Tables.ALL_SCHEDULES;
 import static dev.handofffence.generated.Tables.SCHEDULE;
 import static dev.handofffence.generated.Tables.SCOPE;
-import static dev.handofffence.internal.operator.CommandPreambleSql.SCOPE_KEY;
+import static dev.handofffence.internal.operator.OperatorSql.ROW_COUNT;
+import static dev.handofffence.internal.operator.OperatorSql.ROW_LIMIT;
+import static dev.handofffence.internal.operator.OperatorSql.SCOPE_ID;
+import static dev.handofffence.internal.operator.OperatorSql.SCOPE_KEY;
 import static org.jooq.impl.DSL.condition;
 import static org.jooq.impl.DSL.deleteFrom;
 import static org.jooq.impl.DSL.inline;
@@ -23,14 +26,13 @@ import java.util.Optional;
 import org.jooq.Condition;
 import org.jooq.Field;
 import org.jooq.Param;
-import org.jooq.impl.DSL;
 import org.jooq.impl.SQLDataType;
 
 /** Lists, pauses and deletes schedules for operators. */
 final class ScheduleAdminSql {
-  static final Param<String> SCOPE_ID = param("scope_id", SQLDataType.CLOB);
+
+  /** The schedule name in a command, or the search text in {@link #LIST}. */
   static final Param<String> NAME = param("name", SQLDataType.CLOB);
-  static final Param<Integer> LIMIT = param("limit", SQLDataType.INTEGER);
 
   private static final Condition IS_TARGET =
       SCHEDULE.SCOPE_KEY.eq(SCOPE_KEY).and(SCHEDULE.NAME.eq(NAME));
@@ -40,7 +42,6 @@ final class ScheduleAdminSql {
           .when(ALL_SCHEDULES.OVERDUE.isTrue(), inline("OVERDUE"))
           .otherwise(inline("ACTIVE"))
           .as("status");
-  private static final Field<Integer> TOTAL = DSL.count().as("total");
   private static final Field<Long> SKIPPED =
       sum(ALL_SCHEDULES.SKIPPED_RUNS).cast(SQLDataType.BIGINT).as("skipped");
 
@@ -53,12 +54,14 @@ final class ScheduleAdminSql {
                   NAME.in(ALL_SCHEDULES.SCOPE_ID, ALL_SCHEDULES.CONTRACT_NAME)
                       .or(condition("pg_catalog.starts_with({0}, {1})", ALL_SCHEDULES.NAME, NAME)))
               .orderBy(ALL_SCHEDULES.NEXT_AT, ALL_SCHEDULES.SCOPE_ID, ALL_SCHEDULES.NAME)
-              .limit(LIMIT));
+              .limit(ROW_LIMIT));
   static final Statement COUNTS =
       Statement.ofRows(
-          select(ALL_SCHEDULES.CONTRACT_NAME, STATUS, TOTAL, SKIPPED)
+          select(ALL_SCHEDULES.CONTRACT_NAME, STATUS, ROW_COUNT, SKIPPED)
               .from(ALL_SCHEDULES)
               .groupBy(ALL_SCHEDULES.CONTRACT_NAME, STATUS));
+
+  /** Locks a schedule. Returns no row if it does not exist. */
   static final Statement LOCK =
       Statement.ofRows(
           select(SCHEDULE.SCOPE_KEY)
@@ -68,6 +71,7 @@ final class ScheduleAdminSql {
                   SCOPE_ID.eq(
                       select(SCOPE.SCOPE_ID).from(SCOPE).where(SCOPE.SCOPE_KEY.eq(SCOPE_KEY))))
               .forUpdate());
+
   static final Script PAUSE = setPaused(true);
   static final Script RESUME = setPaused(false);
   static final Script DELETE =
@@ -111,7 +115,7 @@ final class ScheduleAdminSql {
     return new ScheduleView.Count(
         row.get(ALL_SCHEDULES.CONTRACT_NAME),
         ScheduleView.Status.valueOf(row.get(STATUS)),
-        row.get(TOTAL),
+        row.get(ROW_COUNT),
         row.get(SKIPPED));
   }
 }

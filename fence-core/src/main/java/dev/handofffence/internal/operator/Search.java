@@ -1,113 +1,176 @@
 package dev.handofffence.internal.operator;
 
-import dev.handofffence.internal.operator.SearchSql.Source;
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
+import dev.handofffence.internal.operator.SearchSql.Candidates;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Row;
-import dev.handofffence.internal.sql.Rows;
-import dev.handofffence.internal.sql.Script;
-import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.validation.Arguments;
 import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkRevision;
 import dev.handofffence.operator.WorkView;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
-import java.util.Objects;
 import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Pages through the jobs of a batch of scopes, newest first, so concurrent enqueues cannot prolong
- * the search. Not thread-safe.
+ * Pages through the jobs that match a filter. It starts with the newest job, so jobs that are
+ * enqueued in the meantime cannot prolong the search.
+ *
+ * @param scopeKeys the scopes to search
+ * @param candidates the set of jobs to which the filter is applied
  */
-final class Search {
+record Search(
+    OperatorContext context, WorkFilter filter, List<Long> scopeKeys, Candidates candidates) {
 
-  /** Lower than the single-scope limit, because this many rows are read from each scope. */
+  /** The maximum number of candidates that a list examines in a single scope. */
+  private static final int SINGLE_SCOPE_SCAN_LIMIT = 20_000;
+
+  /**
+   * The maximum for a batch of scopes. It is lower, because the query may read this many rows from
+   * each scope.
+   */
   private static final int MULTI_SCOPE_SCAN_LIMIT = 2_000;
 
-  private static final int SINGLE_SCOPE_SCAN_LIMIT = 20_000;
   private static final int MAX_PAGE_SIZE = 4_000;
-  private static final int DEFAULT_PAGE_SIZE = 500;
+  private static final int COMMAND_PAGE_SIZE = 500;
 
-  private final OperatorContext context;
-  private final WorkFilter filter;
-  private final Long[] scopes;
-  private final Source source;
-  private @Nullable UUID cursor = SearchSql.MAX_ID;
+  /** The cursor of the first page. PostgreSQL sorts it after every job ID. */
+  private static final UUID FIRST_CURSOR = new UUID(-1, -1);
 
-  Search(OperatorContext context, WorkFilter filter, Long[] scopes, Source source) {
-    this.context = context;
-    this.filter = filter;
-    this.scopes = scopes;
-    this.source = source;
+  /** The matches in a page of candidates, and the cursor of the next page if there is one. */
+  private record Page(List<WorkView> matches, @Nullable UUID next) {
+
+    /** Returns each match once. A job with two failing calls is a candidate twice. */
+    List<WorkRevision> revisions() {
+      return matches.stream().map(Search::toRevision).distinct().toList();
+    }
   }
 
-  /** Chooses the narrowest candidate set for a filter. */
-  static Source source(WorkFilter filter, Source defaultSource) {
+  /**
+   * Creates a search of the default candidates, or of those that the filter's ID, key or state
+   * selects.
+   */
+  static Search of(OperatorContext context, WorkFilter filter, Candidates defaults) {
+    return new Search(context, filter, context.scopeKeys(filter), candidates(filter, defaults));
+  }
+
+  private static Candidates candidates(WorkFilter filter, Candidates defaults) {
     if (filter.workId().isPresent()) {
-      return Source.BY_ID;
+      return Candidates.BY_ID;
     } else if (filter.key().isPresent()) {
-      return Source.BY_KEY;
-    } else if (filter.state().isEmpty() || defaultSource == Source.OLD_EPOCH) {
-      return defaultSource;
+      return Candidates.BY_KEY;
+    } else if (filter.state().isEmpty()
+        || defaults == Candidates.OLD_EPOCH
+        || defaults == Candidates.FAILING_CALL) {
+      return defaults;
     }
     return switch (filter.state().get()) {
-      case READY -> Source.UNFINISHED;
-      case LEASED -> Source.LEASED;
-      case PENDING, SUSPENDED -> Source.SUSPENDED;
-      case FAILED, CANCELED -> Source.WITHOUT_EFFECT;
-      case SUCCEEDED -> Source.SUCCEEDED;
+      case READY -> Candidates.UNFINISHED;
+      case LEASED -> Candidates.LEASED;
+      case PENDING, SUSPENDED -> Candidates.SUSPENDED;
+      case FAILED, CANCELED -> Candidates.FAILED_OR_CANCELED;
+      case SUCCEEDED -> Candidates.SUCCEEDED;
     };
   }
 
   /**
-   * Chooses the candidates for a list. Uses the key index for a prefix, unless another condition is
-   * more selective.
+   * Lists matches, newest first. The search of each batch of scopes stops when it has found {@code
+   * limit} jobs or reached the scan limit, so the caller must truncate the result.
    */
-  static Source listSource(WorkFilter filter) {
-    Source source = source(filter, Source.ALL);
-    boolean isLarge = source == Source.ALL || source == Source.SUCCEEDED;
-    return isLarge && filter.keyPrefix().isPresent() ? Source.BY_KEY_PREFIX : source;
+  static Stream<WorkView> list(
+      OperatorContext context, WorkFilter filter, Candidates defaults, int limit) {
+    Arguments.between("limit", limit, 1, OperatorContext.MAX_ROWS);
+    if (filter.jobs().isPresent()) {
+      throw Arguments.invalid("WorkFilter.exactly() applies only to commands");
+    }
+    context.verifyStore();
+    Candidates candidates = candidates(filter, defaults);
+    boolean isLargeSet = candidates == Candidates.ALL || candidates == Candidates.SUCCEEDED;
+    if (isLargeSet && filter.keyPrefix().isPresent()) {
+      candidates = Candidates.BY_KEY_PREFIX;
+    }
+    Search search = new Search(context, filter, context.scopeKeys(filter), candidates);
+    return OperatorContext.batches(search.scopeKeys, OperatorContext.SCOPES_PER_QUERY).stream()
+        .flatMap(scopes -> search.newest(scopes, limit).stream())
+        .sorted(Comparator.comparing((WorkView work) -> work.workId().toString()).reversed());
   }
 
-  /** Returns the newest matches within the scan limit. */
-  List<WorkView> first(int limit) {
+  /**
+   * Reads pages until there are enough matches. Each page is up to four times as large as the
+   * previous one.
+   */
+  private List<WorkView> newest(List<Long> scopes, int limit) {
     List<WorkView> found = new ArrayList<>();
+    int remaining = scopes.size() == 1 ? SINGLE_SCOPE_SCAN_LIMIT : MULTI_SCOPE_SCAN_LIMIT;
     int pageSize = limit;
-    int scanLimit = scopes.length == 1 ? SINGLE_SCOPE_SCAN_LIMIT : MULTI_SCOPE_SCAN_LIMIT;
-    for (int examined = 0; examined < scanLimit && found.size() < limit && !isAtEnd(); ) {
-      found.addAll(next(pageSize));
-      examined += pageSize;
-      pageSize = Math.max(1, Math.min(Math.min(4 * pageSize, MAX_PAGE_SIZE), scanLimit - examined));
+    for (UUID cursor = FIRST_CURSOR; cursor != null && remaining > 0 && found.size() < limit; ) {
+      Page page = read(scopes, cursor, pageSize);
+      found.addAll(page.matches);
+      cursor = page.next;
+      remaining -= pageSize;
+      pageSize = Math.min(Math.min(4 * pageSize, MAX_PAGE_SIZE), remaining);
     }
     return found;
   }
 
-  /** Returns the matches among the next page of candidates. Requires {@code !isAtEnd()}. */
-  List<WorkView> next() {
-    return next(DEFAULT_PAGE_SIZE);
-  }
-
-  boolean isAtEnd() {
-    return cursor == null;
-  }
-
-  private List<WorkView> next(int pageSize) {
-    UUID from = Objects.requireNonNull(cursor);
-    Binds binds =
-        SearchSql.binds(filter, scopes)
-            .set(SearchSql.BEFORE, from)
-            .set(SearchSql.EXAMINE, pageSize);
-    Statement query = SearchSql.query(source);
-    Rows rows = context.query(Script.of(SearchSql.PREAMBLE, query), binds).of(query);
-    List<WorkView> jobs = new ArrayList<>();
-    cursor = null;
-    for (Row row : rows) {
-      if (Boolean.TRUE.equals(row.get(SearchSql.MATCHES))) {
-        jobs.add(WorkViewSql.view(row));
+  /** Passes all matches to the consumer, one page at a time. No scan limit applies. */
+  void forEachPage(Consumer<List<WorkRevision>> consumer) {
+    if (filter.jobs().isPresent()) {
+      consumer.accept(filter.jobs().get());
+      return;
+    }
+    for (List<Long> scopes : OperatorContext.batches(scopeKeys, OperatorContext.SCOPES_PER_QUERY)) {
+      Page first = read(scopes, FIRST_CURSOR, COMMAND_PAGE_SIZE);
+      if (first.next == null) {
+        consumer.accept(first.revisions());
+        continue;
       }
-      if (row.get(SearchSql.NUMBER) == pageSize) {
-        cursor = row.get(SearchSql.ID);
+      // Start over, because a large result is faster to read one scope at a time.
+      for (Long scope : scopes) {
+        for (UUID cursor = FIRST_CURSOR; cursor != null; ) {
+          Page page = read(List.of(scope), cursor, COMMAND_PAGE_SIZE);
+          consumer.accept(page.revisions());
+          cursor = page.next;
+        }
       }
     }
-    return jobs;
+  }
+
+  /** Returns the only match, if any. Throws DUR132 with the message if several jobs match. */
+  List<WorkRevision> atMostOne(String message) {
+    List<WorkRevision> matches = new ArrayList<>();
+    forEachPage(
+        page -> {
+          matches.addAll(page);
+          if (matches.size() > 1) {
+            throw new FenceException(Problem.SEVERAL_JOBS_MATCH, message);
+          }
+        });
+    return matches;
+  }
+
+  private Page read(List<Long> scopes, UUID cursor, int size) {
+    Binds binds =
+        SearchSql.binds(filter).set(SearchSql.BEFORE, cursor).set(SearchSql.PAGE_SIZE, size);
+    List<WorkView> matches = new ArrayList<>();
+    UUID next = null;
+    for (Row row : context.queryScopes(scopes, SearchSql.query(candidates), binds)) {
+      if (Boolean.TRUE.equals(row.get(SearchSql.MATCHES))) {
+        matches.add(WorkViewSql.view(row));
+      }
+      if (row.get(SearchSql.POSITION) == size) {
+        next = row.get(SearchSql.ID);
+      }
+    }
+    return new Page(matches, next);
+  }
+
+  static WorkRevision toRevision(WorkView work) {
+    return new WorkRevision(work.scope(), work.workId(), work.revision());
   }
 }

@@ -8,6 +8,13 @@ import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.generated.Tables.WORK_STATE;
+import static dev.handofffence.internal.operator.OperatorSql.ACTIVE_EPOCH;
+import static dev.handofffence.internal.operator.OperatorSql.BATCH_SCOPES;
+import static dev.handofffence.internal.operator.OperatorSql.BATCH_SCOPE_KEY;
+import static dev.handofffence.internal.operator.OperatorSql.BATCH_SCOPE_KEYS;
+import static dev.handofffence.internal.operator.OperatorSql.NO_WORK;
+import static dev.handofffence.internal.operator.OperatorSql.SCOPE_ID;
+import static dev.handofffence.internal.operator.OperatorSql.WORK_ID;
 import static dev.handofffence.internal.sql.Columns.column;
 import static dev.handofffence.internal.sql.Columns.named;
 import static dev.handofffence.internal.sql.JooqCompat.exists;
@@ -16,7 +23,6 @@ import static org.jooq.impl.DSL.condition;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.lateral;
-import static org.jooq.impl.DSL.name;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.rowNumber;
 import static org.jooq.impl.DSL.select;
@@ -27,30 +33,29 @@ import dev.handofffence.generated.enums.DispatchState;
 import dev.handofffence.generated.enums.PermitState;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Conditions;
-import dev.handofffence.internal.sql.PlannerSql;
-import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.sql.Times;
-import dev.handofffence.internal.store.StoreSql;
 import dev.handofffence.operator.WorkFilter;
 import java.time.Instant;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jooq.Condition;
 import org.jooq.Field;
 import org.jooq.Param;
-import org.jooq.Record;
 import org.jooq.Record2;
 import org.jooq.Select;
 import org.jooq.Table;
-import org.jooq.TableField;
 import org.jooq.impl.SQLDataType;
 
 /**
- * Finds jobs in a batch of scopes, newest first. Each query examines a limited number of
- * candidates, even if few of them match.
+ * Finds jobs in a batch of scopes, newest first. Each query reads one page of candidates from an
+ * index and applies the filter to them, so its cost is limited even if few jobs match.
+ *
+ * <p>Some conditions are wrapped in IS TRUE, which keeps the planner from choosing an index for
+ * them.
  */
 final class SearchSql {
 
@@ -60,147 +65,130 @@ final class SearchSql {
   private static final Param<String> STATE = param("state", SQLDataType.VARCHAR);
   private static final Param<String> CONTRACT_NAME = param("contract", SQLDataType.VARCHAR);
   private static final Param<String> CODE = param("code", SQLDataType.VARCHAR);
+  private static final Param<Double> SINCE = param("since", SQLDataType.DOUBLE);
 
-  static final Param<Double> SINCE = param("since", SQLDataType.DOUBLE);
-
-  /** The candidate set to which the filter is applied. */
-  enum Source {
+  /** A set of jobs that can be read from an index. A search applies its filter to one such set. */
+  enum Candidates {
     BY_KEY,
     /**
      * A limited number of jobs whose keys have the prefix. The set may be incomplete, so commands
      * must not use it.
      */
     BY_KEY_PREFIX,
+    /** The job whose ID or provider key is the filter's ID. */
     BY_ID,
-    /** Ready, leased and suspended. */
     UNFINISHED,
+    /** The suspended and pending jobs. */
     SUSPENDED,
     LEASED,
-    /** Not released since the last epoch rotation. */
+    /** The jobs that have not been released since the last epoch rotation. */
     OLD_EPOCH,
-    /** Failed and canceled. */
-    WITHOUT_EFFECT,
+    FAILED_OR_CANCELED,
     SUCCEEDED,
     NOT_SUCCEEDED,
-
-    /** With a failing completion callback or reconciler. */
+    /** The jobs with a failing completion callback or reconciler. */
     FAILING_CALL,
     ALL
   }
 
   private static final int MAX_PREFIX_MATCHES = 1_000;
 
-  /** The initial cursor, which sorts after every job ID. */
-  static final UUID MAX_ID = new UUID(-1, -1);
-
-  /** Represents an unset condition, because bind values cannot be null. */
+  /** The value of a filter condition that is not set, because bind values cannot be null. */
   private static final String ANY = "";
 
-  static final Param<Long[]> SCOPE_KEYS = param("scope_keys", SQLDataType.BIGINT.array());
+  /** The cursor: a page contains only jobs with a lower ID. Job IDs increase with time. */
   static final Param<UUID> BEFORE = param("before", SQLDataType.UUID);
-  static final Param<Integer> EXAMINE = param("examine", SQLDataType.INTEGER);
 
-  private static final Field<Long> SCOPE_KEY = named("scope_key", SQLDataType.BIGINT);
-
-  /** One row per scope in the batch. */
-  static final Table<?> GIVEN_SCOPES =
-      table("unnest({0})", SCOPE_KEYS).as("given", SCOPE_KEY.getName());
-
-  static final Field<Long> GIVEN =
-      field(name(GIVEN_SCOPES.getName(), SCOPE_KEY.getName()), SCOPE_KEY.getDataType());
+  /** The number of candidates that one query examines. */
+  static final Param<Integer> PAGE_SIZE = param("page_size", SQLDataType.INTEGER);
 
   static final Field<UUID> ID = named("id", SQLDataType.UUID);
-  static final Field<Integer> NUMBER = named("number", SQLDataType.INTEGER);
+
+  /** The position of a candidate in its page, starting at 1. */
+  static final Field<Integer> POSITION = named("number", SQLDataType.INTEGER);
+
+  /** Whether a candidate matches the filter. */
   static final Field<Boolean> MATCHES = named("matches", SQLDataType.BOOLEAN);
 
-  /** Makes the batch of scopes visible to row-level security. */
-  static final Statement PREAMBLE =
-      Statement.of(
-          select(SessionSettings.setLocally(StoreSql.SCOPES, SCOPE_KEYS.cast(SQLDataType.VARCHAR)))
-              .select(PlannerSql.USE_INDEXES));
-
-  private static final Map<Source, Statement> QUERIES =
-      Map.ofEntries(
-          Map.entry(Source.BY_KEY, query(byKeyRange(KEY, KEY))),
-          Map.entry(
-              Source.BY_ID,
-              query(jobs(WORK.WORK_ID.eq(CommandPreambleSql.WORK_ID)).union(byProviderKey()))),
-          Map.entry(Source.BY_KEY_PREFIX, query(byKeyPrefix())),
-          Map.entry(Source.UNFINISHED, query(unfinished(trueCondition()))),
-          Map.entry(Source.SUSPENDED, query(suspended())),
-          Map.entry(Source.LEASED, query(leased())),
-          Map.entry(
-              Source.OLD_EPOCH,
-              query(unfinished(DISPATCH.EPOCH_NO.lt(CommandPreambleSql.ACTIVE_EPOCH)))),
-          Map.entry(Source.WITHOUT_EFFECT, query(withoutEffect())),
-          Map.entry(Source.SUCCEEDED, query(succeeded())),
-          Map.entry(
-              Source.NOT_SUCCEEDED, query(unfinished(trueCondition()).unionAll(withoutEffect()))),
-          Map.entry(
-              Source.ALL,
-              query(unfinished(trueCondition()).unionAll(withoutEffect()).unionAll(succeeded()))),
-          Map.entry(
-              Source.FAILING_CALL,
-              query(
-                  newestPerScope(FAILING_CALL.WORK_ID, FAILING_CALL.SCOPE_KEY, trueCondition()))));
+  private static final Map<Candidates, Statement> QUERIES =
+      Stream.of(Candidates.values()).collect(Collectors.toMap(set -> set, SearchSql::page));
 
   private SearchSql() {}
 
-  static Statement query(Source source) {
-    return Objects.requireNonNull(QUERIES.get(source));
+  /**
+   * Returns the query that reads the matches in one page of candidates. It also returns the last
+   * candidate of a full page, even if that job does not match, because its ID is the next cursor.
+   */
+  static Statement query(Candidates candidates) {
+    return Objects.requireNonNull(QUERIES.get(candidates));
   }
 
-  static Binds binds(WorkFilter filter, Long[] scopeKeys) {
+  /** Selects the scope keys and job IDs of the candidates. */
+  private static Select<Record2<Long, UUID>> keysOf(Candidates candidates) {
+    return switch (candidates) {
+      case BY_KEY -> byKeyRange(KEY, KEY);
+      case BY_KEY_PREFIX -> byKeyPrefix();
+      case BY_ID -> newestPerScope(WORK, WORK.WORK_ID.eq(WORK_ID)).union(byProviderKey());
+      case UNFINISHED -> newestPerScope(DISPATCH, trueCondition());
+      case SUSPENDED -> suspended();
+      case LEASED -> leased();
+      case OLD_EPOCH -> newestPerScope(DISPATCH, DISPATCH.EPOCH_NO.lt(ACTIVE_EPOCH));
+      case FAILED_OR_CANCELED ->
+          newestPerScope(WORK, WORK.FINAL_STATE.isNotNull().and(WORK.PAYLOAD.isNotNull()));
+      case SUCCEEDED -> newestPerScope(PERMIT, PERMIT.STATE.eq(inline(PermitState.applied)));
+      case NOT_SUCCEEDED ->
+          keysOf(Candidates.UNFINISHED).unionAll(keysOf(Candidates.FAILED_OR_CANCELED));
+      case FAILING_CALL -> newestPerScope(FAILING_CALL, trueCondition());
+      case ALL -> keysOf(Candidates.NOT_SUCCEEDED).unionAll(keysOf(Candidates.SUCCEEDED));
+    };
+  }
+
+  static Binds binds(WorkFilter filter) {
     return new Binds()
-        .set(SCOPE_KEYS, scopeKeys)
-        .set(CommandPreambleSql.SCOPE_ID, filter.scope().orElse(ANY))
+        .set(SCOPE_ID, filter.scope().orElse(ANY))
         .set(KEY, filter.key().orElse(ANY))
         .set(KEY_PREFIX, filter.keyPrefix().orElse(ANY))
-        .set(STATUS, filter.status().map(WorkStatusSql::text).orElse(ANY))
-        .set(CommandPreambleSql.WORK_ID, filter.workId().orElse(CommandPreambleSql.NO_WORK))
-        .set(STATE, filter.state().map(state -> state.name().toLowerCase(Locale.ROOT)).orElse(ANY))
+        .set(STATUS, filter.status().map(OperatorSql::toText).orElse(ANY))
+        .set(WORK_ID, filter.workId().orElse(NO_WORK))
+        .set(STATE, filter.state().map(OperatorSql::toText).orElse(ANY))
         .set(CONTRACT_NAME, filter.contract().orElse(ANY))
         .set(CODE, filter.code().orElse(ANY))
         .set(SINCE, filter.since().orElse(Instant.EPOCH).toEpochMilli() / 1000.0);
   }
 
-  private static Statement query(Select<Record2<Long, UUID>> source) {
-    Table<?> candidates = source.asTable("source", SCOPE_KEY.getName(), ID.getName());
+  private static Statement page(Candidates set) {
+    Field<Long> scopeKey = named("scope_key", SQLDataType.BIGINT);
+    Table<?> candidates = keysOf(set).asTable("source", scopeKey.getName(), ID.getName());
     Field<UUID> id = column(candidates, ID);
     Table<?> examined =
-        select(column(candidates, SCOPE_KEY), id, rowNumber().over().orderBy(id.desc()).as(NUMBER))
+        select(column(candidates, scopeKey), id, rowNumber().over().orderBy(id.desc()).as(POSITION))
             .from(candidates)
             .orderBy(id.desc())
-            .limit(EXAMINE)
+            .limit(PAGE_SIZE)
             .asTable("examined");
     Table<?> job =
-        WorkViewSql.ofAnyScope(
-                WORK_STATE
-                    .SCOPE_KEY
-                    .eq(column(examined, SCOPE_KEY))
-                    .and(WORK_STATE.WORK_ID.eq(column(examined, ID))))
-            .offset(inline(0))
+        WorkViewSql.selectJob(column(examined, scopeKey), column(examined, ID))
+            .offset(inline(0)) // prevents flattening into a join
             .asTable("job");
     return Statement.ofRows(
-        select(column(examined, ID), column(examined, NUMBER), field(matches(job)).as(MATCHES))
-            .select(WorkViewSql.COLUMNS.stream().map(c -> column(job, c)).toList())
+        select(column(examined, ID), column(examined, POSITION), field(matches(job)).as(MATCHES))
+            .select(WorkViewSql.COLUMNS.stream().map(each -> column(job, each)).toList())
             .from(examined)
             .leftJoin(lateral(job))
             .on(trueCondition())
             .where(matches(job))
-            .or(column(examined, NUMBER).eq(EXAMINE))
+            .or(column(examined, POSITION).eq(PAGE_SIZE))
             .orderBy(column(examined, ID).desc()));
   }
 
   private static Condition matches(Table<?> job) {
-
     return matchesIfSet(STATE, column(job, WORK_STATE.STATE))
         .and(matchesIfSet(STATUS, column(job, WorkViewSql.STATUS)))
         .and(
             condition(
                 "pg_catalog.starts_with({0}, {1})",
                 column(job, WORK_STATE.IDEMPOTENCY_KEY), KEY_PREFIX))
-        .and(matchesIfSet(CommandPreambleSql.SCOPE_ID, column(job, SCOPE.SCOPE_ID)))
+        .and(matchesIfSet(SCOPE_ID, column(job, SCOPE.SCOPE_ID)))
         .and(matchesIfSet(CONTRACT_NAME, column(job, CONTRACT.NAME)))
         .and(
             CODE.eq(inline(ANY))
@@ -210,15 +198,13 @@ final class SearchSql {
   }
 
   private static Condition matchesIfSet(Param<String> criterion, Field<String> column) {
-
     return criterion.eq(inline(ANY)).or(column.eq(criterion));
   }
 
-  private static Select<Record2<Long, UUID>> jobs(Condition condition) {
-    return newestPerScope(WORK.WORK_ID, WORK.SCOPE_KEY, condition);
-  }
-
-  /** Uses a range, because a generic plan cannot derive one from a pattern. */
+  /**
+   * Selects the jobs whose keys have the prefix. It uses a range instead of LIKE, because a generic
+   * plan cannot use an index for a pattern that is a parameter.
+   */
   private static Select<Record2<Long, UUID>> byKeyPrefix() {
     Field<String> end =
         KEY_PREFIX.concat(
@@ -226,94 +212,90 @@ final class SearchSql {
     return byKeyRange(KEY_PREFIX, end);
   }
 
-  /** The order forces the key index, also for a single key. */
+  /**
+   * Selects the jobs with keys in an inclusive range. Ordering by key makes the planner use the key
+   * index.
+   */
   private static Select<Record2<Long, UUID>> byKeyRange(Field<String> first, Field<String> last) {
     Table<?> keys =
         select(WORK.WORK_ID)
             .from(WORK)
-            .where(WORK.SCOPE_KEY.eq(GIVEN))
+            .where(WORK.SCOPE_KEY.eq(BATCH_SCOPE_KEY))
             .and(WORK.IDEMPOTENCY_KEY.between(first, last))
             .orderBy(WORK.IDEMPOTENCY_KEY.desc())
             .limit(inline(MAX_PREFIX_MATCHES))
             .asTable("keys");
     Field<UUID> id = column(keys, WORK.WORK_ID);
-    return select(GIVEN, id).from(GIVEN_SCOPES, lateral(keys)).where(id.lt(BEFORE));
+    return select(BATCH_SCOPE_KEY, id).from(BATCH_SCOPES, lateral(keys)).where(id.lt(BEFORE));
   }
 
   private static Select<Record2<Long, UUID>> byProviderKey() {
     return select(WORK.SCOPE_KEY, WORK.WORK_ID)
         .from(WORK)
-        .where(WORK.PROVIDER_KEY.eq(CommandPreambleSql.WORK_ID))
-        .and(Conditions.isTrue(WORK.SCOPE_KEY.eq(any(SCOPE_KEYS))))
+        .where(WORK.PROVIDER_KEY.eq(WORK_ID))
+        .and(Conditions.isTrue(WORK.SCOPE_KEY.eq(any(BATCH_SCOPE_KEYS))))
         .and(Conditions.isTrue(WORK.WORK_ID.lt(BEFORE)));
   }
 
-  private static Select<Record2<Long, UUID>> unfinished(Condition condition) {
-    return newestPerScope(DISPATCH.WORK_ID, DISPATCH.SCOPE_KEY, condition);
-  }
-
-  /** Scans the lease index, which is small, instead of each scope's backlog. */
+  /**
+   * Selects the leased jobs. It scans the small index of leases instead of the backlog of each
+   * scope.
+   */
   private static Select<Record2<Long, UUID>> leased() {
     return select(DISPATCH.SCOPE_KEY, DISPATCH.WORK_ID)
         .from(DISPATCH)
         .where(DISPATCH.STATE.eq(inline(DispatchState.leased)))
-        .and(Conditions.isTrue(DISPATCH.SCOPE_KEY.eq(any(SCOPE_KEYS))))
+        .and(Conditions.isTrue(DISPATCH.SCOPE_KEY.eq(any(BATCH_SCOPE_KEYS))))
         .and(Conditions.isTrue(DISPATCH.WORK_ID.lt(BEFORE)))
         .orderBy(DISPATCH.WORK_ID.desc())
-        .limit(EXAMINE);
+        .limit(PAGE_SIZE);
   }
 
-  /** Jobs of an earlier epoch count as suspended. */
+  /** Selects the suspended jobs, and the jobs of earlier epochs, which also count as suspended. */
   private static Select<Record2<Long, UUID>> suspended() {
     Condition isSuspended = DISPATCH.STATE.eq(inline(DispatchState.suspended));
-    Condition isOld =
-        DISPATCH.EPOCH_NO.lt(CommandPreambleSql.ACTIVE_EPOCH).and(exists(oldEpochProbe()));
-    return unfinished(isSuspended).unionAll(unfinished(isSuspended.not().and(isOld)));
+    Condition isOld = DISPATCH.EPOCH_NO.lt(ACTIVE_EPOCH).and(exists(anyJobOfOldEpoch()));
+    return newestPerScope(DISPATCH, isSuspended)
+        .unionAll(newestPerScope(DISPATCH, isSuspended.not().and(isOld)));
   }
 
-  /** Avoids scanning the backlog in the usual case that no job has an earlier epoch. */
-  private static Select<?> oldEpochProbe() {
+  /**
+   * Returns a row if the scope has a ready or leased job of an earlier epoch. Usually it has none,
+   * and this cheap check then saves a scan of its backlog.
+   */
+  private static Select<?> anyJobOfOldEpoch() {
     Table<?> ready =
         select(inline(1).as("found"))
             .from(DISPATCH)
             .where(DISPATCH.STATE.eq(inline(DispatchState.ready)))
             .and(DISPATCH.EPOCH_NO.eq(EPOCH.EPOCH_NO))
             .and(DISPATCH.CONTRACT_KEY.eq(CONTRACT.CONTRACT_KEY))
-            .and(DISPATCH.SCOPE_KEY.eq(GIVEN))
+            .and(DISPATCH.SCOPE_KEY.eq(BATCH_SCOPE_KEY))
             .limit(inline(1))
             .asTable("ready");
     return select(inline(1))
         .from(EPOCH, CONTRACT, lateral(ready))
-        .where(EPOCH.EPOCH_NO.lt(CommandPreambleSql.ACTIVE_EPOCH))
+        .where(EPOCH.EPOCH_NO.lt(ACTIVE_EPOCH))
         .unionAll(
             select(inline(1))
                 .from(DISPATCH)
                 .where(DISPATCH.STATE.eq(inline(DispatchState.leased)))
-                .and(Conditions.isTrue(DISPATCH.SCOPE_KEY.eq(GIVEN)))
-                .and(Conditions.isTrue(DISPATCH.EPOCH_NO.lt(CommandPreambleSql.ACTIVE_EPOCH))));
-  }
-
-  private static Select<Record2<Long, UUID>> withoutEffect() {
-    return jobs(WORK.FINAL_STATE.isNotNull().and(WORK.PAYLOAD.isNotNull()));
-  }
-
-  private static Select<Record2<Long, UUID>> succeeded() {
-    return newestPerScope(
-        PERMIT.WORK_ID, PERMIT.SCOPE_KEY, PERMIT.STATE.eq(inline(PermitState.applied)));
+                .and(Conditions.isTrue(DISPATCH.SCOPE_KEY.eq(BATCH_SCOPE_KEY)))
+                .and(Conditions.isTrue(DISPATCH.EPOCH_NO.lt(ACTIVE_EPOCH))));
   }
 
   /** Selects the newest candidates, with one index scan per scope. */
-  private static <R extends Record> Select<Record2<Long, UUID>> newestPerScope(
-      TableField<R, UUID> id, TableField<R, Long> scopeKey, Condition condition) {
+  private static Select<Record2<Long, UUID>> newestPerScope(Table<?> table, Condition condition) {
+    Field<UUID> id = table.field(WORK.WORK_ID);
     Table<?> newest =
         select(id)
-            .from(id.getTable())
-            .where(scopeKey.eq(GIVEN))
+            .from(table)
+            .where(table.field(WORK.SCOPE_KEY).eq(BATCH_SCOPE_KEY))
             .and(id.lt(BEFORE))
             .and(condition)
             .orderBy(id.desc())
-            .limit(EXAMINE)
+            .limit(PAGE_SIZE)
             .asTable("newest");
-    return select(GIVEN, column(newest, id)).from(GIVEN_SCOPES, lateral(newest));
+    return select(BATCH_SCOPE_KEY, column(newest, id)).from(BATCH_SCOPES, lateral(newest));
   }
 }

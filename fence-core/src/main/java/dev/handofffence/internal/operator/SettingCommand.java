@@ -1,87 +1,115 @@
 package dev.handofffence.internal.operator;
 
-import static dev.handofffence.generated.Tables.OPERATOR_COMMAND;
+import static dev.handofffence.internal.operator.OperatorSql.SCOPE_KEY;
 
 import dev.handofffence.FenceException;
+import dev.handofffence.Limit;
 import dev.handofffence.Problem;
+import dev.handofffence.internal.jdbc.OwnTransaction;
+import dev.handofffence.internal.jdbc.SqlFunction;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.RoundTrip;
-import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
-import dev.handofffence.internal.store.StoreIdentity;
+import dev.handofffence.internal.store.Identifiers;
+import dev.handofffence.internal.store.ScopeKey;
+import dev.handofffence.internal.store.StoreSql;
 import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.FlowTarget;
 import java.nio.charset.StandardCharsets;
-import java.sql.Connection;
-import java.sql.SQLException;
-import java.util.List;
 import java.util.UUID;
-import java.util.function.BiConsumer;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
-/** Changes a pause, limit or schedule in one audited, idempotent transaction. Single use. */
-final class SettingCommand {
+/**
+ * Changes a pause, a limit or a schedule in one audited, idempotent transaction. A dry run executes
+ * the transaction and rolls it back.
+ *
+ * @param kind the name of the command in the audit record
+ * @param change the statements that make the change; they return a row if anything changed
+ */
+record SettingCommand(OperatorContext context, String kind, Script change, AuditInfo audit) {
 
-  private final Command command;
-  private final String id;
-  private final Binds binds;
+  private static final String OPERATION = "An operator command";
+  private static final long LOCK_TIMEOUT_MICROS = TimeUnit.MINUTES.toMicros(1);
 
   /**
-   * Creates a command.
+   * Changes the pause or the limit of a target, and returns whether anything changed.
    *
-   * @param audit must have an actor and a command ID
-   * @param subject identifies the setting and its new value
+   * @param limit the new limit, or null if the command sets none
    */
-  SettingCommand(CommandKind kind, String scope, AuditInfo audit, String subject) {
-    String description = kind.text() + " " + subject;
-    command = new Command(kind, scope, audit, description);
-    // One ticket number can pause several targets and later resume them.
-    id = command.idFor(UUID.nameUUIDFromBytes(description.getBytes(StandardCharsets.UTF_8)));
-    binds = command.binds(List.of()).set(CommandSql.KIND, description);
-    CommandSql.TARGETS.bind(binds, List.of(new CommandSql.Target(id, CommandPreambleSql.NO_WORK)));
+  boolean applyTo(FlowTarget target, @Nullable Limit limit) {
+    Command command =
+        context.command(kind + " " + target + (limit == null ? "" : ": " + limit), audit);
+    Binds binds =
+        bind(command, target.scope().orElse(""))
+            .set(SCOPE_KEY, target.scope().map(ScopeKey::of).orElse(0L))
+            .set(FlowSql.PROVIDER_NAME, target.provider().orElse(""))
+            .set(FlowSql.CONTRACT_NAME, target.contract().orElse(""))
+            .set(StoreSql.LOCK_TIMEOUT, LOCK_TIMEOUT_MICROS);
+    FlowSql.LIMIT.bind(binds, limit == null ? Limit.none() : limit);
+    return run(command, binds, FlowSql.LOCK, results -> requireTarget(target, results));
   }
 
-  /** Returns the bind values, to which the caller adds those of its scripts. */
-  Binds binds() {
-    return binds;
+  private static void requireTarget(FlowTarget target, Results results) {
+    if (results.of(FlowSql.FIND_TARGET).isEmpty()) {
+      throw new FenceException(Problem.FLOW_TARGET_NOT_FOUND, target.toString());
+    } else if (target.scope().isPresent()) {
+      CommandSql.requireScope(results);
+    }
+  }
+
+  /** Changes a schedule, and returns whether anything changed. */
+  boolean applyToSchedule(String scope, String name) {
+    Identifiers.check("scope", scope);
+    Command command = context.command(kind + " " + Identifiers.check("name", name), audit);
+    Binds binds = bind(command, scope).set(ScheduleAdminSql.NAME, name);
+    return run(command, binds, Script.of(ScheduleAdminSql.LOCK), SettingCommand::requireSchedule);
+  }
+
+  private static void requireSchedule(Results results) {
+    if (results.of(ScheduleAdminSql.LOCK).isEmpty()) {
+      throw new FenceException(Problem.SCHEDULE_NOT_FOUND);
+    }
+  }
+
+  /**
+   * Binds the command. The ID under which it is stored includes a hash of the action and its
+   * target. One command ID, such as a ticket number, can therefore pause several targets and later
+   * resume them.
+   */
+  private static Binds bind(Command command, String scope) {
+    byte[] actionAndTarget = command.kind().getBytes(StandardCharsets.UTF_8);
+    return command.bindSetting(scope, UUID.nameUUIDFromBytes(actionAndTarget));
   }
 
   /**
    * Locks and changes the setting, unless this command has already run.
    *
-   * @param check throws if the results of {@code lock} show that the subject does not exist
-   * @return whether {@code change} returned any row
+   * @param validate throws if the results of {@code lock} show that the target does not exist
    */
-  boolean run(
-      OperatorContext context,
-      Script lock,
-      BiConsumer<Results, CommandState> check,
-      Script change) {
-    StoreIdentity store = context.store();
-    Script begin = CommandSql.BEGIN.then(lock).then(CommandSql.READ);
-    return context.transaction(
-        "An operator command",
-        transaction -> {
-          Results locked = RoundTrip.execute(transaction, begin, binds);
-          CommandState state = CommandState.of(locked, store);
-          Row previous = state.previous().get(id);
-          if (previous == null) {
-            check.accept(locked, state);
-            return apply(transaction, change);
-          } else if (!command.hasFingerprint(previous.get(OPERATOR_COMMAND.FINGERPRINT))) {
-            throw new FenceException(Problem.IDEMPOTENCY_CONFLICT);
+  private boolean run(Command command, Binds binds, Script lock, Consumer<Results> validate) {
+    SqlFunction<Boolean> statements =
+        tx -> {
+          Results locked =
+              command.read(tx, CommandSql.BEGIN.then(lock).then(CommandSql.READ), binds);
+          if (command.previousResult(locked).isPresent()) {
+            return false;
           }
-          return false;
-        });
-  }
-
-  private boolean apply(Connection transaction, Script change) throws SQLException {
-    Results results = RoundTrip.execute(transaction, change, binds);
-    boolean changed =
-        change.statements().stream()
-            .flatMap(each -> results.all(each).stream())
-            .anyMatch(rows -> !rows.isEmpty());
-    RoundTrip.execute(
-        transaction, CommandSql.RECORD, binds.set(CommandSql.AFFECTED, changed ? 1L : 0L));
-    return changed;
+          validate.accept(locked);
+          Results results = RoundTrip.execute(tx, change, binds);
+          boolean changed =
+              change.statements().stream()
+                  .flatMap(each -> results.all(each).stream())
+                  .anyMatch(rows -> !rows.isEmpty());
+          RoundTrip.execute(
+              tx, CommandSql.RECORD, binds.set(CommandSql.AFFECTED, changed ? 1L : 0L));
+          return changed;
+        };
+    return context.dryRun()
+        ? LockTimeouts.translate(
+            () -> OwnTransaction.dryRun(context.dataSource(), OPERATION, statements))
+        : LockTimeouts.inTransaction(context.dataSource(), OPERATION, statements);
   }
 }

@@ -39,27 +39,30 @@ import org.jooq.Field;
 import org.jooq.Param;
 import org.jooq.impl.SQLDataType;
 
-/** Reads the rollups that workers write. */
+/**
+ * Reads the data for {@link WorkStatistics}. Workers store it in time buckets: attempt counts in
+ * {@code attempt_rollup}, and backlog sizes in {@code backlog_sample}.
+ */
 final class StatisticsSql {
 
   /** The contract name that selects all contracts. */
-  static final String ALL = "";
+  static final String ALL_CONTRACTS = "";
 
   private static final int MAX_CAUSES = 100;
 
-  private static final Param<Integer> MINUTES = param("minutes", SQLDataType.INTEGER);
-  private static final Param<Integer> SECONDS = param("period_seconds", SQLDataType.INTEGER);
+  private static final Param<Integer> BUCKET_MINUTES = param("minutes", SQLDataType.INTEGER);
+  private static final Param<Integer> PERIOD_SECONDS = param("period_seconds", SQLDataType.INTEGER);
   private static final Param<String> NAME = param("contract", SQLDataType.VARCHAR);
 
   private static final Field<Instant> NOW = SessionSettings.function("now", SQLDataType.INSTANT);
   private static final Field<Instant> READ_AT = NOW.as("read_at");
-  private static final Field<Instant> RECENTLY = Times.plusSeconds(NOW, inline(-300));
+  private static final Field<Instant> FIVE_MINUTES_AGO = Times.plusSeconds(NOW, inline(-300));
   private static final Condition IS_SELECTED =
       ATTEMPT_ROLLUP
           .MINUTES
-          .eq(MINUTES)
-          .and(ATTEMPT_ROLLUP.BUCKET.gt(Times.plusSeconds(NOW, SECONDS.neg())))
-          .and(NAME.in(inline(ALL), ATTEMPT_ROLLUP.CONTRACT_NAME));
+          .eq(BUCKET_MINUTES)
+          .and(ATTEMPT_ROLLUP.BUCKET.gt(Times.plusSeconds(NOW, PERIOD_SECONDS.neg())))
+          .and(NAME.in(inline(ALL_CONTRACTS), ATTEMPT_ROLLUP.CONTRACT_NAME));
   private static final Condition IS_DECLINED = isKind("declined");
 
   private static final Field<Long> SUCCEEDED =
@@ -70,9 +73,9 @@ final class StatisticsSql {
       total(ATTEMPT_ROLLUP.ATTEMPTS, IS_DECLINED).as("declined");
   private static final Field<Long> JOBS =
       total(BACKLOG_SAMPLE.JOBS, BACKLOG_SAMPLE.CONTRACT_NAME.eq(NAME)).as("backlog");
-  private static final Field<Instant> FIRST = min(ATTEMPT_ROLLUP.FIRST_AT).as("first_seen");
-  private static final Field<Instant> LAST = max(ATTEMPT_ROLLUP.LAST_AT).as("last_seen");
-  private static final Field<UUID> LATEST =
+  private static final Field<Instant> FIRST_SEEN = min(ATTEMPT_ROLLUP.FIRST_AT).as("first_seen");
+  private static final Field<Instant> LAST_SEEN = max(ATTEMPT_ROLLUP.LAST_AT).as("last_seen");
+  private static final Field<UUID> LATEST_JOB =
       arrayGet(
               arrayAgg(ATTEMPT_ROLLUP.LATEST_WORK_ID).orderBy(ATTEMPT_ROLLUP.LAST_AT.desc()),
               inline(1))
@@ -88,16 +91,19 @@ final class StatisticsSql {
               .from(ATTEMPT_ROLLUP)
               .where(IS_SELECTED)
               .groupBy(ATTEMPT_ROLLUP.BUCKET));
-  private static final Statement BACKLOG = samples(BACKLOG_SAMPLE.MINUTES.eq(MINUTES));
+  private static final Statement BACKLOG = samples(BACKLOG_SAMPLE.MINUTES.eq(BUCKET_MINUTES));
   private static final Statement RECENT_BACKLOG =
-      samples(BACKLOG_SAMPLE.MINUTES.eq(inline(1)).and(BACKLOG_SAMPLE.BUCKET.gt(RECENTLY)));
+      samples(BACKLOG_SAMPLE.MINUTES.eq(inline(1)).and(BACKLOG_SAMPLE.BUCKET.gt(FIVE_MINUTES_AGO)));
   private static final Statement CAUSES = causes();
 
   static final Script READ = Script.of(CLOCK, CONTRACTS, ATTEMPTS, BACKLOG, RECENT_BACKLOG, CAUSES);
 
   private StatisticsSql() {}
 
-  /** A row of {@code durable.current_bucket}. */
+  /**
+   * The length and number of the buckets in a period. The values must match {@code
+   * durable.current_bucket}.
+   */
   private record Resolution(int minutes, int buckets) {
 
     static Resolution of(Period period) {
@@ -115,8 +121,8 @@ final class StatisticsSql {
   static Binds binds(Period period, String contract) {
     Resolution resolution = Resolution.of(period);
     return new Binds()
-        .set(MINUTES, resolution.minutes)
-        .set(SECONDS, resolution.seconds() * resolution.buckets)
+        .set(BUCKET_MINUTES, resolution.minutes)
+        .set(PERIOD_SECONDS, resolution.seconds() * resolution.buckets)
         .set(NAME, contract);
   }
 
@@ -158,11 +164,12 @@ final class StatisticsSql {
         Optional.of(row.get(ATTEMPT_ROLLUP.EXCEPTION_CLASS)).filter(name -> !name.isEmpty()),
         row.get(DECLINED) > 0,
         row.get(ERRORS) + row.get(DECLINED),
-        row.get(FIRST),
-        row.get(LAST),
-        row.get(LATEST));
+        row.get(FIRST_SEEN),
+        row.get(LAST_SEEN),
+        row.get(LATEST_JOB));
   }
 
+  /** Groups the unsuccessful attempts by cause, in the order of {@link WorkStatistics#errors}. */
   private static Statement causes() {
     List<Field<?>> cause =
         List.of(
@@ -172,20 +179,23 @@ final class StatisticsSql {
             ATTEMPT_ROLLUP.EXCEPTION_CLASS);
     return Statement.ofRows(
         select(cause)
-            .select(ERRORS, DECLINED, FIRST, LAST, LATEST)
+            .select(ERRORS, DECLINED, FIRST_SEEN, LAST_SEEN, LATEST_JOB)
             .from(ATTEMPT_ROLLUP)
             .where(IS_SELECTED)
             .andNot(isKind("succeeded"))
             .groupBy(cause)
             .orderBy(
                 field(IS_DECLINED),
-                field(max(ATTEMPT_ROLLUP.LAST_AT).lt(RECENTLY)),
+                field(max(ATTEMPT_ROLLUP.LAST_AT).lt(FIVE_MINUTES_AGO)),
                 sum(ATTEMPT_ROLLUP.ATTEMPTS).desc(),
-                FIRST)
+                FIRST_SEEN)
             .limit(inline(MAX_CAUSES)));
   }
 
-  /** A contract without a row in a sampled bucket had no backlog. */
+  /**
+   * Selects the backlog of each sampled bucket. It is zero if the bucket has rows only for other
+   * contracts.
+   */
   private static Statement samples(Condition condition) {
     return Statement.ofRows(
         select(BACKLOG_SAMPLE.BUCKET, JOBS)

@@ -1,10 +1,20 @@
 package dev.handofffence.internal.operator;
 
+import static dev.handofffence.internal.operator.OperatorSql.ROW_LIMIT;
+import static dev.handofffence.internal.operator.OperatorSql.WORK_ID;
+
 import dev.handofffence.Evidence;
 import dev.handofffence.Limit;
 import dev.handofffence.WorkState;
+import dev.handofffence.internal.jdbc.AutocommitConnection;
+import dev.handofffence.internal.operator.SearchSql.Candidates;
 import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.Rows;
+import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.Identifiers;
+import dev.handofffence.internal.store.LookupSql;
 import dev.handofffence.internal.validation.Arguments;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
@@ -28,11 +38,17 @@ import dev.handofffence.operator.WorkView;
 import dev.handofffence.operator.WorkerView;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.BinaryOperator;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 
 /** Implements {@link WorkOperator}. Each call uses the epoch that is active at that time. */
@@ -62,42 +78,81 @@ public final class StoreOperator implements WorkOperator {
 
   @Override
   public WorkStatistics statistics(WorkStatistics.Period period) {
-    return new WorkQueries(context).statistics(period, StatisticsSql.ALL);
+    return readStatistics(period, StatisticsSql.ALL_CONTRACTS);
   }
 
   @Override
   public WorkStatistics statistics(WorkStatistics.Period period, String contract) {
-    return new WorkQueries(context).statistics(period, Identifiers.check("contract", contract));
+    return readStatistics(period, Identifiers.check("contract", contract));
+  }
+
+  private WorkStatistics readStatistics(WorkStatistics.Period period, String contract) {
+    Binds binds = StatisticsSql.binds(Objects.requireNonNull(period, "period"), contract);
+    boolean isAll = contract.equals(StatisticsSql.ALL_CONTRACTS);
+    List<WorkCount> unfinished =
+        countJobs(CountSql.UNFINISHED)
+            .filter(count -> isAll || contract.equals(count.contract()))
+            .toList();
+    return StatisticsSql.read(context.query(StatisticsSql.READ, binds), period, unfinished);
   }
 
   @Override
   public List<WorkCount> counts() {
-    return new WorkQueries(context).counts(CountSql.COUNTS);
+    return countJobs(CountSql.COUNTS).toList();
+  }
+
+  private Stream<WorkCount> countJobs(Statement query) {
+    Stream<WorkCount> counts = context.queryAllScopes(query).map(CountSql::read);
+    return merge(
+            counts, count -> List.of(count.contract(), count.status(), count.code()), CountSql::add)
+        .sorted(Comparator.comparingLong(WorkCount::count).reversed());
+  }
+
+  /** Adds up the counts that different batches of scopes returned for the same group. */
+  private static <T> Stream<T> merge(
+      Stream<T> counts, Function<T, List<?>> group, BinaryOperator<T> add) {
+    Map<List<?>, T> sums = new LinkedHashMap<>();
+    counts.forEach(count -> sums.merge(group.apply(count), count, add));
+    return sums.values().stream();
   }
 
   @Override
   public List<WorkView> list(WorkFilter filter, int limit) {
-    return new WorkQueries(context).list(filter, limit);
+    return Search.list(context, filter, Candidates.ALL, limit).limit(limit).toList();
   }
 
   @Override
   public WorkDetails details(WorkView work) {
-    return new WorkQueries(context).details(work);
+    return WorkDetailsSql.details(
+        work, context.query(WorkDetailsSql.READ, OperatorSql.binds(work)));
   }
 
   @Override
   public Optional<WorkContent> content(WorkView work) {
-    return new WorkQueries(context).content(work);
+    Optional<Row> row =
+        AutocommitConnection.withAnyIsolation(
+            context.dataSource(),
+            "Reading the content of a job",
+            connection ->
+                LookupSql.find(connection, work.scope(), work.key(), work.contractName()));
+    return row.flatMap(StoredContent::of);
   }
 
   @Override
   public List<WorkError> errors(WorkView work) {
-    return new WorkQueries(context).errors(work);
+    Rows errors =
+        context.query(OperatorSql.USE_SCOPE, WorkDetailsSql.ERRORS, OperatorSql.binds(work));
+    return errors.map(WorkDetailsSql::error);
   }
 
   @Override
   public List<FailingCall.Count> failingCallCounts() {
-    return new FailingCalls(context).counts();
+    return merge(
+            context.queryAllScopes(FailingCallSql.COUNTS).map(FailingCallSql::readCount),
+            count -> List.of(count.contract(), count.source()),
+            (a, b) -> new FailingCall.Count(a.contract(), a.source(), a.count() + b.count()))
+        .sorted(Comparator.comparingLong(FailingCall.Count::count).reversed())
+        .toList();
   }
 
   @Override
@@ -107,170 +162,219 @@ public final class StoreOperator implements WorkOperator {
 
   @Override
   public CommandResult retryCalls(WorkFilter filter, AuditInfo audit) {
-    return new FailingCalls(context).retry(filter, audit);
+    return new BulkCommand(context, audit).retryCalls(filter);
   }
 
   @Override
   public List<WorkConflict> conflicts() {
-    return new Conflicts(context).list();
+    context.verifyStore();
+    Rows conflicts = context.query(ConflictSql.USE_SCOPES, ConflictSql.LIST, new Binds());
+    return conflicts.map(ConflictSql::read);
   }
 
   @Override
   public boolean acknowledge(WorkConflict conflict, AuditInfo audit) {
-    return new Conflicts(context).acknowledge(conflict, audit);
+    UUID id = conflict.work().workId();
+    if (context.dryRun()) {
+      return conflicts().stream()
+          .anyMatch(open -> open.work().workId().equals(id) && open.number() == conflict.number());
+    }
+    Binds binds =
+        context.command("acknowledge", audit).bindJobs(conflict.work().scope(), List.of(id));
+    binds.set(WORK_ID, id).set(OutcomeSql.ENTRY, conflict.number());
+    return tryUpdate("Acknowledging a conflict", CommandSql.BEGIN, ConflictSql.ACKNOWLEDGE, binds);
   }
 
   @Override
   public CommandResult retry(WorkFilter filter, AuditInfo audit) {
-    return new WorkCommands(context).execute(CommandSpec.retry(filter), filter, audit);
+    return new BulkCommand(context, audit).changeJobs(CommandSpec.retry(filter));
   }
 
   @Override
   public CommandResult reschedule(WorkFilter filter, Instant runAt, AuditInfo audit) {
-    return new WorkCommands(context)
-        .execute(
-            CommandSpec.reschedule(filter, Arguments.startTime("runAt", runAt)), filter, audit);
+    Instant startTime = Arguments.startTime("runAt", runAt);
+    return new BulkCommand(context, audit).changeJobs(CommandSpec.reschedule(filter, startTime));
   }
 
   @Override
   public CommandResult cancel(WorkFilter filter, AuditInfo audit) {
-    return new WorkCommands(context).execute(CommandSpec.cancel(), filter, audit);
+    return new BulkCommand(context, audit).changeJobs(CommandSpec.cancel(filter));
   }
 
   @Override
   public CommandResult releaseAfterRestore(WorkFilter filter, AuditInfo audit) {
-    return new WorkCommands(context).execute(CommandSpec.release(true), filter, audit);
+    return new BulkCommand(context, audit).changeJobs(CommandSpec.release(filter, true));
   }
 
   @Override
   public CommandResult releaseAfterRotation(WorkFilter filter, AuditInfo audit) {
-    return new WorkCommands(context).execute(CommandSpec.release(false), filter, audit);
+    return new BulkCommand(context, audit).changeJobs(CommandSpec.release(filter, false));
   }
 
   @Override
   public CommandResult resolve(WorkFilter filter, Evidence<?> evidence, AuditInfo audit) {
-    return new WorkCommands(context).resolve(filter, evidence, audit);
+    if (evidence.isUnknown()) {
+      throw Arguments.invalid(
+          "evidence must be applied(), notApplied() or rejected(), but was unknown()");
+    }
+    EncodedResult result = EncodedResult.of(evidence, this::isJson);
+    return new BulkCommand(context, audit)
+        .changeJobs(CommandSpec.resolve(CommandSpec.RESOLVE, filter, evidence, result));
+  }
+
+  private boolean isJson(String text) {
+    Binds binds = new Binds().set(CommandSql.JSON_TEXT, text);
+    return context.query(CommandSql.VALIDATE_JSON, binds).single().get(CommandSql.IS_VALID_JSON);
   }
 
   @Override
   public List<ScopeView> scopes() {
-    context.store();
+    context.verifyStore();
     return context.allScopes();
   }
 
   @Override
   public long disableScope(String scope, AuditInfo audit) {
-    ScopeDisabler disabler = new ScopeDisabler(context.store(), context.dataSource());
+    ScopeDisabler disabler = new ScopeDisabler(context.verifyStore(), context.dataSource());
     Identifiers.check("scope id", scope);
     return context.dryRun()
-        ? disabler.dryRun(scope, context.complete(audit))
-        : disabler.disable(scope, context.complete(audit), DISABLE_TIMEOUT);
+        ? disabler.dryRun(scope, context.withDefaults(audit))
+        : disabler.disable(scope, context.withDefaults(audit), DISABLE_TIMEOUT);
   }
 
   @Override
   public boolean pause(FlowTarget target, AuditInfo audit) {
-    return flow(target, audit).pause();
+    return new SettingCommand(context, "pause", FlowSql.ADD_PAUSE, audit).applyTo(target, null);
   }
 
   @Override
   public boolean resume(FlowTarget target, AuditInfo audit) {
-    return flow(target, audit).resume();
+    return new SettingCommand(context, "resume", FlowSql.RESUME, audit).applyTo(target, null);
   }
 
   @Override
   public void overrideLimit(FlowTarget target, Limit limit, AuditInfo audit) {
-    flow(target, audit).overrideLimit(limit);
+    new SettingCommand(context, "override_limit", FlowSql.OVERRIDE_LIMIT, audit)
+        .applyTo(requireProvider(target), Objects.requireNonNull(limit, "limit"));
   }
 
   @Override
   public boolean resetLimit(FlowTarget target, AuditInfo audit) {
-    return flow(target, audit).resetLimit();
+    return new SettingCommand(context, "reset_limit", FlowSql.RESET_LIMIT, audit)
+        .applyTo(requireProvider(target), null);
   }
 
-  private FlowCommand flow(FlowTarget target, AuditInfo audit) {
-    return new FlowCommand(context, target, context.complete(audit));
+  private static FlowTarget requireProvider(FlowTarget target) {
+    if (target.provider().isEmpty()) {
+      throw Arguments.invalid("a limit applies to a provider; use FlowTarget.ofProvider()");
+    }
+    return target;
   }
 
   @Override
   public List<PauseView> pauses() {
-    context.store();
-    return context.query(FlowSql.PAUSES, new Binds()).map(FlowSql::pause);
+    return context.queryStore(FlowSql.PAUSES).map(FlowSql::pause);
   }
 
   @Override
   public List<ProviderView> providers() {
-    context.store();
-    return context.query(FlowSql.PROVIDERS, new Binds()).map(FlowSql::provider);
+    return context.queryStore(FlowSql.PROVIDERS).map(FlowSql::provider);
   }
 
   @Override
   public Optional<FlowWait> waiting(WorkView work) {
-    return new WorkQueries(context).waiting(work);
+    Binds binds = OperatorSql.binds(work).set(FlowSql.CONTRACT_NAME, work.contractName());
+    return work.state() == WorkState.READY
+        ? context.query(FlowSql.WAIT, binds).optional().flatMap(FlowSql::waiting)
+        : Optional.empty();
   }
 
   @Override
   public List<ScheduleView> schedules(String search, int limit) {
-    return new Schedules(context).list(search, limit);
+    Arguments.length("search", search, 0, 200);
+    Arguments.between("limit", limit, 1, OperatorContext.MAX_ROWS);
+    context.verifyStore();
+    Binds binds = new Binds().set(ScheduleAdminSql.NAME, search).set(ROW_LIMIT, limit);
+    return context.query(ScheduleAdminSql.LIST, binds).map(ScheduleAdminSql::view);
   }
 
   @Override
   public List<ScheduleView.Count> scheduleCounts() {
-    return new Schedules(context).counts();
+    return context.queryStore(ScheduleAdminSql.COUNTS).map(ScheduleAdminSql::count);
   }
 
   @Override
   public boolean pauseSchedule(String scope, String name, AuditInfo audit) {
-    return new Schedules(context).pause(scope, name, audit);
+    return new SettingCommand(context, "pause_schedule", ScheduleAdminSql.PAUSE, audit)
+        .applyToSchedule(scope, name);
   }
 
   @Override
   public boolean resumeSchedule(String scope, String name, AuditInfo audit) {
-    return new Schedules(context).resume(scope, name, audit);
+    return new SettingCommand(context, "resume_schedule", ScheduleAdminSql.RESUME, audit)
+        .applyToSchedule(scope, name);
   }
 
   @Override
   public boolean deleteSchedule(String scope, String name, AuditInfo audit) {
-    return new Schedules(context).delete(scope, name, audit);
+    return new SettingCommand(context, "delete_schedule", ScheduleAdminSql.DELETE, audit)
+        .applyToSchedule(scope, name);
   }
 
   @Override
   public List<FailoverView> failovers() {
-    return failoverAdmin().list();
+    return new Failovers(context).list();
   }
 
   @Override
   public void acknowledgeFailover(int failoverId, AuditInfo audit) {
-    failoverAdmin().acknowledge(failoverId, context.complete(audit));
+    new Failovers(context).acknowledge(failoverId, audit);
   }
 
   @Override
   public long confirmNoDataLoss(int failoverId, AuditInfo audit) {
-    return failoverAdmin().confirmNoDataLoss(failoverId, context.complete(audit));
+    return new Failovers(context).confirmNoDataLoss(failoverId, audit);
   }
 
   @Override
   public boolean prepareSwitchover(Duration pause) {
-    return failoverAdmin()
+    return new Failovers(context)
         .prepareSwitchover(pause, () -> list(WorkFilter.byState(WorkState.LEASED), 1).isEmpty());
-  }
-
-  private Failovers failoverAdmin() {
-    context.store();
-    return new Failovers(context);
   }
 
   @Override
   public List<WorkerView> workers() {
-    return new Workers(context).list();
+    return context.queryStore(WorkerAdminSql.LIST).map(WorkerAdminSql::view);
   }
 
   @Override
   public boolean drain(UUID workerId) {
-    return new Workers(context).setDraining(workerId, true);
+    return setDraining(workerId, true);
   }
 
   @Override
   public boolean resume(UUID workerId) {
-    return new Workers(context).setDraining(workerId, false);
+    return setDraining(workerId, false);
+  }
+
+  private boolean setDraining(UUID workerId, boolean drain) {
+    Objects.requireNonNull(workerId, "workerId");
+    if (context.dryRun()) {
+      return workers().stream()
+          .anyMatch(worker -> worker.workerId().equals(workerId) && worker.stoppedAt().isEmpty());
+    }
+    context.verifyStore();
+    Binds binds =
+        new Binds().set(WorkerAdminSql.WORKER_ID, workerId).set(WorkerAdminSql.DRAIN, drain);
+    return tryUpdate(
+        "Draining or resuming a worker",
+        WorkerAdminSql.LOCK_EPOCH,
+        WorkerAdminSql.SET_DRAINING,
+        binds);
+  }
+
+  /** Runs an update in its own transaction, and returns whether it changed a row. */
+  private boolean tryUpdate(String operation, Script begin, Statement update, Binds binds) {
+    return !context.update(operation, begin, update, binds).of(update).isEmpty();
   }
 }

@@ -1,5 +1,6 @@
 package dev.handofffence.internal.operator;
 
+import static dev.handofffence.generated.Tables.ATTEMPT_ERROR;
 import static dev.handofffence.generated.Tables.CONTRACT;
 import static dev.handofffence.generated.Tables.HANDOFF;
 import static dev.handofffence.generated.Tables.OUTCOME;
@@ -7,6 +8,8 @@ import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.generated.Tables.WORKER;
 import static dev.handofffence.generated.Tables.WORK_HISTORY;
+import static dev.handofffence.internal.operator.OperatorSql.isBoundJob;
+import static dev.handofffence.internal.operator.OperatorSql.toEnum;
 import static org.jooq.impl.DSL.coalesce;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
@@ -16,7 +19,6 @@ import static org.jooq.impl.DSL.select;
 
 import dev.handofffence.WorkState;
 import dev.handofffence.internal.dispatch.HandoffRecordSql;
-import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Rows;
@@ -24,106 +26,105 @@ import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.LookupSql;
 import dev.handofffence.operator.Effect;
+import dev.handofffence.operator.ErrorSource;
 import dev.handofffence.operator.PermitState;
 import dev.handofffence.operator.PermitView;
 import dev.handofffence.operator.WorkDetails;
+import dev.handofffence.operator.WorkError;
 import dev.handofffence.operator.WorkHistoryEntry;
 import dev.handofffence.operator.WorkView;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jooq.Field;
-import org.jooq.Record;
-import org.jooq.Select;
-import org.jooq.TableField;
+import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
 
-/** Reads the most recent permits and history entries of a job. */
+/** Reads the recent permits, history entries and stored exceptions of one job. */
 final class WorkDetailsSql {
 
   private static final int MAX_ROWS = 100;
 
   private static final Field<Instant> HANDED_OFF_AT =
-      field(
-              select(min(HANDOFF.RECORDED_AT))
-                  .from(HANDOFF)
-                  .where(
-                      HandoffRecordSql.belongsTo(
-                          PERMIT.SCOPE_KEY, PERMIT.WORK_ID, PERMIT.LEASE_GENERATION)))
-          .as("handed_off_at");
+      select(min(HANDOFF.RECORDED_AT))
+          .from(HANDOFF)
+          .where(
+              HandoffRecordSql.belongsTo(PERMIT.SCOPE_KEY, PERMIT.WORK_ID, PERMIT.LEASE_GENERATION))
+          .asField("handed_off_at");
 
-  private static final Field<Integer> NUMBER =
+  private static final Field<Integer> ATTEMPT_NUMBER =
       rowNumber().over().orderBy(PERMIT.LEASE_GENERATION).as("number");
+
+  private static final Field<String> DISPLAY_NAME =
+      field(
+          select(WORKER.DISPLAY_NAME).from(WORKER).where(WORKER.WORKER_ID.eq(PERMIT.LEASE_OWNER)));
+
+  /** The name of the worker that held a permit, or its ID if retention has removed the worker. */
   private static final Field<String> WORKER_NAME =
-      coalesce(
-              field(
-                  select(WORKER.DISPLAY_NAME)
-                      .from(WORKER)
-                      .where(WORKER.WORKER_ID.eq(PERMIT.LEASE_OWNER))),
-              PERMIT.LEASE_OWNER.cast(SQLDataType.CLOB))
-          .as("worker");
+      coalesce(DISPLAY_NAME, PERMIT.LEASE_OWNER.cast(SQLDataType.CLOB)).as("worker");
 
-  static final Statement PERMITS =
-      Statement.ofRows(
-          latestRows(
-              PERMIT.SCOPE_KEY,
-              PERMIT.WORK_ID,
-              List.of(PERMIT.LEASE_GENERATION),
-              List.of(
-                  NUMBER,
-                  WORKER_NAME,
-                  PERMIT.CODE,
-                  PERMIT.REFERENCE,
-                  PERMIT.STATE,
-                  PERMIT.GRANTED_AT,
-                  HANDED_OFF_AT,
-                  PERMIT.SETTLED_AT)));
+  private static final Statement PERMITS =
+      latestRows(
+          PERMIT,
+          List.of(PERMIT.LEASE_GENERATION),
+          List.of(
+              ATTEMPT_NUMBER,
+              WORKER_NAME,
+              PERMIT.CODE,
+              PERMIT.REFERENCE,
+              PERMIT.STATE,
+              PERMIT.GRANTED_AT,
+              HANDED_OFF_AT,
+              PERMIT.SETTLED_AT));
 
-  static final Statement HISTORY =
-      Statement.ofRows(
-          latestRows(
-              WORK_HISTORY.SCOPE_KEY,
-              WORK_HISTORY.WORK_ID,
-              List.of(
-                  WORK_HISTORY.RECORDED_AT,
-                  WORK_HISTORY.LEASE_GENERATION,
-                  WORK_HISTORY.STEP,
-                  WORK_HISTORY.EVENT),
-              List.of(WORK_HISTORY.CODE, WORK_HISTORY.ACTOR, WORK_HISTORY.REASON)));
+  private static final Statement HISTORY =
+      latestRows(
+          WORK_HISTORY,
+          List.of(
+              WORK_HISTORY.RECORDED_AT,
+              WORK_HISTORY.LEASE_GENERATION,
+              WORK_HISTORY.STEP,
+              WORK_HISTORY.EVENT),
+          List.of(WORK_HISTORY.CODE, WORK_HISTORY.ACTOR, WORK_HISTORY.REASON));
 
-  static final Statement OUTCOMES =
-      Statement.ofRows(
-          latestRows(
-              OUTCOME.SCOPE_KEY,
-              OUTCOME.WORK_ID,
-              List.of(OUTCOME.RECORDED_AT),
-              List.of(OUTCOME.KIND, OUTCOME.REFERENCE)));
+  private static final Statement OUTCOMES =
+      latestRows(OUTCOME, List.of(OUTCOME.RECORDED_AT), List.of(OUTCOME.KIND, OUTCOME.REFERENCE));
 
-  private static final Field<Boolean> MAY_HIDE_EFFECT =
-      field(FinalStateSql.MAY_HIDE_EFFECT).as("may_hide_effect");
+  private static final Field<Boolean> MAY_HAVE_UNRECORDED_EFFECT =
+      field(UnrecordedEffectSql.IS_POSSIBLE).as("may_have_unrecorded_effect");
 
   private static final Statement JOB =
       Statement.ofRows(
-          select(MAY_HIDE_EFFECT, LookupSql.REFERENCE)
+          select(MAY_HAVE_UNRECORDED_EFFECT, LookupSql.REFERENCE)
               .from(WORK)
               .join(CONTRACT)
               .on(CONTRACT.CONTRACT_KEY.eq(WORK.CONTRACT_KEY))
-              .where(OutcomeSql.isJob(WORK.SCOPE_KEY, WORK.WORK_ID)));
+              .where(isBoundJob(WORK)));
 
-  static final Script READ =
-      Script.of(CommandPreambleSql.PREAMBLE, PERMITS, HISTORY, OUTCOMES, JOB);
+  static final Script READ = Script.of(OperatorSql.USE_SCOPE, PERMITS, HISTORY, OUTCOMES, JOB);
+
+  static final Statement ERRORS =
+      Statement.ofRows(
+          select(ATTEMPT_ERROR.fields())
+              .from(ATTEMPT_ERROR)
+              .where(isBoundJob(ATTEMPT_ERROR))
+              .orderBy(ATTEMPT_ERROR.RECORDED_AT));
 
   private WorkDetailsSql() {}
 
-  static Binds binds(WorkView work) {
-    return CommandPreambleSql.scope(work.scope()).set(CommandPreambleSql.WORK_ID, work.workId());
+  static WorkError error(Row row) {
+    return new WorkError(
+        row.get(ATTEMPT_ERROR.RECORDED_AT),
+        toEnum(ErrorSource.class, row.get(ATTEMPT_ERROR.SOURCE)),
+        row.get(ATTEMPT_ERROR.NUMBER),
+        row.get(ATTEMPT_ERROR.EXCEPTION_CLASS),
+        row.get(ATTEMPT_ERROR.MESSAGE),
+        row.get(ATTEMPT_ERROR.STACK_TRACE));
   }
 
   static WorkDetails details(WorkView work, Results results) {
@@ -152,7 +153,7 @@ final class WorkDetailsSql {
     }
     boolean isUnknown =
         work.state().isTerminal()
-            ? results.of(JOB).stream().anyMatch(row -> row.get(MAY_HIDE_EFFECT))
+            ? results.of(JOB).stream().anyMatch(row -> row.get(MAY_HAVE_UNRECORDED_EFFECT))
             : work.ambiguous() || work.leaseExpiresAt().isPresent();
     return isUnknown ? Effect.UNKNOWN : Effect.NO;
   }
@@ -172,9 +173,9 @@ final class WorkDetailsSql {
 
   private static PermitView permit(Row row) {
     return new PermitView(
-        row.get(NUMBER),
+        row.get(ATTEMPT_NUMBER),
         row.get(PERMIT.LEASE_GENERATION),
-        PermitState.valueOf(row.get(PERMIT.STATE).name().toUpperCase(Locale.ROOT)),
+        toEnum(PermitState.class, row.get(PERMIT.STATE).name()),
         row.get(PERMIT.GRANTED_AT),
         Optional.ofNullable(row.get(HANDED_OFF_AT)),
         Optional.ofNullable(row.get(PERMIT.SETTLED_AT)),
@@ -193,17 +194,15 @@ final class WorkDetailsSql {
         Optional.ofNullable(row.get(WORK_HISTORY.REASON)));
   }
 
-  private static <R extends Record> Select<?> latestRows(
-      TableField<R, Long> scopeKey,
-      TableField<R, UUID> workId,
-      List<Field<?>> order,
-      List<Field<?>> extraColumns) {
-    return select(order)
-        .select(extraColumns)
-        .from(scopeKey.getTable())
-        .where(scopeKey.eq(CommandPreambleSql.SCOPE_KEY))
-        .and(workId.eq(CommandPreambleSql.WORK_ID))
-        .orderBy(order.stream().map(Field::desc).toList())
-        .limit(inline(MAX_ROWS));
+  /** Selects the job's newest rows of a table, including the columns that define their order. */
+  private static Statement latestRows(
+      Table<?> table, List<Field<?>> order, List<Field<?>> extraColumns) {
+    return Statement.ofRows(
+        select(order)
+            .select(extraColumns)
+            .from(table)
+            .where(isBoundJob(table))
+            .orderBy(order.stream().map(Field::desc).toList())
+            .limit(inline(MAX_ROWS)));
   }
 }

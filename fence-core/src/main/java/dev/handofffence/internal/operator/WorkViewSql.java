@@ -4,6 +4,9 @@ import static dev.handofffence.generated.Tables.CONTRACT;
 import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.generated.Tables.WORK_STATE;
+import static dev.handofffence.internal.operator.OperatorSql.isSameJob;
+import static dev.handofffence.internal.operator.OperatorSql.toEnum;
+import static dev.handofffence.internal.operator.OperatorSql.toText;
 import static org.jooq.impl.DSL.coalesce;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
@@ -15,42 +18,51 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkState;
 import dev.handofffence.internal.dispatch.TimeLimitsSql;
 import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.operator.SuspendReason;
+import dev.handofffence.operator.WorkStatus;
 import dev.handofffence.operator.WorkView;
 import java.time.Instant;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
+import java.util.UUID;
 import org.jooq.Condition;
 import org.jooq.Field;
 import org.jooq.Record;
-import org.jooq.Record1;
-import org.jooq.Select;
 import org.jooq.SelectConditionStep;
+import org.jooq.impl.SQLDataType;
 
 /** Selects and decodes the columns of a {@link WorkView}. */
 final class WorkViewSql {
+
+  /**
+   * The start of the current statement. Unlike the clock, it gives the same status each time that a
+   * statement evaluates one.
+   */
+  private static final Field<Instant> STATEMENT_TIME =
+      SessionSettings.function("statement_timestamp", SQLDataType.INSTANT);
 
   /** The final code or the latest attempt code; null for a job that succeeded. */
   static final Field<String> CODE =
       when(
               WORK_STATE.STATE.ne(inline("succeeded")),
-              coalesce(
-                  WORK_STATE.CODE, field(fromLatestPermit(PERMIT.CODE, PERMIT.CODE.isNotNull()))))
+              coalesce(WORK_STATE.CODE, fromLatestPermit(PERMIT.CODE, PERMIT.CODE.isNotNull())))
           .as("code");
 
   static final Field<Instant> CHANGED_AT =
       coalesce(
               WORK_STATE.FINISHED_AT,
               when(WORK_STATE.STATE.eq(inline("suspended")), WORK_STATE.DUE_AT),
-              field(
-                  fromLatestPermit(
-                      coalesce(PERMIT.RESOLVED_AT, PERMIT.SETTLED_AT, PERMIT.GRANTED_AT),
-                      noCondition())),
+              fromLatestPermit(
+                  coalesce(PERMIT.RESOLVED_AT, PERMIT.SETTLED_AT, PERMIT.GRANTED_AT),
+                  noCondition()),
               WORK_STATE.ENQUEUED_AT)
           .as("changed_at");
 
-  /** A job that became ambiguous through a restore has no stored value until it is released. */
+  /**
+   * The last time at which an ambiguous job can be repeated. After a restore, no value is stored
+   * until the job is released, so it is computed from the enqueue time.
+   */
   private static final Field<Instant> REPEAT_UNTIL =
       when(
               WORK_STATE.AMBIGUOUS,
@@ -58,12 +70,11 @@ final class WorkViewSql {
           .as(WORK_STATE.REPEAT_UNTIL);
 
   static final Field<String> STATUS =
-      WorkStatusSql.of(
-              WORK_STATE.STATE, WORK_STATE.ATTEMPT, WORK_STATE.DUE_AT, WORK_STATE.NOT_BEFORE)
+      status(WORK_STATE.STATE, WORK_STATE.ATTEMPT, WORK_STATE.DUE_AT, WORK_STATE.NOT_BEFORE)
           .as("status");
 
   private static final Field<Boolean> IS_DUE =
-      field(WORK_STATE.DUE_AT.le(WorkStatusSql.NOW)).as("is_due");
+      field(WORK_STATE.DUE_AT.le(STATEMENT_TIME)).as("is_due");
 
   static final List<Field<?>> COLUMNS =
       List.of(
@@ -97,8 +108,24 @@ final class WorkViewSql {
 
   private WorkViewSql() {}
 
-  /** Selects jobs of all visible scopes, with optional extra columns. */
-  static SelectConditionStep<Record> ofAnyScope(Condition condition, Field<?>... extraColumns) {
+  /**
+   * Derives the lowercase name of a {@link WorkStatus} from a state of the {@code work_state} view.
+   * Lists, filters and counts all use this expression.
+   */
+  static Field<String> status(
+      Field<String> state, Field<Integer> attempt, Field<Instant> dueAt, Field<Instant> notBefore) {
+    return when(state.eq(inline("leased")), inline(toText(WorkStatus.RUNNING)))
+        .when(state.eq(inline("suspended")), inline(toText(WorkStatus.NEEDS_ATTENTION)))
+        .when(state.ne(inline("ready")), state)
+        .when(notBefore.gt(STATEMENT_TIME), inline(toText(WorkStatus.SCHEDULED)))
+        .when(
+            attempt.gt(inline(0)).or(dueAt.gt(STATEMENT_TIME)), inline(toText(WorkStatus.RETRYING)))
+        .otherwise(inline(toText(WorkStatus.QUEUED)));
+  }
+
+  /** Selects the {@link #COLUMNS} of one job, followed by any extra columns. */
+  static SelectConditionStep<Record> selectJob(
+      Field<Long> scopeKey, Field<UUID> workId, Field<?>... extraColumns) {
     return select(COLUMNS)
         .select(extraColumns)
         .from(WORK_STATE)
@@ -106,11 +133,11 @@ final class WorkViewSql {
         .on(CONTRACT.CONTRACT_KEY.eq(WORK_STATE.CONTRACT_KEY))
         .join(SCOPE)
         .on(SCOPE.SCOPE_KEY.eq(WORK_STATE.SCOPE_KEY))
-        .where(condition);
+        .where(WORK_STATE.SCOPE_KEY.eq(scopeKey).and(WORK_STATE.WORK_ID.eq(workId)));
   }
 
   static WorkView view(Row row) {
-    WorkState state = WorkState.valueOf(row.get(WORK_STATE.STATE).toUpperCase(Locale.ROOT));
+    WorkState state = toEnum(WorkState.class, row.get(WORK_STATE.STATE));
     boolean hasDueTime =
         state == WorkState.READY || state == WorkState.LEASED || state == WorkState.PENDING;
     return new WorkSnapshot(
@@ -121,14 +148,14 @@ final class WorkViewSql {
         row.get(WORK_STATE.PURGED),
         row.get(CONTRACT.NAME),
         Integer.parseInt(row.get(CONTRACT.VERSION)),
-        ProviderSafety.valueOf(row.get(CONTRACT.PROVIDER_SAFETY).name().toUpperCase(Locale.ROOT)),
+        toEnum(ProviderSafety.class, row.get(CONTRACT.PROVIDER_SAFETY).name()),
         row.get(CONTRACT.RESULT_FORMAT),
         state,
-        WorkStatusSql.read(row.get(STATUS)),
+        toEnum(WorkStatus.class, row.get(STATUS)),
         state == WorkState.READY && row.get(IS_DUE),
         Optional.ofNullable(row.get(WORK_STATE.REASON))
             .filter(reason -> state == WorkState.SUSPENDED)
-            .map(reason -> SuspendReason.valueOf(reason.toUpperCase(Locale.ROOT))),
+            .map(reason -> toEnum(SuspendReason.class, reason)),
         Optional.ofNullable(row.get(CODE)),
         row.get(WORK_STATE.REVISION),
         row.get(WORK_STATE.ATTEMPT),
@@ -145,13 +172,13 @@ final class WorkViewSql {
         Optional.ofNullable(row.get(WORK_STATE.CANCEL_REQUESTED_AT)));
   }
 
-  private static <T> Select<Record1<T>> fromLatestPermit(Field<T> column, Condition condition) {
+  private static <T> Field<T> fromLatestPermit(Field<T> column, Condition condition) {
     return select(column)
         .from(PERMIT)
-        .where(PERMIT.SCOPE_KEY.eq(WORK_STATE.SCOPE_KEY))
-        .and(PERMIT.WORK_ID.eq(WORK_STATE.WORK_ID))
+        .where(isSameJob(PERMIT, WORK_STATE))
         .and(condition)
         .orderBy(PERMIT.LEASE_GENERATION.desc())
-        .limit(inline(1));
+        .limit(inline(1))
+        .asField();
   }
 }

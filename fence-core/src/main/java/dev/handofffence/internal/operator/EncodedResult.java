@@ -11,8 +11,11 @@ import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** The encoded result that was supplied with evidence. */
-final class KnownResult {
+/**
+ * A job result that was supplied with evidence, in encoded form. It also knows which result formats
+ * can decode it, because the job's format is read only later.
+ */
+final class EncodedResult {
 
   private static final String TEXT = "text";
   private static final String JSON = "json";
@@ -20,35 +23,35 @@ final class KnownResult {
   private final byte[] bytes;
   private final Predicate<String> isCompatible;
 
-  private KnownResult(byte[] bytes, Predicate<String> isCompatible) {
+  private EncodedResult(byte[] bytes, Predicate<String> isCompatible) {
     this.bytes = bytes;
     this.isCompatible = isCompatible;
   }
 
   /** Encodes an operator's result without the contract's codec. Returns null if there is none. */
-  static @Nullable KnownResult of(Evidence<?> evidence, Predicate<String> isJson) {
+  static @Nullable EncodedResult of(Evidence<?> evidence, Predicate<String> isJson) {
     Object result = evidence.result().orElse(null);
     if (result == null) {
       return null;
     } else if (result instanceof String text) {
       Arguments.length("result", text, 0, Integer.MAX_VALUE);
       Set<String> incompatible = isJson.test(text) ? Set.of() : Set.of(JSON);
-      return new KnownResult(text.getBytes(StandardCharsets.UTF_8), isNoneOf(incompatible));
+      return new EncodedResult(text.getBytes(StandardCharsets.UTF_8), isNoneOf(incompatible));
     } else if (result instanceof byte[] bytes) {
-      return new KnownResult(bytes.clone(), isNoneOf(Set.of(TEXT, JSON)));
+      return new EncodedResult(bytes.clone(), isNoneOf(Set.of(TEXT, JSON)));
     }
-    return new KnownResult(json(result), JSON::equals);
+    return new EncodedResult(json(result), JSON::equals);
   }
 
   /** Encodes a result with the contract's codec. Returns null if there is none. */
-  static <R> @Nullable KnownResult of(Evidence<R> evidence, PayloadCodec<R> codec) {
+  static <R> @Nullable EncodedResult of(Evidence<R> evidence, PayloadCodec<R> codec) {
     @Nullable R result = evidence.result().orElse(null);
-    return result == null ? null : new KnownResult(encode(codec, result), codec.format()::equals);
+    return result == null ? null : new EncodedResult(encode(codec, result), codec.format()::equals);
   }
 
   /** Wraps a result that a worker has already encoded in the job's format. */
-  static @Nullable KnownResult encoded(byte @Nullable [] bytes) {
-    return bytes == null ? null : new KnownResult(bytes, format -> true);
+  static @Nullable EncodedResult ofBytes(byte @Nullable [] bytes) {
+    return bytes == null ? null : new EncodedResult(bytes, format -> true);
   }
 
   private static Predicate<String> isNoneOf(Set<String> incompatible) {

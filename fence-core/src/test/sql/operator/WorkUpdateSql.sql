@@ -1,4 +1,4 @@
--- DecisionSql.CHANGE_STATE
+-- WorkUpdateSql.CHANGE_STATE
 with
   locked as materialized (
     select
@@ -669,153 +669,15 @@ with
 select output.next
 from output;
 
--- DecisionSql.DECIDE[0]: DecisionSql.CHANGE_STATE
+-- WorkUpdateSql.LOCK[0]: OutcomeSql.LOCK_AND_READ[1]
+-- WorkUpdateSql.LOCK[1]: OutcomeSql.LOCK_AND_READ[2]
 
--- DecisionSql.KEEP[0]: DecisionSql.KEEP_STATE
+-- WorkUpdateSql.READ[0]: StoreSql.READ
+-- WorkUpdateSql.READ[1]: CommandSql.PREVIOUS_COMMANDS
+-- WorkUpdateSql.READ[2]: CommandSql.SCOPE_STATE
+-- WorkUpdateSql.READ[3]: WorkUpdateSql.READ_JOBS
 
--- DecisionSql.KEEP_STATE
-with
-  kept as (
-    update durable.dispatch
-    set
-      epoch_no = (
-        select durable.store.epoch_no
-        from durable.store
-      ),
-      ambiguous = (
-        durable.dispatch.ambiguous
-        or (
-          :restored
-          and durable.dispatch.epoch_no < (
-            select durable.store.epoch_no
-            from durable.store
-          )
-        )
-      ),
-      cancel_requested_at = case
-        when :decision = 'canceled' then coalesce(
-          durable.dispatch.cancel_requested_at,
-          pg_catalog.clock_timestamp()
-        )
-        else durable.dispatch.cancel_requested_at
-      end,
-      reconcile_at = case
-        when (
-          durable.dispatch.state = cast('suspended' as durable.dispatch_state)
-          and (
-            durable.dispatch.ambiguous
-            or (
-              :restored
-              and durable.dispatch.epoch_no < (
-                select durable.store.epoch_no
-                from durable.store
-              )
-            )
-          )
-          and durable.contract.provider_safety <> cast('manual_resolution' as durable.provider_safety)
-        ) then coalesce(
-          durable.dispatch.reconcile_at,
-          (pg_catalog.clock_timestamp() + greatest(durable.contract.retry_initial, durable.contract.lease_duration))
-        )
-      end,
-      revision = (durable.dispatch.revision + 1)
-    from
-      (
-        select distinct
-          :scope_key as target_scope,
-          pg_catalog.unnest(cast(
-            :target_work_id
-            as uuid[]
-          )) as target_id
-        order by target_id
-      ) as targets,
-      durable.contract
-    where (
-      durable.contract.contract_key = durable.dispatch.contract_key
-      and (durable.dispatch.scope_key = any (array [targets.target_scope]))
-      and durable.dispatch.work_id = targets.target_id
-    )
-    returning
-      durable.dispatch.scope_key,
-      durable.dispatch.work_id,
-      durable.dispatch.lease_generation,
-      coalesce(
-        cast(durable.dispatch.reason as text),
-        cast(durable.dispatch.state as text)
-      ) as next,
-      pg_catalog.clock_timestamp() as now
-  ),
-  audit as (
-    insert into durable.work_event (
-      recorded_at,
-      scope_key,
-      lease_generation,
-      work_id,
-      event,
-      code,
-      actor,
-      reason
-    )
-    select
-      kept.now,
-      :scope_key,
-      kept.lease_generation,
-      kept.work_id,
-      :kind,
-      kept.next,
-      :actor,
-      :reason
-    from kept
-    returning durable.work_event.work_id
-  )
-select kept.next
-from kept;
-
--- DecisionSql.LOCK[0]
-select job.work_id
-from
-  (
-    select distinct
-      :scope_key as target_scope,
-      pg_catalog.unnest(cast(
-        :target_work_id
-        as uuid[]
-      )) as target_id
-    order by target_id
-  ) as targets,
-  lateral (
-    select durable.work.work_id
-    from durable.work
-    where (
-      (durable.work.scope_key = any (array [targets.target_scope]))
-      and durable.work.work_id = targets.target_id
-    )
-    for no key update
-  ) as job;
-
--- DecisionSql.LOCK[1]
-select job.work_id
-from
-  (
-    select distinct
-      :scope_key as target_scope,
-      pg_catalog.unnest(cast(
-        :target_work_id
-        as uuid[]
-      )) as target_id
-    order by target_id
-  ) as targets,
-  lateral (
-    select durable.dispatch.work_id
-    from durable.dispatch
-    where (
-      (durable.dispatch.scope_key = any (array [targets.target_scope]))
-      and durable.dispatch.work_id = targets.target_id
-    )
-    for update
-  ) as job;
-
--- DecisionSql.LOCKED_WORK
+-- WorkUpdateSql.READ_JOBS
 select
   job.work_id,
   job.provider_key,
@@ -846,7 +708,7 @@ select
   job.cancel_requested_at,
   job.old_epoch,
   job.read_at,
-  job.late_effect
+  job.has_applied_outcome
 from
   (
     select distinct
@@ -943,7 +805,7 @@ from
         durable.outcome.scope_key = durable.work_state.scope_key
         and durable.outcome.work_id = durable.work_state.work_id
         and durable.outcome.kind = 'applied'
-      )))) is true) as late_effect
+      )))) is true) as has_applied_outcome
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
@@ -956,9 +818,7 @@ from
     fetch next 1 rows only
   ) as job;
 
--- DecisionSql.READ[0]: DecisionSql.LOCKED_WORK
-
--- DecisionSql.REVIVE[0]
+-- WorkUpdateSql.REOPEN[0]
 insert into durable.dispatch (
   scope_key,
   work_id,
@@ -1080,7 +940,7 @@ where (
   and durable.work.work_id = targets.target_id
 );
 
--- DecisionSql.REVIVE[1]
+-- WorkUpdateSql.REOPEN[1]
 insert into durable.work_event (
   recorded_at,
   scope_key,
@@ -1123,7 +983,7 @@ where (
   and durable.work.work_id = targets.target_id
 );
 
--- DecisionSql.REVIVE[2]
+-- WorkUpdateSql.REOPEN[2]
 update durable.work
 set
   final_state = null,
@@ -1146,3 +1006,101 @@ where (
   (durable.work.scope_key = any (array [targets.target_scope]))
   and durable.work.work_id = targets.target_id
 );
+
+-- WorkUpdateSql.UPDATE_IN_SAME_STATE
+with
+  updated as (
+    update durable.dispatch
+    set
+      epoch_no = (
+        select durable.store.epoch_no
+        from durable.store
+      ),
+      ambiguous = (
+        durable.dispatch.ambiguous
+        or (
+          :restored
+          and durable.dispatch.epoch_no < (
+            select durable.store.epoch_no
+            from durable.store
+          )
+        )
+      ),
+      cancel_requested_at = case
+        when :decision = 'canceled' then coalesce(
+          durable.dispatch.cancel_requested_at,
+          pg_catalog.clock_timestamp()
+        )
+        else durable.dispatch.cancel_requested_at
+      end,
+      reconcile_at = case
+        when (
+          durable.dispatch.state = cast('suspended' as durable.dispatch_state)
+          and (
+            durable.dispatch.ambiguous
+            or (
+              :restored
+              and durable.dispatch.epoch_no < (
+                select durable.store.epoch_no
+                from durable.store
+              )
+            )
+          )
+          and durable.contract.provider_safety <> cast('manual_resolution' as durable.provider_safety)
+        ) then coalesce(
+          durable.dispatch.reconcile_at,
+          (pg_catalog.clock_timestamp() + greatest(durable.contract.retry_initial, durable.contract.lease_duration))
+        )
+      end,
+      revision = (durable.dispatch.revision + 1)
+    from
+      (
+        select distinct
+          :scope_key as target_scope,
+          pg_catalog.unnest(cast(
+            :target_work_id
+            as uuid[]
+          )) as target_id
+        order by target_id
+      ) as targets,
+      durable.contract
+    where (
+      durable.contract.contract_key = durable.dispatch.contract_key
+      and (durable.dispatch.scope_key = any (array [targets.target_scope]))
+      and durable.dispatch.work_id = targets.target_id
+    )
+    returning
+      durable.dispatch.scope_key,
+      durable.dispatch.work_id,
+      durable.dispatch.lease_generation,
+      coalesce(
+        cast(durable.dispatch.reason as text),
+        cast(durable.dispatch.state as text)
+      ) as next,
+      pg_catalog.clock_timestamp() as now
+  ),
+  audit as (
+    insert into durable.work_event (
+      recorded_at,
+      scope_key,
+      lease_generation,
+      work_id,
+      event,
+      code,
+      actor,
+      reason
+    )
+    select
+      updated.now,
+      :scope_key,
+      updated.lease_generation,
+      updated.work_id,
+      :kind,
+      updated.next,
+      :actor,
+      :reason
+    from updated
+    returning durable.work_event.work_id
+  )
+select updated.next
+from updated;

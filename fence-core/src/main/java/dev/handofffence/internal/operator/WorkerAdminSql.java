@@ -1,9 +1,10 @@
 package dev.handofffence.internal.operator;
 
-import static dev.handofffence.generated.Tables.CONTRACT;
 import static dev.handofffence.generated.Tables.WORKER;
+import static dev.handofffence.internal.operator.OperatorSql.NOW;
+import static dev.handofffence.internal.operator.OperatorSql.ROW_LIMIT;
+import static dev.handofffence.internal.operator.OperatorSql.timeSince;
 import static org.jooq.impl.DSL.coalesce;
-import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.update;
@@ -12,7 +13,6 @@ import static org.jooq.impl.DSL.when;
 import dev.handofffence.generated.tables.records.WorkerRecord;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
-import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.StoreSql;
 import dev.handofffence.operator.WorkerView;
@@ -24,43 +24,34 @@ import org.jooq.Param;
 import org.jooq.impl.SQLDataType;
 
 /** Lists workers and sets their drain flag. */
-final class WorkerListSql {
-
-  static final Param<Integer> LIMIT = param("limit", SQLDataType.INTEGER);
+final class WorkerAdminSql {
 
   static final Param<UUID> WORKER_ID = param("worker_id", SQLDataType.UUID);
   static final Param<Boolean> DRAIN = param("drain", SQLDataType.BOOLEAN);
 
   private static final Field<Duration> SINCE_HEARTBEAT =
-      field(
-              "({0} - {1})",
-              CONTRACT.LEASE_DURATION.getDataType(), SessionSettings.clock(), WORKER.HEARTBEAT_AT)
-          .as("since_heartbeat");
+      timeSince(WORKER.HEARTBEAT_AT).as("since_heartbeat");
 
-  static final Statement WORKERS =
+  static final Statement LIST =
       Statement.ofRows(
           select(WORKER.fields())
               .select(SINCE_HEARTBEAT)
               .from(WORKER)
               .orderBy(WORKER.HEARTBEAT_AT.desc())
-              .limit(LIMIT));
+              .limit(ROW_LIMIT));
 
-  static final Script LIST = Script.of(WORKERS);
-
+  /** Sets or clears the drain flag. Returns no row if the worker is unknown or has stopped. */
   static final Statement SET_DRAINING =
       Statement.ofRows(
           update(WORKER)
-              .set(
-                  WORKER.DRAIN_REQUESTED_AT,
-                  when(DRAIN, coalesce(WORKER.DRAIN_REQUESTED_AT, SessionSettings.clock())))
+              .set(WORKER.DRAIN_REQUESTED_AT, when(DRAIN, coalesce(WORKER.DRAIN_REQUESTED_AT, NOW)))
               .where(WORKER.WORKER_ID.eq(WORKER_ID))
               .and(WORKER.STOPPED_AT.isNull())
               .returning(WORKER.WORKER_ID));
 
-  /** Sets or clears the drain flag. Returns no row if the worker is unknown or has stopped. */
-  static final Script REQUEST = Script.of(Statement.of(select(StoreSql.EPOCH_LOCK)), SET_DRAINING);
+  static final Script LOCK_EPOCH = Script.of(Statement.of(select(StoreSql.EPOCH_LOCK)));
 
-  private WorkerListSql() {}
+  private WorkerAdminSql() {}
 
   static WorkerView view(Row row) {
     WorkerRecord worker = row.into(new WorkerRecord());

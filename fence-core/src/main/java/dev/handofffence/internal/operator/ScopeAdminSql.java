@@ -1,12 +1,17 @@
 package dev.handofffence.internal.operator;
 
+import static dev.handofffence.generated.Tables.ALL_SCOPES;
 import static dev.handofffence.generated.Tables.CONTRACT;
 import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.generated.Tables.SCOPE;
+import static dev.handofffence.internal.operator.OperatorSql.NOW;
+import static dev.handofffence.internal.operator.OperatorSql.ROW_COUNT;
+import static dev.handofffence.internal.operator.OperatorSql.ROW_LIMIT;
+import static dev.handofffence.internal.operator.OperatorSql.SCOPE_ID;
+import static dev.handofffence.internal.operator.OperatorSql.SCOPE_KEY;
 import static dev.handofffence.internal.sql.Columns.column;
 import static org.jooq.impl.DSL.condition;
-import static org.jooq.impl.DSL.count;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.name;
@@ -21,44 +26,47 @@ import dev.handofffence.generated.enums.PermitState;
 import dev.handofffence.generated.enums.ProviderSafety;
 import dev.handofffence.generated.enums.SuspendReason;
 import dev.handofffence.internal.dispatch.HandoffRecordSql;
+import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
-import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.StoreSql;
+import dev.handofffence.operator.ScopeState;
+import dev.handofffence.operator.ScopeView;
 import java.time.Instant;
+import java.util.Optional;
 import org.jooq.CommonTableExpression;
 import org.jooq.Condition;
-import org.jooq.Field;
 
-/**
- * Disables a scope under its exclusive advisory lock. Enqueues, handoffs and commands hold that
- * lock in shared mode, so none can be in progress.
- */
-final class DisableSql {
+/** Lists and disables scopes. */
+final class ScopeAdminSql {
 
-  private static final Field<Instant> NOW = SessionSettings.clock();
+  /** Reads the page of scopes whose names follow the bound scope name. */
+  static final Statement LIST =
+      Statement.ofRows(
+          select(ALL_SCOPES.fields())
+              .from(ALL_SCOPES)
+              .where(ALL_SCOPES.SCOPE_ID.gt(SCOPE_ID))
+              .orderBy(ALL_SCOPES.SCOPE_ID)
+              .limit(ROW_LIMIT));
 
   /**
-   * Waits up to {@link StoreSql#LOCK_TIMEOUT}. The row lock makes a repeated command wait for the
-   * synchronous standby.
+   * Takes the scope's advisory lock exclusively, waiting up to {@link StoreSql#LOCK_TIMEOUT}.
+   * Enqueues, handoffs and commands share that lock, so none is in progress afterward.
+   *
+   * <p>Also locks the scope row, which counts as a write. The commit therefore waits for the
+   * synchronous standby even if the command is a repeat that changes nothing.
    */
   static final Script LOCK =
       Script.of(
-          StoreSql.lockExclusively(CommandPreambleSql.SCOPE_KEY),
-          Statement.of(
-              selectOne()
-                  .from(SCOPE)
-                  .where(SCOPE.SCOPE_KEY.eq(CommandPreambleSql.SCOPE_KEY))
-                  .forKeyShare()));
-
-  static final Field<Integer> SUSPENDED = count().as("suspended");
+          StoreSql.lockExclusively(SCOPE_KEY),
+          Statement.of(selectOne().from(SCOPE).where(SCOPE.SCOPE_KEY.eq(SCOPE_KEY)).forKeyShare()));
 
   /** Counts the jobs that {@link #SUSPEND_ALL} would change. */
-  static final Statement COUNT =
+  static final Statement COUNT_TO_SUSPEND =
       Statement.ofRows(
-          select(SUSPENDED)
+          select(ROW_COUNT)
               .from(DISPATCH)
-              .where(DISPATCH.SCOPE_KEY.eq(CommandPreambleSql.SCOPE_KEY))
+              .where(DISPATCH.SCOPE_KEY.eq(SCOPE_KEY))
               .and(DISPATCH.STATE.ne(inline(DispatchState.suspended))));
 
   static final Statement SUSPEND_ALL = suspendAll();
@@ -69,7 +77,7 @@ final class DisableSql {
    */
   static final Script DISABLE = Script.of(disable(), SUSPEND_ALL, settlePermits());
 
-  private DisableSql() {}
+  private ScopeAdminSql() {}
 
   private static Statement disable() {
     return Statement.of(
@@ -77,7 +85,7 @@ final class DisableSql {
             .set(SCOPE.DISABLED_AT, NOW)
             .set(SCOPE.DISABLED_BY, CommandSql.ACTOR)
             .set(SCOPE.DISABLE_REASON, CommandSql.REASON)
-            .where(SCOPE.SCOPE_KEY.eq(CommandPreambleSql.SCOPE_KEY)));
+            .where(SCOPE.SCOPE_KEY.eq(SCOPE_KEY)));
   }
 
   private static Statement suspendAll() {
@@ -87,18 +95,18 @@ final class DisableSql {
             suspended,
             column(suspended, DISPATCH.DUE_AT),
             inline(SuspendReason.scope_disabled.getLiteral()));
-    return Statement.ofRows(with(suspended, insertHistory).select(SUSPENDED).from(suspended));
+    return Statement.ofRows(with(suspended, insertHistory).select(ROW_COUNT).from(suspended));
   }
 
-  /** A leased job becomes ambiguous if it may already have called the provider. */
+  /**
+   * Suspends the ready and leased jobs. A leased job becomes ambiguous if it may already have
+   * called the provider.
+   */
   private static CommonTableExpression<?> suspend() {
+    Condition isLeased = DISPATCH.STATE.eq(inline(DispatchState.leased));
     Condition isAmbiguous =
         condition(DISPATCH.AMBIGUOUS)
-            .or(
-                DISPATCH
-                    .STATE
-                    .eq(inline(DispatchState.leased))
-                    .andNot(HandoffRecordSql.provesNoEffect(DISPATCH)));
+            .or(isLeased.andNot(HandoffRecordSql.provesNoEffect(DISPATCH)));
     Condition isReconcilable =
         CONTRACT.PROVIDER_SAFETY.ne(inline(ProviderSafety.manual_resolution));
     return name("suspended")
@@ -116,13 +124,14 @@ final class DisableSql {
                 .set(DISPATCH.LEASE_EXPIRES_AT, inline(null, DISPATCH.LEASE_EXPIRES_AT))
                 .set(DISPATCH.REVISION, DISPATCH.REVISION.plus(inline(1)))
                 .from(CONTRACT)
-                .where(DISPATCH.SCOPE_KEY.eq(CommandPreambleSql.SCOPE_KEY))
+                .where(DISPATCH.SCOPE_KEY.eq(SCOPE_KEY))
                 .and(DISPATCH.STATE.ne(inline(DispatchState.suspended)))
-                .andNot(condition(DISPATCH.CONFIRMED)) // succeeds when its lease ends
+                .andNot(condition(DISPATCH.CONFIRMED)) // such a job is about to succeed
                 .and(CONTRACT.CONTRACT_KEY.eq(DISPATCH.CONTRACT_KEY))
                 .returning(DISPATCH.WORK_ID, DISPATCH.LEASE_GENERATION, DISPATCH.DUE_AT));
   }
 
+  /** Settles the permits of the attempts that were running when their jobs were suspended. */
   private static Statement settlePermits() {
     return Statement.of(
         update(PERMIT)
@@ -133,11 +142,21 @@ final class DisableSql {
             .set(PERMIT.SETTLED_AT, DISPATCH.DUE_AT)
             .set(PERMIT.CODE, CommandSql.KIND)
             .from(DISPATCH)
-            .where(DISPATCH.SCOPE_KEY.eq(CommandPreambleSql.SCOPE_KEY))
+            .where(DISPATCH.SCOPE_KEY.eq(SCOPE_KEY))
             .and(DISPATCH.STATE.eq(inline(DispatchState.suspended)))
             .and(PERMIT.SCOPE_KEY.eq(DISPATCH.SCOPE_KEY))
             .and(PERMIT.WORK_ID.eq(DISPATCH.WORK_ID))
             .and(PERMIT.LEASE_GENERATION.eq(DISPATCH.LEASE_GENERATION))
             .and(PERMIT.STATE.eq(inline(PermitState.admitted))));
+  }
+
+  static ScopeView view(Row row) {
+    Optional<Instant> disabledAt = Optional.ofNullable(row.get(ALL_SCOPES.DISABLED_AT));
+    return new ScopeView(
+        row.get(ALL_SCOPES.SCOPE_ID),
+        disabledAt.isPresent() ? ScopeState.DISABLED : ScopeState.ACTIVE,
+        disabledAt.orElse(row.get(ALL_SCOPES.CREATED_AT)),
+        Optional.ofNullable(row.get(ALL_SCOPES.DISABLED_BY)),
+        Optional.ofNullable(row.get(ALL_SCOPES.DISABLE_REASON)));
   }
 }

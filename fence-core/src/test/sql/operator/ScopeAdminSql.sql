@@ -1,12 +1,15 @@
--- DisableSql.COUNT
-select count(*) as suspended
+-- ScopeAdminSql.COUNT_TO_SUSPEND
+select cast(
+  count(*)
+  as bigint
+) as row_count
 from durable.dispatch
 where (
   durable.dispatch.scope_key = :scope_key
   and durable.dispatch.state <> cast('suspended' as durable.dispatch_state)
 );
 
--- DisableSql.DISABLE[0]
+-- ScopeAdminSql.DISABLE[0]
 update durable.scope
 set
   disabled_at = pg_catalog.clock_timestamp(),
@@ -14,8 +17,8 @@ set
   disable_reason = :reason
 where durable.scope.scope_key = :scope_key;
 
--- DisableSql.DISABLE[1]: DisableSql.SUSPEND_ALL
--- DisableSql.DISABLE[2]
+-- ScopeAdminSql.DISABLE[1]: ScopeAdminSql.SUSPEND_ALL
+-- ScopeAdminSql.DISABLE[2]
 update durable.permit
 set
   state = case
@@ -34,19 +37,32 @@ where (
   and durable.permit.state = cast('admitted' as durable.permit_state)
 );
 
--- DisableSql.LOCK[0]
+-- ScopeAdminSql.LIST
+select
+  durable.all_scopes.scope_key,
+  durable.all_scopes.scope_id,
+  durable.all_scopes.created_at,
+  durable.all_scopes.disabled_at,
+  durable.all_scopes.disabled_by,
+  durable.all_scopes.disable_reason
+from durable.all_scopes
+where durable.all_scopes.scope_id > :scope_id
+order by durable.all_scopes.scope_id
+fetch next :limit rows only;
+
+-- ScopeAdminSql.LOCK[0]
 select durable.lock_exclusively(
   :scope_key,
   (:lock_timeout_micros * interval '1 microsecond')
 );
 
--- DisableSql.LOCK[1]
+-- ScopeAdminSql.LOCK[1]
 select 1 as one
 from durable.scope
 where durable.scope.scope_key = :scope_key
 for key share;
 
--- DisableSql.SUSPEND_ALL
+-- ScopeAdminSql.SUSPEND_ALL
 with
   suspended as (
     update durable.dispatch
@@ -149,5 +165,8 @@ with
     from suspended
     returning durable.work_event.work_id
   )
-select count(*) as suspended
+select cast(
+  count(*)
+  as bigint
+) as row_count
 from suspended;

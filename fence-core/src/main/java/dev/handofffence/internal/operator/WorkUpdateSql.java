@@ -7,6 +7,11 @@ import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.generated.Tables.WORK_STATE;
+import static dev.handofffence.internal.operator.OperatorSql.ACTIVE_EPOCH;
+import static dev.handofffence.internal.operator.OperatorSql.NOW;
+import static dev.handofffence.internal.operator.OperatorSql.SCOPE_KEY;
+import static dev.handofffence.internal.operator.OperatorSql.isSameJob;
+import static dev.handofffence.internal.operator.OperatorSql.toText;
 import static dev.handofffence.internal.sql.Columns.column;
 import static dev.handofffence.internal.sql.Columns.isScope;
 import static dev.handofffence.internal.sql.JooqCompat.exists;
@@ -31,6 +36,7 @@ import dev.handofffence.generated.enums.SuspendReason;
 import dev.handofffence.internal.dispatch.Decision;
 import dev.handofffence.internal.dispatch.TransitionSql;
 import dev.handofffence.internal.sql.Conditions;
+import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
@@ -51,26 +57,27 @@ import org.jooq.Record1;
 import org.jooq.Select;
 import org.jooq.SelectForUpdateStep;
 import org.jooq.Table;
-import org.jooq.TableField;
 import org.jooq.impl.DSL;
 import org.jooq.impl.SQLDataType;
 
 /**
- * Locks, reads and updates the jobs of one scope for a command. Reading is a separate statement, so
- * it sees changes committed during the lock wait.
+ * Locks, reads and updates the jobs that a command targets. All jobs belong to one scope. Locking
+ * and reading are separate statements, so that the read sees changes that were committed during the
+ * lock wait.
  */
-final class DecisionSql {
+final class WorkUpdateSql {
 
+  /** The encoded result. It is wrapped in an array with one element, because it may be null. */
   static final Param<byte[][]> RESULT_ARRAY = param("result", SQLDataType.BLOB.array());
 
   private static final Field<UUID> UNNESTED_ID =
       SessionSettings.function("unnest", SQLDataType.UUID, CommandSql.WORK_IDS.parameter())
           .as("target_id");
-  private static final Field<Long> BOUND_SCOPE = CommandPreambleSql.SCOPE_KEY.as("target_scope");
+  private static final Field<Long> BOUND_SCOPE = SCOPE_KEY.as("target_scope");
 
   /**
-   * The keys of the jobs, in ID order. Statements join them because PostgreSQL 16 can evaluate
-   * {@code work_id = ANY (...)} by scanning the whole scope.
+   * The primary keys of the jobs, in ID order. Statements join this table instead of using {@code
+   * work_id = ANY (...)}, which PostgreSQL 16 may evaluate by scanning the whole scope.
    */
   private static final Table<?> TARGETS =
       DSL.selectDistinct(BOUND_SCOPE, UNNESTED_ID).orderBy(UNNESTED_ID).asTable("targets");
@@ -78,85 +85,94 @@ final class DecisionSql {
   private static final Field<Long> TARGET_SCOPE = column(TARGETS, BOUND_SCOPE);
   private static final Field<UUID> TARGET_ID = column(TARGETS, UNNESTED_ID);
 
+  /** The lowercase name of the {@link Decision} to apply. */
   static final Param<String> DECISION = param("decision", SQLDataType.CLOB);
+
   static final Param<String> CODE = param("code", SQLDataType.CLOB);
 
-  /** The timeout of {@link Decision#ACCEPTED}. */
+  /** How long a job stays pending after {@link Decision#ACCEPTED}. Other decisions ignore it. */
   static final Param<Double> TIMEOUT_SECONDS = param("timeout_seconds", SQLDataType.DOUBLE);
 
-  /** Whether commits may have been lost. If so, a missing permit does not rule out an effect. */
+  /** Whether a restore may have lost commits. If so, jobs of earlier epochs become ambiguous. */
   static final Param<Boolean> RESTORED = param("restored", SQLDataType.BOOLEAN);
 
   /** The new start time of a reschedule, in ISO 8601 format. Other commands ignore it. */
   static final Param<String> START_TIME = param("start_time", SQLDataType.CLOB);
 
-  /** Bound as a one-element array, because the result may be null. */
+  /** The encoded result, or null if there is none. */
   static final Field<byte[]> RESULT = field("({0})[1]", SQLDataType.BLOB, RESULT_ARRAY);
 
-  private static final Field<Instant> NOW = SessionSettings.clock();
-
-  /** Used in subqueries, because a join can scan the whole scope if statistics are stale. */
-  private static final Condition IS_SAME_JOB =
-      WORK.SCOPE_KEY.eq(DISPATCH.SCOPE_KEY).and(WORK.WORK_ID.eq(DISPATCH.WORK_ID));
+  /**
+   * How far the lease generation skips ahead of attempts that a failover may have lost. The SQL
+   * function {@code mark_ambiguous} uses the same value.
+   */
+  private static final int LOST_GENERATION_MARGIN = 1_000;
 
   private static final Field<Boolean> HAS_OLD_EPOCH =
-      isTrue("old_epoch", WORK_STATE.EPOCH_NO.lt(CommandPreambleSql.ACTIVE_EPOCH));
+      field(Conditions.isTrue(WORK_STATE.EPOCH_NO.lt(ACTIVE_EPOCH))).as("old_epoch");
 
-  private static final Field<Boolean> HAS_LATE_EFFECT =
-      isTrue(
-          "late_effect",
-          exists(
-              selectOne()
-                  .from(OUTCOME)
-                  .where(OUTCOME.SCOPE_KEY.eq(WORK_STATE.SCOPE_KEY))
-                  .and(OUTCOME.WORK_ID.eq(WORK_STATE.WORK_ID))
-                  .and(OUTCOME.KIND.eq(inline("applied")))));
+  private static final Field<Boolean> HAS_APPLIED_OUTCOME =
+      hasAppliedOutcome().as("has_applied_outcome");
 
   private static final Field<Instant> READ_AT = NOW.as("read_at");
 
   /** Locks the work rows and then the dispatch rows, each in ID order. */
   static final Script LOCK =
       Script.of(
-          Statement.of(forEachTarget(lookup(WORK.WORK_ID, WORK.SCOPE_KEY).forNoKeyUpdate())),
-          Statement.of(forEachTarget(lookup(DISPATCH.WORK_ID, DISPATCH.SCOPE_KEY).forUpdate())));
+          Statement.of(forEachTarget(lookup(WORK).forNoKeyUpdate())),
+          Statement.of(forEachTarget(lookup(DISPATCH).forUpdate())));
 
-  static final Statement LOCKED_WORK =
+  private static final Statement READ_JOBS =
       Statement.ofRows(
           forEachTarget(
-              WorkViewSql.ofAnyScope(
-                      WORK_STATE.SCOPE_KEY.eq(TARGET_SCOPE).and(WORK_STATE.WORK_ID.eq(TARGET_ID)),
-                      HAS_OLD_EPOCH,
-                      READ_AT,
-                      HAS_LATE_EFFECT)
+              WorkViewSql.selectJob(
+                      TARGET_SCOPE, TARGET_ID, HAS_OLD_EPOCH, READ_AT, HAS_APPLIED_OUTCOME)
                   .limit(inline(1))));
 
-  static final Script READ = Script.of(LOCKED_WORK);
+  /** Runs {@link CommandSql#READ} and reads the jobs. Decode the jobs with {@link #jobs}. */
+  static final Script READ = CommandSql.READ.then(Script.of(READ_JOBS));
 
-  /** Recreates the dispatch rows of failed and canceled jobs, in the suspended state. */
-  static final Script REVIVE = Script.of(revive(), archiveFinalState(), reopen());
+  /**
+   * Turns failed and canceled jobs into suspended ones, so that {@link #CHANGE_STATE} can retry
+   * them.
+   */
+  static final Script REOPEN =
+      Script.of(recreateDispatchRows(), archiveFinalState(), clearFinalState());
 
-  private static final TransitionSql TRANSITION = new TransitionSql(lockedRows());
+  /**
+   * Moves each job to the state that follows the decision. Returns that state as {@link
+   * TransitionSql#NEXT}.
+   */
+  static final Statement CHANGE_STATE = changeState();
 
-  static final Statement CHANGE_STATE = decide();
+  /**
+   * Records a cancellation request or a release for jobs that stay in their current state. Returns
+   * that state as {@link TransitionSql#NEXT}.
+   */
+  static final Statement UPDATE_IN_SAME_STATE = updateInSameState();
 
-  /** Applies the transition table. Returns {@link TransitionSql#NEXT} for each job. */
-  static final Script DECIDE = Script.of(CHANGE_STATE);
+  private WorkUpdateSql() {}
 
-  static final Statement KEEP_STATE = keep();
-
-  /** Records a command without changing state. Returns {@link TransitionSql#NEXT} for each job. */
-  static final Script KEEP = Script.of(KEEP_STATE);
-
-  private DecisionSql() {}
-
-  static LockedWork locked(Row row) {
-    return new LockedWork(
-        WorkViewSql.view(row), row.get(HAS_OLD_EPOCH), row.get(READ_AT), row.get(HAS_LATE_EFFECT));
+  /** Decodes the jobs that {@link #READ} returned. */
+  static List<LockedWork> jobs(Results results) {
+    return results.of(READ_JOBS).map(WorkUpdateSql::job);
   }
 
-  private static <R extends Record> SelectForUpdateStep<Record1<UUID>> lookup(
-      TableField<R, UUID> id, TableField<R, Long> scopeKey) {
-    return select(id).from(id.getTable()).where(isTarget(id, scopeKey));
+  private static LockedWork job(Row row) {
+    return new LockedWork(
+        WorkViewSql.view(row),
+        row.get(HAS_OLD_EPOCH),
+        row.get(READ_AT),
+        row.get(HAS_APPLIED_OUTCOME));
+  }
+
+  private static Field<Boolean> hasAppliedOutcome() {
+    var outcomes = selectOne().from(OUTCOME).where(isSameJob(OUTCOME, WORK_STATE));
+    return field(Conditions.isTrue(exists(outcomes.and(OUTCOME.KIND.eq(inline("applied"))))));
+  }
+
+  private static SelectForUpdateStep<Record1<UUID>> lookup(Table<?> table) {
+    return select(table.field(WORK.WORK_ID)).from(table).where(isTarget(table));
   }
 
   private static Select<Record> forEachTarget(Select<?> query) {
@@ -164,19 +180,23 @@ final class DecisionSql {
     return select(job.fields()).from(TARGETS, lateral(job));
   }
 
-  private static Statement revive() {
+  /**
+   * Inserts a suspended dispatch row for each finished job. The lease generation and the attempt
+   * count continue from its last permit.
+   */
+  private static Statement recreateDispatchRows() {
     Table<?> last =
         select(
                 max(PERMIT.LEASE_GENERATION).as(PERMIT.LEASE_GENERATION),
                 max(PERMIT.ATTEMPT).as(PERMIT.ATTEMPT))
             .from(PERMIT)
-            .where(PERMIT.SCOPE_KEY.eq(WORK.SCOPE_KEY))
-            .and(PERMIT.WORK_ID.eq(WORK.WORK_ID))
+            .where(isSameJob(PERMIT, WORK))
             .asTable("last");
     Field<Integer> generation = coalesce(column(last, PERMIT.LEASE_GENERATION), inline(0));
-    // The same margin as in mark_ambiguous().
     Field<Integer> lostGeneration =
-        when(FinalStateSql.mayHaveLostAttempt(), generation.plus(inline(1000)));
+        when(
+            UnrecordedEffectSql.mayHaveLostAttempt(),
+            generation.plus(inline(LOST_GENERATION_MARGIN)));
     Field<Integer> attempt = column(last, PERMIT.ATTEMPT);
 
     return Statement.of(
@@ -202,7 +222,7 @@ final class DecisionSql {
                         WORK.SCOPE_KEY,
                         WORK.WORK_ID,
                         WORK.CONTRACT_KEY,
-                        CommandPreambleSql.ACTIVE_EPOCH,
+                        ACTIVE_EPOCH,
                         WORK.REVISION,
                         generation.plus(inline(1)),
                         lostGeneration,
@@ -213,13 +233,13 @@ final class DecisionSql {
                         inline(DispatchState.suspended),
                         inline(SuspendReason.ambiguous_outcome),
                         CONTRACT.NOTIFY_ON_COMPLETION,
-                        field(FinalStateSql.MAY_HIDE_EFFECT))
+                        field(UnrecordedEffectSql.IS_POSSIBLE))
                     .from(TARGETS)
                     .crossJoin(WORK)
                     .join(CONTRACT)
                     .on(CONTRACT.CONTRACT_KEY.eq(WORK.CONTRACT_KEY))
                     .crossJoin(lateral(last))
-                    .where(isTarget(WORK.WORK_ID, WORK.SCOPE_KEY))));
+                    .where(isTarget(WORK))));
   }
 
   /** Copies the final state to the history before it is cleared from the work row. */
@@ -229,20 +249,17 @@ final class DecisionSql {
             select(
                     WORK.FINISHED_AT,
                     WORK.SCOPE_KEY,
-                    field(
-                        select(DISPATCH.LEASE_GENERATION.minus(inline(1)))
-                            .from(DISPATCH)
-                            .where(IS_SAME_JOB)),
+                    ofSameJob(DISPATCH, DISPATCH.LEASE_GENERATION.minus(inline(1))),
                     WORK.WORK_ID,
                     WORK.FINAL_STATE.cast(SQLDataType.CLOB),
                     WORK.CODE,
                     HistorySql.NONE,
                     HistorySql.NONE)
                 .from(TARGETS, WORK)
-                .where(isTarget(WORK.WORK_ID, WORK.SCOPE_KEY))));
+                .where(isTarget(WORK))));
   }
 
-  private static Statement reopen() {
+  private static Statement clearFinalState() {
     return Statement.of(
         update(WORK)
             .set(WORK.FINAL_STATE, inline(null, WORK.FINAL_STATE))
@@ -253,23 +270,26 @@ final class DecisionSql {
             .set(WORK.CODE, inline(null, WORK.CODE))
             .set(WORK.REJECTED, inline(null, WORK.REJECTED))
             .from(TARGETS)
-            .where(isTarget(WORK.WORK_ID, WORK.SCOPE_KEY)));
+            .where(isTarget(WORK)));
   }
 
-  private static Statement decide() {
-    List<CommonTableExpression<?>> ctes = new ArrayList<>(TRANSITION.ctes());
-
-    ctes.add(insertHistory(TRANSITION.output()));
+  private static Statement changeState() {
+    TransitionSql transition = new TransitionSql(transitionInput());
+    List<CommonTableExpression<?>> ctes = new ArrayList<>(transition.ctes());
+    ctes.add(insertHistory(transition.output()));
     return Statement.ofRows(
-        with(ctes).select(TRANSITION.output(TransitionSql.NEXT)).from(TRANSITION.output()));
+        with(ctes).select(transition.output(TransitionSql.NEXT)).from(transition.output()));
   }
 
-  /** The input of the transition table: the dispatch rows, moved to the active epoch. */
-  private static CommonTableExpression<?> lockedRows() {
+  /**
+   * Selects the rows from which {@link TransitionSql} computes the next states: the dispatch rows,
+   * with the active epoch and the command's arguments.
+   */
+  private static CommonTableExpression<?> transitionInput() {
     Map<String, Field<?>> replaced =
         Map.of(
             DISPATCH.EPOCH_NO.getName(),
-            CommandPreambleSql.ACTIVE_EPOCH.as(DISPATCH.EPOCH_NO),
+            ACTIVE_EPOCH.as(DISPATCH.EPOCH_NO),
             DISPATCH.AMBIGUOUS.getName(),
             field(isAmbiguous()).as(DISPATCH.AMBIGUOUS),
             DISPATCH.NOT_BEFORE.getName(),
@@ -290,44 +310,41 @@ final class DecisionSql {
                     Times.plusSeconds(NOW, TIMEOUT_SECONDS).as(TransitionSql.PENDING_UNTIL),
                     RESULT.as(TransitionSql.RESULT),
                     inline(0L).as(TransitionSql.ORDINALITY),
-                    field(select(WORK.ENQUEUED_AT).from(WORK).where(IS_SAME_JOB))
-                        .as(WORK.ENQUEUED_AT),
+                    ofSameJob(WORK, WORK.ENQUEUED_AT).as(WORK.ENQUEUED_AT),
                     NOW.as(TransitionSql.NOW),
                     field(SCOPE.DISABLED_AT.isNotNull()).as(TransitionSql.DISABLED))
                 .from(TARGETS)
                 .crossJoin(DISPATCH)
                 .join(SCOPE)
-                .on(SCOPE.SCOPE_KEY.eq(CommandPreambleSql.SCOPE_KEY))
-                .where(isTarget(DISPATCH.WORK_ID, DISPATCH.SCOPE_KEY)));
+                .on(SCOPE.SCOPE_KEY.eq(SCOPE_KEY))
+                .where(isTarget(DISPATCH)));
   }
 
   private static Condition isAmbiguous() {
     return condition(DISPATCH.AMBIGUOUS)
-        .or(condition(RESTORED).and(DISPATCH.EPOCH_NO.lt(CommandPreambleSql.ACTIVE_EPOCH)));
+        .or(condition(RESTORED).and(DISPATCH.EPOCH_NO.lt(ACTIVE_EPOCH)));
   }
 
-  /** Only the retry of a ready job discards the start time that the application requested. */
+  /**
+   * Returns the job's start time after the command. A reschedule replaces it, a retry of a ready
+   * job clears it, and all other commands keep it.
+   */
   private static Field<Instant> notBefore() {
     Condition startsEarly =
-        DECISION
-            .eq(inline(TransitionSql.text(Decision.RETRIED)))
+        isDecision(Decision.RETRIED)
             .and(DISPATCH.STATE.eq(inline(DispatchState.ready)))
-            .and(DISPATCH.EPOCH_NO.eq(CommandPreambleSql.ACTIVE_EPOCH));
-    return when(
-            DECISION.eq(inline(TransitionSql.text(Decision.RESCHEDULED))),
-            START_TIME.cast(SQLDataType.INSTANT))
+            .and(DISPATCH.EPOCH_NO.eq(ACTIVE_EPOCH));
+    return when(isDecision(Decision.RESCHEDULED), START_TIME.cast(SQLDataType.INSTANT))
         .when(startsEarly.not(), DISPATCH.NOT_BEFORE);
   }
 
   private static Field<Instant> cancelRequestedAt() {
-    return when(
-            DECISION.eq(inline(TransitionSql.text(Decision.CANCELED))),
-            coalesce(DISPATCH.CANCEL_REQUESTED_AT, NOW))
+    return when(isDecision(Decision.CANCELED), coalesce(DISPATCH.CANCEL_REQUESTED_AT, NOW))
         .otherwise(DISPATCH.CANCEL_REQUESTED_AT);
   }
 
-  private static Statement keep() {
-    Condition waits =
+  private static Statement updateInSameState() {
+    Condition needsReconciler =
         DISPATCH
             .STATE
             .eq(inline(DispatchState.suspended))
@@ -335,22 +352,22 @@ final class DecisionSql {
             .and(CONTRACT.PROVIDER_SAFETY.ne(inline(ProviderSafety.manual_resolution)));
     Field<String> next =
         coalesce(DISPATCH.REASON.cast(SQLDataType.CLOB), DISPATCH.STATE.cast(SQLDataType.CLOB));
-    CommonTableExpression<?> kept =
-        name("kept")
+    CommonTableExpression<?> updated =
+        name("updated")
             .as(
                 update(DISPATCH)
-                    .set(DISPATCH.EPOCH_NO, CommandPreambleSql.ACTIVE_EPOCH)
+                    .set(DISPATCH.EPOCH_NO, ACTIVE_EPOCH)
                     .set(DISPATCH.AMBIGUOUS, field(isAmbiguous()))
                     .set(DISPATCH.CANCEL_REQUESTED_AT, cancelRequestedAt())
                     .set(
                         DISPATCH.RECONCILE_AT,
                         when(
-                            waits,
+                            needsReconciler,
                             coalesce(DISPATCH.RECONCILE_AT, ReconciliationSql.FIRST_RECONCILE_AT)))
                     .set(DISPATCH.REVISION, DISPATCH.REVISION.plus(inline(1)))
                     .from(TARGETS, CONTRACT)
                     .where(CONTRACT.CONTRACT_KEY.eq(DISPATCH.CONTRACT_KEY))
-                    .and(isTarget(DISPATCH.WORK_ID, DISPATCH.SCOPE_KEY))
+                    .and(isTarget(DISPATCH))
                     .returning(
                         DISPATCH.SCOPE_KEY,
                         DISPATCH.WORK_ID,
@@ -358,7 +375,9 @@ final class DecisionSql {
                         next.as(TransitionSql.NEXT),
                         NOW.as(TransitionSql.NOW)));
     return Statement.ofRows(
-        with(kept, insertHistory(kept)).select(column(kept, TransitionSql.NEXT)).from(kept));
+        with(updated, insertHistory(updated))
+            .select(column(updated, TransitionSql.NEXT))
+            .from(updated));
   }
 
   private static CommonTableExpression<?> insertHistory(Table<?> changed) {
@@ -366,11 +385,21 @@ final class DecisionSql {
         changed, column(changed, TransitionSql.NOW), column(changed, TransitionSql.NEXT));
   }
 
-  private static Condition isTarget(Field<UUID> id, Field<Long> scopeKey) {
-    return isScope(scopeKey, TARGET_SCOPE).and(id.eq(TARGET_ID));
+  /** Joins a table to {@link #TARGETS}. */
+  private static Condition isTarget(Table<?> table) {
+    return isScope(table.field(WORK.SCOPE_KEY), TARGET_SCOPE)
+        .and(table.field(WORK.WORK_ID).eq(TARGET_ID));
   }
 
-  private static Field<Boolean> isTrue(String name, Condition condition) {
-    return field(Conditions.isTrue(condition)).as(name);
+  private static Condition isDecision(Decision decision) {
+    return DECISION.eq(inline(toText(decision)));
+  }
+
+  /**
+   * Reads from a job's work row in a query on its dispatch row, or vice versa. This is a subquery,
+   * because a join can scan the whole scope if the statistics are stale.
+   */
+  private static <T> Field<T> ofSameJob(Table<?> workOrDispatch, Field<T> column) {
+    return field(select(column).from(workOrDispatch).where(isSameJob(WORK, DISPATCH)));
   }
 }

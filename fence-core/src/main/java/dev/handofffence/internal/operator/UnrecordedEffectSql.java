@@ -1,0 +1,91 @@
+package dev.handofffence.internal.operator;
+
+import static dev.handofffence.generated.Tables.CONTRACT;
+import static dev.handofffence.generated.Tables.EPOCH;
+import static dev.handofffence.generated.Tables.FAILOVER;
+import static dev.handofffence.generated.Tables.OUTCOME;
+import static dev.handofffence.generated.Tables.PERMIT;
+import static dev.handofffence.generated.Tables.WORK;
+import static dev.handofffence.internal.operator.OperatorSql.ACTIVE_EPOCH;
+import static dev.handofffence.internal.operator.OperatorSql.isSameJob;
+import static dev.handofffence.internal.sql.JooqCompat.exists;
+import static org.jooq.impl.DSL.inline;
+import static org.jooq.impl.DSL.max;
+import static org.jooq.impl.DSL.select;
+import static org.jooq.impl.DSL.selectOne;
+
+import dev.handofffence.generated.enums.ProviderSafety;
+import dev.handofffence.internal.sql.Conditions;
+import dev.handofffence.internal.sql.Times;
+import java.time.Instant;
+import org.jooq.Condition;
+import org.jooq.Field;
+import org.jooq.Record1;
+import org.jooq.SelectConditionStep;
+
+/**
+ * Determines whether a failed or canceled job may nevertheless have had an effect (protocol
+ * sections 4 and 7).
+ */
+final class UnrecordedEffectSql {
+
+  /** The length of the replay period that follows a failover. */
+  private static final double REPLAY_SECONDS = 3_600;
+
+  /**
+   * Whether the job may have had an effect that its final state does not show. The enclosing query
+   * must join {@code work} and {@code contract}.
+   */
+  static final Condition IS_POSSIBLE =
+      Conditions.isTrue(finishedInEarlierEpoch().or(mayHaveLostAttempt()).or(hasOpenOperation()));
+
+  private UnrecordedEffectSql() {}
+
+  /**
+   * Whether the job finished before the last epoch rotation, so that a restore may have lost a
+   * later retry. The clock of a restored server may be behind, so the epoch of the job's permits is
+   * compared as well as the time.
+   */
+  private static Condition finishedInEarlierEpoch() {
+    return WORK.FINISHED_AT
+        .lt(select(max(EPOCH.ACTIVATED_AT)).from(EPOCH).where(EPOCH.EPOCH_NO.gt(inline(1))))
+        .or(
+            ACTIVE_EPOCH.gt(
+                select(max(PERMIT.EPOCH_NO)).from(PERMIT).where(isSameJob(PERMIT, WORK))));
+  }
+
+  /**
+   * Whether a failover may have lost an attempt for this request. There are two cases. If the job
+   * finished before the failover, a later retry may have been lost. If the job was enqueued in the
+   * replay period, it may repeat a lost job. The second case matters only for manual resolution,
+   * because other jobs are checked when they are enqueued.
+   */
+  static Condition mayHaveLostAttempt() {
+    Field<Instant> replayEnd = Times.plusSeconds(FAILOVER.DETECTED_AT, inline(REPLAY_SECONDS));
+    Condition isManual = CONTRACT.PROVIDER_SAFETY.eq(inline(ProviderSafety.manual_resolution));
+    Condition mayRepeatLostJob =
+        isManual.and(WORK.ENQUEUED_AT.between(FAILOVER.DETECTED_AT, replayEnd));
+    return exists(
+        selectOne()
+            .from(FAILOVER)
+            .where(FAILOVER.LOSSLESS.isFalse())
+            .and(WORK.FINISHED_AT.lt(FAILOVER.DETECTED_AT).or(mayRepeatLostJob)));
+  }
+
+  /**
+   * Whether an operation was reported as pending after the job finished, and has not been rejected.
+   */
+  private static Condition hasOpenOperation() {
+    return exists(
+        references("pending")
+            .and(OUTCOME.RECORDED_AT.gt(WORK.FINISHED_AT))
+            .except(references("rejected")));
+  }
+
+  private static SelectConditionStep<Record1<String>> references(String kind) {
+    return select(OUTCOME.REFERENCE)
+        .from(OUTCOME)
+        .where(isSameJob(OUTCOME, WORK))
+        .and(OUTCOME.KIND.eq(inline(kind)));
+  }
+}

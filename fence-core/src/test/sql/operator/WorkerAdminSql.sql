@@ -1,0 +1,35 @@
+-- WorkerAdminSql.LIST
+select
+  durable.worker.worker_id,
+  durable.worker.display_name,
+  durable.worker.epoch,
+  durable.worker.started_at,
+  durable.worker.heartbeat_at,
+  durable.worker.heartbeat_interval,
+  durable.worker.contracts,
+  durable.worker.reconcilers,
+  durable.worker.idle_until,
+  durable.worker.drain_requested_at,
+  durable.worker.stopped_at,
+  (pg_catalog.clock_timestamp() - durable.worker.heartbeat_at) as since_heartbeat
+from durable.worker
+order by durable.worker.heartbeat_at desc
+fetch next :limit rows only;
+
+-- WorkerAdminSql.LOCK_EPOCH[0]
+select pg_catalog.pg_advisory_xact_lock_shared(7521414230330205697);
+
+-- WorkerAdminSql.SET_DRAINING
+update durable.worker
+set
+  drain_requested_at = case
+    when :drain then coalesce(
+      durable.worker.drain_requested_at,
+      pg_catalog.clock_timestamp()
+    )
+  end
+where (
+  durable.worker.worker_id = cast(:worker_id as uuid)
+  and durable.worker.stopped_at is null
+)
+returning durable.worker.worker_id;
