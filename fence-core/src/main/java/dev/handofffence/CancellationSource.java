@@ -64,7 +64,8 @@ public final class CancellationSource implements AutoCloseable {
           timer.cancel(false);
           onTimeout.close(); // The timer may have expired without having run the action yet.
         });
-    CompletableFuture<Void> unused = // The timer has no caller that could handle a failure.
+    // The future is ignored, because no caller could handle the failure of an action.
+    CompletableFuture<Void> unused =
         timer
             .completeOnTimeout(true, timeout.toNanos(), TimeUnit.NANOSECONDS)
             .thenRunAsync(onTimeout::runOnce);
@@ -128,9 +129,6 @@ public final class CancellationSource implements AutoCloseable {
     private void cancel() {
       Set<Action> pending;
       synchronized (actions) {
-        if (canceled) {
-          return;
-        }
         canceled = true;
         pending = new LinkedHashSet<>(actions);
         actions.clear();
@@ -169,7 +167,7 @@ public final class CancellationSource implements AutoCloseable {
       this.runnable = runnable;
     }
 
-    /** The monitor is reentrant, so an action may close its own registration. */
+    /** Runs the action if it is still pending. The action may close its own registration. */
     synchronized void runOnce() {
       if (!done) {
         done = true;

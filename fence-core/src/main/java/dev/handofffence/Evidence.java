@@ -54,7 +54,9 @@ public final class Evidence<R> {
    * this fails the job instead of retrying it.
    *
    * @param <R> the result type
-   * @param code the provider's reason, normalized like the code of a {@link WorkExit}
+   * @param code the provider's reason. It is normalized like a {@link WorkExit} code: characters
+   *     other than {@code A-Z a-z 0-9 . _ : -} become {@code _}, and it is truncated to 200
+   *     characters
    * @return the evidence
    */
   public static <R> Evidence<R> rejected(String code) {

@@ -4,7 +4,9 @@ import java.time.Duration;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Normalizes the codes and delays of exits. */
+/**
+ * Normalizes the codes and delays that applications pass to {@link WorkExit} and {@link Evidence}.
+ */
 final class ExitCodes {
 
   private static final int MAX_LENGTH = 200;
@@ -16,8 +18,8 @@ final class ExitCodes {
   private ExitCodes() {}
 
   /**
-   * Returns a valid code. Never throws, because an exception would turn an exit without an effect
-   * into an ambiguous outcome.
+   * Converts any string to a valid code. This method never throws, because an exception in an
+   * executor would replace the outcome that it was reporting with an ambiguous one.
    */
   static String sanitize(@Nullable String code) {
     if (code == null || code.isEmpty()) {

@@ -8,9 +8,9 @@ import org.jspecify.annotations.Nullable;
  * Thrown for API misuse and infrastructure failures. Use {@link #problem()} to distinguish the
  * causes.
  *
- * <p>The message starts with the problem code. An optional detail is inserted between the problem's
- * summary and its fix. If the detail ends with a period, or the problem is {@link
- * Problem#INVALID_REQUEST}, the detail replaces both.
+ * <p>The message normally consists of the problem's code, its summary, an optional detail and its
+ * fix. The summary and the fix are omitted if the detail is a complete sentence that ends with a
+ * period, or if it describes an {@linkplain Problem#INVALID_REQUEST invalid argument}.
  *
  * <p>The message never contains payloads, keys, scopes, SQL or server messages. The cause may
  * contain them.

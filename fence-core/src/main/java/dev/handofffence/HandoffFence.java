@@ -24,8 +24,9 @@ import org.jooq.Configuration;
  * acquiring application locks.
  *
  * <p><b>Durability.</b> A prepared handoff inserts a handoff record and raises {@code
- * synchronous_commit} to at least {@code on} until your transaction ends. Do not lower it again. A
- * lost attempt without a record is assumed to have sent nothing and is retried.
+ * synchronous_commit} to at least {@code on} until your transaction ends. Do not lower it again. If
+ * an attempt loses its lease and has no handoff record, the library assumes that nothing was sent
+ * and retries the job.
  *
  * <p><b>Timeouts.</b> The fence does not change your timeouts. It logs one warning per queue if
  * {@code lock_timeout}, {@code statement_timeout} or {@code idle_in_transaction_session_timeout} is
@@ -35,8 +36,8 @@ import org.jooq.Configuration;
  * query. They cannot rewrite or veto it, and their runtime exceptions are logged and ignored. Other
  * jOOQ settings apply only to the callback.
  *
- * <p><b>Cost.</b> Each call uses two round trips and two savepoints. More than about 30 calls in
- * one transaction overflow PostgreSQL's subtransaction cache, which is logged.
+ * <p><b>Cost.</b> Each call uses two round trips and two savepoints. PostgreSQL's subtransaction
+ * cache overflows after about 30 calls in one transaction, and the fence logs a warning about it.
  *
  * <p><b>Driver.</b> The fence requires pgjdbc in query mode {@code extended} or {@code
  * extendedForPrepared}. With {@code autosave} enabled, version 42.7.10 or later is required.

@@ -5,8 +5,9 @@ public enum OutcomeStatus {
   /** The outcome finished the job. */
   COMPLETED,
   /**
-   * The outcome was stored without finishing the job. Either an attempt is still running, or the
-   * outcome is a rejection and another operation of the job may have had an effect.
+   * The outcome was stored without finishing the job. This happens while an attempt is still
+   * running. It also happens if the provider rejected one operation, but another operation for the
+   * same job may have had an effect.
    */
   RECORDED,
   /** The outcome was already known. */

@@ -163,7 +163,6 @@ public enum Problem {
       "The executor bypassed the fence, ignored a rejected handoff or rolled it back.",
       "Call the provider in work.handOff(...).thenSend(...), or after fence().execute() has "
           + "prepared a handoff. If the call is safe to repeat, declare the contract IDEMPOTENT."),
-
   /** DUR125: A handoff is not allowed here. */
   HANDOFF_MISUSED(
       "DUR125",
@@ -172,7 +171,6 @@ public enum Problem {
           + "after the attempt had called the provider.",
       "Start one handoff per attempt, outside any transaction. Use a separate job for each "
           + "effect."),
-
   /** DUR126: The handoff callback performed a forbidden operation. */
   CALLBACK_VIOLATION(
       "DUR126",
@@ -180,14 +178,12 @@ public enum Problem {
       "The callback swallowed an SQL error, or changed the role or a session setting.",
       "Do not call the provider. Let SQL errors propagate from the callback, and do not "
           + "change session settings."),
-
   /** DUR127: The transaction state is unknown. */
   TRANSACTION_STATE_UNKNOWN(
       "DUR127",
       "The transaction state is unknown.",
       "The callback committed or rolled back the transaction, or cleanup failed.",
       "Roll back, close the connection and do not call the provider."),
-
   /** DUR128: The commit of the handoff could not be confirmed. */
   HANDOFF_NOT_COMMITTED(
       "DUR128",
@@ -195,7 +191,6 @@ public enum Problem {
       "The transaction was rolled back or is still open, or its status is no longer "
           + "available.",
       "Do not call the provider. Return retryBeforeEffect."),
-
   /** DUR130: The provider may have forgotten the job's key. */
   IDEMPOTENCY_WINDOW_PASSED(
       "DUR130",
@@ -203,7 +198,6 @@ public enum Problem {
       "The job is ambiguous, and another attempt could end after its idempotency window.",
       "Check the outcome with the provider and resolve the job. If the effect was not applied, "
           + "the job can run again."),
-
   /** DUR131: The bulk command skipped the job. */
   NOT_REQUESTED(
       "DUR131",
@@ -211,56 +205,24 @@ public enum Problem {
       "The job is scheduled for later, was canceled or was rejected by the provider.",
       "Select it by key or ID. To include all such jobs, filter by the canceled state or the "
           + "rejection code, or use includingScheduled() (--include-scheduled)."),
-
   /** DUR132: The command applies to one job, but several match. */
   SEVERAL_JOBS_MATCH(
       "DUR132",
       "The command applies to one job, but several match.",
       "The key exists in several scopes or contracts, or one result was given for several jobs.",
       "Select the job by ID, or by key, scope and contract. No changes were made."),
-
   /** DUR133: The result is missing or has the wrong format. */
   RESULT_INVALID(
       "DUR133",
       "The result is missing or has the wrong format.",
       "The contract requires the provider's result, or cannot store the one that was supplied.",
       "Pass the result in the contract's result format to Evidence.applied() (--result)."),
-
   /** DUR134: The job has no ambiguous outcome to resolve. */
   NOT_AMBIGUOUS(
       "DUR134",
       "The job has no ambiguous outcome to resolve.",
       "The outcome was already resolved, or the job was suspended for another reason.",
       "Retry or cancel the job."),
-
-  /** DUR145: The provider or contract does not exist. */
-  FLOW_TARGET_NOT_FOUND(
-      "DUR145",
-      "The provider or contract does not exist.",
-      "No worker has declared this name, and no job has been enqueued with it.",
-      "Check the spelling with `fence flow status` or `fence stats`."),
-
-  /** DUR150: The schedule does not exist. */
-  SCHEDULE_NOT_FOUND(
-      "DUR150",
-      "The schedule does not exist.",
-      "The scope has no schedule with this name.",
-      "Check the name and scope with `fence schedule list`."),
-
-  /** DUR151: A schedule cannot enqueue its job. */
-  SCHEDULE_FAILED(
-      "DUR151",
-      "A schedule cannot enqueue its job.",
-      "The worker cannot decode the payload, does not know the time zone, or lacks cron-utils.",
-      "Fix the cause in the worker's log, or store the schedule again. It is retried every minute."),
-
-  /** DUR155: The database is not PostgreSQL. */
-  UNSUPPORTED_DATABASE(
-      "DUR155",
-      "The database is not PostgreSQL.",
-      "The DataSource connects to another database, such as an in-memory one for tests.",
-      "Use PostgreSQL 16 or newer."),
-
   /** DUR140: The effect of this job has already happened. */
   EFFECT_CONFIRMED(
       "DUR140",
@@ -271,7 +233,7 @@ public enum Problem {
   EXIT_CONTRADICTS_SEND(
       "DUR141",
       "The executor's exit contradicts the provider call.",
-      "The executor reported no effect after a call that may have had one, or an outcome that no call returned.",
+      "The executor reported no effect although the provider call may have had one, or it reported an outcome that did not come from the call.",
       "Return the exit of thenSend() unchanged. Use thenSubmit() or ifThrown() to map responses."),
   /** DUR142: The provider accepted the request but has not reported its outcome. */
   OUTCOME_PENDING(
@@ -279,6 +241,30 @@ public enum Problem {
       "The provider accepted the request but has not reported its outcome.",
       "The attempt returned WorkExit.pending(), so the job is not sent again.",
       "Check webhook delivery, or look up the reference at the provider and resolve the job."),
+  /** DUR145: The provider or contract does not exist. */
+  FLOW_TARGET_NOT_FOUND(
+      "DUR145",
+      "The provider or contract does not exist.",
+      "No worker has declared this name, and no job has been enqueued with it.",
+      "Check the spelling with `fence flow status` or `fence stats`."),
+  /** DUR150: The schedule does not exist. */
+  SCHEDULE_NOT_FOUND(
+      "DUR150",
+      "The schedule does not exist.",
+      "The scope has no schedule with this name.",
+      "Check the name and scope with `fence schedule list`."),
+  /** DUR151: A schedule cannot enqueue its job. */
+  SCHEDULE_FAILED(
+      "DUR151",
+      "A schedule cannot enqueue its job.",
+      "The worker cannot decode the payload, does not know the time zone, or lacks cron-utils.",
+      "Fix the cause in the worker's log, or store the schedule again. It is retried every minute."),
+  /** DUR155: The database is not PostgreSQL. */
+  UNSUPPORTED_DATABASE(
+      "DUR155",
+      "The database is not PostgreSQL.",
+      "The DataSource connects to another database, such as an in-memory one for tests.",
+      "Use PostgreSQL 16 or newer."),
   /** DUR400: The durable schema is missing. */
   SCHEMA_MISSING(
       "DUR400",
@@ -346,7 +332,7 @@ public enum Problem {
   ERASURE_REFUSED(
       "DUR425",
       "The data cannot be erased yet.",
-      "A job is unfinished or has a pending completion callback or an unacknowledged conflict, or the scope to erase is not disabled.",
+      "A job is unfinished, has a pending completion callback, or has an unacknowledged conflict. This code is also used if the scope to erase is not disabled.",
       "Cancel or resolve the jobs, acknowledge their conflicts and let their callbacks finish. Disable a scope before you erase it."),
   /** DUR426: The job's payload was removed. */
   WORK_PURGED(

@@ -8,8 +8,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An external service whose limits and circuit breaker are shared by its contracts, across all
- * workers (protocol section 4). Immutable; usually declared as a constant.
+ * An external service that jobs call. All contracts that use a provider share its limits and
+ * circuit breaker, across all workers (protocol section 4). Immutable; usually declared as a
+ * constant.
  *
  * <pre>{@code
  * Provider stripe = Provider.named("stripe")
@@ -56,13 +57,8 @@ public final class Provider {
    * @throws FenceException DUR100 if the name is invalid
    */
   public static Provider named(String name) {
-    return new Provider(
-        Identifiers.check("provider name", name),
-        Limit.none(),
-        Limit.none(),
-        0,
-        Duration.ZERO,
-        false);
+    Identifiers.check("provider name", name);
+    return new Provider(name, Limit.none(), Limit.none(), 0, Duration.ZERO, false);
   }
 
   /**
@@ -96,9 +92,10 @@ public final class Provider {
   }
 
   /**
-   * Stops claiming jobs after consecutive sends that end in a retry or an ambiguous outcome. After
-   * the cooldown, one job runs as a probe, which does not count toward its attempt limit. If the
-   * probe fails, the cooldown doubles, up to 15 minutes. Default: no circuit breaker.
+   * Stops claiming jobs after consecutive failed sends. A send has failed if it ends in a retry or
+   * an ambiguous outcome. After the cooldown, one job runs as a probe, which does not count toward
+   * its attempt limit. If the probe fails, the cooldown doubles, up to 15 minutes. Default: no
+   * circuit breaker.
    *
    * @param failureThreshold the number of consecutive failures, 1 to 10,000
    * @param cooldown the time until the first probe, 100 ms to 15 minutes

@@ -73,13 +73,7 @@ public final class RetryPolicy {
    */
   public static RetryPolicy maxAttempts(int maxAttempts) {
     between("maxAttempts", maxAttempts, 1, MAX_ATTEMPTS);
-    return new RetryPolicy(
-        maxAttempts,
-        DEFAULT_INITIAL_DELAY,
-        DEFAULT_MAX_DELAY,
-        DEFAULT_JITTER,
-        Optional.empty(),
-        List.of());
+    return withDefaults(maxAttempts, List.of());
   }
 
   /**
@@ -98,26 +92,18 @@ public final class RetryPolicy {
       throw invalid("offsets[0] must be zero, but was " + format(schedule.get(0)));
     }
     for (int i = 1; i < schedule.size(); i++) {
-      if (!schedule.get(i).equals(schedule.get(i).truncatedTo(ChronoUnit.MICROS))) {
-        throw invalid(
-            "offsets[" + i + "] must be in whole microseconds, but was " + schedule.get(i));
+      String name = "offsets[" + i + "]";
+      Duration offset = schedule.get(i);
+      if (!offset.equals(offset.truncatedTo(ChronoUnit.MICROS))) {
+        throw invalid(name + " must be in whole microseconds, but was " + offset);
       }
-      if (schedule.get(i).compareTo(schedule.get(i - 1)) <= 0) {
+      if (offset.compareTo(schedule.get(i - 1)) <= 0) {
         throw invalid(
-            "offsets["
-                + i
-                + "] must be greater than the previous offset, but was "
-                + format(schedule.get(i)));
+            name + " must be greater than the previous offset, but was " + format(offset));
       }
     }
     between("the last offset", schedule.get(schedule.size() - 1), Duration.ZERO, MAX_AGE);
-    return new RetryPolicy(
-        schedule.size(),
-        DEFAULT_INITIAL_DELAY,
-        DEFAULT_MAX_DELAY,
-        DEFAULT_JITTER,
-        Optional.empty(),
-        schedule);
+    return withDefaults(schedule.size(), schedule);
   }
 
   /**
@@ -197,5 +183,15 @@ public final class RetryPolicy {
   /** {@return the schedule's offsets, or an empty list if the policy uses backoff} */
   public List<Duration> offsets() {
     return offsets;
+  }
+
+  private static RetryPolicy withDefaults(int attempts, List<Duration> offsets) {
+    return new RetryPolicy(
+        attempts,
+        DEFAULT_INITIAL_DELAY,
+        DEFAULT_MAX_DELAY,
+        DEFAULT_JITTER,
+        Optional.empty(),
+        offsets);
   }
 }

@@ -24,7 +24,9 @@ public final class Schedule {
   /** The job header that contains the planned time as an ISO 8601 instant. */
   public static final String PLANNED_TIME_HEADER = "fence.planned-time";
 
-  /** Leaves room for the planned time in a job key. */
+  /**
+   * The maximum name length. The name and the planned time must fit into a 200-character job key.
+   */
   private static final int MAX_NAME_LENGTH = 160;
 
   /** What happens to runs that were missed, for example because no worker was running. */
@@ -67,8 +69,8 @@ public final class Schedule {
    * Creates a schedule in local time. Requires {@code com.cronutils:cron-utils}.
    *
    * <p>If a daylight saving transition skips a planned time, the schedule fires when the gap ends.
-   * If it repeats a planned time, the schedule fires once. An expression that matches all 24 hours
-   * is exempt from these rules and keeps firing at regular intervals.
+   * If a transition repeats a planned time, the schedule fires once. An expression that matches all
+   * 24 hours is exempt from these rules and keeps firing at regular intervals.
    *
    * @param <P> the payload type
    * @param name unique in its scope; 1 to 160 characters from {@code A-Z a-z 0-9 . _ : -}

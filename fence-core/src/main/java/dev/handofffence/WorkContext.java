@@ -29,8 +29,9 @@ public interface WorkContext<P, R> extends Work<P, R> {
    * Creates a handoff whose callback passes a value to the provider call. See {@link #handOff} for
    * the sequence.
    *
-   * <p>Providers refuse a repeated key with different parameters. If the value is a request
-   * parameter, store it in the first handoff and return the stored value in later ones.
+   * <p>Providers reject a request that reuses an idempotency key with different parameters. If you
+   * send the value to the provider, store it during the first handoff and return the stored value
+   * on retries.
    *
    * @param <T> the type of the value
    * @param callback checks authorization, records the handoff and returns the value; returns empty

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 
@@ -39,36 +40,47 @@ public final class WorkContract<P, R> {
   private static final Duration DAY = Duration.ofDays(1);
 
   private final String name;
-  private final int version;
   private final PayloadCodec<P> payload;
   private final PayloadCodec<R> result;
   private final ProviderSafety providerSafety;
-  private final Options options;
-  private final Map<Integer, PayloadCodec<P>> upgrades;
+  private final Options<P> options;
 
-  private record Options(
-      RetryPolicy retry,
-      Duration window,
-      Duration timeout,
-      Duration lease,
-      boolean notifyOnCompletion,
-      Optional<Provider> provider) {}
+  /** The optional settings and their defaults. Only {@link #with} modifies them, on a new copy. */
+  private static final class Options<P> {
+    int version = 1;
+    Map<Integer, PayloadCodec<P>> upgrades = Map.of();
+    RetryPolicy retry = RetryPolicy.during(DAY);
+    Duration window = DAY;
+    Duration timeout = Duration.ofHours(1);
+    Duration lease = Duration.ofSeconds(30);
+    boolean notifyOnCompletion;
+    Optional<Provider> provider = Optional.empty();
+
+    Options<P> copy() {
+      Options<P> copy = new Options<>();
+      copy.version = version;
+      copy.upgrades = upgrades;
+      copy.retry = retry;
+      copy.window = window;
+      copy.timeout = timeout;
+      copy.lease = lease;
+      copy.notifyOnCompletion = notifyOnCompletion;
+      copy.provider = provider;
+      return copy;
+    }
+  }
 
   private WorkContract(
       String name,
-      int version,
       PayloadCodec<P> payload,
       PayloadCodec<R> result,
       ProviderSafety providerSafety,
-      Options options,
-      Map<Integer, PayloadCodec<P>> upgrades) {
+      Options<P> options) {
     this.name = name;
-    this.version = version;
     this.payload = payload;
     this.result = result;
     this.providerSafety = providerSafety;
     this.options = options;
-    this.upgrades = upgrades;
   }
 
   /**
@@ -110,20 +122,9 @@ public final class WorkContract<P, R> {
     if (payload.format().equals(PayloadCodecs.NONE)) {
       throw invalid("payload type must not be Void; use an empty String for a job without data");
     }
-    return new WorkContract<>(
-        name,
-        1,
-        requireValidFormat(payload, "payload"),
-        requireValidFormat(result, "result"),
-        providerSafety,
-        new Options(
-            RetryPolicy.during(DAY),
-            DAY,
-            Duration.ofHours(1),
-            Duration.ofSeconds(30),
-            false,
-            Optional.empty()),
-        Map.of());
+    requireValidFormat(payload, "payload");
+    requireValidFormat(result, "result");
+    return new WorkContract<>(name, payload, result, providerSafety, new Options<>());
   }
 
   /**
@@ -147,14 +148,7 @@ public final class WorkContract<P, R> {
    */
   public WorkContract<P, R> retryPolicy(RetryPolicy policy) {
     Objects.requireNonNull(policy, "policy");
-    return with(
-        new Options(
-            policy,
-            options.window,
-            timeout(),
-            leaseDuration(),
-            notifiesOnCompletion(),
-            provider()));
+    return with(copy -> copy.retry = policy);
   }
 
   /**
@@ -169,15 +163,17 @@ public final class WorkContract<P, R> {
     between("timeout", timeout, MIN_DURATION, Duration.ofDays(30));
     Duration lease = leaseDuration().compareTo(timeout) > 0 ? timeout : leaseDuration();
     return with(
-        new Options(
-            retryPolicy(), options.window, timeout, lease, notifiesOnCompletion(), provider()));
+        copy -> {
+          copy.timeout = timeout;
+          copy.lease = lease;
+        });
   }
 
   /**
-   * Declares how long the provider remembers an idempotency key (protocol section 5). An ambiguous
-   * job is repeated only if the attempt, including its whole {@link #timeout(Duration) timeout},
-   * fits into this period, measured from the first ambiguous attempt. Otherwise the job is
-   * suspended for a reconciler or an operator. Default: 24 hours.
+   * Declares how long the provider remembers an idempotency key (protocol section 5). The window
+   * starts with the job's first ambiguous attempt. The job is retried only if a full attempt {@link
+   * #timeout(Duration) timeout} still fits into the window. Otherwise the job is suspended for a
+   * reconciler or an operator. Default: 24 hours.
    *
    * @param window longer than the timeout, and at most 3,660 days
    * @return a copy with this setting
@@ -190,9 +186,7 @@ public final class WorkContract<P, R> {
       throw invalid(
           "idempotencyWindow requires PROVIDER_KEYED, but the contract is " + providerSafety);
     }
-    return with(
-        new Options(
-            retryPolicy(), window, timeout(), leaseDuration(), notifiesOnCompletion(), provider()));
+    return with(copy -> copy.window = window);
   }
 
   /**
@@ -207,19 +201,10 @@ public final class WorkContract<P, R> {
     between("leaseDuration", leaseDuration, MIN_DURATION, DAY);
     if (leaseDuration.compareTo(timeout()) > 0) {
       throw invalid(
-          "leaseDuration must not exceed the timeout of "
-              + format(timeout())
-              + ", but was "
-              + format(leaseDuration));
+          "leaseDuration must not exceed the timeout of %s, but was %s"
+              .formatted(format(timeout()), format(leaseDuration)));
     }
-    return with(
-        new Options(
-            retryPolicy(),
-            options.window,
-            timeout(),
-            leaseDuration,
-            notifiesOnCompletion(),
-            provider()));
+    return with(copy -> copy.lease = leaseDuration);
   }
 
   /**
@@ -229,8 +214,7 @@ public final class WorkContract<P, R> {
    * @return a copy with this setting
    */
   public WorkContract<P, R> notifyOnCompletion() {
-    return with(
-        new Options(retryPolicy(), options.window, timeout(), leaseDuration(), true, provider()));
+    return with(copy -> copy.notifyOnCompletion = true);
   }
 
   /**
@@ -241,14 +225,7 @@ public final class WorkContract<P, R> {
    * @return a copy with this setting
    */
   public WorkContract<P, R> provider(Provider provider) {
-    return with(
-        new Options(
-            retryPolicy(),
-            options.window,
-            timeout(),
-            leaseDuration(),
-            notifiesOnCompletion(),
-            Optional.of(provider)));
+    return with(copy -> copy.provider = Optional.of(provider));
   }
 
   /** {@return the declared provider, if any} */
@@ -265,10 +242,10 @@ public final class WorkContract<P, R> {
    * @throws FenceException DUR100 if the version is not positive or already has an upgrade
    */
   public WorkContract<P, R> version(int version) {
-    if (version < 1 || upgrades.containsKey(version)) {
+    if (version < 1 || options.upgrades.containsKey(version)) {
       throw invalid("version must be positive and have no registered upgrade, but was " + version);
     }
-    return new WorkContract<>(name, version, payload, result, providerSafety, options, upgrades);
+    return with(copy -> copy.version = version);
   }
 
   /**
@@ -301,14 +278,13 @@ public final class WorkContract<P, R> {
    *     already has an upgrade
    */
   public <O> WorkContract<P, R> upgrade(int from, PayloadCodec<O> old, Function<O, P> upgrade) {
-    if (from < 1 || from == version || upgrades.containsKey(from)) {
+    if (from < 1 || from == version() || options.upgrades.containsKey(from)) {
       throw invalid(
           "from must be a positive version that this contract cannot read yet, but was " + from);
     }
-    Map<Integer, PayloadCodec<P>> newUpgrades = new HashMap<>(upgrades);
+    Map<Integer, PayloadCodec<P>> newUpgrades = new HashMap<>(options.upgrades);
     newUpgrades.put(from, PayloadCodecs.upgraded(requireValidFormat(old, "payload"), upgrade));
-    return new WorkContract<>(
-        name, version, payload, result, providerSafety, options, Map.copyOf(newUpgrades));
+    return with(copy -> copy.upgrades = Map.copyOf(newUpgrades));
   }
 
   /** {@return the contract name} */
@@ -318,7 +294,7 @@ public final class WorkContract<P, R> {
 
   /** {@return the payload version of new jobs} */
   public int version() {
-    return version;
+    return options.version;
   }
 
   /** {@return how ambiguous outcomes are handled} */
@@ -360,8 +336,8 @@ public final class WorkContract<P, R> {
 
   /** {@return the payload versions that this contract can read} */
   public Set<Integer> versions() {
-    Set<Integer> versions = new HashSet<>(upgrades.keySet());
-    versions.add(version);
+    Set<Integer> versions = new HashSet<>(options.upgrades.keySet());
+    versions.add(version());
     return versions;
   }
 
@@ -371,9 +347,9 @@ public final class WorkContract<P, R> {
    * @param payloadVersion the version of a stored payload
    */
   public Optional<PayloadCodec<P>> payloadCodec(int payloadVersion) {
-    return payloadVersion == version
+    return payloadVersion == version()
         ? Optional.of(payload)
-        : Optional.ofNullable(upgrades.get(payloadVersion));
+        : Optional.ofNullable(options.upgrades.get(payloadVersion));
   }
 
   /** {@return the result codec} */
@@ -389,16 +365,18 @@ public final class WorkContract<P, R> {
   /** Returns the name and version, for example {@code charge-card/1}. */
   @Override
   public String toString() {
-    return name + "/" + version;
+    return name + "/" + version();
   }
 
-  private WorkContract<P, R> with(Options changed) {
+  private WorkContract<P, R> with(Consumer<Options<P>> change) {
+    Options<P> changed = options.copy();
+    change.accept(changed);
     if (idempotencyWindow().isPresent() && changed.window.compareTo(changed.timeout) <= 0) {
       throw invalid(
           "timeout (%s) must be shorter than idempotencyWindow (%s); change the other setting first"
               .formatted(format(changed.timeout), format(changed.window)));
     }
-    return new WorkContract<>(name, version, payload, result, providerSafety, changed, upgrades);
+    return new WorkContract<>(name, payload, result, providerSafety, changed);
   }
 
   private static <T> PayloadCodec<T> requireValidFormat(PayloadCodec<T> codec, String parameter) {

@@ -57,8 +57,8 @@ public sealed interface WorkExit<R> {
   /**
    * Reports that the provider refused the request without an effect and asked for a delay, as with
    * HTTP 429 and {@code Retry-After}. The job waits as after {@link #snooze}. All other jobs of the
-   * {@link Provider}, or of the contract if it has none, are held for the same time, up to one
-   * hour.
+   * same {@link Provider} are held for the same time, up to one hour. If the contract declares no
+   * provider, the hold applies to the jobs of that contract.
    *
    * @param <R> the result type
    * @param code the reason to record in the job history
@@ -93,10 +93,10 @@ public sealed interface WorkExit<R> {
   }
 
   /**
-   * Reports the provider's final rejection of this provider key, such as a declined card. The job
-   * fails. For {@link ProviderSafety#PROVIDER_KEYED}, this also proves that earlier ambiguous
-   * attempts had no effect. Do not use it for errors that the provider returns before it looks up
-   * the key, such as HTTP 401 or 429.
+   * Reports that the provider has definitively rejected the request, for example because a card was
+   * declined. The job fails. For {@link ProviderSafety#PROVIDER_KEYED}, this also proves that
+   * earlier ambiguous attempts had no effect. Do not use this exit for errors that the provider
+   * returns before it looks up the key, such as HTTP 401 or 429.
    *
    * @param <R> the result type
    * @param code the reason to record in the job history
@@ -121,8 +121,9 @@ public sealed interface WorkExit<R> {
 
   /**
    * Reports that the provider accepted the request and will report the outcome later. The job is
-   * {@link WorkState#PENDING} until {@link WorkQueue#complete} is called. After the timeout it is
-   * suspended for the reconciler or an operator; the timeout never fails or resends it.
+   * {@link WorkState#PENDING} until {@link WorkQueue#complete} is called. After the timeout the job
+   * is suspended for the reconciler or an operator. The timeout never causes the job to fail or to
+   * be sent again.
    *
    * @param <R> the result type
    * @param reference the provider's ID of the operation, 1 to 255 characters

@@ -69,7 +69,8 @@ public interface WorkListener {
 
   /**
    * Called after a completion callback or a reconciler fails or times out. The event's code is
-   * {@code callback} or {@code reconciler}, and its attempt is the number of the call.
+   * {@code callback} or {@code reconciler}, and {@link Event#attempt} counts the calls of that
+   * callback or reconciler.
    *
    * @param event the event details
    */

@@ -167,8 +167,9 @@ public interface WorkQueue {
    * is already due.
    *
    * <p>Any worker with an executor for the contract fires the schedule <b>until it is deleted</b>.
-   * Use this for application data, such as subscriptions. Declare a schedule that is part of your
-   * code with {@code Worker.Builder.schedule}, so that it stops when you remove it.
+   * Use this for application data, such as subscriptions. For a schedule that is defined in code,
+   * use {@code Worker.Builder.schedule} instead. Such a schedule stops firing when you remove it
+   * from the code.
    *
    * @param schedule the schedule
    * @throws FenceException if the payload is invalid (DUR100) or the scope is disabled
@@ -190,9 +191,9 @@ public interface WorkQueue {
    * left unchanged. If the effect may already have started, the final state depends on the
    * attempt's outcome and the {@link ProviderSafety}.
    *
-   * <p>Waits for an open handoff of the job. If that handoff is waiting for a row that the caller
-   * has locked, the handoff fails, at the latest after its lock timeout, and the cancellation
-   * succeeds.
+   * <p>If the job has an open handoff transaction, this method waits for it. The handoff may in
+   * turn be waiting for a row that the caller has locked. In that case the handoff fails within its
+   * lock timeout, and the cancellation succeeds.
    *
    * @param <P> the payload type
    * @param <R> the result type

@@ -22,6 +22,7 @@ class ExitCodesTest {
         .isEqualTo(new WorkExit.FailedWithoutEffect<>(expected));
     assertThat(WorkExit.ambiguous(code)).isEqualTo(new WorkExit.Ambiguous<>(expected));
     assertThat(new WorkExit.RetryBeforeEffect<String>(code).code()).isEqualTo(expected);
+    assertThat(Evidence.rejected(code).rejectionCode()).contains(expected);
   }
 
   @ParameterizedTest

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  */
 public final class DatabaseRoles {
-  /** PostgreSQL truncates longer identifiers. */
+  /** The maximum length of a PostgreSQL identifier. */
   private static final int MAX_NAME_LENGTH = 63;
 
   private final String runtime;

@@ -13,8 +13,8 @@ import java.util.Set;
  * <p>A key is always kept at least as long as its job. Once the key is removed, enqueueing it again
  * creates a new job with a new effect, so keep keys for longer than any client retries.
  *
- * @param work how long a finished job is kept after its last history entry, and a worker after its
- *     last heartbeat; at least one hour
+ * @param work how long a finished job is kept after its last history entry; at least one hour. A
+ *     worker's record is kept for the same time after its last heartbeat
  * @param keys how long an idempotency key is kept after its job finishes; at least seven days, and
  *     longer than {@code work}
  * @param states the final states of the jobs to remove
@@ -62,8 +62,8 @@ public record RetentionPolicy(Duration work, Duration keys, Set<WorkState> state
   /**
    * {@return a policy that removes succeeded, failed and canceled jobs}
    *
-   * @param work how long a finished job is kept after its last history entry, and a worker after
-   *     its last heartbeat; at least one hour
+   * @param work how long a finished job is kept after its last history entry; at least one hour. A
+   *     worker's record is kept for the same time after its last heartbeat
    * @param keys how long an idempotency key is kept after its job finishes; at least seven days,
    *     and longer than {@code work}
    * @throws FenceException DUR100 if a duration is too short

@@ -64,7 +64,7 @@ public interface WorkStore {
   WorkStore deploy();
 
   /**
-   * {@return the random id that the first migration assigned to this store}
+   * {@return the random ID that the first migration assigned to this store}
    *
    * @throws FenceException DUR400 to DUR403 if the schema is missing, incompatible or inconsistent
    */
@@ -103,9 +103,9 @@ public interface WorkStore {
   UUID rotateEpoch(String actor, String reason, Duration lockTimeout);
 
   /**
-   * Declares that only a standby with every acknowledged commit is ever promoted. A promotion then
-   * makes no job ambiguous and needs no operator. The setting does not affect restores. <b>If the
-   * declaration is wrong, a failover can repeat effects.</b>
+   * Declares that failovers lose no commits, because only synchronous standbys are promoted. Jobs
+   * then continue after a promotion instead of becoming ambiguous. The setting does not affect
+   * restores. <b>If the declaration is wrong, a failover can repeat effects.</b>
    *
    * <p>The setting is stored in the database and applies only to later failovers (protocol section
    * 4).
@@ -115,9 +115,12 @@ public interface WorkStore {
   void declareSynchronousReplication(boolean synchronous);
 
   /**
-   * Enables detection of restores that keep the WAL timeline, such as disk snapshots, by a row in
-   * an unlogged table. A crash is then also treated as possible data loss, as is any restart of a
-   * server that hides its timeline. The setting is stored in the database.
+   * Enables the sentinel, a row in an unlogged table that PostgreSQL discards during crash
+   * recovery. A missing sentinel reveals a restore that keeps the WAL timeline, such as one from a
+   * disk snapshot.
+   *
+   * <p>With the sentinel enabled, an ordinary crash also counts as possible data loss. If the
+   * server does not expose its timeline, every restart does. The setting is stored in the database.
    *
    * @param enabled whether to use the sentinel; initially false
    */
@@ -150,7 +153,7 @@ public interface WorkStore {
    * @param contract the name of the job's contract
    * @param key the job's key
    * @param actor who erases the job, 1 to 200 characters
-   * @param reason the reason, 1 to 2,000 characters; it is kept as long as operator commands are
+   * @param reason the reason, 1 to 2,000 characters; retained like an operator command
    * @return false if there is no such job
    * @throws FenceException DUR425 if the job is unfinished, or has a pending completion callback or
    *     an unacknowledged conflict; DUR100 if an argument is invalid
@@ -165,7 +168,7 @@ public interface WorkStore {
    *
    * @param scope the scope to erase
    * @param actor who erases the scope, 1 to 200 characters
-   * @param reason the reason, 1 to 2,000 characters; it is kept as long as operator commands are
+   * @param reason the reason, 1 to 2,000 characters; retained like an operator command
    * @return the number of jobs that this call erased
    * @throws FenceException DUR113 if the scope does not exist; DUR425 if it is not disabled, or has
    *     unfinished jobs or unacknowledged conflicts; DUR100 if an argument is invalid

@@ -18,11 +18,11 @@ record CanonicalOrder(Function<Object, String> json) {
 
   private record Entry<T>(String sortKey, T value) {}
 
-  List<?> of(Set<?> set) {
-    return sorted(set, element -> element);
-  }
-
-  Map<?, ?> of(Map<?, ?> map) {
+  /** Returns a sorted copy of a map, or the elements of a set as a sorted list. */
+  Object sort(Object setOrMap) {
+    if (!(setOrMap instanceof Map<?, ?> map)) {
+      return sorted((Set<?>) setOrMap, element -> element);
+    }
     Map<Object, Object> ordered = new LinkedHashMap<>();
     sorted(map.entrySet(), Map.Entry::getKey)
         .forEach(entry -> ordered.put(entry.getKey(), entry.getValue()));

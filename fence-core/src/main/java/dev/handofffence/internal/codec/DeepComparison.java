@@ -33,7 +33,10 @@ final class DeepComparison {
     this.fields = fields;
   }
 
-  /** Returns the path and description of the first difference, without values, or null if none. */
+  /**
+   * Returns the path and description of the first difference, or null if there is none. The
+   * description contains no field values, because they are application data.
+   */
   @Nullable String difference(@Nullable Object value, @Nullable Object copy)
       throws IllegalAccessException {
     if (value == copy) {
@@ -68,8 +71,9 @@ final class DeepComparison {
   }
 
   /**
-   * Whether to compare field by field. A collection qualifies only if it extends a concrete JDK
-   * collection.
+   * Returns whether the fields of two objects should be compared. The fields of a collection are
+   * usually implementation details. They are compared only if its class extends a concrete JDK
+   * collection, because any field that such a subclass adds is application data.
    */
   private static boolean hasOwnFields(Object value, Object copy) {
     if (value.getClass() != copy.getClass()) {
@@ -131,7 +135,10 @@ final class DeepComparison {
     return null;
   }
 
-  /** Pairs elements by hash lookup, and searches only for those without a usable {@code equals}. */
+  /**
+   * Compares two collections regardless of order. The copy of each element is found by hash lookup,
+   * or by a linear search if the element has no usable {@code equals} method.
+   */
   private @Nullable String compareUnordered(Collection<?> values, Collection<?> copies)
       throws IllegalAccessException {
     if (values.size() != copies.size()) {
@@ -151,6 +158,7 @@ final class DeepComparison {
     return null;
   }
 
+  /** Removes the first candidate that matches the value. Returns a difference if none matches. */
   private @Nullable String removeMatch(Object value, Iterator<?> candidates)
       throws IllegalAccessException {
     String difference = CHANGED;

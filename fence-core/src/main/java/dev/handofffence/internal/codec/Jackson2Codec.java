@@ -19,7 +19,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.reflect.Field;
 import java.math.BigDecimal;
-import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
@@ -30,9 +29,6 @@ import java.util.stream.Collectors;
  */
 final class Jackson2Codec<T> implements JsonCodec<T> {
 
-  /** The maximum nesting depth. This is Jackson 2's default; Jackson 3 defaults to 500. */
-  static final int MAX_DEPTH = 1000;
-
   private final Class<T> type;
   private final JsonMapper mapper = mapper();
 
@@ -42,7 +38,7 @@ final class Jackson2Codec<T> implements JsonCodec<T> {
 
   private JsonMapper mapper() {
     return JsonMapper.builder(factory())
-        .annotationIntrospector(new Jackson2Fields()) // must precede module registration
+        .annotationIntrospector(new Jackson2Introspector()) // must precede module registration
         .findAndAddModules()
         .addModule(module())
         // Property order must not depend on which modules are installed.
@@ -84,8 +80,8 @@ final class Jackson2Codec<T> implements JsonCodec<T> {
 
   private SimpleModule module() {
     return new SimpleModule("handoff-fence")
-        .setSerializerModifier(new Jackson2Order(new CanonicalOrder(this::json)))
-        .setDeserializerModifier(new Jackson2Values(this::json));
+        .setSerializerModifier(new Jackson2Sorting(new CanonicalOrder(this::json)))
+        .setDeserializerModifier(new Jackson2StrictReading(this::json));
   }
 
   private static void disableCoercion(MutableCoercionConfig config) {
@@ -111,11 +107,7 @@ final class Jackson2Codec<T> implements JsonCodec<T> {
   public String path(Exception failure) {
     return failure instanceof JsonMappingException e
         ? e.getPath().stream()
-            .map(
-                reference ->
-                    reference.getFieldName() == null || reference.getFrom() instanceof Map
-                        ? "[]"
-                        : "." + reference.getFieldName())
+            .map(step -> JsonCodec.pathSegment(step.getFrom(), step.getFieldName()))
             .collect(Collectors.joining())
         : "";
   }
@@ -127,6 +119,6 @@ final class Jackson2Codec<T> implements JsonCodec<T> {
 
   @Override
   public T decode(byte[] bytes) throws IOException {
-    return PayloadCodecs.notNull(mapper.readValue(bytes, type));
+    return JsonCodec.requireValue(mapper.readValue(bytes, type));
   }
 }

@@ -6,7 +6,6 @@ import java.time.Month;
 import java.time.Year;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.stream.Collectors;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonGenerator;
@@ -42,7 +41,7 @@ final class Jackson3Codec<T> implements JsonCodec<T> {
     return JsonMapper.builder(factory())
         .configureForJackson2()
         .enable(MapperFeature.DETECT_PARAMETER_NAMES)
-        .annotationIntrospector(new Jackson3Fields())
+        .annotationIntrospector(new Jackson3Introspector())
         .findAndAddModules()
         .addModule(module())
         .enable(MapperFeature.SORT_PROPERTIES_ALPHABETICALLY)
@@ -71,24 +70,24 @@ final class Jackson3Codec<T> implements JsonCodec<T> {
     return JsonFactory.builderWithJackson2Defaults()
         .streamReadConstraints(
             StreamReadConstraints.builder()
-                .maxNestingDepth(Jackson2Codec.MAX_DEPTH)
+                .maxNestingDepth(MAX_DEPTH)
                 .maxNameLength(Integer.MAX_VALUE)
                 .maxNumberLength(Integer.MAX_VALUE)
                 .maxStringLength(Integer.MAX_VALUE)
                 .build())
-        .streamWriteConstraints(
-            StreamWriteConstraints.builder().maxNestingDepth(Jackson2Codec.MAX_DEPTH).build())
+        .streamWriteConstraints(StreamWriteConstraints.builder().maxNestingDepth(MAX_DEPTH).build())
         .build();
   }
 
   private SimpleModule module() {
     SimpleModule module = new SimpleModule("handoff-fence");
+    // Write these types as Jackson 2 does.
     List.of(Locale.class, Month.class, Year.class, java.sql.Date.class)
         .forEach(valueType -> module.addSerializer(valueType, ToStringSerializer.instance));
     return module
         .addKeySerializer(Locale.class, new LocaleKey())
-        .setSerializerModifier(new Jackson3Order(new CanonicalOrder(this::json)))
-        .setDeserializerModifier(new Jackson3Values(this::json));
+        .setSerializerModifier(new Jackson3Sorting(new CanonicalOrder(this::json)))
+        .setDeserializerModifier(new Jackson3StrictReading(this::json));
   }
 
   private static void disableCoercion(MutableCoercionConfig config) {
@@ -110,11 +109,7 @@ final class Jackson3Codec<T> implements JsonCodec<T> {
   public String path(Exception failure) {
     return failure instanceof JacksonException e
         ? e.getPath().stream()
-            .map(
-                reference ->
-                    reference.getPropertyName() == null || reference.from() instanceof Map
-                        ? "[]"
-                        : "." + reference.getPropertyName())
+            .map(step -> JsonCodec.pathSegment(step.from(), step.getPropertyName()))
             .collect(Collectors.joining())
         : "";
   }
@@ -126,7 +121,7 @@ final class Jackson3Codec<T> implements JsonCodec<T> {
 
   @Override
   public T decode(byte[] bytes) {
-    return PayloadCodecs.notNull(mapper.readValue(bytes, type));
+    return JsonCodec.requireValue(mapper.readValue(bytes, type));
   }
 
   private static final class LocaleKey extends ValueSerializer<Locale> {

@@ -2,9 +2,14 @@ package dev.handofffence.internal.codec;
 
 import dev.handofffence.PayloadCodec;
 import java.lang.reflect.Field;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** A JSON codec with the Jackson-specific operations that {@link VerifyingCodec} needs. */
 interface JsonCodec<T> extends PayloadCodec<T> {
+
+  /** The maximum nesting depth. This is Jackson 2's default; Jackson 3 defaults to 500. */
+  int MAX_DEPTH = 1000;
 
   @Override
   default String format() {
@@ -12,11 +17,25 @@ interface JsonCodec<T> extends PayloadCodec<T> {
   }
 
   /**
-   * Makes a field accessible through Jackson, to which modular applications open their payload
-   * packages.
+   * Makes a field accessible by reflection. Jackson has to make this call, because a modular
+   * application opens its payload packages to Jackson and not to this library.
    */
   void makeAccessible(Field field);
 
   /** Returns the property path of a failure, such as {@code .lines[].price}, without map keys. */
   String path(Exception failure);
+
+  /**
+   * Formats one step of a {@link #path}. Map keys are omitted because they are application data.
+   */
+  static String pathSegment(@Nullable Object parent, @Nullable String property) {
+    return property == null || parent instanceof Map ? "[]" : "." + property;
+  }
+
+  static <T> T requireValue(@Nullable T value) {
+    if (value == null) {
+      throw new IllegalArgumentException("A JSON payload or result must not be null");
+    }
+    return value;
+  }
 }

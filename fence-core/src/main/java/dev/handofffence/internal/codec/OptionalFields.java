@@ -1,5 +1,7 @@
 package dev.handofffence.internal.codec;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import java.lang.annotation.Annotation;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.AnnotatedType;
@@ -30,6 +32,16 @@ final class OptionalFields {
 
   static boolean isOptional(Class<?> type, AnnotatedElement declaration) {
     return TYPES.contains(type) || isNullable(declaration);
+  }
+
+  /**
+   * Decides when Jackson writes a property. An optional property is omitted by default if it is
+   * absent. A required property is always written, because decoding would fail without it.
+   */
+  static JsonInclude.Value inclusion(boolean isOptional, JsonInclude.Value declared) {
+    return isOptional
+        ? JsonInclude.Value.construct(Include.NON_ABSENT, Include.ALWAYS).withOverrides(declared)
+        : declared.withValueInclusion(Include.ALWAYS);
   }
 
   static Parameter parameter(AnnotatedElement constructor, int index) {

@@ -6,7 +6,6 @@ import java.nio.charset.MalformedInputException;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /** Factories for the built-in codecs. */
 public final class PayloadCodecs {
@@ -35,38 +34,27 @@ public final class PayloadCodecs {
 
   /** Returns a decode-only codec that converts payloads from another version. */
   public static <O, P> PayloadCodec<P> upgraded(PayloadCodec<O> old, Function<O, P> upgrade) {
-    return new PayloadCodec<>() {
-      @Override
-      public String format() {
-        return old.format();
-      }
-
-      @Override
-      public byte[] encode(P value) {
-        throw new UnsupportedOperationException("An upgrade codec can only decode");
-      }
-
-      @Override
-      public P decode(byte[] bytes) throws Exception {
-        return upgrade.apply(old.decode(bytes));
-      }
-    };
+    return new SimpleCodec<>(
+        old.format(),
+        value -> {
+          throw new UnsupportedOperationException("An upgrade codec can only decode");
+        },
+        bytes -> upgrade.apply(old.decode(bytes)));
   }
 
   /**
    * Returns a canonical JSON codec, using Jackson 3 if available and Jackson 2 otherwise. Both
    * produce the same bytes.
    *
-   * <p>If a class changes while jobs are queued, unknown fields are ignored, missing fields are
-   * rejected unless they are {@link OptionalFields}, and values are never coerced to another type.
-   * Encoding rejects a value that would not be read back unchanged.
+   * <p>A payload class may change while jobs are queued. Decoding then ignores unknown fields, and
+   * rejects missing fields unless they are {@linkplain OptionalFields optional}. Values are never
+   * coerced to another type. Encoding rejects a value that would not be read back unchanged.
    *
    * @throws IllegalStateException if Jackson is not available
    */
-  @SuppressWarnings("unchecked") // guarded by the class comparison
   public static <T> PayloadCodec<T> json(Class<T> type) {
     if (type == Void.class) {
-      return (PayloadCodec<T>) none();
+      return none();
     } else if (isPresent("tools.jackson.databind.json.JsonMapper")) {
       return new VerifyingCodec<>(type, new Jackson3Codec<>(type));
     } else if (isPresent("com.fasterxml.jackson.databind.json.JsonMapper")) {
@@ -86,91 +74,58 @@ public final class PayloadCodecs {
     }
   }
 
-  static <T> T notNull(@Nullable T value) {
-    if (value == null) {
-      throw new IllegalArgumentException("A JSON payload or result must not be null");
+  public static PayloadCodec<String> text() {
+    return new SimpleCodec<>("text", PayloadCodecs::encodeText, PayloadCodecs::decodeText);
+  }
+
+  public static PayloadCodec<byte[]> bytes() {
+    return new SimpleCodec<>("bytes", byte[]::clone, byte[]::clone);
+  }
+
+  private static <T> PayloadCodec<T> none() {
+    return new SimpleCodec<>(
+        NONE,
+        value -> new byte[0],
+        bytes -> {
+          throw new IllegalStateException("A Void result cannot be decoded");
+        });
+  }
+
+  /**
+   * Encodes UTF-8 and rejects unpaired surrogates. Decoding the result to detect them is faster
+   * than using a {@code CharsetEncoder}.
+   */
+  private static byte[] encodeText(String value) throws CharacterCodingException {
+    byte[] bytes = value.getBytes(StandardCharsets.UTF_8);
+    if (!value.equals(new String(bytes, StandardCharsets.UTF_8))) {
+      throw new MalformedInputException(1);
+    }
+    return bytes;
+  }
+
+  private static String decodeText(byte[] bytes) throws CharacterCodingException {
+    String value = new String(bytes, StandardCharsets.UTF_8);
+    if (!Arrays.equals(bytes, value.getBytes(StandardCharsets.UTF_8))) {
+      throw new MalformedInputException(1);
     }
     return value;
   }
 
-  public static PayloadCodec<String> text() {
-    return TextCodec.INSTANCE;
+  private interface Conversion<A, B> {
+    B apply(A input) throws Exception;
   }
 
-  public static PayloadCodec<byte[]> bytes() {
-    return BytesCodec.INSTANCE;
-  }
-
-  public static PayloadCodec<Void> none() {
-    return NoneCodec.INSTANCE;
-  }
-
-  private enum NoneCodec implements PayloadCodec<Void> {
-    INSTANCE;
-
+  private record SimpleCodec<T>(
+      String format, Conversion<T, byte[]> encoder, Conversion<byte[], T> decoder)
+      implements PayloadCodec<T> {
     @Override
-    public String format() {
-      return NONE;
+    public byte[] encode(T value) throws Exception {
+      return encoder.apply(value);
     }
 
     @Override
-    public byte[] encode(Void value) {
-      return new byte[0];
-    }
-
-    @Override
-    public Void decode(byte[] bytes) {
-      throw new IllegalStateException("A Void result cannot be decoded");
-    }
-  }
-
-  private enum TextCodec implements PayloadCodec<String> {
-    INSTANCE;
-
-    @Override
-    public String format() {
-      return "text";
-    }
-
-    /**
-     * Detects malformed input by decoding the result, which is faster than a {@code
-     * CharsetEncoder}.
-     */
-    @Override
-    public byte[] encode(String value) throws CharacterCodingException {
-      byte[] bytes = value.getBytes(StandardCharsets.UTF_8);
-      if (!value.equals(new String(bytes, StandardCharsets.UTF_8))) {
-        throw new MalformedInputException(1);
-      }
-      return bytes;
-    }
-
-    @Override
-    public String decode(byte[] bytes) throws CharacterCodingException {
-      String value = new String(bytes, StandardCharsets.UTF_8);
-      if (!Arrays.equals(bytes, value.getBytes(StandardCharsets.UTF_8))) {
-        throw new MalformedInputException(1);
-      }
-      return value;
-    }
-  }
-
-  private enum BytesCodec implements PayloadCodec<byte[]> {
-    INSTANCE;
-
-    @Override
-    public String format() {
-      return "bytes";
-    }
-
-    @Override
-    public byte[] encode(byte[] value) {
-      return value.clone();
-    }
-
-    @Override
-    public byte[] decode(byte[] bytes) {
-      return bytes.clone();
+    public T decode(byte[] bytes) throws Exception {
+      return decoder.apply(bytes);
     }
   }
 }

@@ -2,9 +2,7 @@ package dev.handofffence.internal.codec;
 
 import java.io.Serial;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.BeanDescription;
 import tools.jackson.databind.JavaType;
@@ -17,14 +15,14 @@ import tools.jackson.databind.type.CollectionType;
 import tools.jackson.databind.type.MapType;
 import tools.jackson.databind.util.StdConverter;
 
-/** Serializes sets and maps in {@link CanonicalOrder}. */
-final class Jackson3Order extends ValueSerializerModifier {
+/** Makes Jackson 3 sort sets and maps with {@link CanonicalOrder} before it writes them. */
+final class Jackson3Sorting extends ValueSerializerModifier {
 
   @Serial private static final long serialVersionUID = 1L;
 
   private final transient CanonicalOrder order;
 
-  Jackson3Order(CanonicalOrder order) {
+  Jackson3Sorting(CanonicalOrder order) {
     this.order = order;
   }
 
@@ -34,12 +32,9 @@ final class Jackson3Order extends ValueSerializerModifier {
       CollectionType type,
       BeanDescription.Supplier description,
       ValueSerializer<?> serializer) {
-    return type.isTypeOrSubTypeOf(Set.class)
-        ? converting(
-            set -> order.of((Set<?>) set),
-            config.getTypeFactory().constructCollectionType(List.class, type.getContentType()),
-            null)
-        : serializer;
+    JavaType list =
+        config.getTypeFactory().constructCollectionType(List.class, type.getContentType());
+    return type.isTypeOrSubTypeOf(Set.class) ? sorting(list, null) : serializer;
   }
 
   @Override
@@ -48,21 +43,17 @@ final class Jackson3Order extends ValueSerializerModifier {
       MapType type,
       BeanDescription.Supplier description,
       ValueSerializer<?> serializer) {
-    return serializer instanceof MapSerializer
-        ? converting(map -> order.of((Map<?, ?>) map), type, serializer)
-        : serializer;
+    return serializer instanceof MapSerializer ? sorting(type, serializer) : serializer;
   }
 
+  /** Returns a serializer that sorts a value and then writes it as the target type. */
   @SuppressWarnings("deprecation") // Jackson 3.0, used by Spring Boot 4.0, lacks the replacement
-  private static ValueSerializer<?> converting(
-      Function<Object, ?> conversion,
-      JavaType targetType,
-      @Nullable ValueSerializer<?> serializer) {
+  private ValueSerializer<?> sorting(JavaType targetType, @Nullable ValueSerializer<?> serializer) {
     StdConverter<Object, Object> converter =
         new StdConverter<>() {
           @Override
           public Object convert(Object value) {
-            return conversion.apply(value);
+            return order.sort(value);
           }
         };
     return new StdDelegatingSerializer(converter, targetType, serializer, null);

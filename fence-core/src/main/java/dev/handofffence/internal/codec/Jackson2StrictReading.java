@@ -22,12 +22,11 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rejects dates and other JDK scalars that do not serialize back to the JSON they were read from.
- *
- * <p>Jackson has no setting for this. Without the check, changing a field from epoch milliseconds
- * to {@code Instant} would silently read stored values as seconds.
+ * Adds two checks to Jackson 2 that detect incompatible changes to a payload class. Beans must have
+ * all their required properties. Dates and other JDK scalars must be in the exact format in which
+ * the codec writes them.
  */
-final class Jackson2Values extends BeanDeserializerModifier {
+final class Jackson2StrictReading extends BeanDeserializerModifier {
 
   @Serial private static final long serialVersionUID = 1L;
 
@@ -36,7 +35,7 @@ final class Jackson2Values extends BeanDeserializerModifier {
   /** Maps each builder class to the class that it builds. */
   private final transient Map<Class<?>, Class<?>> builtTypes = new ConcurrentHashMap<>();
 
-  Jackson2Values(Function<Object, String> json) {
+  Jackson2StrictReading(Function<Object, String> json) {
     this.json = json;
   }
 
@@ -55,35 +54,31 @@ final class Jackson2Values extends BeanDeserializerModifier {
     if (deserializer instanceof BeanDeserializerBase && !description.getBeanClass().isRecord()) {
       Class<?> built =
           builtTypes.getOrDefault(description.getBeanClass(), description.getBeanClass());
-      return new Jackson2Beans(deserializer, built);
+      return new Jackson2RequiredProperties(deserializer, built);
     }
     LogicalType kind = deserializer.logicalType();
-    return kind == LogicalType.DateTime || kind == LogicalType.OtherScalar
-        ? strictIfJdkType(description, deserializer)
+    boolean isScalar = kind == LogicalType.DateTime || kind == LogicalType.OtherScalar;
+    return isScalar && description.getBeanClass().getName().startsWith("java.")
+        ? new ScalarDeserializer(deserializer)
         : deserializer;
   }
 
-  private JsonDeserializer<?> strictIfJdkType(
-      BeanDescription description, JsonDeserializer<?> deserializer) {
-    return description.getBeanClass().getName().startsWith("java.")
-        ? new StrictDeserializer(deserializer, json)
-        : deserializer;
-  }
-
-  private static final class StrictDeserializer extends DelegatingDeserializer {
+  /**
+   * Serializes each value that it reads, and rejects the value if the output differs from the
+   * input. For example, a field may have changed from epoch milliseconds to {@code Instant}.
+   * Jackson alone would silently read the stored number as seconds.
+   */
+  private final class ScalarDeserializer extends DelegatingDeserializer {
 
     @Serial private static final long serialVersionUID = 1L;
 
-    private final transient Function<Object, String> json;
-
-    StrictDeserializer(JsonDeserializer<?> deserializer, Function<Object, String> json) {
+    ScalarDeserializer(JsonDeserializer<?> deserializer) {
       super(deserializer);
-      this.json = json;
     }
 
     @Override
     protected JsonDeserializer<?> newDelegatingInstance(JsonDeserializer<?> deserializer) {
-      return new StrictDeserializer(deserializer, json);
+      return new ScalarDeserializer(deserializer);
     }
 
     /** Skips the check for a property with an explicit {@code JsonFormat}. */
@@ -97,7 +92,7 @@ final class Jackson2Values extends BeanDeserializerModifier {
                   .findPropertyFormat(context.getConfig(), handledType())
                   .equals(JsonFormat.Value.empty())
           ? contextual
-          : ((StrictDeserializer) contextual).getDelegatee();
+          : ((ScalarDeserializer) contextual).getDelegatee();
     }
 
     @Override
@@ -111,7 +106,8 @@ final class Jackson2Values extends BeanDeserializerModifier {
       Object value = super.deserialize(parser, context);
       return json.apply(value).equals(inputJson)
           ? value
-          : context.reportInputMismatch(this, "The value was written by a field of another type");
+          : context.reportInputMismatch(
+              this, "The stored value was serialized from a different type");
     }
   }
 }

@@ -1,15 +1,17 @@
 package dev.handofffence.internal.codec;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import com.fasterxml.jackson.databind.introspect.Annotated;
 import com.fasterxml.jackson.databind.introspect.AnnotatedMember;
 import com.fasterxml.jackson.databind.introspect.AnnotatedParameter;
 import com.fasterxml.jackson.databind.introspect.JacksonAnnotationIntrospector;
 import java.io.Serial;
 
-/** Marks all properties as required, except for {@link OptionalFields}. */
-final class Jackson2Fields extends JacksonAnnotationIntrospector {
+/**
+ * Tells Jackson 2 that every property is required, unless {@link OptionalFields} identifies it as
+ * optional.
+ */
+final class Jackson2Introspector extends JacksonAnnotationIntrospector {
 
   @Serial private static final long serialVersionUID = 1L;
 
@@ -21,13 +23,9 @@ final class Jackson2Fields extends JacksonAnnotationIntrospector {
   @Override
   public JsonInclude.Value findPropertyInclusion(Annotated annotated) {
     JsonInclude.Value declared = super.findPropertyInclusion(annotated);
-    if (!(annotated instanceof AnnotatedMember member)) {
-      return declared;
-    }
-    // An omitted required property could not be read back.
-    return isOptional(member)
-        ? JsonInclude.Value.construct(Include.NON_ABSENT, Include.ALWAYS).withOverrides(declared)
-        : declared.withValueInclusion(Include.ALWAYS);
+    return annotated instanceof AnnotatedMember member
+        ? OptionalFields.inclusion(isOptional(member), declared)
+        : declared;
   }
 
   static boolean isOptional(AnnotatedMember member) {

@@ -1,48 +1,57 @@
 package dev.handofffence.internal.codec;
 
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.databind.DeserializationContext;
+import com.fasterxml.jackson.databind.JsonDeserializer;
+import com.fasterxml.jackson.databind.deser.BeanDeserializerBase;
+import com.fasterxml.jackson.databind.deser.SettableBeanProperty;
+import com.fasterxml.jackson.databind.deser.std.DelegatingDeserializer;
+import com.fasterxml.jackson.databind.introspect.BeanPropertyDefinition;
+import com.fasterxml.jackson.databind.util.TokenBuffer;
+import java.io.IOException;
+import java.io.Serial;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import tools.jackson.core.JsonParser;
-import tools.jackson.core.JsonToken;
-import tools.jackson.databind.DeserializationContext;
-import tools.jackson.databind.ValueDeserializer;
-import tools.jackson.databind.deser.SettableBeanProperty;
-import tools.jackson.databind.deser.bean.BeanDeserializerBase;
-import tools.jackson.databind.deser.std.DelegatingDeserializer;
-import tools.jackson.databind.introspect.BeanPropertyDefinition;
-import tools.jackson.databind.util.TokenBuffer;
 
-/** Enforces required properties for setters, fields and builders. Jackson checks only creators. */
-final class Jackson3Beans extends DelegatingDeserializer {
+/**
+ * Rejects a JSON object that lacks a required property of a bean. Jackson 2 checks this only for
+ * the parameters of constructors and factory methods. This deserializer extends the check to
+ * setters, fields and builders.
+ */
+final class Jackson2RequiredProperties extends DelegatingDeserializer {
+
+  @Serial private static final long serialVersionUID = 1L;
 
   private final Class<?> valueType;
-  private volatile @Nullable List<SettableBeanProperty> required;
+  private transient volatile @Nullable List<SettableBeanProperty> required;
 
-  Jackson3Beans(ValueDeserializer<?> delegate, Class<?> valueType) {
+  Jackson2RequiredProperties(JsonDeserializer<?> delegate, Class<?> valueType) {
     super(delegate);
     this.valueType = valueType;
   }
 
   @Override
-  protected ValueDeserializer<?> newDelegatingInstance(ValueDeserializer<?> delegate) {
-    return new Jackson3Beans(delegate, valueType);
+  protected JsonDeserializer<?> newDelegatingInstance(JsonDeserializer<?> delegate) {
+    return new Jackson2RequiredProperties(delegate, valueType);
   }
 
   @Override
-  public Object deserialize(JsonParser parser, DeserializationContext context) {
+  public Object deserialize(JsonParser parser, DeserializationContext context) throws IOException {
     if (parser.currentToken().isScalarValue() || parser.hasToken(JsonToken.START_ARRAY)) {
       return super.deserialize(parser, context);
     } else if (parser.hasToken(JsonToken.START_OBJECT)) {
       parser.nextToken();
     }
+    // Collect the property names, and buffer the object so that the delegate can still read it.
     Set<String> present = new HashSet<>();
     TokenBuffer buffer = context.bufferForInputBuffering(parser);
     buffer.writeStartObject();
-    for (; parser.hasToken(JsonToken.PROPERTY_NAME); parser.nextToken()) {
+    for (; parser.hasToken(JsonToken.FIELD_NAME); parser.nextToken()) {
       present.add(parser.currentName());
       buffer.copyCurrentStructure(parser);
     }
@@ -58,7 +67,7 @@ final class Jackson3Beans extends DelegatingDeserializer {
             property.getName());
       }
     }
-    return super.deserialize(buffer.asParserOnFirstToken(context), context);
+    return super.deserialize(buffer.asParserOnFirstToken(), context);
   }
 
   private List<SettableBeanProperty> required(DeserializationContext context) {
@@ -67,8 +76,8 @@ final class Jackson3Beans extends DelegatingDeserializer {
       var delegate = (BeanDeserializerBase) getDelegatee();
       var type = context.constructType(valueType);
       properties =
-          context.introspectBeanDescription(type).findProperties().stream()
-              .filter(Jackson3Beans::isRequired)
+          context.getConfig().introspect(type).findProperties().stream()
+              .filter(Jackson2RequiredProperties::isRequired)
               .map(property -> delegate.findProperty(property.getFullName()))
               .filter(Objects::nonNull)
               .toList();
@@ -83,6 +92,6 @@ final class Jackson3Beans extends DelegatingDeserializer {
         && (reference == null || !reference.isBackReference())
         && Stream.of(property.getGetter(), property.getField(), property.getConstructorParameter())
             .filter(Objects::nonNull)
-            .noneMatch(Jackson3Fields::isOptional);
+            .noneMatch(Jackson2Introspector::isOptional);
   }
 }

@@ -21,12 +21,11 @@ import tools.jackson.databind.deser.std.DelegatingDeserializer;
 import tools.jackson.databind.type.LogicalType;
 
 /**
- * Rejects dates and other JDK scalars that do not serialize back to the JSON they were read from.
- *
- * <p>Jackson has no setting for this. Without the check, changing a field from epoch milliseconds
- * to {@code Instant} would silently read stored values as seconds.
+ * Adds two checks to Jackson 3 that detect incompatible changes to a payload class. Beans must have
+ * all their required properties. Dates and other JDK scalars must be in the exact format in which
+ * the codec writes them.
  */
-final class Jackson3Values extends ValueDeserializerModifier {
+final class Jackson3StrictReading extends ValueDeserializerModifier {
 
   @Serial private static final long serialVersionUID = 1L;
 
@@ -35,7 +34,7 @@ final class Jackson3Values extends ValueDeserializerModifier {
   /** Maps each builder class to the class that it builds. */
   private final transient Map<Class<?>, Class<?>> builtTypes = new ConcurrentHashMap<>();
 
-  Jackson3Values(Function<Object, String> json) {
+  Jackson3StrictReading(Function<Object, String> json) {
     this.json = json;
   }
 
@@ -58,7 +57,7 @@ final class Jackson3Values extends ValueDeserializerModifier {
     if (deserializer instanceof BeanDeserializerBase && !description.getBeanClass().isRecord()) {
       Class<?> built =
           builtTypes.getOrDefault(description.getBeanClass(), description.getBeanClass());
-      return new Jackson3Beans(deserializer, built);
+      return new Jackson3RequiredProperties(deserializer, built);
     }
     LogicalType kind = deserializer.logicalType();
     return kind == LogicalType.DateTime || kind == LogicalType.OtherScalar
@@ -66,7 +65,7 @@ final class Jackson3Values extends ValueDeserializerModifier {
         : deserializer;
   }
 
-  /** Needed for {@code Month}, which Jackson 3 would otherwise read from a number. */
+  /** Checks JDK enums too. Otherwise Jackson 3 would accept a number as a {@code Month}. */
   @Override
   public ValueDeserializer<?> modifyEnumDeserializer(
       DeserializationConfig config,
@@ -79,24 +78,24 @@ final class Jackson3Values extends ValueDeserializerModifier {
   private ValueDeserializer<?> strictIfJdkType(
       BeanDescription.Supplier description, ValueDeserializer<?> deserializer) {
     return description.getBeanClass().getName().startsWith("java.")
-        ? new StrictDeserializer(deserializer, json)
+        ? new ScalarDeserializer(deserializer)
         : deserializer;
   }
 
-  private static final class StrictDeserializer extends DelegatingDeserializer {
+  /**
+   * Serializes each value that it reads, and rejects the value if the output differs from the
+   * input. For example, a field may have changed from epoch milliseconds to {@code Instant}.
+   * Jackson alone would silently read the stored number as seconds.
+   */
+  private final class ScalarDeserializer extends DelegatingDeserializer {
 
-    @Serial private static final long serialVersionUID = 1L;
-
-    private final transient Function<Object, String> json;
-
-    StrictDeserializer(ValueDeserializer<?> deserializer, Function<Object, String> json) {
+    ScalarDeserializer(ValueDeserializer<?> deserializer) {
       super(deserializer);
-      this.json = json;
     }
 
     @Override
     protected ValueDeserializer<?> newDelegatingInstance(ValueDeserializer<?> deserializer) {
-      return new StrictDeserializer(deserializer, json);
+      return new ScalarDeserializer(deserializer);
     }
 
     /** Skips the check for a property with an explicit {@code JsonFormat}. */
@@ -109,7 +108,7 @@ final class Jackson3Values extends ValueDeserializerModifier {
                   .findPropertyFormat(context.getConfig(), handledType())
                   .equals(JsonFormat.Value.empty())
           ? contextual
-          : ((StrictDeserializer) contextual).getDelegatee();
+          : ((ScalarDeserializer) contextual).getDelegatee();
     }
 
     @Override
@@ -122,7 +121,8 @@ final class Jackson3Values extends ValueDeserializerModifier {
       Object value = super.deserialize(parser, context);
       return json.apply(value).equals(inputJson)
           ? value
-          : context.reportInputMismatch(this, "The value was written by a field of another type");
+          : context.reportInputMismatch(
+              this, "The stored value was serialized from a different type");
     }
   }
 }

@@ -12,19 +12,17 @@ import com.fasterxml.jackson.databind.type.MapType;
 import com.fasterxml.jackson.databind.util.StdConverter;
 import java.io.Serial;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Serializes sets and maps in {@link CanonicalOrder}. */
-final class Jackson2Order extends BeanSerializerModifier {
+/** Makes Jackson 2 sort sets and maps with {@link CanonicalOrder} before it writes them. */
+final class Jackson2Sorting extends BeanSerializerModifier {
 
   @Serial private static final long serialVersionUID = 1L;
 
   private final transient CanonicalOrder order;
 
-  Jackson2Order(CanonicalOrder order) {
+  Jackson2Sorting(CanonicalOrder order) {
     this.order = order;
   }
 
@@ -34,12 +32,9 @@ final class Jackson2Order extends BeanSerializerModifier {
       CollectionType type,
       BeanDescription description,
       JsonSerializer<?> serializer) {
-    return type.isTypeOrSubTypeOf(Set.class)
-        ? converting(
-            set -> order.of((Set<?>) set),
-            config.getTypeFactory().constructCollectionType(List.class, type.getContentType()),
-            null)
-        : serializer;
+    JavaType list =
+        config.getTypeFactory().constructCollectionType(List.class, type.getContentType());
+    return type.isTypeOrSubTypeOf(Set.class) ? sorting(list, null) : serializer;
   }
 
   @Override
@@ -48,18 +43,16 @@ final class Jackson2Order extends BeanSerializerModifier {
       MapType type,
       BeanDescription description,
       JsonSerializer<?> serializer) {
-    return serializer instanceof MapSerializer
-        ? converting(map -> order.of((Map<?, ?>) map), type, serializer)
-        : serializer;
+    return serializer instanceof MapSerializer ? sorting(type, serializer) : serializer;
   }
 
-  private static JsonSerializer<?> converting(
-      Function<Object, ?> conversion, JavaType targetType, @Nullable JsonSerializer<?> serializer) {
+  /** Returns a serializer that sorts a value and then writes it as the target type. */
+  private JsonSerializer<?> sorting(JavaType targetType, @Nullable JsonSerializer<?> serializer) {
     StdConverter<Object, Object> converter =
         new StdConverter<>() {
           @Override
           public Object convert(Object value) {
-            return conversion.apply(value);
+            return order.sort(value);
           }
         };
     return new StdDelegatingSerializer(converter, targetType, serializer);

@@ -1,52 +1,53 @@
 package dev.handofffence.internal.codec;
 
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.databind.DeserializationContext;
-import com.fasterxml.jackson.databind.JsonDeserializer;
-import com.fasterxml.jackson.databind.deser.BeanDeserializerBase;
-import com.fasterxml.jackson.databind.deser.SettableBeanProperty;
-import com.fasterxml.jackson.databind.deser.std.DelegatingDeserializer;
-import com.fasterxml.jackson.databind.introspect.BeanPropertyDefinition;
-import com.fasterxml.jackson.databind.util.TokenBuffer;
-import java.io.IOException;
-import java.io.Serial;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.databind.DeserializationContext;
+import tools.jackson.databind.ValueDeserializer;
+import tools.jackson.databind.deser.SettableBeanProperty;
+import tools.jackson.databind.deser.bean.BeanDeserializerBase;
+import tools.jackson.databind.deser.std.DelegatingDeserializer;
+import tools.jackson.databind.introspect.BeanPropertyDefinition;
+import tools.jackson.databind.util.TokenBuffer;
 
-/** Enforces required properties for setters, fields and builders. Jackson checks only creators. */
-final class Jackson2Beans extends DelegatingDeserializer {
-
-  @Serial private static final long serialVersionUID = 1L;
+/**
+ * Rejects a JSON object that lacks a required property of a bean. Jackson 3 checks this only for
+ * the parameters of constructors and factory methods. This deserializer extends the check to
+ * setters, fields and builders.
+ */
+final class Jackson3RequiredProperties extends DelegatingDeserializer {
 
   private final Class<?> valueType;
-  private transient volatile @Nullable List<SettableBeanProperty> required;
+  private volatile @Nullable List<SettableBeanProperty> required;
 
-  Jackson2Beans(JsonDeserializer<?> delegate, Class<?> valueType) {
+  Jackson3RequiredProperties(ValueDeserializer<?> delegate, Class<?> valueType) {
     super(delegate);
     this.valueType = valueType;
   }
 
   @Override
-  protected JsonDeserializer<?> newDelegatingInstance(JsonDeserializer<?> delegate) {
-    return new Jackson2Beans(delegate, valueType);
+  protected ValueDeserializer<?> newDelegatingInstance(ValueDeserializer<?> delegate) {
+    return new Jackson3RequiredProperties(delegate, valueType);
   }
 
   @Override
-  public Object deserialize(JsonParser parser, DeserializationContext context) throws IOException {
+  public Object deserialize(JsonParser parser, DeserializationContext context) {
     if (parser.currentToken().isScalarValue() || parser.hasToken(JsonToken.START_ARRAY)) {
       return super.deserialize(parser, context);
     } else if (parser.hasToken(JsonToken.START_OBJECT)) {
       parser.nextToken();
     }
+    // Collect the property names, and buffer the object so that the delegate can still read it.
     Set<String> present = new HashSet<>();
     TokenBuffer buffer = context.bufferForInputBuffering(parser);
     buffer.writeStartObject();
-    for (; parser.hasToken(JsonToken.FIELD_NAME); parser.nextToken()) {
+    for (; parser.hasToken(JsonToken.PROPERTY_NAME); parser.nextToken()) {
       present.add(parser.currentName());
       buffer.copyCurrentStructure(parser);
     }
@@ -62,7 +63,7 @@ final class Jackson2Beans extends DelegatingDeserializer {
             property.getName());
       }
     }
-    return super.deserialize(buffer.asParserOnFirstToken(), context);
+    return super.deserialize(buffer.asParserOnFirstToken(context), context);
   }
 
   private List<SettableBeanProperty> required(DeserializationContext context) {
@@ -71,8 +72,8 @@ final class Jackson2Beans extends DelegatingDeserializer {
       var delegate = (BeanDeserializerBase) getDelegatee();
       var type = context.constructType(valueType);
       properties =
-          context.getConfig().introspect(type).findProperties().stream()
-              .filter(Jackson2Beans::isRequired)
+          context.introspectBeanDescription(type).findProperties().stream()
+              .filter(Jackson3RequiredProperties::isRequired)
               .map(property -> delegate.findProperty(property.getFullName()))
               .filter(Objects::nonNull)
               .toList();
@@ -87,6 +88,6 @@ final class Jackson2Beans extends DelegatingDeserializer {
         && (reference == null || !reference.isBackReference())
         && Stream.of(property.getGetter(), property.getField(), property.getConstructorParameter())
             .filter(Objects::nonNull)
-            .noneMatch(Jackson2Fields::isOptional);
+            .noneMatch(Jackson3Introspector::isOptional);
   }
 }

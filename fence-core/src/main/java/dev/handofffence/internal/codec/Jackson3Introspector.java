@@ -1,7 +1,6 @@
 package dev.handofffence.internal.codec;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import java.io.Serial;
 import tools.jackson.databind.cfg.MapperConfig;
 import tools.jackson.databind.introspect.Annotated;
@@ -9,8 +8,11 @@ import tools.jackson.databind.introspect.AnnotatedMember;
 import tools.jackson.databind.introspect.AnnotatedParameter;
 import tools.jackson.databind.introspect.JacksonAnnotationIntrospector;
 
-/** Marks all properties as required, except for {@link OptionalFields}. */
-final class Jackson3Fields extends JacksonAnnotationIntrospector {
+/**
+ * Tells Jackson 3 that every property is required, unless {@link OptionalFields} identifies it as
+ * optional.
+ */
+final class Jackson3Introspector extends JacksonAnnotationIntrospector {
 
   @Serial private static final long serialVersionUID = 1L;
 
@@ -22,13 +24,9 @@ final class Jackson3Fields extends JacksonAnnotationIntrospector {
   @Override
   public JsonInclude.Value findPropertyInclusion(MapperConfig<?> config, Annotated annotated) {
     JsonInclude.Value declared = super.findPropertyInclusion(config, annotated);
-    if (!(annotated instanceof AnnotatedMember member)) {
-      return declared;
-    }
-    // An omitted required property could not be read back.
-    return isOptional(member)
-        ? JsonInclude.Value.construct(Include.NON_ABSENT, Include.ALWAYS).withOverrides(declared)
-        : declared.withValueInclusion(Include.ALWAYS);
+    return annotated instanceof AnnotatedMember member
+        ? OptionalFields.inclusion(isOptional(member), declared)
+        : declared;
   }
 
   static boolean isOptional(AnnotatedMember member) {
