@@ -19,7 +19,7 @@ public enum WorkState {
 
   /**
    * Returns whether the job has finished. Workers do not run a finished job again, but an operator
-   * can retry a failed job, which makes it {@code READY}.
+   * can retry a failed or canceled job, which makes it {@code READY}.
    *
    * @return true for {@code SUCCEEDED}, {@code FAILED} and {@code CANCELED}
    */

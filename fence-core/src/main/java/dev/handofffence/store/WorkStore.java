@@ -60,6 +60,7 @@ public interface WorkStore {
    *     is too new for this library
    * @throws org.jooq.exception.DataAccessException if a role does not exist or could bypass
    *     row-level security; no privileges are changed
+   * @throws IllegalStateException if Flyway is not on the class path
    */
   WorkStore deploy();
 

@@ -223,7 +223,7 @@ class CancellationPointsTest extends HandoffFixture {
       caller.commit();
       canceled += prepared ? 0 : 1;
     }
-    assertThat(canceled).as("rounds that were cancelled, seed %s", seed).isBetween(1, 199);
+    assertThat(canceled).as("rounds that were canceled, seed %s", seed).isBetween(1, 199);
   }
 
   /** The callback's duration is similar to the cancellation delay, so that they race. */

@@ -180,7 +180,7 @@ class HandoffOutcomeTest extends HandoffFixture {
 
   @Test
   void callbackThrowsAfterCancellation_isAddedAsSuppressedException() throws Exception {
-    mark(caller.connection(), "cancelled, thrown");
+    mark(caller.connection(), "canceled, thrown");
     CancellationSource source = new CancellationSource();
     IOException thrown = new IOException("gave up");
 
@@ -188,7 +188,7 @@ class HandoffOutcomeTest extends HandoffFixture {
             () ->
                 callFence(
                     (tx, token) -> {
-                      record(tx, "cancelled, thrown");
+                      record(tx, "canceled, thrown");
                       source.cancel();
                       throw thrown;
                     },
@@ -196,7 +196,7 @@ class HandoffOutcomeTest extends HandoffFixture {
         .isInstanceOf(CancellationException.class)
         .hasSuppressedException(thrown);
     assertNothingLocked();
-    assertOnlyMarkerCommits("cancelled, thrown");
+    assertOnlyMarkerCommits("canceled, thrown");
   }
 
   @Test

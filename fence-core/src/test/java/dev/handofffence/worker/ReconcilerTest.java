@@ -308,10 +308,10 @@ class ReconcilerTest {
     WorkContract<String, String> contract = newContract();
     Worker.Builder builder = newWorker(contract, (work, token) -> Evidence.applied(null));
     ambiguousJob(builder, contract);
-    CancellationSource cancelled = new CancellationSource();
-    cancelled.cancel();
+    CancellationSource canceled = new CancellationSource();
+    canceled.cancel();
 
-    RunResult result = builder.runOnce(100, Duration.ofMinutes(5), cancelled.token());
+    RunResult result = builder.runOnce(100, Duration.ofMinutes(5), canceled.token());
 
     assertThat(result.reconcilerCalls()).isZero();
   }

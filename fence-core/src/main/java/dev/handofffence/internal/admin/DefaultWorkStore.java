@@ -33,14 +33,23 @@ public final class DefaultWorkStore implements WorkStore {
   @Override
   public WorkStore deploy() {
     MigrationHistorySql.find(dataSource)
-        .ifPresentOrElse(
-            history -> Migration.run(dataSource, history),
-            () -> SchemaInspection.of(dataSource).requireUsable());
+        .ifPresentOrElse(this::migrate, () -> SchemaInspection.of(dataSource).requireUsable());
     CitusSql.configure(dataSource);
     roles
         .or(() -> RoleGrantsSql.currentRoles(dataSource))
         .ifPresent(names -> RoleGrantsSql.grant(dataSource, names));
     return this;
+  }
+
+  /** Applies the migrations. Without Flyway, the JVM cannot even load {@link Migration}. */
+  private void migrate(MigrationHistorySql history) {
+    try {
+      Migration.run(dataSource, history);
+    } catch (NoClassDefFoundError e) {
+      throw new IllegalStateException(
+          "deploy() needs Flyway: add org.flywaydb:flyway-database-postgresql to the application",
+          e);
+    }
   }
 
   @Override

@@ -28,10 +28,6 @@ final class Migration {
           .outOfOrder(!history.equals(MigrationHistorySql.DEFAULT))
           .load()
           .migrate();
-    } catch (NoClassDefFoundError e) {
-      throw new IllegalStateException(
-          "deploy() needs Flyway: add org.flywaydb:flyway-database-postgresql to the application",
-          e);
     } catch (FlywayException e) {
       for (Throwable cause = e; cause != null; cause = cause.getCause()) {
         if (cause instanceof SQLException sql) {

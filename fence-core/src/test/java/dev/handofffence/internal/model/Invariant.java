@@ -15,7 +15,7 @@ enum Invariant {
   FAILED_OR_CANCELED_HAS_NO_EFFECT("a failed or canceled job has an effect"),
   SUCCEEDED_WITH_EFFECT("a succeeded job does not have exactly one effect and one applied permit"),
   EVIDENCE_IS_KEPT("a reported success or pending outcome was discarded"),
-  NO_HANDOFF_AFTER_EVIDENCE("a handoff although the store was told of an effect"),
+  NO_HANDOFF_AFTER_EVIDENCE("a handoff after evidence of an effect was recorded"),
   CONTRADICTION_IS_REPORTED("contradictory evidence without a conflict"),
   CONFLICT_IS_REAL("a conflict although nobody made a mistake"),
   AMBIGUITY_HAS_A_CAUSE("a claim that cannot have sent made the job ambiguous"),
