@@ -83,14 +83,14 @@ final class BulkActionPage {
         criteria.isEmpty() ? Html.EMPTY : Html.of("<button>Preview all matches</button>"));
   }
 
-  /** Returns the text that the token of the preview form signs. See {@link FormTokens}. */
+  /** Returns the text that the CSRF token of the preview form signs. See {@link FormTokens}. */
   private String subject() {
     return "preview " + criteria.query();
   }
 
   /**
-   * Returns the text that the token of the confirmation form signs, so that it confirms only the
-   * previewed action and jobs.
+   * Returns the text that the CSRF token of the confirmation form signs, so that it confirms only
+   * the previewed action and jobs.
    */
   private String subject(Action action, String jobs) {
     return "confirm " + criteria.query() + " " + action.value() + " " + runAt + " " + jobs;

@@ -53,7 +53,9 @@ final class ConflictSection {
             Html.button("acknowledge", "Acknowledge")));
   }
 
-  /** Returns the text that the form's token signs, so that it is valid only for this conflict. */
+  /**
+   * Returns the text that the form's CSRF token signs, so that it is valid only for this conflict.
+   */
   private static String subject(WorkConflict conflict) {
     return subject(conflict.work().workId(), conflict.number());
   }

@@ -12,7 +12,7 @@ final class FailingCallsPage {
 
   private static final int LIMIT = 100;
 
-  /** The prefix of the text that the form's token signs. See {@link FormTokens}. */
+  /** The prefix of the text that the form's CSRF token signs. See {@link FormTokens}. */
   private static final String SUBJECT = "calls ";
 
   private final PageContext context;

@@ -7,7 +7,7 @@ import java.util.List;
 /** The part of the Store page that lists failovers and restores, with forms to acknowledge them. */
 final class FailoverSection {
 
-  /** The prefix of the text that the form's token signs. See {@link FormTokens}. */
+  /** The prefix of the text that the form's CSRF token signs. See {@link FormTokens}. */
   private static final String SUBJECT = "failover ";
 
   private final PageContext context;

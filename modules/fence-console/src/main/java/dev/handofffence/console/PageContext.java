@@ -58,7 +58,7 @@ record PageContext(
   }
 
   /**
-   * Runs the handler if the submitted token is valid for the subject. Otherwise responds with
+   * Runs the handler if the submitted CSRF token is valid for the subject. Otherwise responds with
    * status 403.
    */
   ConsoleResponse ifSigned(String subject, Supplier<ConsoleResponse> handler) {

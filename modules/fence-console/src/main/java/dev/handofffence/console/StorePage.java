@@ -99,8 +99,8 @@ final class StorePage {
   }
 
   /**
-   * Returns the text that the token of the release form signs. It includes the epoch, so that an
-   * old form cannot release the jobs of a later rotation.
+   * Returns the text that the CSRF token of the release form signs. It includes the epoch, so that
+   * an old form cannot release the jobs of a later rotation.
    */
   private String releaseSubject() {
     return "release " + context.store().epoch().orElseThrow();

@@ -243,8 +243,8 @@ final class WorkPage {
   }
 
   /**
-   * Returns the text that the form's token signs, so that it is valid only for this revision of the
-   * job.
+   * Returns the text that the form's CSRF token signs, so that it is valid only for this revision
+   * of the job.
    */
   private static String subject(String work, String revision) {
     return "work " + work + " " + revision;

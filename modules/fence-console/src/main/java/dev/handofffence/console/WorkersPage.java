@@ -92,7 +92,9 @@ final class WorkersPage {
         worker.displayName());
   }
 
-  /** Returns the text that the form's token signs, so that it is valid only for this worker. */
+  /**
+   * Returns the text that the form's CSRF token signs, so that it is valid only for this worker.
+   */
   private static String subject(String worker) {
     return "worker " + worker;
   }
