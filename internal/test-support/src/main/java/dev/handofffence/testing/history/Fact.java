@@ -8,7 +8,13 @@ import java.util.Objects;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** An observation about a job. The server and all processes share one machine's clock. */
+/**
+ * Something that is known about a job, either from the test's own observations or from the
+ * database. {@link HistoryChecker} collects these facts and checks them against each {@link Rule}.
+ *
+ * <p>The times of all facts are comparable, because PostgreSQL and the test processes run on one
+ * machine. A component named {@code generation} is a lease generation.
+ */
 sealed interface Fact {
 
   /** The time of the observation. */
@@ -16,11 +22,11 @@ sealed interface Fact {
 
   // Observed by the provider and the application; unaffected by crashes and restores
 
-  /** An enqueue request was acknowledged with the given job id. */
+  /** An enqueue call returned the job ID {@code work} to the application. */
   record Enqueued(Instant at, UUID work, String key, Duration delay, @Nullable Instant deadline)
       implements Fact {}
 
-  /** A cancellation was acknowledged. */
+  /** The store reported to the test that the job was canceled. */
   record Canceled(Instant at) implements Fact {}
 
   /**
@@ -30,7 +36,10 @@ sealed interface Fact {
    */
   record Invocation(Instant at, UUID worker, int attempt, boolean hasPermit) implements Fact {
 
-    /** Returns whether the other invocation has the same worker and attempt and is not later. */
+    /**
+     * Returns whether this invocation has the same worker and attempt number as {@code other}, and
+     * started at the same time or later.
+     */
     boolean isNotBefore(Invocation other) {
       return other.worker.equals(worker) && other.attempt == attempt && !other.at.isAfter(at);
     }
@@ -47,6 +56,7 @@ sealed interface Fact {
       Instant at, UUID worker, int attempt, UUID key, boolean responseSent, Instant startedAt)
       implements Fact {
 
+    /** Returns whether the handoff belongs to the same attempt and committed before this effect. */
     boolean isAllowedBy(Handoff handoff) {
       return handoff.worker.equals(worker) && handoff.attempt == attempt && !handoff.at.isAfter(at);
     }
@@ -55,7 +65,7 @@ sealed interface Fact {
   /** An operator wrongly resolved the job as not applied. */
   record WrongResolution(Instant at) implements Fact {}
 
-  /** The application keeps no ledger, so its handoffs, effects and callbacks are unknown. */
+  /** The test keeps no ledger, so the checker has only the store's own records to work with. */
   record NoLedger(Instant at) implements Fact {}
 
   /** A reconciler was called. */
@@ -114,9 +124,11 @@ sealed interface Fact {
   /**
    * A {@code permit} row.
    *
-   * @param epoch the older of the permit's and its worker's epochs
-   * @param worker null if the permit was created from evidence
-   * @param settledAt the time of the last state change
+   * @param at when the permit was granted
+   * @param epoch the permit's epoch, or its worker's epoch if that is older
+   * @param worker the worker that claimed the job; null if the store created the permit to record
+   *     evidence of an effect
+   * @param settledAt the time of the last state change; null while the permit is admitted
    */
   record Permit(
       Instant at,
@@ -153,21 +165,37 @@ sealed interface Fact {
   }
 
   /**
-   * A {@code work_event} row.
+   * A {@code work_event} row, which is an entry in the job's history.
    *
+   * @param event the type of the entry, such as {@code suspended}, or the name of a command, such
+   *     as {@code retry}
+   * @param actor who issued the command or reported the outcome; otherwise null
    * @param code for a command, the resulting state or suspension reason
-   * @param actor the operator or reconciler; null for a worker's event
    */
   record Event(
       Instant at, String event, int generation, @Nullable String actor, @Nullable String code)
-      implements Fact {}
+      implements Fact {
+
+    /** Returns whether this event left the job in the given state. */
+    boolean resultedIn(String state) {
+      return state.equals(code);
+    }
+
+    /** Returns whether the event occurred in the given interval, including both ends. */
+    boolean isBetween(Instant from, Instant until) {
+      return !at.isBefore(from) && !at.isAfter(until);
+    }
+  }
 
   /**
-   * An {@code outcome} row.
+   * An {@code outcome} row, which holds a report from a webhook, a stale claim or a reconciler.
    *
-   * @param generation the claim that it concerns, or 0 if that is unknown
+   * @param kind {@code applied}, {@code rejected} or {@code pending}
+   * @param generation the lease generation of the attempt that the report concerns, or 0 if unknown
+   * @param reference the provider's ID for the operation, if known
    */
-  record Evidence(Instant at, String kind, int generation) implements Fact {
+  record Evidence(Instant at, String kind, int generation, @Nullable String reference)
+      implements Fact {
     boolean is(String expected) {
       return kind.equals(expected);
     }
@@ -189,9 +217,11 @@ sealed interface Fact {
   record Paused(Instant at) implements Fact {}
 
   /**
-   * The use of a provider's limit when one of the job's permits was granted.
+   * How much of a provider's limit was in use when one of the job's permits was granted.
    *
    * @param limit {@code concurrency} or {@code rate}
+   * @param used the number of permits that counted toward the limit, including the new one
+   * @param allowed the configured maximum
    */
   record Usage(Instant at, String limit, boolean isPerScope, int used, int allowed)
       implements Fact {
@@ -220,7 +250,7 @@ sealed interface Fact {
   /** An epoch was activated. */
   record EpochActivated(Instant at, int epoch) implements Fact {}
 
-  // Components
+  // Values that are part of the facts above
 
   /**
    * The lease in a {@code dispatch} row.
@@ -262,6 +292,7 @@ sealed interface Fact {
       return safety.equals("idempotent") || safety.equals("provider_keyed");
     }
 
+    /** Returns the minimum time between a suspension and the first reconciler call. */
     Duration reconciliationDelay() {
       return lease.compareTo(retryInitial) < 0 ? retryInitial : lease;
     }

@@ -16,11 +16,12 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds forbidden effects and jobs that can no longer finish.
+ * Checks, at the end of a test, that every job in a store followed {@code docs/protocol.md}. For
+ * example, it finds duplicate effects and jobs that can no longer finish.
  *
- * <p>Each {@link Rule} compares the provider's records, the application's ledger and the store for
- * one job at a time. The rules assume that provider limits and schedule times stay constant during
- * the test.
+ * <p>The checker collects {@linkplain Fact facts} from the store, the application's ledger and the
+ * test's {@link Observations}. It then applies each {@link Rule} to one job at a time. The rules
+ * assume that the test changes neither provider limits nor the timing of schedules.
  */
 public final class HistoryChecker {
 
@@ -72,6 +73,7 @@ public final class HistoryChecker {
     return checker;
   }
 
+  /** Adds a fact to one job's history, or to the history of every job if {@code work} is null. */
   private void add(@Nullable UUID work, Fact fact) {
     (work == null ? storeFacts : jobs.computeIfAbsent(work, any -> new ArrayList<>())).add(fact);
   }
@@ -88,7 +90,10 @@ public final class HistoryChecker {
         .toList();
   }
 
-  /** Adds earlier results for the same key to a job's history, to detect duplicate jobs. */
+  /**
+   * Finds enqueue calls that had the same key but returned different job IDs. The first call is
+   * added to the history of the later job, where {@link Rule#KEY_IDENTIFIES_ONE_JOB} reports it.
+   */
   private void linkResultsWithSameKey() {
     Map<String, Enqueued> first = new HashMap<>();
     jobs.values().stream()

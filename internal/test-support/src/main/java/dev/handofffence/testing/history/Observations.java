@@ -16,8 +16,11 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records provider effects and acknowledged results in memory, where server crashes, rollbacks and
- * restores cannot affect them. Thread-safe.
+ * Collects what a test observes outside the database, such as the provider's effects and the
+ * results of enqueue calls. {@link HistoryChecker} compares these observations with the store.
+ *
+ * <p>The observations are kept in the test's memory, so they survive server crashes, rollbacks and
+ * restores. This class is thread-safe.
  */
 public final class Observations {
 
@@ -32,7 +35,7 @@ public final class Observations {
   /**
    * Records an acknowledged enqueue request.
    *
-   * @param key the job's identity
+   * @param key a string that identifies the request; repeated requests must use the same string
    * @param work the returned job id
    * @param delay the requested delay
    * @param deadline the requested deadline

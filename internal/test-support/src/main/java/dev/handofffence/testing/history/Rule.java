@@ -27,16 +27,20 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The protocol's guarantees for each job. Every rule quotes {@code docs/protocol.md}.
+ * The rules that {@link HistoryChecker} applies to each job.
  *
- * <p>A rule returns the facts that violate it, except those that an operator command, a restore or
- * a later update can explain.
+ * <p>A constant's argument is an excerpt from {@code docs/protocol.md}; search for it there to read
+ * the full rule. Each constant returns the {@linkplain Fact facts} that violate its rule. It omits
+ * facts that have a legitimate explanation, such as an operator's retry or a restore.
  */
 public enum Rule {
 
   // Section 1: terminology
 
-  /** An orphaned dispatch row has no payload or contract and never finishes. */
+  /**
+   * Detects a dispatch row without a {@code work} row. Such a job has no payload and can never
+   * finish.
+   */
   DISPATCH_ROW_HAS_A_JOB("A job has a scope, a contract, a key, a payload and a state.") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
@@ -44,6 +48,7 @@ public enum Rule {
     }
   },
 
+  /** Detects attempts of one job that sent different provider keys. */
   PROVIDER_KEY_NEVER_CHANGES("It never changes.") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
@@ -54,6 +59,7 @@ public enum Rule {
     }
   },
 
+  /** Detects a failed or canceled job that still has a dispatch row. */
   FINISHED_JOB_HAS_NO_DISPATCH_ROW("It exists until the job finishes.") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
@@ -62,7 +68,8 @@ public enum Rule {
   },
 
   /**
-   * Without the {@code ambiguous} flag, the job could finish as failed despite a possible effect.
+   * Detects a job that has an unresolved permit but is not marked as ambiguous. Such a job could
+   * later fail although it may have had an effect.
    */
   UNRESOLVED_PERMIT_IS_AMBIGUOUS("A job is ambiguous if it has an `unresolved` permit") {
     @Override
@@ -74,6 +81,7 @@ public enum Rule {
 
   // Section 2: states
 
+  /** Detects a failed or canceled job that had, or may have had, an effect. */
   AMBIGUOUS_JOB_NEVER_FAILS("An ambiguous job never finishes as `failed` or `canceled`.") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
@@ -84,7 +92,10 @@ public enum Rule {
     }
   },
 
-  /** A job with no dispatch row, final state or applied permit is lost. */
+  /**
+   * Detects a wrong number of applied permits. A succeeded job must have one, and any other job
+   * must have none.
+   */
   SUCCESS_HAS_ONE_APPLIED_PERMIT("A succeeded job has exactly one `applied` permit.") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
@@ -95,7 +106,10 @@ public enum Rule {
     }
   },
 
-  /** Detects unrecovered leases, unclaimed due jobs and unresolvable jobs. */
+  /**
+   * Detects a job that is still unfinished after workers and operators had enough time to finish
+   * it.
+   */
   EVERY_JOB_FINISHES("while it has a dispatch row, and then `succeeded`, `failed` or `canceled`") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
@@ -105,7 +119,7 @@ public enum Rule {
 
   // Section 3: time, locks and commits
 
-  /** Runtimes hold the epoch's lock until they commit, so a rotation waits for them. */
+  /** Detects a claim or handoff that committed after its epoch had been rotated. */
   OLD_EPOCH_NEVER_COMMITS("No transaction of the old epoch commits after the rotation") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
@@ -134,6 +148,10 @@ public enum Rule {
     }
   },
 
+  /**
+   * Detects an enqueue or cancellation that was confirmed to the caller but is missing from the
+   * store.
+   */
   ACKNOWLEDGED_WRITE_IS_DURABLE("An operation is flushed to disk before it is acknowledged.") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
@@ -141,7 +159,7 @@ public enum Rule {
               work.enqueueResults().filter(observed -> !work.has(Work.class)),
               work.all(Canceled.class)
                   .filter(observed -> work.all(Finished.class).noneMatch(Finished::isCanceled))
-                  .filter(observed -> !work.hasCommandBetween(observed.at(), Instant.MAX)))
+                  .filter(observed -> !work.isRetriedSince(observed.at())))
           .filter(observed -> !work.mayBeLostInRestore(observed.at(), observed.at()));
     }
   },
@@ -158,6 +176,7 @@ public enum Rule {
     }
   },
 
+  /** Detects an enqueue, claim or handoff after the job's scope was disabled. */
   DISABLED_SCOPE_IS_INACTIVE(
       "In a disabled scope, no job is enqueued, no attempt starts and no handoff commits.") {
     @Override
@@ -174,6 +193,7 @@ public enum Rule {
     }
   },
 
+  /** Detects a claim before the job's due time or after its deadline. */
   CLAIMED_ONLY_WHEN_DUE("is due, and has passed neither its deadline nor its idempotency window") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
@@ -183,7 +203,7 @@ public enum Rule {
               permit ->
                   work.isPastDeadline(permit.at())
                       || (permit.at().isBefore(work.earliestDueTime(permit.attempt()))
-                          && !work.hasCommandBetween(Instant.MIN, permit.at())));
+                          && !work.isMadeReadyBetween(Instant.MIN, permit.at())));
     }
   },
 
@@ -215,6 +235,7 @@ public enum Rule {
     }
   },
 
+  /** Detects an executor that ran, or caused an effect, without a committed permit. */
   NO_PERMIT_NO_EFFECT("The executor runs only after the commit of its permit is confirmed.") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
@@ -230,6 +251,7 @@ public enum Rule {
     }
   },
 
+  /** Detects a worker that invoked the executor more often than it was granted a permit. */
   ONE_INVOCATION_PER_PERMIT("A permit admits one invocation.") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
@@ -256,6 +278,10 @@ public enum Rule {
     }
   },
 
+  /**
+   * Detects a lease that ends too late. A lease may end exactly at the deadline, so the rule
+   * subtracts one microsecond, the precision of a PostgreSQL timestamp.
+   */
   LEASE_IS_BOUNDED("A lease never extends beyond the attempt timeout or the deadline.") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
@@ -270,7 +296,10 @@ public enum Rule {
     }
   },
 
-  /** Detects a success with neither a provider response for its claim nor a resolution. */
+  /**
+   * Detects an applied permit that no effect justifies. The provider must have applied an effect,
+   * and either the permit's own attempt or a command must have reported it.
+   */
   SUCCESS_MATCHES_ITS_CLAIM(
       "Recording an outcome requires the exact claim, checked on the locked row.") {
     @Override
@@ -285,10 +314,14 @@ public enum Rule {
                           effect ->
                               (effect.responseSent()
                                       && permit.belongsTo(effect.worker(), effect.attempt()))
-                                  || work.hasCommandBetween(permit.at(), Instant.MAX)));
+                                  || work.hasSucceededByCommandSince(permit.at())));
     }
   },
 
+  /**
+   * Detects evidence of a success that the store ignored. A leased job is exempt, because it
+   * succeeds only when its lease ends.
+   */
   SUCCESS_IS_NEVER_DISCARDED("A reported success finishes the job or is recorded as a conflict.") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
@@ -298,6 +331,7 @@ public enum Rule {
     }
   },
 
+  /** Detects a pending job that was claimed again before it was resolved or rejected. */
   PENDING_JOB_IS_NOT_RESENT("A timeout never fails or resends the job.") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
@@ -306,7 +340,8 @@ public enum Rule {
               pending ->
                   work.all(Permit.class)
                       .filter(permit -> permit.at().isAfter(pending.at()))
-                      .filter(permit -> !work.hasCommandBetween(pending.at(), permit.at())));
+                      .filter(
+                          permit -> !work.isResolvedOrRejectedBetween(pending.at(), permit.at())));
     }
   },
 
@@ -328,6 +363,7 @@ public enum Rule {
     }
   },
 
+  /** Detects a claim before the requested start time, unless a command changed that time. */
   START_TIME_IS_KEPT("No attempt starts before the start time.") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
@@ -338,7 +374,10 @@ public enum Rule {
     }
   },
 
-  /** Detects both an overlooked handoff and needless ambiguity. */
+  /**
+   * Detects a lost lease whose permit was settled wrongly: as {@code no_effect} although the
+   * attempt may have called the provider, or as {@code unresolved} although it cannot have.
+   */
   RECOVERY_FOLLOWS_THE_HANDOFF_RECORD("A lost claim without a handoff record had no effect.") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
@@ -351,6 +390,7 @@ public enum Rule {
     }
   },
 
+  /** Detects a job that was enqueued shortly after a failover but was not marked as ambiguous. */
   REPEATED_ENQUEUE_IS_AMBIGUOUS(
       "a job that is enqueued during the following replay period starts as ambiguous") {
     @Override
@@ -362,6 +402,7 @@ public enum Rule {
     }
   },
 
+  /** Detects a claim during a pause. */
   PAUSED_JOB_IS_NOT_CLAIMED(
       "No permit is therefore granted for a paused provider, contract or scope") {
     @Override
@@ -373,6 +414,7 @@ public enum Rule {
     }
   },
 
+  /** Detects a claim that exceeded the provider's concurrency limit. */
   CONCURRENCY_IS_LIMITED("At most N jobs of the active epoch are then `leased`") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
@@ -380,6 +422,7 @@ public enum Rule {
     }
   },
 
+  /** Detects a claim that exceeded the provider's rate limit. */
   RATE_IS_LIMITED("No interval of that length then contains more than N permits.") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
@@ -403,6 +446,7 @@ public enum Rule {
 
   // Section 5: attempt outcomes
 
+  /** Detects an ambiguous job that was claimed again although its effect is unsafe to repeat. */
   AMBIGUOUS_EFFECT_IS_NOT_REPEATED(
       "Suspended as `reconciliation_required` until the reconciler or an operator resolves it") {
     @Override
@@ -414,6 +458,7 @@ public enum Rule {
     }
   },
 
+  /** Detects a retry that could reach the provider after it has forgotten the provider key. */
   REPEAT_FITS_THE_WINDOW(
       "An ambiguous job is repeated only if the whole attempt fits into its idempotency window.") {
     @Override
@@ -424,6 +469,7 @@ public enum Rule {
     }
   },
 
+  /** Detects a second effect of a job that is unsafe to repeat. */
   NO_SECOND_EFFECT(
       "The evidence must show that the effect has not happened and can no longer happen.") {
     @Override
@@ -432,6 +478,7 @@ public enum Rule {
     }
   },
 
+  /** Detects an attempt beyond the maximum of the retry policy. */
   ATTEMPTS_ARE_LIMITED("At least one attempt remains.") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
@@ -443,14 +490,18 @@ public enum Rule {
     }
   },
 
-  /** Commands skip the delay, and a late outcome overwrites the original settlement time. */
+  /**
+   * Detects a retry that started before its retry delay had elapsed. A command may skip the delay.
+   * Attempts with a late outcome are not checked, because that outcome changes the time from which
+   * this rule measures the delay.
+   */
   RETRY_WAITS("The retry delay after attempt n is min(maxDelay, initialDelay × 2^(n-1)).") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
       return work.consecutiveClaims()
           .filter(pair -> pair.next().attempt() > pair.first().attempt())
           .filter(pair -> work.isPremature(pair))
-          .filter(pair -> !work.hasCommandBetween(pair.first().at(), pair.next().at()))
+          .filter(pair -> !work.isMadeReadyBetween(pair.first().at(), pair.next().at()))
           .filter(pair -> !work.isReportedLate(pair.first()))
           .map(ConsecutiveClaims::next);
     }
@@ -468,6 +519,10 @@ public enum Rule {
     }
   },
 
+  /**
+   * Detects a job whose number of handoff records differs from its number of handoffs in the
+   * application's ledger.
+   */
   HANDOFF_IS_RECORDED("It commits or rolls back with the callback's writes.") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
@@ -483,6 +538,10 @@ public enum Rule {
 
   // Section 7: operator commands and reconciliation
 
+  /**
+   * Detects a handoff after the store knew of a success. If the job is unsafe to repeat, a pending
+   * operation also forbids the handoff.
+   */
   EVIDENCE_REFUSES_HANDOFFS("If the job is leased, further handoffs are refused (DUR140)") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
@@ -494,6 +553,10 @@ public enum Rule {
     }
   },
 
+  /**
+   * Detects an unfinished job that is not marked as ambiguous although the provider has accepted
+   * its request.
+   */
   EVIDENCE_KEEPS_AMBIGUITY("Jobs with evidence of an accepted request") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
@@ -502,6 +565,7 @@ public enum Rule {
     }
   },
 
+  /** Detects evidence that contradicts the job's record but was not reported as a conflict. */
   CONTRADICTION_IS_A_CONFLICT("An outcome is a conflict if it reports") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
@@ -511,8 +575,8 @@ public enum Rule {
   },
 
   /**
-   * Detects a conflict that was reported without a cause. Assumes that the provider honors the
-   * contract's safety.
+   * Detects a conflict that was reported without a cause. The rule assumes that the provider
+   * behaves as the contract declares, for example that it deduplicates keyed requests.
    */
   CONFLICT_HAS_A_CAUSE("an applied or pending operation for a failed or canceled job") {
     @Override
@@ -526,8 +590,11 @@ public enum Rule {
     }
   },
 
+  /**
+   * Detects a reconciler that was called too early, or for a job that only an operator may resolve.
+   */
   RECONCILER_WAITS(
-      "only after the retry delay plus one lease duration, and never for `MANUAL_RESOLUTION`") {
+      "only after the initial retry delay or the lease duration, whichever is longer, and never for `MANUAL_RESOLUTION`") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
       return work.all(Reconciliation.class).filter(work::isPremature);

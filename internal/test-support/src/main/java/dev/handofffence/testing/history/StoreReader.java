@@ -28,11 +28,13 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads facts from the schema {@code durable} and from the application's handoff and completion
- * tables. Requires a superuser. Handoffs use the commit timestamp if the server tracks it.
+ * Converts database rows to {@linkplain Fact facts} for {@link HistoryChecker}. It reads the {@code
+ * durable} schema and the test application's ledger in the {@code app} schema. The connection must
+ * be a superuser's, so that row-level security hides nothing.
  */
 final class StoreReader {
 
+  /** Selects the contracts, with all durations in microseconds. */
   private static final String CONTRACTS =
       """
       SELECT contract_key, provider_safety, max_attempts, attempt_offsets, notify_on_completion, retry_jitter,
@@ -43,6 +45,11 @@ final class StoreReader {
              extract(epoch FROM attempt_timeout) * 1000000 AS attempt_timeout
       FROM durable.contract
       """;
+
+  /**
+   * Selects the permits. Each gets its worker's epoch if that is older than its own, which exposes
+   * a worker that kept claiming after a rotation.
+   */
   private static final String PERMITS =
       """
       SELECT p.*, least(p.epoch_no, e.epoch_no) AS oldest_epoch
@@ -50,15 +57,24 @@ final class StoreReader {
       LEFT JOIN durable.worker w ON w.worker_id = p.lease_owner
       LEFT JOIN durable.epoch e ON e.epoch = w.epoch
       """;
+
   private static final String HANDOFFS =
       "SELECT work_id, worker_id, attempt, committed_at FROM app.handoff";
 
+  /**
+   * Selects the permits of lost leases, with the state that recovery gave them before any evidence
+   * arrived.
+   */
   private static final String RECOVERIES =
       """
       SELECT *, coalesce(reported_state, state) AS recovered_as FROM durable.permit
       WHERE code IN ('lease_expired', 'lease_expired_before_handoff')
       """;
 
+  /**
+   * Joins each job to the pauses that apply to it. In a pause, 0 and the empty string are
+   * wildcards.
+   */
   private static final String PAUSES =
       """
       SELECT w.work_id, p.paused_at
@@ -67,7 +83,13 @@ final class StoreReader {
       JOIN durable.pause p ON p.scope_key IN (0, w.scope_key) AND p.provider IN ('', c.provider) AND p.contract_name IN ('', w.contract_name)
       """;
 
-  /** Counts permits, and uses none of the limiter's state. */
+  /**
+   * Calculates how much of each provider limit was in use when each permit was granted. It counts
+   * permits instead of trusting the library's own counters.
+   *
+   * <p>A permit adds 1 to a running total when it is granted. It subtracts 1 when it is settled
+   * (for a concurrency limit) or one period later (for a rate limit).
+   */
   private static final String USAGE =
       """
       SELECT * FROM (
@@ -85,7 +107,13 @@ final class StoreReader {
       WHERE step = 1
       """;
 
-  /** Missing runs can be counted only for interval schedules, which have no time zone. */
+  /**
+   * Selects the jobs that schedules have enqueued.
+   *
+   * <p>The column {@code accounted_until} is the next planned time that follows from the number of
+   * enqueued and skipped runs. If it is before {@code next_at}, a run is missing. It can be
+   * calculated only for interval schedules, which the query recognizes by their empty time zone.
+   */
   private static final String RUNS =
       """
       SELECT w.work_id, w.enqueued_at + s.clock_offset AS at, planned, s.next_at,
@@ -102,7 +130,10 @@ final class StoreReader {
   private final BiConsumer<@Nullable UUID, Fact> facts;
   private final Map<Long, Contract> contracts = new HashMap<>();
 
-  /** The consumer receives each fact with its job id, or with null for a store-wide fact. */
+  /**
+   * Creates a reader that passes each fact to {@code facts}, together with its job ID. The ID is
+   * null for a fact about the whole store.
+   */
   StoreReader(Connection superuser, BiConsumer<@Nullable UUID, Fact> facts) {
     this.superuser = superuser;
     this.facts = facts;
@@ -120,15 +151,7 @@ final class StoreReader {
     forEachRow("SELECT * FROM durable.dispatch", row -> add(row, dispatch(row)));
     forEachRow(PERMITS, row -> add(row, permit(row)));
     forEachRow("SELECT * FROM durable.work_event", row -> add(row, event(row)));
-    forEachRow(
-        "SELECT * FROM durable.outcome",
-        row ->
-            add(
-                row,
-                new Fact.Evidence(
-                    time(row, "recorded_at"),
-                    row.getString("kind"),
-                    row.getInt("lease_generation"))));
+    forEachRow("SELECT * FROM durable.outcome", row -> add(row, evidence(row)));
     forEachRow(
         "SELECT * FROM durable.permit WHERE code = 'pending' AND reference IS NOT NULL",
         row -> add(row, new Fact.Pending(time(row, "settled_at"))));
@@ -248,6 +271,14 @@ final class StoreReader {
         row.getInt("lease_generation"),
         row.getString("actor"),
         row.getString("code"));
+  }
+
+  private static Fact evidence(ResultSet row) throws SQLException {
+    return new Fact.Evidence(
+        time(row, "recorded_at"),
+        row.getString("kind"),
+        row.getInt("lease_generation"),
+        row.getString("reference"));
   }
 
   private static Fact recovered(ResultSet row) throws SQLException {

@@ -17,14 +17,18 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** All facts about one job, its scope and its store. */
+/**
+ * All {@linkplain Fact facts} about one job, including those about its scope and its store. The
+ * methods are the queries that each {@link Rule} uses to check the job.
+ */
 record WorkHistory(UUID id, List<Fact> facts) {
 
-  /** Two consecutive claims. */
+  /** The permits of two consecutive claims of the job. */
   record ConsecutiveClaims(Permit first, Permit next) {}
 
   <F extends Fact> Stream<F> all(Class<F> kind) {
@@ -56,7 +60,7 @@ record WorkHistory(UUID id, List<Fact> facts) {
         .mapToObj(i -> new ConsecutiveClaims(permits.get(i - 1), permits.get(i)));
   }
 
-  /** Returns the enqueue results with this job's id. */
+  /** Returns the enqueue calls that returned this job's ID. */
   Stream<Enqueued> enqueueResults() {
     return all(Enqueued.class).filter(observed -> observed.work().equals(id));
   }
@@ -66,7 +70,10 @@ record WorkHistory(UUID id, List<Fact> facts) {
     return all(Work.class).map(Work::contract);
   }
 
-  /** Returns the job's current state. */
+  /**
+   * Returns the job's current state. The store does not record {@code succeeded} explicitly: a job
+   * has succeeded if it has no dispatch row and has neither failed nor been canceled.
+   */
   String state() {
     return Stream.concat(
             all(Dispatch.class).map(Dispatch::state), all(Finished.class).map(Finished::state))
@@ -74,11 +81,12 @@ record WorkHistory(UUID id, List<Fact> facts) {
         .orElse("succeeded");
   }
 
-  /** Returns the completion callbacks since the last operator command. */
+  /**
+   * Returns the completion callbacks that ran after the last operator retry, or all of them if the
+   * job was never retried.
+   */
   List<Fact.Completion> lastCompletions() {
-    return all(Fact.Completion.class)
-        .filter(observed -> !hasCommandBetween(observed.at(), Instant.MAX))
-        .toList();
+    return all(Fact.Completion.class).filter(observed -> !isRetriedSince(observed.at())).toList();
   }
 
   Stream<Event> events(String... names) {
@@ -93,21 +101,51 @@ record WorkHistory(UUID id, List<Fact> facts) {
     return all(Evidence.class).filter(evidence -> evidence.is(kind));
   }
 
-  /** Returns the earlier successes, and the pending operations that nothing has ruled out. */
+  /**
+   * Returns the evidence that showed, at the given time, that the provider had accepted a request.
+   * This includes every success reported until then, and every pending operation that could still
+   * succeed.
+   */
   Stream<Evidence> validEvidence(Instant time) {
     return Stream.concat(
             evidence("applied"),
-            evidence("pending")
-                .filter(pending -> evidence("rejected").findAny().isEmpty())
-                .filter(
-                    pending ->
-                        events("resolve", "reconcile", "failed")
-                            .map(Event::at)
-                            .noneMatch(at -> at.isAfter(pending.at()) && at.isBefore(time))))
+            evidence("pending").filter(pending -> !isRuledOutBefore(pending, time)))
         .filter(evidence -> evidence.at().isBefore(time));
   }
 
-  /** Returns whether the evidence reports a second effect or one that had been ruled out. */
+  /**
+   * Returns whether the store knew, before the given time, that the pending operation had no
+   * effect.
+   */
+  private boolean isRuledOutBefore(Evidence pending, Instant time) {
+    // A webhook can report the rejection before the worker reports the pending operation.
+    Stream<Evidence> rejections =
+        evidence("rejected")
+            .filter(rejection -> Objects.equals(rejection.reference(), pending.reference()));
+    Stream<Event> laterProofs =
+        proofsOfNoEffect().filter(proof -> proof.at().isAfter(pending.at()));
+    return Stream.concat(rejections, laterProofs).anyMatch(fact -> fact.at().isBefore(time));
+  }
+
+  /**
+   * Returns the events that prove that no earlier attempt had an effect. A resolution as not
+   * applied or rejected is such a proof.
+   *
+   * <p>For a keyed job, an attempt that exits with {@code rejected} is also a proof. That exit has
+   * no event of its own, so this method uses the {@code failed} or {@code canceled} event that
+   * results from it.
+   */
+  private Stream<Event> proofsOfNoEffect() {
+    Stream<Event> resolutions =
+        events("resolve", "reconcile").filter(event -> !event.resultedIn("succeeded"));
+    boolean isKeyed = contract().anyMatch(contract -> contract.safety().equals("provider_keyed"));
+    return isKeyed ? Stream.concat(resolutions, events("failed", "canceled")) : resolutions;
+  }
+
+  /**
+   * Returns whether the evidence contradicts the job's record. It does so if it reports a second
+   * effect, or an effect that the store had already ruled out.
+   */
   boolean isConflict(Evidence evidence) {
     if (evidence.is("rejected") || (evidence.is("pending") && has(Fact.Rejected.class))) {
       return false;
@@ -124,13 +162,23 @@ record WorkHistory(UUID id, List<Fact> facts) {
             && (wasClaimedAgain || all(Effect.class).filter(Effect::responseSent).count() > 1));
   }
 
+  /**
+   * Returns whether the attempt that lost its lease may have called the provider. That requires a
+   * handoff record, unless the contract is idempotent.
+   */
   boolean mayHaveSent(Recovered lost) {
     return contract().anyMatch(contract -> contract.safety().equals("idempotent"))
         || all(Fact.HandoffRecord.class)
             .anyMatch(handoff -> handoff.generation() == lost.generation());
   }
 
-  /** A job that is unsafe to repeat is never ambiguous when it is claimed. */
+  /**
+   * Returns whether the job may already have been ambiguous when its lease was recovered. The
+   * possible causes are an epoch rotation, a failover, evidence and an earlier attempt.
+   *
+   * <p>A job that is unsafe to repeat cannot be claimed while it is ambiguous. For such a job, only
+   * the causes after the claim count.
+   */
   boolean mayHaveBeenAmbiguous(Recovered lost) {
     Instant from = isRepeatable() ? Instant.MIN : lost.claimedAt();
     return Stream.of(
@@ -143,7 +191,10 @@ record WorkHistory(UUID id, List<Fact> facts) {
         .anyMatch(cause -> cause.at().isAfter(from) && cause.at().isBefore(lost.at()));
   }
 
-  /** Considers only the first hour, which is the minimum for every contract. */
+  /**
+   * Returns whether the time is within one hour after a failover. Some contracts have a longer
+   * replay period, but none has a shorter one.
+   */
   boolean isInReplayPeriod(Instant time) {
     return all(Fact.Failover.class)
         .anyMatch(
@@ -152,14 +203,17 @@ record WorkHistory(UUID id, List<Fact> facts) {
                     && time.isBefore(failover.at().plus(Duration.ofHours(1))));
   }
 
-  /** Returns whether the job was rescheduled, or retried while it was ready. */
+  /**
+   * Returns whether a command changed the job's start time before the given time. Only a reschedule
+   * or the retry of a ready job does that.
+   */
   boolean isStartMovedBefore(Instant time) {
     boolean isReady = true;
     for (Event event : all(Event.class).sorted(Comparator.comparing(Event::at)).toList()) {
       if (event.event().equals("reschedule") || (event.event().equals("retry") && isReady)) {
         return event.at().isBefore(time);
       }
-      isReady = "ready".equals(event.code());
+      isReady = event.resultedIn("ready");
     }
     return false;
   }
@@ -168,7 +222,10 @@ record WorkHistory(UUID id, List<Fact> facts) {
     return contract().allMatch(Contract::isRepeatable);
   }
 
-  /** Uses the requested deadline too, because the store drops it when the job finishes. */
+  /**
+   * Returns whether the job's deadline had passed at the given time. A finished job has no dispatch
+   * row, so the deadline is also taken from the enqueue request.
+   */
   boolean isPastDeadline(Instant time) {
     return Stream.concat(
             all(Dispatch.class).map(Dispatch::deadline), enqueueResults().map(Enqueued::deadline))
@@ -176,7 +233,10 @@ record WorkHistory(UUID id, List<Fact> facts) {
         .anyMatch(deadline -> !time.isBefore(deadline));
   }
 
-  /** Returns whether the attempt could outlast the window of an earlier unresolved attempt. */
+  /**
+   * Returns whether the given attempt could end after the idempotency window that an earlier
+   * ambiguous attempt started.
+   */
   boolean exceedsIdempotencyWindow(Permit repeat) {
     return contract()
         .filter(contract -> contract.idempotencyWindow() != null)
@@ -215,8 +275,9 @@ record WorkHistory(UUID id, List<Fact> facts) {
   }
 
   /**
-   * Returns whether the finished job was retried and a restore then discarded the retry. Does not
-   * apply to a job that finished after the restore.
+   * Returns whether the effect may come from an operator retry that a restore has undone. In that
+   * case, the job finished before the backup, and the attempt ran between the backup and the
+   * restore.
    */
   boolean isRetryLostInRestore(Effect effect) {
     return all(Restored.class)
@@ -228,17 +289,43 @@ record WorkHistory(UUID id, List<Fact> facts) {
                     .allMatch(finished -> finished.at().isBefore(restore.backupTime())));
   }
 
-  /** Returns whether an operator or reconciler issued a command in this interval. */
-  boolean hasCommandBetween(Instant from, Instant until) {
-    return all(Event.class)
-        .filter(event -> event.actor() != null)
-        .filter(event -> !List.of("late_outcome", "outcome").contains(event.event()))
-        .anyMatch(event -> !event.at().isBefore(from) && !event.at().isAfter(until));
+  /** Returns whether an operator retried the job at or after the given time. */
+  boolean isRetriedSince(Instant time) {
+    return events("retry").anyMatch(event -> event.isBetween(time, Instant.MAX));
   }
 
   /**
-   * Whether the worker of a claim reported its outcome after another worker had recovered the job.
+   * Returns whether a command made the job ready in this interval. Only commands that can shorten
+   * the wait for the next attempt count.
    */
+  boolean isMadeReadyBetween(Instant from, Instant until) {
+    return events("retry", "reschedule", "release", "resolve", "reconcile")
+        .anyMatch(event -> event.resultedIn("ready") && event.isBetween(from, until));
+  }
+
+  /**
+   * Returns whether a command finished the job as succeeded at or after the given time. Most of
+   * these commands supply evidence. A release or a cancellation can apply a success that was stored
+   * earlier.
+   */
+  boolean hasSucceededByCommandSince(Instant time) {
+    return events("resolve", "reconcile", "complete", "release", "cancel")
+        .anyMatch(event -> event.resultedIn("succeeded") && event.isBetween(time, Instant.MAX));
+  }
+
+  /**
+   * Returns whether the job was resolved in this interval, or was finished by the provider's
+   * rejection.
+   */
+  boolean isResolvedOrRejectedBetween(Instant from, Instant until) {
+    Stream<Event> rejections =
+        events("complete")
+            .filter(event -> event.resultedIn("failed") || event.resultedIn("canceled"));
+    return Stream.concat(events("resolve", "reconcile"), rejections)
+        .anyMatch(event -> event.isBetween(from, until));
+  }
+
+  /** Returns whether the permit's attempt reported its outcome after it had lost its claim. */
   boolean isReportedLate(Permit permit) {
     return all(Event.class)
         .anyMatch(
@@ -247,8 +334,9 @@ record WorkHistory(UUID id, List<Fact> facts) {
   }
 
   /**
-   * Returns whether an attempt started before its retry delay elapsed. Ignores retry schedules, and
-   * permits whose settlement time was overwritten by later evidence.
+   * Returns whether the second claim began before the retry delay had elapsed. The result is false
+   * if the delay cannot be calculated: the contract has a retry schedule, or later evidence has
+   * changed the time at which the first permit was settled.
    */
   boolean isPremature(ConsecutiveClaims pair) {
     return !pair.first().isSettledAfter(pair.next().at())

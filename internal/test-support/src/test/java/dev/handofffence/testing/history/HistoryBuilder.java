@@ -20,8 +20,12 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds histories of one job: enqueued at 0 ms, claimed by worker Alice at 10, started at 20,
- * handed off at 30, sent at 40 and settled at 60. Bob is a second worker.
+ * Builds the history of one job in memory for {@link RuleTest}. All times are milliseconds after
+ * the enqueue.
+ *
+ * <p>Alice and Bob are workers. In the default history, Alice claims the job at 10 ms and starts
+ * the executor at 20 ms. She writes the handoff record at 25 ms, commits it at 30 ms, calls the
+ * provider at 40 ms and settles the permit at 60 ms.
  */
 final class HistoryBuilder {
 
@@ -33,20 +37,25 @@ final class HistoryBuilder {
 
   private HistoryBuilder() {}
 
-  /** A job row without a dispatch row. */
+  /**
+   * Starts a history that has only the enqueue and the {@code work} row. The caller adds a dispatch
+   * row or a final state.
+   */
   static HistoryBuilder enqueued(String safety) {
     Contract contract =
         new Contract(
             safety,
-            3,
-            Duration.ofMillis(100),
-            Duration.ofSeconds(1),
-            0,
-            safety.equals("provider_keyed") ? Duration.ofSeconds(10) : null,
-            List.of(),
-            Duration.ofMillis(500),
-            Duration.ofSeconds(5),
-            true);
+            /* maxAttempts= */ 3,
+            /* retryInitial= */ Duration.ofMillis(100),
+            /* retryMaximum= */ Duration.ofSeconds(1),
+            /* jitter= */ 0,
+            /* idempotencyWindow= */ safety.equals("provider_keyed")
+                ? Duration.ofSeconds(10)
+                : null,
+            /* retrySchedule= */ List.of(),
+            /* lease= */ Duration.ofMillis(500),
+            /* attemptTimeout= */ Duration.ofSeconds(5),
+            /* notifiesOnCompletion= */ true);
     return new HistoryBuilder()
         .and(
             new EpochActivated(at(-10), 1),
@@ -75,7 +84,10 @@ final class HistoryBuilder {
     return enqueued(safety).and(permit(1, 1, "unresolved", 10, 60), row("suspended", true, null));
   }
 
-  /** Alice begins, hands off and sends. */
+  /**
+   * Returns the facts of an attempt in which Alice starts the executor, hands off and calls the
+   * provider.
+   */
   static Fact[] attempt(int number) {
     return new Fact[] {
       new Invocation(at(20), ALICE, number, true),
@@ -89,6 +101,7 @@ final class HistoryBuilder {
     return new Effect(at(millis), ALICE, 1, WORK, true, at(20));
   }
 
+  /** Returns a permit that was granted to Alice at {@code from} and settled at {@code until}. */
   static Permit permit(int generation, int attempt, String state, int from, int until) {
     return new Permit(at(from), generation, attempt, 1, ALICE, state, at(until));
   }
@@ -97,6 +110,7 @@ final class HistoryBuilder {
     return new Permit(at(10), 1, 1, 1, worker, "admitted", null);
   }
 
+  /** Returns a dispatch row that is leased to Alice until the given time. */
   static Dispatch leased(int until) {
     return row("leased", false, new Lease(ALICE, at(10), at(until)));
   }

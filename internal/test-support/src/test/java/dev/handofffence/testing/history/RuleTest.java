@@ -42,9 +42,14 @@ import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests each rule with a violating history and a nearly identical valid one. */
+/**
+ * Tests each {@link Rule} of the history checker with a violating history and a nearly identical
+ * valid one. Many pairs differ by one millisecond at the rule's boundary. {@link HistoryBuilder}
+ * defines the default times and the contract that determine these boundaries.
+ */
 class RuleTest {
 
   private static final UUID OTHER = UUID.fromString("00000000-0000-0000-0000-00000000000f");
@@ -52,6 +57,7 @@ class RuleTest {
   private static final Map<Rule, HistoryBuilder> VIOLATING = new EnumMap<>(Rule.class);
   private static final Map<Rule, HistoryBuilder> VALID = new EnumMap<>(Rule.class);
 
+  /** Registers the two histories with which a rule is tested. */
   private static void rule(Rule rule, HistoryBuilder violating, HistoryBuilder valid) {
     VIOLATING.put(rule, violating);
     VALID.put(rule, valid);
@@ -152,10 +158,10 @@ class RuleTest {
             .and(attempt(1)));
     rule(
         Rule.SUCCESS_IS_NEVER_DISCARDED,
-        finished("failed").and(new Fact.Evidence(at(900), "applied", 1)),
+        finished("failed").and(new Fact.Evidence(at(900), "applied", 1, "ch_1")),
         finished("failed")
             .and(
-                new Fact.Evidence(at(900), "applied", 1),
+                new Fact.Evidence(at(900), "applied", 1, "ch_1"),
                 new Event(at(900), "conflict", 0, null, null)));
     rule(
         Rule.PENDING_JOB_IS_NOT_RESENT,
@@ -196,10 +202,10 @@ class RuleTest {
   }
 
   static {
-    Event retry = new Event(at(5), "retry", 0, "ann", "ready");
+    Event retry = command(5, "retry", "ready");
     rule(
         Rule.START_TIME_IS_KEPT,
-        delayed().and(new Event(at(3), "cancel", 0, "ann", "canceled"), retry),
+        delayed().and(command(3, "cancel", "canceled"), retry),
         delayed().and(retry));
     Fact lost = new Fact.Recovered(at(60), 1, at(10), "unresolved");
     rule(
@@ -214,17 +220,16 @@ class RuleTest {
         Rule.REPEATED_ENQUEUE_IS_AMBIGUOUS,
         ready("provider_keyed").and(new Fact.Failover(at(-3_599_999))),
         ready("provider_keyed").and(new Fact.Failover(at(-3_600_000))));
-    Fact pending = new Fact.Evidence(at(15), "pending", 0);
+    Fact pending = new Fact.Evidence(at(15), "pending", 0, "ch_1");
     rule(
         Rule.EVIDENCE_REFUSES_HANDOFFS,
         succeeded("manual_resolution").and(pending),
         succeeded("provider_keyed").and(pending));
     rule(
         Rule.EVIDENCE_KEEPS_AMBIGUITY,
-        ready("manual_resolution")
-            .and(pending, new Event(at(20), "no_data_loss", 0, "ann", "ready")),
-        ready("manual_resolution").and(pending, new Event(at(20), "resolve", 0, "ann", "ready")));
-    Fact late = new Fact.Evidence(at(90), "pending", 1);
+        ready("manual_resolution").and(pending, command(20, "no_data_loss", "ready")),
+        ready("manual_resolution").and(pending, command(20, "resolve", "ready")));
+    Fact late = new Fact.Evidence(at(90), "pending", 1, "ch_1");
     Fact conflict = new Event(at(90), "conflict", 0, null, "unexpected_effect");
     rule(
         Rule.CONTRADICTION_IS_A_CONFLICT,
@@ -249,10 +254,12 @@ class RuleTest {
         new Fact.Run(at(0), at(0), 1, at(9), at(9)));
   }
 
+  /** Registers two histories of a succeeded job that differ in one fact. */
   private static void ruleWithFact(Rule rule, Fact violating, Fact valid) {
     rule(rule, succeeded("idempotent").and(violating), succeeded("idempotent").and(valid));
   }
 
+  /** Returns a job that was enqueued with a delay of one day but ran immediately. */
   private static HistoryBuilder delayed() {
     return succeeded("idempotent")
         .without(Enqueued.class)
@@ -261,6 +268,15 @@ class RuleTest {
 
   private static Enqueued deadline(int millis) {
     return new Enqueued(at(2), WORK, "tenant/command", Duration.ZERO, at(millis));
+  }
+
+  /** Returns the history event of a command that left the job in the given state. */
+  private static Event command(int millis, String name, String resultingState) {
+    return new Event(at(millis), name, 1, "ann", resultingState);
+  }
+
+  private static boolean violates(Rule rule, HistoryBuilder job) {
+    return !rule.violations(job.history()).isEmpty();
   }
 
   private static Event suspended(int millis) {
@@ -341,7 +357,7 @@ class RuleTest {
         finished("failed")
             .and(
                 new Completion(at(70), "failed"),
-                new Event(at(80), "retry", 1, "ann", null),
+                command(80, "retry", "ready"),
                 new Quiescent(at(900)));
     assertThat(HistoryChecker.violations(retried.history()))
         .extracting(Violation::rule)
@@ -387,11 +403,136 @@ class RuleTest {
   void resolvedSuccess_requiresAnEffectFromSomeClaim() {
     HistoryBuilder resolved =
         enqueued("manual_resolution")
-            .and(permit(1, 1, "applied", 10, 600), new Event(at(600), "applied", 1, "ann", null));
+            .and(permit(1, 1, "applied", 10, 600), command(600, "resolve", "succeeded"));
     assertThat(HistoryChecker.violations(resolved.history()))
         .extracting(Violation::rule)
         .containsExactly(Rule.SUCCESS_MATCHES_ITS_CLAIM);
 
     assertThat(HistoryChecker.violations(resolved.and(attempt(1)).history())).isEmpty();
+  }
+
+  /** The handoff record is written at 25 ms. */
+  @ParameterizedTest
+  @CsvSource({"ch_1, 20, false", "ch_1, 10, false", "ch_2, 20, true", "ch_1, 26, true"})
+  void handoffAfterPendingOutcome_needsAnEarlierRejectionOfThatOperation(
+      String rejectedReference, int rejectedAt, boolean isViolation) {
+    HistoryBuilder job =
+        succeeded("manual_resolution")
+            .and(new Fact.Evidence(at(15), "pending", 0, "ch_1"))
+            .and(new Fact.Evidence(at(rejectedAt), "rejected", 0, rejectedReference));
+
+    assertThat(violates(Rule.EVIDENCE_REFUSES_HANDOFFS, job)).isEqualTo(isViolation);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"resolve, ready, false", "resolve, succeeded, true"})
+  void handoffAfterPendingOutcome_needsAResolutionWithoutEffect(
+      String name, String resultingState, boolean isViolation) {
+    HistoryBuilder job =
+        succeeded("manual_resolution")
+            .and(
+                new Fact.Evidence(at(15), "pending", 0, "ch_1"), command(20, name, resultingState));
+
+    assertThat(violates(Rule.EVIDENCE_REFUSES_HANDOFFS, job)).isEqualTo(isViolation);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "provider_keyed, failed, false",
+    "provider_keyed, canceled, false",
+    "manual_resolution, failed, true"
+  })
+  void rejectedAttempt_rulesOutAPendingOperationOnlyForKeyedJobs(
+      String safety, String finalState, boolean isViolation) {
+    HistoryBuilder job =
+        ready(safety)
+            .and(new Fact.Evidence(at(15), "pending", 0, "ch_1"))
+            .and(
+                new Event(at(20), finalState, 1, null, "card_declined"),
+                command(30, "retry", "ready"));
+
+    assertThat(violates(Rule.EVIDENCE_KEEPS_AMBIGUITY, job)).isEqualTo(isViolation);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"retry, ready, false", "release, ready, true"})
+  void cancellation_isUndoneOnlyByARetry(String name, String resultingState, boolean isViolation) {
+    HistoryBuilder job =
+        ready("idempotent").and(new Canceled(at(60)), command(70, name, resultingState));
+
+    assertThat(violates(Rule.ACKNOWLEDGED_WRITE_IS_DURABLE, job)).isEqualTo(isViolation);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"reschedule, ready, false", "cancel, canceled, true"})
+  void earlyClaim_needsACommandThatMadeTheJobReady(
+      String name, String resultingState, boolean isViolation) {
+    HistoryBuilder job = delayed().and(command(5, name, resultingState));
+
+    assertThat(violates(Rule.CLAIMED_ONLY_WHEN_DUE, job)).isEqualTo(isViolation);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "retry, ready, false",
+    "reconcile, ready, false",
+    "cancel, leased, true",
+    "no_data_loss, ready, true"
+  })
+  void earlyRetry_needsACommandThatMadeTheJobReady(
+      String name, String resultingState, boolean isViolation) {
+    HistoryBuilder job =
+        ambiguous("idempotent")
+            .and(command(70, name, resultingState), permit(2, 2, "unresolved", 80, 200));
+
+    assertThat(violates(Rule.RETRY_WAITS, job)).isEqualTo(isViolation);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "resolve, succeeded, false",
+    "complete, succeeded, false",
+    "resolve, ready, true",
+    "cancel, leased, true"
+  })
+  void successWithoutAResponse_needsACommandThatReportedIt(
+      String name, String resultingState, boolean isViolation) {
+    HistoryBuilder job =
+        succeeded("idempotent")
+            .without(Effect.class)
+            .and(
+                new Effect(at(40), ALICE, 1, WORK, /* responseSent= */ false, at(20)),
+                command(60, name, resultingState));
+
+    assertThat(violates(Rule.SUCCESS_MATCHES_ITS_CLAIM, job)).isEqualTo(isViolation);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "resolve, ready, false",
+    "complete, failed, false",
+    "complete, awaiting_outcome, true",
+    "retry, ready, true"
+  })
+  void pendingJob_isClaimedAgainOnlyAfterItsOutcomeIsKnown(
+      String name, String resultingState, boolean isViolation) {
+    HistoryBuilder job =
+        succeeded("idempotent").and(new Fact.Pending(at(2)), command(5, name, resultingState));
+
+    assertThat(violates(Rule.PENDING_JOB_IS_NOT_RESENT, job)).isEqualTo(isViolation);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"retry, ready, false", "acknowledge, failed, true"})
+  void secondCompletionCallback_needsARetryOfTheJob(
+      String name, String resultingState, boolean isViolation) {
+    HistoryBuilder job =
+        finished("failed")
+            .and(
+                new Completion(at(70), "failed"),
+                command(75, name, resultingState),
+                new Completion(at(80), "failed"));
+
+    assertThat(violates(Rule.COMPLETION_CALLBACK_RUNS_ONCE, job)).isEqualTo(isViolation);
   }
 }
