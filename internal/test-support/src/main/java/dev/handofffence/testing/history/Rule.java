@@ -594,7 +594,7 @@ public enum Rule {
    * Detects a reconciler that was called too early, or for a job that only an operator may resolve.
    */
   RECONCILER_WAITS(
-      "only after the initial retry delay or the lease duration, whichever is longer, and never for `MANUAL_RESOLUTION`") {
+      "the first call waits for the initial retry delay or the lease duration, whichever is longer") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
       return work.all(Reconciliation.class).filter(work::isPremature);
