@@ -72,19 +72,19 @@ with
       durable.completion_event.attempts as event_calls
   )
 select
-  event_contract,
-  event_scope,
-  event_work,
-  event_revision,
-  event_calls,
+  claimed.event_contract,
+  claimed.event_scope,
+  claimed.event_work,
+  claimed.event_revision,
+  claimed.event_calls,
   ((
     select max(durable.completion_event.revision)
     from durable.completion_event
     where (
-      durable.completion_event.scope_key = event_scope
-      and durable.completion_event.work_id = event_work
+      durable.completion_event.scope_key = claimed.event_scope
+      and durable.completion_event.work_id = claimed.event_work
     )
-  ) = event_revision) as is_latest,
+  ) = claimed.event_revision) as is_latest,
   job.work_id,
   job.scope_id,
   job.idempotency_key,
@@ -195,8 +195,8 @@ from
       join durable.scope
         on durable.scope.scope_key = durable.work.scope_key
     where (
-      durable.work.scope_key = event_scope
-      and durable.work.work_id = event_work
+      durable.work.scope_key = claimed.event_scope
+      and durable.work.work_id = claimed.event_work
     )
     fetch next 1 rows only
   ) as job;
@@ -271,7 +271,7 @@ with recursive
     )
     union all
     select
-      event_contract,
+      backlog.event_contract,
       next.scope_key,
       (next.due_at <= pg_catalog.now())
     from
@@ -281,20 +281,18 @@ with recursive
         from durable.due_completion_event
         where (
           durable.due_completion_event.attempts >= 0
-          and durable.due_completion_event.contract_key = event_contract
-          and durable.due_completion_event.scope_key > event_scope
+          and durable.due_completion_event.contract_key = backlog.event_contract
+          and durable.due_completion_event.scope_key > backlog.event_scope
         )
         order by durable.due_completion_event.scope_key, durable.due_completion_event.due_at
         fetch next 1 rows only
       ) as next
   )
-select durable.contract.name, event_contract, event_scope
+select durable.contract.name, backlog.event_contract, backlog.event_scope
 from backlog
   join durable.contract
-    on durable.contract.contract_key = event_contract
-where is_due;
-
--- CompletionSql.ENTER[0]: CompletionSql.CLAIM[0]
+    on durable.contract.contract_key = backlog.event_contract
+where backlog.is_due;
 
 -- CompletionSql.FIND[0]
 select
@@ -320,5 +318,7 @@ where (
   and durable.completion_event.work_id = cast(:work_id as uuid)
 );
 
--- CompletionSql.PROBE[0]
+-- CompletionSql.PREAMBLE[0]: CompletionSql.CLAIM[0]
+
+-- CompletionSql.SELECT_ONE[0]
 select 1 as one;

@@ -67,7 +67,7 @@ do update
 set
   heartbeat_at = pg_catalog.clock_timestamp(),
   idle_until = excluded.idle_until
-returning (durable.worker.drain_requested_at is not null) as drains;
+returning (durable.worker.drain_requested_at is not null) as drain_requested;
 
 -- WorkerSql.WAKE_OTHERS[0]
 select pg_catalog.pg_notify(

@@ -74,8 +74,8 @@ public interface Worker extends AutoCloseable {
     Builder register(WorkExecutor<?, ?>... executors);
 
     /**
-     * Declares schedules in the default scope. Only workers that declare a schedule fire it, so it
-     * stops when it is removed from the code. If definitions differ, the most recently started
+     * Declares schedules in the default scope. A schedule is fired only by workers that declare it,
+     * so removing it from the code stops it. If definitions differ, the most recently started
      * worker's definition applies.
      *
      * @param schedules schedules whose contracts have an executor by the time this worker starts
@@ -86,11 +86,11 @@ public interface Worker extends AutoCloseable {
 
     /**
      * Changes individual settings of the provider with the same name, for example from a
-     * configuration file. Every concurrency, rate and circuit breaker that the argument omits keeps
-     * its declared value, so this method cannot remove one, even with {@code Limit.none()}.
+     * configuration file. Settings that the argument omits keep their declared values. This method
+     * therefore cannot remove a limit or a circuit breaker, even with {@code Limit.none()}.
      *
-     * <p>Starting the worker fails with DUR100 if no registered contract uses the provider. A
-     * contract without a declared provider is its own provider.
+     * <p>Starting the worker fails with DUR100 if no registered contract uses the provider. For a
+     * contract that declares no provider, use the contract's name as the provider name.
      *
      * @param provider the provider's name and the settings to change
      * @return this builder
@@ -163,9 +163,9 @@ public interface Worker extends AutoCloseable {
     Builder heartbeatInterval(Duration interval);
 
     /**
-     * Sets how long the worker can make no progress before it is {@link
-     * WorkerHealth.State#STALLED}. A completion callback that runs this long is rolled back,
-     * interrupted and retried. Default: 60 seconds.
+     * Sets the time without progress after which the worker is {@link WorkerHealth.State#STALLED}.
+     * A completion callback that runs this long is rolled back, interrupted and retried. Default:
+     * 60 seconds.
      *
      * @param threshold 100 ms to 1 day
      * @return this builder

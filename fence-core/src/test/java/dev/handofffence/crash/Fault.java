@@ -23,11 +23,11 @@ enum Fault {
       return List.of(
           new Mutation(
               "worker/Claimer",
-              "c -> engine.context().leases().claim(c, partitions, slots, maxPerPartition)",
+              "c -> leases.claim(c, partitions, slots, maxPerPartition)",
               """
           c -> {
             c.setAutoCommit(false);
-            var lost = engine.context().leases().claim(c, partitions, slots, maxPerPartition);
+            var lost = leases.claim(c, partitions, slots, maxPerPartition);
             c.rollback();
             c.setAutoCommit(true);
             return lost;
@@ -275,8 +275,8 @@ enum Fault {
       return List.of(
           new Mutation(
               "worker/Invoker",
-              "applyExit(attempt, contract.definition(), ExitCheck.verify(attempt, call.invocation, exit));",
-              "attempt.setOutcome(Exit.CLAIM_RELEASED, \"no_free_slot\", null);"));
+              "applyExit(attempt, registration.contract(), ExitCheck.verify(attempt, invocation, exit));",
+              "attempt.setOutcome(Exit.CLAIM_RELEASED, \"no_free_slot\");"));
     }
   };
 

@@ -134,6 +134,19 @@ class WorkerConnectionsTest {
   }
 
   @Test
+  void highConcurrency_doesNotNeedOneConnectionPerSlot() {
+    try (CapturedLog log = CapturedLog.start();
+        HikariDataSource pool = pool(35)) {
+      pool.setMinimumIdle(0);
+      newWorker(pool, 100).start().close();
+      assertThat(log.text()).doesNotContain("maximum pool size");
+
+      newWorker(pool, 200).start().close();
+      assertThat(log.text()).contains("pool size to 60");
+    }
+  }
+
+  @Test
   void sufficientPool_logsNoWarning() {
     try (CapturedLog log = CapturedLog.start();
         HikariDataSource pool = pool(11);

@@ -10,7 +10,7 @@ import dev.handofffence.HandoffResult;
 import dev.handofffence.OperationResult;
 import dev.handofffence.Problem;
 import dev.handofffence.internal.sql.StatementGuard;
-import dev.handofffence.internal.thread.QueryCanceler;
+import dev.handofffence.internal.thread.Threads;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.concurrent.CancellationException;
@@ -135,7 +135,7 @@ final class InvocationFence implements HandoffFence {
               transaction,
               actualOwner,
               token,
-              new StatementGuard(QueryCanceler.INSTANCE),
+              new StatementGuard(Threads.QUERY_CANCELER),
               new Cleanup(transaction.session(), actualOwner),
               callCount,
               ThreadLocalRandom.current().nextLong());

@@ -9,7 +9,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * A redacted application exception.
+ * An exception from application code, after the {@link ErrorRedactor} has processed its messages.
+ * It is safe to log and to store.
  *
  * @param throwable the exception for the log and for listeners
  * @param summary the class, problem code and SQLSTATE, which no redactor removes
@@ -22,7 +23,10 @@ public record ApplicationError(
   private static final int MAX_MESSAGE = 1_000;
   private static final int MAX_TRACE = 16_000;
 
-  /** Limits each exception of a chain, so that the root cause is not cut off. */
+  /**
+   * The maximum number of stack trace lines per exception in a cause chain. The limit leaves room
+   * for the root cause, which is printed last.
+   */
   private static final int MAX_LINES = 30;
 
   private static final Pattern NEXT_EXCEPTION =
@@ -34,7 +38,7 @@ public record ApplicationError(
       try {
         return describe(error, RedactedException.of(error, candidate));
       } catch (Throwable e) {
-        // Fall back to less detail. This failure could quote the unredacted message.
+        // Try again with less detail. Do not log e, which could quote the unredacted message.
       }
     }
     return describe(error, new RedactedException(error, null));
@@ -59,7 +63,10 @@ public record ApplicationError(
         sanitize(shortened, MAX_TRACE));
   }
 
-  /** Replaces control characters: PostgreSQL rejects NUL, and terminals interpret the others. */
+  /**
+   * Truncates a text and replaces its control characters with spaces. PostgreSQL rejects NUL, and
+   * terminals interpret the other control characters.
+   */
   private static String sanitize(String text, int max) {
     StringBuilder result = new StringBuilder();
     text.codePoints()

@@ -2,8 +2,8 @@ package dev.handofffence.internal.log;
 
 import dev.handofffence.FenceException;
 import java.sql.SQLException;
+import java.util.Objects;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /** Describes exceptions for the log. Omits their messages, which may contain application data. */
 public final class Failures {
@@ -11,11 +11,17 @@ public final class Failures {
   /** Guards against cyclic cause chains. */
   private static final int MAX_CAUSE_DEPTH = 20;
 
-  /** An application can put arbitrary text in the SQLSTATE of its own exceptions. */
+  /**
+   * The format of a valid SQLSTATE. Other values are not logged, because an application can put any
+   * text in its own exceptions.
+   */
   private static final Pattern SQL_STATE = Pattern.compile("[0-9A-Z]{5}");
 
-  /** "Transaction is aborted". The driver attaches the original error as the cause. */
-  private static final String ABORTED = ", SQLSTATE 25P02";
+  /**
+   * The SQLSTATE "transaction is aborted". It only follows an earlier error, whose SQLSTATE is more
+   * useful. The driver attaches that error as the cause.
+   */
+  private static final String ABORTED = "25P02";
 
   private Failures() {}
 
@@ -24,7 +30,9 @@ public final class Failures {
    * throws.
    */
   public static String describe(Throwable failure) {
-    String type = unwrap(failure).getClass().getName();
+    // A plain FenceException is identified by its code, so the class of its cause says more.
+    Throwable cause = failure.getClass() == FenceException.class ? failure.getCause() : null;
+    String type = Objects.requireNonNullElse(cause, failure).getClass().getName();
     try {
       return type + codes(failure);
     } catch (Throwable e) { // an application exception can override getCause()
@@ -32,36 +40,18 @@ public final class Failures {
     }
   }
 
-  /** Unwraps a plain FenceException, whose class name adds nothing to its code. */
-  private static Throwable unwrap(Throwable failure) {
-    Throwable cause = failure.getClass() == FenceException.class ? failure.getCause() : null;
-    return cause == null ? failure : cause;
-  }
-
   private static String codes(Throwable failure) {
-    return first(causes(failure).filter(FenceException.class::isInstance).map(Failures::code))
-        + first(Stream.concat(states(failure).filter(s -> !s.equals(ABORTED)), states(failure)));
-  }
-
-  private static Stream<Throwable> causes(Throwable failure) {
-    return Stream.iterate(failure, cause -> cause != null, Throwable::getCause)
-        .limit(MAX_CAUSE_DEPTH);
-  }
-
-  private static Stream<String> states(Throwable failure) {
-    return causes(failure).filter(SQLException.class::isInstance).map(Failures::state);
-  }
-
-  private static String code(Throwable failure) {
-    return ", " + ((FenceException) failure).problem().code();
-  }
-
-  private static String state(Throwable failure) {
-    String state = String.valueOf(((SQLException) failure).getSQLState());
-    return SQL_STATE.matcher(state).matches() ? ", SQLSTATE " + state : "";
-  }
-
-  private static String first(Stream<String> texts) {
-    return texts.findFirst().orElse("");
+    String code = "";
+    String state = "";
+    Throwable cause = failure;
+    for (int depth = 0; cause != null && depth < MAX_CAUSE_DEPTH; depth++) {
+      if (cause instanceof FenceException fence && code.isEmpty()) {
+        code = ", " + fence.problem().code();
+      } else if (cause instanceof SQLException sql && (state.isEmpty() || state.equals(ABORTED))) {
+        state = String.valueOf(sql.getSQLState());
+      }
+      cause = cause.getCause();
+    }
+    return SQL_STATE.matcher(state).matches() ? code + ", SQLSTATE " + state : code;
   }
 }

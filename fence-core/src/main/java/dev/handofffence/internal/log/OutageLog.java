@@ -4,17 +4,17 @@ import java.time.Duration;
 import org.slf4j.Logger;
 
 /**
- * Logs a recurring failure when it starts, then once a minute (after 5 seconds if the reason
- * changes), and on recovery. Thread-safe.
+ * Limits the log output of an operation that keeps failing. It logs the first failure, a reminder
+ * every minute, and the recovery. If the reason changes, the next message can follow after 5
+ * seconds. Thread-safe.
  */
 public final class OutageLog {
 
-  private static final long CHANGE_NANOS = Duration.ofSeconds(5).toNanos();
-  private static final long REPEAT_NANOS = Duration.ofMinutes(1).toNanos();
+  private static final long NEW_REASON_INTERVAL_NANOS = Duration.ofSeconds(5).toNanos();
+  private static final long SAME_REASON_INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
 
   private final Logger log;
   private final String operation;
-  private boolean failing;
   private String lastReason = "";
   private long startedAt;
   private long warnedAt;
@@ -31,13 +31,13 @@ public final class OutageLog {
    */
   public synchronized void failed(String reason) {
     long now = System.nanoTime();
-    if (!failing) {
-      failing = true;
-      startedAt = now;
-      failures = 0;
-    }
     failures++;
-    if (failures == 1 || shouldLogAgain(reason, now - warnedAt)) {
+    if (failures == 1) {
+      startedAt = now;
+    }
+    long interval =
+        reason.equals(lastReason) ? SAME_REASON_INTERVAL_NANOS : NEW_REASON_INTERVAL_NANOS;
+    if (failures == 1 || now - warnedAt >= interval) {
       log.warn("{} failed: {} (failure {})", operation, reason, failures);
       lastReason = reason;
       warnedAt = now;
@@ -45,14 +45,10 @@ public final class OutageLog {
   }
 
   public synchronized void succeeded() {
-    if (failing) {
+    if (failures > 0) {
       Duration outage = Duration.ofNanos(System.nanoTime() - startedAt);
       log.info("{} recovered after {} and {} failures", operation, outage, failures);
-      failing = false;
+      failures = 0;
     }
-  }
-
-  private boolean shouldLogAgain(String reason, long sinceWarning) {
-    return sinceWarning >= (reason.equals(lastReason) ? REPEAT_NANOS : CHANGE_NANOS);
   }
 }

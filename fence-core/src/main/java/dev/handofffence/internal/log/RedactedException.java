@@ -8,7 +8,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A copy of an exception chain with redacted messages. Each message starts with the original class.
+ * A copy of an exception chain with redacted messages. Each message starts with the class name of
+ * the original exception.
  */
 final class RedactedException extends RuntimeException {
 
@@ -55,11 +56,14 @@ final class RedactedException extends RuntimeException {
     return copy;
   }
 
+  /** Returns the redacted message without the class name. */
   @Nullable String text() {
     return text;
   }
 
-  /** Uses the same format as the original exception. */
+  /**
+   * Omits the name of this class, so that a stack trace looks like that of the original exception.
+   */
   @Override
   @SuppressWarnings("OverrideThrowableToString")
   public String toString() {

@@ -1,4 +1,4 @@
-/** Exception redaction, logging context and rate-limited outage logs. */
+/** Exception redaction and rate-limited outage logs. */
 @NullMarked
 package dev.handofffence.internal.log;
 

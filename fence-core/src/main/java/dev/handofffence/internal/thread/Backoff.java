@@ -23,7 +23,7 @@ public final class Backoff {
   /** Returns the next delay in nanoseconds. */
   public long next() {
     long delay = next;
-    next = Math.min(max, 2 * delay); // cannot overflow: the maximum is one hour
+    next = Math.min(max, 2 * delay); // no overflow: callers limit max to one hour
     return (long) (delay * random.nextDouble(1 - JITTER, 1 + JITTER));
   }
 

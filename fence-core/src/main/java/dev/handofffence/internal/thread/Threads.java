@@ -1,76 +1,95 @@
 package dev.handofffence.internal.thread;
 
-import java.lang.invoke.MethodHandles;
-import java.lang.invoke.MethodType;
 import java.time.Duration;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 
 /** Creates daemon threads and provides uninterruptible waits. */
 public final class Threads {
 
+  /**
+   * Runs each request to cancel a query on a new thread, so that canceling a token never blocks on
+   * the database. These requests are too rare to need a pool.
+   */
+  public static final Executor QUERY_CANCELER = task -> start("cancel", task);
+
+  /** How long a pool keeps an idle thread. */
   private static final long IDLE_SECONDS = 10;
 
   private Threads() {}
 
-  /** Starts a platform thread, which is scheduled even when virtual threads occupy all carriers. */
+  /**
+   * Starts a platform thread. Unlike a virtual thread, it runs even if application code blocks all
+   * carrier threads.
+   */
   public static Thread start(String name, Runnable task) {
-    Thread thread = new Thread(task, "handoff-fence-" + name);
-    thread.setDaemon(true);
+    Thread thread = newDaemon(name, task);
     thread.start();
     return thread;
   }
 
-  /** Returns an unbounded executor: virtual threads if available, otherwise a cached pool. */
+  private static Thread newDaemon(String name, Runnable task) {
+    Thread thread = new Thread(task, "handoff-fence-" + name);
+    thread.setDaemon(true);
+    return thread;
+  }
+
+  /**
+   * Returns the default thread pool for jobs: virtual threads if the JDK has them, otherwise a
+   * cached pool.
+   */
   public static Executor forExecutors() {
     try {
       // The library targets JDK 17, which lacks this method.
-      return (ExecutorService)
-          MethodHandles.publicLookup()
-              .findStatic(
-                  Executors.class,
-                  "newVirtualThreadPerTaskExecutor",
-                  MethodType.methodType(ExecutorService.class))
-              .invokeExact();
-    } catch (NoSuchMethodException e) {
+      return (Executor) Executors.class.getMethod("newVirtualThreadPerTaskExecutor").invoke(null);
+    } catch (ReflectiveOperationException e) {
       return pool("executor");
-    } catch (Throwable e) {
-      throw new IllegalStateException("Failed to create a virtual thread executor", e);
     }
   }
 
   /** Returns an unbounded pool of platform threads that terminate when idle. */
   public static Executor pool(String name) {
+    AtomicInteger number = new AtomicInteger();
+    ThreadFactory factory = task -> newDaemon(name + "-" + number.incrementAndGet(), task);
     return new ThreadPoolExecutor(
-        0,
-        Integer.MAX_VALUE,
-        IDLE_SECONDS,
-        TimeUnit.SECONDS,
-        new SynchronousQueue<>(),
-        named(name));
+        0, Integer.MAX_VALUE, IDLE_SECONDS, TimeUnit.SECONDS, new SynchronousQueue<>(), factory);
   }
 
   /**
-   * Waits once, for at least 1 ms, on a monitor that the caller holds. Preserves the interrupt
-   * flag.
+   * Waits on a monitor until a condition is true. The caller must hold the monitor. Returns false
+   * on timeout.
    */
-  public static void awaitUninterruptibly(Object monitor, long nanos) {
-    long deadline = System.nanoTime() + nanos;
+  public static boolean await(Object monitor, BooleanSupplier condition, long timeoutNanos) {
+    return waitUntil(condition, timeoutNanos, n -> TimeUnit.NANOSECONDS.timedWait(monitor, n));
+  }
+
+  /** Waits for a thread to terminate. Returns false on timeout. */
+  public static boolean join(Thread thread, Duration timeout) {
+    return waitUntil(
+        () -> !thread.isAlive(), timeout.toNanos(), n -> TimeUnit.NANOSECONDS.timedJoin(thread, n));
+  }
+
+  private interface TimedWait {
+    void await(long nanos) throws InterruptedException;
+  }
+
+  /**
+   * Repeats a wait until a condition is true or the timeout elapses. An interrupt does not end the
+   * wait, but the interrupt flag is preserved.
+   */
+  private static boolean waitUntil(BooleanSupplier condition, long timeoutNanos, TimedWait wait) {
+    long deadline = System.nanoTime() + timeoutNanos;
     boolean interrupted = false;
-    boolean waiting = true;
-    while (waiting) {
+    while (!condition.getAsBoolean() && deadline - System.nanoTime() > 0) {
       try {
-        TimeUnit.NANOSECONDS.timedWait(monitor, Math.max(1_000_000, deadline - System.nanoTime()));
-        waiting = false;
+        wait.await(deadline - System.nanoTime());
       } catch (InterruptedException e) {
         interrupted = true;
       }
@@ -78,11 +97,7 @@ public final class Threads {
     if (interrupted) {
       Thread.currentThread().interrupt();
     }
-  }
-
-  /** Parks the current thread. Returns early on interrupt, and preserves the flag. */
-  public static void pause(Duration duration) {
-    LockSupport.parkNanos(duration.toNanos());
+    return condition.getAsBoolean();
   }
 
   /** Acquires a lock on a thread that the library owns. Returns false on timeout or interrupt. */
@@ -92,50 +107,5 @@ public final class Threads {
     } catch (InterruptedException e) {
       return false; // restoring the flag would make the caller's loop spin
     }
-  }
-
-  /** Waits uninterruptibly for a latch. Returns false on timeout. */
-  public static boolean await(CountDownLatch latch, Duration timeout) {
-    long deadline = System.nanoTime() + timeout.toNanos();
-    boolean interrupted = false;
-    try {
-      while (true) {
-        try {
-          return latch.await(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
-        } catch (InterruptedException e) {
-          interrupted = true;
-        }
-      }
-    } finally {
-      if (interrupted) {
-        Thread.currentThread().interrupt();
-      }
-    }
-  }
-
-  /** Waits uninterruptibly for a thread to terminate. Returns false on timeout. */
-  public static boolean join(Thread thread, Duration timeout) {
-    long deadline = System.nanoTime() + timeout.toNanos();
-    boolean interrupted = false;
-    while (thread.isAlive() && deadline - System.nanoTime() > 0) {
-      try {
-        TimeUnit.NANOSECONDS.timedJoin(thread, Math.max(1_000_000, deadline - System.nanoTime()));
-      } catch (InterruptedException e) {
-        interrupted = true;
-      }
-    }
-    if (interrupted) {
-      Thread.currentThread().interrupt();
-    }
-    return !thread.isAlive();
-  }
-
-  private static ThreadFactory named(String name) {
-    AtomicInteger number = new AtomicInteger();
-    return task -> {
-      Thread thread = new Thread(task, "handoff-fence-" + name + "-" + number.incrementAndGet());
-      thread.setDaemon(true);
-      return thread;
-    };
   }
 }

@@ -4,6 +4,7 @@ import dev.handofffence.CancellationSource;
 import dev.handofffence.CancellationToken;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkExit;
+import dev.handofffence.WorkState;
 import dev.handofffence.internal.dispatch.AttemptOutcome;
 import dev.handofffence.internal.dispatch.Claim;
 import dev.handofffence.internal.dispatch.ClaimedWork;
@@ -16,18 +17,25 @@ import dev.handofffence.operator.ErrorSource;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * The in-memory state of one attempt, from the claim until its outcome is recorded.
+ * The in-memory state of one attempt, from the claim until its outcome is recorded. All times are
+ * values of {@link System#nanoTime()}.
  *
  * <p>The database decides whether a lease is valid. The local clock only schedules renewals and
- * cancellation. Lease and start state are thread-safe; the outcome is handed to the {@link
- * OutcomeWriter} thread when the attempt finishes.
+ * cancellation.
+ *
+ * <p>The lease and the start state are thread-safe. The outcome is not: one thread sets it and then
+ * passes the attempt to the {@link OutcomeWriter}.
  */
 final class Attempt {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Attempt.class);
 
   /** A lease is renewed when less than this fraction of its duration remains. */
   private static final double RENEWAL_THRESHOLD = 0.6;
@@ -38,11 +46,21 @@ final class Attempt {
   /** The thread pool must start an attempt within a third of the configured lease duration. */
   private static final int START_TIMEOUT_DIVISOR = 3;
 
-  private enum StartState {
-    WAITING,
+  /** The state of the attempt's task in the thread pool. */
+  enum StartState {
+    /**
+     * The attempt has no task of its own. It is prefetched, or it reuses the thread of another
+     * attempt.
+     */
+    NOT_SUBMITTED,
+    /** The task is queued in the thread pool. */
     SUBMITTED,
-    STARTED,
-    WITHDRAWN
+    /**
+     * The task is still queued, but the worker has stopped waiting for it and released the claim.
+     */
+    WITHDRAWN,
+    /** The thread pool has started or rejected the task. */
+    DEQUEUED
   }
 
   private final ClaimedWork work;
@@ -51,18 +69,19 @@ final class Attempt {
   private final Engine engine;
   private final long claimedAt;
   private final CancellationSource cancellation = new CancellationSource();
-  private final CancellationSource timeout = new CancellationSource();
-  private final AtomicReference<StartState> startState = new AtomicReference<>(StartState.WAITING);
+  private final CancellationSource leaseLoss = new CancellationSource();
+  private final AtomicBoolean lossReported = new AtomicBoolean();
+  private final AtomicBoolean finished = new AtomicBoolean();
+  private final AtomicReference<StartState> startState =
+      new AtomicReference<>(StartState.NOT_SUBMITTED);
 
   private volatile long leaseEndsAt;
   private volatile long renewAt;
   private volatile boolean leaseLost;
   private volatile boolean running;
-  private volatile boolean called;
-  private boolean sent;
+  private boolean executorCalled;
+  private boolean mayHaveSent;
   private volatile @Nullable ApplicationError error;
-  private boolean closed;
-  private boolean lossReported;
 
   private Exit exit = Exit.UNKNOWN;
   private @Nullable String code = "executor_exception";
@@ -106,7 +125,7 @@ final class Attempt {
     return contractRow;
   }
 
-  Registration<?, ?> contract() {
+  Registration<?, ?> registration() {
     return registration;
   }
 
@@ -119,46 +138,56 @@ final class Attempt {
   }
 
   /** Returns a token that is canceled when the lease is lost. */
-  CancellationToken timeout() {
-    return timeout.token();
+  CancellationToken leaseToken() {
+    return leaseLoss.token();
   }
 
-  /** Cancels the executor's token. Application callbacks run on the calling thread. */
+  /** Cancels the executor's token. The token's callbacks run on the calling thread. */
   void cancel() {
-    if (leaseLost) {
-      timeout.cancel(); // first, because application callbacks may throw or block
+    try {
+      if (leaseLost) {
+        leaseLoss.cancel(); // comes first, because the application's callbacks may throw or block
+      }
+      cancellation.cancel();
+    } catch (RuntimeException e) {
+      ApplicationError cause = engine.context().config().redact(e);
+      LOG.warn(
+          "Job {}: a cancellation callback threw {}", workId(), cause.summary(), cause.throwable());
     }
-    cancellation.cancel();
+  }
+
+  /** Describes this attempt for a listener. */
+  JobEvent event(@Nullable WorkState state, @Nullable String eventCode, long durationNanos) {
+    return JobEvent.of(
+            contractRow.name(), claim().scope(), workId(), claim().attempt(), work.headers())
+        .with(state, eventCode, error, durationNanos);
   }
 
   long nanosSinceClaim() {
-    return nanosSinceClaim(System.nanoTime());
+    return System.nanoTime() - claimedAt;
   }
 
-  long nanosSinceClaim(long now) {
-    return now - claimedAt;
-  }
-
-  /** Updates the lease. Counting from before the query keeps the local expiry conservative. */
+  /**
+   * Updates the lease after a claim or renewal. The remaining time counts from when the query was
+   * sent, so the lease expires here before it does in the database.
+   */
   void extend(long sentAt, long remainingNanos) {
     double duration = contractRow.leaseDuration().toNanos();
+    double untilRenewal = remainingNanos - RENEWAL_THRESHOLD * duration;
     leaseEndsAt = sentAt + remainingNanos;
-    renewAt =
-        sentAt
-            + (long)
-                Math.max(
-                    remainingNanos - RENEWAL_THRESHOLD * duration, MIN_RENEWAL_DELAY * duration);
+    renewAt = sentAt + (long) Math.max(untilRenewal, MIN_RENEWAL_DELAY * duration);
   }
 
   void markLeaseLost() {
     leaseLost = true;
   }
 
-  /** Returns true at most once, and only while the executor is running. */
-  synchronized boolean shouldReportLoss() {
-    boolean shouldReport = running && !lossReported;
-    lossReported |= shouldReport;
-    return shouldReport;
+  /**
+   * Whether to report the lost lease. Returns true at most once, and only while the executor is
+   * running.
+   */
+  boolean shouldReportLoss() {
+    return running && lossReported.compareAndSet(false, true);
   }
 
   long leaseEndsAt() {
@@ -175,34 +204,16 @@ final class Attempt {
   }
 
   boolean isStartOverdue(long now) {
-    return nanosSinceClaim(now) > contractRow.leaseDuration().toNanos() / START_TIMEOUT_DIVISOR;
+    return now - claimedAt > contractRow.leaseDuration().toNanos() / START_TIMEOUT_DIVISOR;
   }
 
-  void markSubmitted() {
-    startState.set(StartState.SUBMITTED);
+  /** Changes the start state atomically. Returns false if the state is not the expected one. */
+  boolean transition(StartState expected, StartState next) {
+    return startState.compareAndSet(expected, next);
   }
 
-  /** Takes responsibility for finishing the attempt. Succeeds for only one caller. */
-  boolean begin() {
-    return startState.compareAndSet(StartState.SUBMITTED, StartState.STARTED);
-  }
-
-  /** Withdraws an attempt that the thread pool has not started. Its slot stays occupied. */
-  boolean withdraw() {
-    return startState.compareAndSet(StartState.SUBMITTED, StartState.WITHDRAWN);
-  }
-
-  /** Returns true, once, when the thread pool reaches a withdrawn attempt. */
-  boolean acknowledgeWithdrawal() {
-    return startState.compareAndSet(StartState.WITHDRAWN, StartState.STARTED);
-  }
-
-  boolean wasCalled() {
-    return called;
-  }
-
-  void markCalled() {
-    called = true;
+  boolean wasExecutorCalled() {
+    return executorCalled;
   }
 
   @Nullable String code() {
@@ -210,7 +221,7 @@ final class Attempt {
   }
 
   /** Whether the attempt occupies a slot: it is executing, or withdrawn but still queued. */
-  boolean isRunning() {
+  boolean occupiesSlot() {
     return running || startState.get() == StartState.WITHDRAWN;
   }
 
@@ -219,16 +230,30 @@ final class Attempt {
   }
 
   /** Sets the outcome to record. The default is ambiguous. */
-  void setOutcome(Exit newExit, @Nullable String reason, byte @Nullable [] value) {
-    exit = newExit;
-    code = reason;
-    result = value;
+  void setOutcome(Exit exit, @Nullable String code) {
+    this.exit = exit;
+    this.code = code;
   }
 
-  /** Sets an outcome without effect that delays the next attempt. */
-  void setDelayedOutcome(Exit newExit, String reason, Duration newDelay) {
-    setOutcome(newExit, reason, null);
-    delay = newDelay;
+  /** Sets an outcome after which the job waits for the given time. */
+  void setOutcome(Exit exit, String code, Duration delay) {
+    setOutcome(exit, code);
+    this.delay = delay;
+  }
+
+  void setPending(WorkExit.Pending<?> pending) {
+    setOutcome(Exit.PENDING, "pending", pending.timeout());
+    reference = pending.reference();
+  }
+
+  void setResult(byte[] encoded) {
+    result = encoded;
+  }
+
+  /** Releases the claim without running the executor. */
+  void release(Exit exit, String code) {
+    setOutcome(exit, code);
+    engine.queueOutcome(this);
   }
 
   /** Keeps the exception to log and to store with the outcome. */
@@ -240,44 +265,37 @@ final class Attempt {
     return Optional.ofNullable(error);
   }
 
-  Stream<ErrorSql.Entry> errorsToStore() {
-    return error().stream()
-        .map(
-            each ->
-                new ErrorSql.Entry(
-                    claim().scopeKey(),
-                    workId(),
-                    ErrorSource.ATTEMPT,
-                    claim().leaseGeneration(),
-                    each));
+  ErrorSql.@Nullable Entry errorToStore() {
+    return error == null
+        ? null
+        : new ErrorSql.Entry(
+            claim().scopeKey(), workId(), ErrorSource.ATTEMPT, claim().leaseGeneration(), error);
   }
 
-  void setPending(WorkExit.Pending<?> pending) {
-    setDelayedOutcome(Exit.PENDING, "pending", pending.timeout());
-    reference = pending.reference();
+  /** Records that the outcome was stored or dropped. Returns true for the first caller only. */
+  boolean markFinished() {
+    return finished.compareAndSet(false, true);
   }
 
-  /** Returns true for the first caller only. */
-  synchronized boolean close() {
-    boolean isFirst = !closed;
-    closed = true;
-    return isFirst;
+  /**
+   * Records that the executor has returned or thrown, and whether it may have called the provider.
+   */
+  void markExecutorCalled(boolean mayHaveSent) {
+    this.executorCalled = true;
+    this.mayHaveSent = mayHaveSent;
   }
 
-  void setSent(boolean value) {
-    sent = value;
-  }
-
-  /** Returns the input for the provider's hold or circuit breaker, if there is any. */
+  /**
+   * Returns how the provider responded, or null if the attempt affects neither a hold nor a circuit
+   * breaker.
+   */
   @Nullable ProviderResponse response() {
     if (exit == Exit.THROTTLED) {
       return new ProviderResponse(claim(), false, delay);
     }
-    boolean affectsCircuit = sent && hasProvider() && exit != Exit.CLAIM_RELEASED;
-    return affectsCircuit
-        ? new ProviderResponse(
-            claim(), exit == Exit.RETRY || exit == Exit.UNKNOWN || exit == Exit.RECONCILE, null)
-        : null;
+    boolean affectsCircuit = mayHaveSent && hasProvider() && exit != Exit.CLAIM_RELEASED;
+    boolean failed = exit == Exit.RETRY || exit == Exit.UNKNOWN || exit == Exit.RECONCILE;
+    return affectsCircuit ? new ProviderResponse(claim(), failed, null) : null;
   }
 
   private boolean hasProvider() {
@@ -293,12 +311,9 @@ final class Attempt {
    * losing it in a crash would suspend the job.
    */
   boolean isUrgent() {
-    return !mayBeRepeated(contractRow) || exit == Exit.THROTTLED || hasProvider();
-  }
-
-  /** Whether another attempt with the same provider key is safe. */
-  private static boolean mayBeRepeated(ContractRow contractRow) {
-    return contractRow.providerSafety() == ProviderSafety.IDEMPOTENT
-        || contractRow.providerSafety() == ProviderSafety.PROVIDER_KEYED;
+    ProviderSafety safety = contractRow.providerSafety();
+    boolean mayBeRepeated =
+        safety == ProviderSafety.IDEMPOTENT || safety == ProviderSafety.PROVIDER_KEYED;
+    return !mayBeRepeated || exit == Exit.THROTTLED || hasProvider();
   }
 }

@@ -3,44 +3,34 @@ package dev.handofffence.internal.worker;
 import dev.handofffence.internal.jdbc.StoreConnection;
 import dev.handofffence.internal.log.ApplicationError;
 import dev.handofffence.internal.log.Failures;
-import dev.handofffence.internal.log.JobMdc;
 import dev.handofffence.internal.store.ErrorSql;
 import dev.handofffence.internal.store.ScopeKey;
 import dev.handofffence.operator.ErrorSource;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Locale;
-import java.util.Map;
-import java.util.UUID;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Logs, publishes and stores the first failure of one callback or reconciler call. Thread-safe. */
+/**
+ * Reports the failure of one completion callback or reconciler call to the log, the listener and
+ * the database. If a call times out and then throws, only the first failure is reported.
+ * Thread-safe.
+ */
 final class CallReporter {
 
   private static final Logger LOG = LoggerFactory.getLogger(CallReporter.class);
 
-  private final WorkerContext context;
-  private final Call call;
+  private final WorkerConfig config;
+  private final ErrorSource source;
+  private final JobEvent call;
   private final AtomicBoolean hasFailed = new AtomicBoolean();
 
-  /** Identifies a call. Its number starts at 1. */
-  record Call(
-      ErrorSource source,
-      String contract,
-      String scope,
-      UUID workId,
-      int number,
-      Map<String, String> headers) {
-    String label() {
-      return source.name().toLowerCase(Locale.ROOT);
-    }
-  }
-
-  CallReporter(WorkerContext context, Call call) {
-    this.context = context;
+  CallReporter(WorkerConfig config, ErrorSource source, JobEvent call) {
+    this.config = config;
+    this.source = source;
     this.call = call;
   }
 
@@ -53,30 +43,31 @@ final class CallReporter {
   }
 
   void withMdc(Runnable task) {
-    JobMdc.run(call.workId, call.contract, call.scope, call.number, task);
+    call.runWithMdc(task);
   }
 
   void failed(Throwable thrown) {
     if (hasFailed.compareAndSet(false, true)) {
-      withMdc(() -> report(context.config().redact(thrown)));
+      withMdc(() -> report(config.redact(thrown)));
     }
   }
 
   private void report(ApplicationError error) {
+    String label = source.name().toLowerCase(Locale.ROOT);
     LOG.warn(
         "Job {}: {} call {} failed and will be retried: {}",
-        call.workId,
-        call.label(),
-        call.number,
+        call.workId(),
+        label,
+        call.attempt(),
         error.summary(),
         error.throwable());
-    context.events().callFailed(call, error.throwable());
+    config.queue().listener().onCallFailed(call.with(null, label, error, 0));
     ErrorSql.Entry entry =
-        new ErrorSql.Entry(ScopeKey.of(call.scope), call.workId, call.source, call.number, error);
-    try (StoreConnection runtime = new StoreConnection(context.config().runtimeDataSource())) {
-      runtime.inOneRoundTrip(c -> CompletionSql.recordFailure(c, context.config().store(), entry));
+        new ErrorSql.Entry(ScopeKey.of(call.scope()), call.workId(), source, call.attempt(), error);
+    try (StoreConnection runtime = new StoreConnection(config.runtimeDataSource())) {
+      runtime.inOneRoundTrip(c -> CompletionSql.recordFailure(c, config.store(), entry));
     } catch (SQLException | RuntimeException e) { // the claim has already scheduled the retry
-      LOG.warn("Job {}: failed to store the error: {}", call.workId, Failures.describe(e));
+      LOG.warn("Job {}: failed to store the error: {}", call.workId(), Failures.describe(e));
     }
   }
 }

@@ -6,10 +6,12 @@ import dev.handofffence.internal.dispatch.ClaimedWork;
 import dev.handofffence.internal.dispatch.ContractRow;
 import dev.handofffence.internal.dispatch.DispatchPoller;
 import dev.handofffence.internal.dispatch.Exit;
+import dev.handofffence.internal.dispatch.Leases;
 import dev.handofffence.internal.dispatch.LostLease;
 import dev.handofffence.internal.dispatch.LostLeases;
 import dev.handofffence.internal.dispatch.PartitionCursor;
 import dev.handofffence.internal.dispatch.PollResult;
+import dev.handofffence.internal.jdbc.StoreConnection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -28,7 +30,7 @@ final class Claimer {
   /** The maximum number of jobs per round trip. */
   private static final int MAX_BATCH_SIZE = 200;
 
-  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+  private static final long MIN_POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   /** A busy worker spends at most about 1/20 of its time polling. */
   private static final int POLL_COST_FACTOR = 20;
@@ -36,14 +38,19 @@ final class Claimer {
   /** The maximum wait between checks for overdue prefetched claims. */
   static final long SLOT_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-  /** The next claim waits for short attempts for up to 1/4 of the last claim's duration. */
+  /**
+   * Without prefetching, a claim is followed by a wait of up to 1/4 of its own duration. Short
+   * attempts finish within that time, so the next claim can fill all slots with one commit.
+   */
   private static final int BATCH_WAIT_DIVISOR = 4;
 
   private static final long DAY_NANOS = TimeUnit.DAYS.toNanos(1);
-  private static final long RECOVERY_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long RECOVERY_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final Engine engine;
-  private final Attempts attempts;
+  private final Connections connections;
+  private final Leases leases;
+  private final ExecutorSlots executorSlots;
   private final Registrations contracts;
   private final DispatchPoller poller;
   private final LostLeases lostLeases;
@@ -62,29 +69,31 @@ final class Claimer {
   /** The duration of the last claim query. */
   private long lastClaimNanos;
 
+  /** Whether the next jobs need a free slot because they cannot be prefetched. */
   private boolean needsSlot;
+
   private boolean hasDeclaredProviders;
   private @Nullable Duration nextDueIn;
 
   Claimer(Engine engine, FairScheduler scheduler) {
     WorkerConfig config = engine.context().config();
     this.engine = engine;
+    this.connections = engine.connections();
+    this.leases = engine.context().leases();
     this.scheduler = scheduler;
     this.waits = engine.waits();
     scheduler.skipWhile(waits::isWaiting);
-    this.attempts = engine.context().attempts();
-    this.contracts = config.contracts();
-    this.poller =
-        new DispatchPoller(
-            config.store(), engine.context().rows(), row -> contracts.find(row) != null);
+    this.executorSlots = engine.context().slots();
+    this.contracts = config.registrations();
+    this.poller = new DispatchPoller(config.store(), leases.contracts(), contracts::supports);
     this.lostLeases = new LostLeases(config.store());
   }
 
   enum ClaimStatus {
     /** More jobs may be due. */
-    WORK,
+    MORE_DUE,
     /** No job can be claimed now. */
-    NOTHING,
+    NONE_DUE,
     /** No slot is available. */
     NO_CAPACITY
   }
@@ -95,42 +104,49 @@ final class Claimer {
     recover();
     waits.refresh(System.nanoTime());
     needsSlot = !scheduler.isEmpty() && !canPrefetch(scheduler.nextContract());
-    List<Attempt> claimed =
-        new ArrayList<>(MAX_BATCH_SIZE); // presized: add() must not run out of memory
-    int reserved = attempts.reserve(Math.min(max, MAX_BATCH_SIZE));
+    int limit = Math.min(max, MAX_BATCH_SIZE);
+    // The list is presized, so that adding a claimed attempt cannot run out of memory.
+    List<Attempt> claimed = new ArrayList<>(limit);
+    int reserved = executorSlots.reserve(limit);
     try {
-      if (reserved == 0 && (needsSlot || attempts.prefetchCapacity() == 0)) {
+      if (reserved == 0 && (needsSlot || executorSlots.prefetchCapacity() == 0)) {
         return ClaimStatus.NO_CAPACITY;
       } else if (scheduler.isEmpty() || (!expectsWork && nextPollAt - System.nanoTime() <= 0)) {
         poll();
       }
       expectsWork = false;
       if (scheduler.isEmpty()) {
-        return ClaimStatus.NOTHING;
+        return ClaimStatus.NONE_DUE;
       }
       needsSlot = !canPrefetch(scheduler.nextContract());
-      int slots =
-          Math.min(
-              Math.min(max, MAX_BATCH_SIZE),
-              reserved + (needsSlot ? 0 : attempts.prefetchCapacity()));
+      int slots = Math.min(limit, reserved + (needsSlot ? 0 : executorSlots.prefetchCapacity()));
       if (slots == 0) {
         return ClaimStatus.NO_CAPACITY;
       }
       List<PartitionCursor> partitions =
           scheduler.next(contract -> canPrefetch(contract) != needsSlot);
-      claim(partitions, slots, claimed);
+      if (engine.stats().tryBeginClaim()) {
+        try {
+          claimBatch(partitions, slots, claimed);
+        } finally {
+          engine.stats().endOperation();
+        }
+      }
       needsPoll |=
           !claimed.isEmpty() || partitions.stream().anyMatch(PartitionCursor::isAfterStart);
-      return needsPoll || !scheduler.isEmpty() ? ClaimStatus.WORK : ClaimStatus.NOTHING;
+      return needsPoll || !scheduler.isEmpty() ? ClaimStatus.MORE_DUE : ClaimStatus.NONE_DUE;
     } finally {
-      attempts.start(claimed, reserved);
+      executorSlots.start(claimed, reserved);
       if (needsSlot && !claimed.isEmpty()) {
-        attempts.awaitAllSlots(lastClaimNanos / BATCH_WAIT_DIVISOR);
+        executorSlots.awaitAllSlots(lastClaimNanos / BATCH_WAIT_DIVISOR);
       }
     }
   }
 
-  /** After a notification, tries recently emptied partitions before polling. */
+  /**
+   * Handles a notification. The next claim skips the poll and tries the partitions that recently
+   * had jobs.
+   */
   void expectWork() {
     if (scheduler.isEmpty()) {
       scheduler.expectWork();
@@ -145,18 +161,21 @@ final class Claimer {
   }
 
   /**
-   * Returns whether any schedule exists. Reuses the recovery query that precedes the first claim.
+   * Returns whether any schedule exists. The query for expired leases also answers this question,
+   * so no extra round trip is needed.
    */
   boolean findSchedules() throws SQLException {
     recover();
     if (hasSchedules()) {
-      nextRecoveryAt = System.nanoTime(); // a missed run may already be past its idempotency window
+      // Recover again after the schedules have fired. The job of a missed run may already be
+      // past its idempotency window.
+      nextRecoveryAt = System.nanoTime();
     }
     return hasSchedules();
   }
 
   void awaitCapacity() {
-    attempts.awaitCapacity(needsSlot, SLOT_WAIT_NANOS);
+    executorSlots.awaitCapacity(needsSlot, SLOT_WAIT_NANOS);
   }
 
   /** Returns the time until the next job is due or a flow control wait ends, at most one day. */
@@ -166,22 +185,22 @@ final class Claimer {
   }
 
   /**
-   * Waits briefly if jobs are limited by this engine's own attempts. Returns whether to claim
-   * again.
+   * If a provider limit blocks jobs, waits briefly for this engine's attempts, which may be using
+   * up that limit. Returns whether another claim could succeed.
    */
   boolean awaitOwnAttempts() {
-    return waits.isLimited()
-        && (!engine.stats().open().awaitNone(SLOT_WAIT_NANOS) || waits.hasReleases());
+    return waits.isLimited() && (!engine.stats().awaitIdle(SLOT_WAIT_NANOS) || waits.hasReleases());
   }
 
+  /** Stores the provider settings of the registered contracts before the first claim. */
   private void declareProviders() throws SQLException {
     if (!hasDeclaredProviders) {
       for (Map.Entry<String, Provider> each : contracts.providers().entrySet()) {
-        engine
-            .runtime()
+        connections
+            .forClaims()
             .inOneRoundTrip(
                 c -> {
-                  engine.context().leases().declare(c, each.getKey(), each.getValue());
+                  leases.declare(c, each.getKey(), each.getValue());
                   return true;
                 });
       }
@@ -189,26 +208,13 @@ final class Claimer {
     }
   }
 
-  private void claim(List<PartitionCursor> partitions, int slots, List<Attempt> claimed)
-      throws SQLException {
-    if (engine.stats().beginClaim()) {
-      try {
-        claimBatch(partitions, slots, claimed);
-      } finally {
-        engine.stats().endClaim();
-      }
-    }
-  }
-
   private void claimBatch(List<PartitionCursor> partitions, int slots, List<Attempt> claimed)
       throws SQLException {
     long sentAt = System.nanoTime();
     int maxPerPartition = (slots + partitions.size() - 1) / partitions.size();
+    StoreConnection runtime = connections.forClaims();
     ClaimBatch batch =
-        engine
-            .runtime()
-            .inOneRoundTrip(
-                c -> engine.context().leases().claim(c, partitions, slots, maxPerPartition));
+        runtime.inOneRoundTrip(c -> leases.claim(c, partitions, slots, maxPerPartition));
     lastClaimNanos = System.nanoTime() - sentAt;
     if (batch.allotments().isEmpty()) {
       scheduler.recordClaims(batch.jobs(), slots, maxPerPartition, lastClaimNanos);
@@ -220,60 +226,58 @@ final class Claimer {
       }
     }
     for (ClaimedWork work : batch.jobs()) {
-      ContractRow contractRow = contractRow(work.partition().contractKey());
-      Registration<?, ?> contract = Objects.requireNonNull(contracts.find(contractRow));
-      Attempt attempt = new Attempt(work, contractRow, contract, engine, sentAt);
+      ContractRow contractRow = engine.context().contractRow(work.partition().contractKey());
+      Attempt attempt =
+          new Attempt(work, contractRow, contracts.get(contractRow.name()), engine, sentAt);
       if (engine.track(attempt)) {
         claimed.add(attempt);
       } else {
-        attempt.setOutcome(Exit.POSTPONED, "earlier_attempt_running", null);
-        engine.ended(attempt);
+        attempt.release(Exit.POSTPONED, "earlier_attempt_running");
       }
     }
   }
 
   private void poll() throws SQLException {
     long startedAt = System.nanoTime();
-    PollResult poll = engine.dispatcher().inOneRoundTrip(poller::poll);
+    PollResult poll = connections.forPolls().inOneRoundTrip(poller::poll);
     while (!poll.isComplete() && poll.partitions().stream().allMatch(waits::isWaiting)) {
       scheduler.add(poll.partitions());
-      poll = engine.dispatcher().inOneRoundTrip(poller::poll);
+      poll = connections.forPolls().inOneRoundTrip(poller::poll);
     }
     long now = System.nanoTime();
-    nextPollAt = now + Math.max(POLL_NANOS, POLL_COST_FACTOR * (now - startedAt));
+    nextPollAt = now + Math.max(MIN_POLL_INTERVAL_NANOS, POLL_COST_FACTOR * (now - startedAt));
     needsPoll = false;
     nextDueIn = poll.nextDueIn();
     scheduler.add(poll.partitions());
   }
 
-  /** Recovers the expired leases of any worker, at most once a second unless there is a backlog. */
+  /**
+   * Recovers the expired leases of all workers. Runs at most once a second, unless the last batch
+   * was full.
+   */
   private void recover() throws SQLException {
     if (nextRecoveryAt - System.nanoTime() > 0) {
       return;
     }
     List<LostLease> overdue =
-        engine.dispatcher().inOneRoundTrip(c -> poller.overdue(c, MAX_BATCH_SIZE));
+        connections.forPolls().inOneRoundTrip(c -> poller.overdue(c, MAX_BATCH_SIZE));
     if (!overdue.isEmpty()) {
-      engine.runtime().inOneRoundTrip(c -> lostLeases.settle(c, overdue)).stream()
+      connections.forClaims().inOneRoundTrip(c -> lostLeases.settle(c, overdue)).stream()
           .filter(Objects::nonNull)
-          .forEach(engine.stats()::recordTransition);
+          .forEach(engine.stats()::recordOutcome);
     }
-    nextRecoveryAt = System.nanoTime() + (overdue.size() < MAX_BATCH_SIZE ? RECOVERY_NANOS : 0);
+    nextRecoveryAt =
+        System.nanoTime() + (overdue.size() < MAX_BATCH_SIZE ? RECOVERY_INTERVAL_NANOS : 0);
   }
 
   /**
-   * {@code runOnce} never prefetches: a released job might have to wait for the next run. A
-   * provider's jobs are not prefetched, because they would use up its limits and then start
-   * together.
+   * Whether the jobs of a contract may be prefetched. {@code runOnce} never prefetches, because a
+   * released job might have to wait for the next call. Jobs with a provider are not prefetched
+   * either: they would use up the provider's limits while they wait, and then start in a burst.
    */
   private boolean canPrefetch(long contractKey) {
     return engine.isBackground()
         && !waits.hasProvider(contractKey)
-        && !contracts.providers().containsKey(contractRow(contractKey).name());
-  }
-
-  /** The poll that found the partition has cached its contract. */
-  private ContractRow contractRow(long contractKey) {
-    return Objects.requireNonNull(engine.context().rows().find(contractKey));
+        && !contracts.providers().containsKey(engine.context().contractRow(contractKey).name());
   }
 }

@@ -1,6 +1,5 @@
 package dev.handofffence.internal.worker;
 
-import static dev.handofffence.generated.Tables.CONTRACT;
 import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.generated.Tables.WORK;
 
@@ -41,20 +40,18 @@ final class CompletionCall {
   /** The callback's exception, before the transaction manager wraps it. */
   private @Nullable Throwable thrown;
 
-  CompletionCall(WorkerContext context, CompletionEvent event) {
+  CompletionCall(WorkerConfig config, CompletionEvent event) {
     Row row = event.row();
-    this.config = context.config();
+    this.config = config;
     this.event = event;
-    this.reporter =
-        new CallReporter(
-            context,
-            new CallReporter.Call(
-                ErrorSource.CALLBACK,
-                event.backlog().contract(),
-                row.get(SCOPE.SCOPE_ID),
-                row.get(CompletionSql.EVENT_WORK),
-                row.get(CompletionSql.CALLS),
-                Headers.of(row.get(WORK.HEADERS))));
+    JobEvent call =
+        JobEvent.of(
+            event.backlog().contract(),
+            row.get(SCOPE.SCOPE_ID),
+            row.get(CompletionSql.EVENT_WORK),
+            row.get(CompletionSql.CALLS),
+            Headers.of(row.get(WORK.HEADERS)));
+    this.reporter = new CallReporter(config, ErrorSource.CALLBACK, call);
   }
 
   Backlog backlog() {
@@ -65,7 +62,10 @@ final class CompletionCall {
     return System.nanoTime() - startedAt;
   }
 
-  /** Takes responsibility for the call's slot. Succeeds for only one caller. */
+  /**
+   * Marks the call as returned or aborted. Returns true for the first caller only, which must free
+   * the call's slot.
+   */
   boolean end() {
     return hasEnded.compareAndSet(false, true);
   }
@@ -82,7 +82,8 @@ final class CompletionCall {
     try {
       config.queue().transactions().inNewTransaction(this::deliver);
     } catch (Throwable e) {
-      Thread.interrupted(); // the library owns this thread, and a pool rejects interrupted callers
+      // Storing the error needs a connection, and pools give none to an interrupted thread.
+      Thread.interrupted();
       if (!hasEnded()) {
         reporter.failed(Objects.requireNonNullElse(thrown, e));
       }
@@ -96,10 +97,7 @@ final class CompletionCall {
       if (!hasEnded()
           && CompletionSql.delete(transaction, config.store(), event.row())
           && event.row().get(CompletionSql.IS_LATEST)) {
-        invoke(
-            tx,
-            Objects.requireNonNull(
-                config.contracts().find(backlog().contract(), event.row().get(CONTRACT.VERSION))));
+        invoke(tx, config.registrations().get(backlog().contract()));
         config.queue().transactions().flush(tx);
         requireCommittable(transaction);
       }
@@ -113,16 +111,19 @@ final class CompletionCall {
   }
 
   private <P, R> void invoke(Configuration tx, Registration<P, R> registration) throws Exception {
-    Work<P, R> work = WorkReader.read(registration.definition(), event.row());
+    Work<P, R> work = WorkReader.read(registration.contract(), event.row());
     if (work.state().isTerminal()) { // otherwise an operator has retried the job
       Objects.requireNonNull(registration.completionHandler()).onCompletion(tx.dsl(), work);
     }
   }
 
-  /** Committing an aborted transaction rolls it back without an error. */
+  /**
+   * Throws if the callback has ended its transaction or swallowed an SQL error. The commit would
+   * not reveal this, because committing an aborted transaction silently rolls it back.
+   */
   private static void requireCommittable(Connection transaction) throws SQLException {
     if (transaction.unwrap(BaseConnection.class).getTransactionState() != TransactionState.OPEN) {
-      CompletionSql.probe(transaction);
+      CompletionSql.requireNotAborted(transaction);
       throw new IllegalStateException(
           "A completion callback must not commit or roll back its transaction");
     }
@@ -133,8 +134,8 @@ final class CompletionCall {
   }
 
   /**
-   * Fails the call from another thread. Frees its locks and connection even if it ignores the
-   * interrupt.
+   * Fails the call from another thread. Terminates the connection, so that the locks are released
+   * even if the callback ignores the interrupt.
    */
   void abort() {
     Throwable timeout = CallReporter.timeout(thread, Duration.ofNanos(elapsedNanos()));

@@ -1,6 +1,5 @@
 package dev.handofffence.internal.worker;
 
-import dev.handofffence.Problem;
 import dev.handofffence.internal.dispatch.Partition;
 import dev.handofffence.internal.jdbc.StoreConnection;
 import dev.handofffence.internal.thread.WakeSignal;
@@ -10,7 +9,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -24,8 +22,8 @@ import java.util.function.BooleanSupplier;
  */
 final class CompletionLoop {
 
-  private static final long POLL_NANOS = TimeUnit.SECONDS.toNanos(1);
-  private static final long RECHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long MIN_POLL_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long MAX_POLL_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   /** At most about 1/20 of the time is spent polling. */
   private static final int POLL_COST_FACTOR = 20;
@@ -49,7 +47,15 @@ final class CompletionLoop {
 
   private long nextPollAt = System.nanoTime();
 
-  /** Creates a loop that claims events on a connection that the caller closes. */
+  /**
+   * Creates a loop without starting it. A background worker starts {@link #loop()}, whereas {@code
+   * runOnce} calls {@link #deliverAll}.
+   *
+   * @param runtime the connection that claims events
+   * @param dispatcher the connection that polls for due events
+   * @param mayDeliver whether more events may be claimed
+   * @param threads runs the callbacks
+   */
   CompletionLoop(
       WorkerContext context,
       StoreConnection runtime,
@@ -62,16 +68,9 @@ final class CompletionLoop {
     this.runtime = runtime;
     this.dispatcher = dispatcher;
     this.mayDeliver = mayDeliver;
+    boolean hasSeveralContracts = config.registrations().completionHandlers() > 1;
     this.scheduler =
-        new CompletionScheduler(
-            PoolSize.forCallbacks(config), config.contracts().completionHandlers() > 1);
-  }
-
-  /** Starts the thread if any executor has a completion handler. */
-  void start() {
-    if (config.contracts().completionHandlers() > 0) {
-      loop.start();
-    }
+        new CompletionScheduler(PoolSize.forCallbacks(config), hasSeveralContracts, this::accepts);
   }
 
   Loop loop() {
@@ -80,30 +79,35 @@ final class CompletionLoop {
 
   /** Marks the backlog as due after this worker finishes a job, which avoids waiting for a poll. */
   void expectEvent(Partition partition) {
-    String contract = Objects.requireNonNull(context.rows().find(partition.contractKey())).name();
+    String contract = context.contractRow(partition.contractKey()).name();
     if (scheduler.markDue(new Backlog(contract, partition.contractKey(), partition.scopeKey()))) {
       loop.wake();
     }
   }
 
+  /** Returns an issue if any aborted callback has not returned. */
   Optional<HealthIssue> issue() {
     long stuck = calls.stream().filter(CompletionCall::hasEnded).count();
-    return stuck > 0
-        ? Optional.of(
-            new HealthIssue(Problem.EXECUTORS_STUCK, stuck + " completion callbacks are stuck"))
-        : Optional.ofNullable(loop.issue());
+    return HealthIssue.ifStuck(stuck, "completion callbacks are stuck");
+  }
+
+  /** Whether this worker can take on more callbacks of a backlog. */
+  private boolean accepts(Backlog backlog) {
+    long stuck =
+        calls.stream().filter(call -> call.hasEnded() && call.backlog().equals(backlog)).count();
+    return stuck < MAX_STUCK && mayDeliver.getAsBoolean();
   }
 
   private long iterate() throws SQLException {
     abortOlderThan(config.stallThreshold());
     startWaiting();
     if (!mayDeliver.getAsBoolean()) {
-      return RECHECK_NANOS;
+      return Loop.RECHECK_NANOS;
     }
     if (nextPollAt - System.nanoTime() <= 0) {
       poll();
     }
-    return claim() ? 0 : RECHECK_NANOS;
+    return claim() ? 0 : Loop.RECHECK_NANOS;
   }
 
   /** Runs the callbacks that are due, and waits until they return or time out. */
@@ -124,6 +128,10 @@ final class CompletionLoop {
     }
   }
 
+  /**
+   * Aborts overdue callbacks, starts waiting ones and waits briefly. Returns true if no claimed
+   * event is left.
+   */
   private boolean advance() {
     abortOlderThan(config.stallThreshold());
     startWaiting();
@@ -133,12 +141,15 @@ final class CompletionLoop {
   /** Waits briefly for the claimed events. Returns whether none is left. */
   boolean awaitIdle() {
     if (scheduler.hasClaims()) {
-      progress.await(RECHECK_NANOS);
+      progress.await(Loop.RECHECK_NANOS);
     }
     return !scheduler.hasClaims();
   }
 
-  /** Leaves all claimed events to other workers. */
+  /**
+   * Aborts the running callbacks and drops the waiting events. Other workers claim these events
+   * after their backoff.
+   */
   void abortAll() {
     scheduler.dropWaiting();
     abortOlderThan(Duration.ZERO);
@@ -151,21 +162,19 @@ final class CompletionLoop {
   private List<Backlog> find(Connection connection) throws SQLException {
     long startedAt = System.nanoTime();
     List<Backlog> found =
-        CompletionSql.find(connection, config.contracts().withCompletionHandler());
-    long delay = Math.min(POLL_COST_FACTOR * (System.nanoTime() - startedAt), 10 * POLL_NANOS);
-    nextPollAt = startedAt + Math.max(POLL_NANOS, delay);
+        CompletionSql.find(connection, config.registrations().withCompletionHandler());
+    long delay = Math.min(POLL_COST_FACTOR * (System.nanoTime() - startedAt), MAX_POLL_NANOS);
+    nextPollAt = startedAt + Math.max(MIN_POLL_NANOS, delay);
     return found;
   }
 
-  /** Returns false if no backlog is eligible for a claim. */
+  /**
+   * Claims a batch of events and starts their callbacks. Returns false if no backlog is eligible
+   * for a claim.
+   */
   private boolean claim() throws SQLException {
     List<Quota> quotas = scheduler.nextClaim();
-    quotas.removeIf(
-        quota ->
-            calls.stream()
-                    .filter(call -> call.hasEnded() && call.backlog().equals(quota.backlog()))
-                    .count()
-                >= MAX_STUCK);
+    quotas.removeIf(quota -> !accepts(quota.backlog()));
     if (quotas.isEmpty()) {
       return false;
     }
@@ -180,7 +189,7 @@ final class CompletionLoop {
       CompletionEvent first = next;
       try {
         threads.execute(() -> runInSlot(first));
-      } catch (Throwable e) { // thread creation failed
+      } catch (Throwable e) { // no thread could be created, so the event goes back in the queue
         scheduler.finished(first.backlog(), 0);
         scheduler.claimed(List.of(), List.of(first));
         throw e;
@@ -191,7 +200,7 @@ final class CompletionLoop {
   /** Runs a callback, then any waiting ones on the same thread. */
   private void runInSlot(CompletionEvent first) {
     for (CompletionEvent next = first; next != null; next = scheduler.start()) {
-      CompletionCall call = new CompletionCall(context, next);
+      CompletionCall call = new CompletionCall(config, next);
       try {
         calls.add(call);
         call.run();
@@ -210,7 +219,7 @@ final class CompletionLoop {
   private void abortOlderThan(Duration age) {
     for (CompletionCall call : calls) {
       if (call.elapsedNanos() >= age.toNanos() && !call.hasEnded()) {
-        context.signals().execute(() -> abort(call));
+        context.helperThreads().execute(() -> abort(call));
       }
     }
   }

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,29 +25,41 @@ final class CompletionScheduler {
   /** A claim fetches as many events as are expected to start within this time. */
   private static final long PREFETCH_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** The shortest backoff. After this time, another worker can claim the event. */
+  /**
+   * How long a claim is guaranteed to be exclusive. A claim postpones its event by a backoff of at
+   * least this length.
+   */
   private static final long CLAIM_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final int slots;
   private final int maxPerContract;
   private final int maxPerScope;
 
+  /**
+   * Whether the worker can take on more callbacks of a backlog. For example, it cannot during
+   * shutdown.
+   */
+  private final Predicate<Backlog> isAccepted;
+
   /** The backlogs that may have due events, in round-robin order. */
   private final Set<Backlog> due = new LinkedHashSet<>();
 
   private final List<CompletionEvent> waiting = new ArrayList<>();
+
+  /** The backlog of each running callback. */
   private final List<Backlog> running = new ArrayList<>();
 
   /** The moving average of the callback duration by contract. */
   private final Map<String, Long> meanNanos = new HashMap<>();
 
-  CompletionScheduler(int slots, boolean hasSeveralContracts) {
+  CompletionScheduler(int slots, boolean hasSeveralContracts, Predicate<Backlog> isAccepted) {
+    this.isAccepted = isAccepted;
     this.slots = slots;
-    this.maxPerContract = hasSeveralContracts ? share(slots) : slots;
-    this.maxPerScope = share(maxPerContract);
+    this.maxPerContract = hasSeveralContracts ? threeQuarters(slots) : slots;
+    this.maxPerScope = threeQuarters(maxPerContract);
   }
 
-  private static int share(int slots) {
+  private static int threeQuarters(int slots) {
     return Math.max(1, slots * 3 / 4);
   }
 
@@ -55,7 +68,11 @@ final class CompletionScheduler {
     return due.add(backlog);
   }
 
-  /** Removes the backlogs that could start a callback now, and returns their quotas. */
+  /**
+   * Returns a quota for each due backlog that could start a callback now, and clears its due mark.
+   * Contracts with fast callbacks get larger quotas. A backlog with waiting events is skipped, so
+   * that they are not claimed twice.
+   */
   synchronized List<Quota> nextClaim() {
     List<Quota> quotas = new ArrayList<>();
     List<Backlog> planned = new ArrayList<>(running);
@@ -64,12 +81,13 @@ final class CompletionScheduler {
         iterator.hasNext() && remaining > 0 && planned.size() < slots; ) {
       Backlog backlog = iterator.next();
       int free = freeSlots(backlog, planned);
-      if (free > 0) {
+      if (free > 0 && waiting.stream().map(CompletionEvent::backlog).noneMatch(backlog::equals)) {
         long prefetchPerSlot =
             PREFETCH_NANOS / (1 + meanNanos.getOrDefault(backlog.contract(), PREFETCH_NANOS));
         int limit = (int) Math.min(remaining, Math.max(1, prefetchPerSlot * free / due.size()));
         quotas.add(new Quota(backlog, limit));
         remaining -= limit;
+        // Fast callbacks of several backlogs can share a slot. Further backlogs need their own.
         if (quotas.size() >= prefetchPerSlot) {
           planned.add(backlog);
         }
@@ -90,11 +108,19 @@ final class CompletionScheduler {
     }
   }
 
-  /** Assigns a slot to the first event that can start, if any. */
+  /**
+   * Assigns a slot to the first event that can start, if any.
+   *
+   * <p>An event keeps waiting after its claim has timed out, because the claim has already counted
+   * a call and increased the backoff. If another worker delivers the event first, this worker finds
+   * it deleted and skips the callback. A timed-out event is dropped only if the worker no longer
+   * accepts its backlog.
+   */
   synchronized @Nullable CompletionEvent start() {
     for (Iterator<CompletionEvent> iterator = waiting.iterator(); iterator.hasNext(); ) {
       CompletionEvent event = iterator.next();
-      if (System.nanoTime() - event.claimedAt() > CLAIM_TIMEOUT_NANOS) {
+      boolean hasTimedOut = System.nanoTime() - event.claimedAt() > CLAIM_TIMEOUT_NANOS;
+      if (hasTimedOut && !isAccepted.test(event.backlog())) {
         iterator.remove();
         due.add(event.backlog());
       } else if (freeSlots(event.backlog(), running) > 0) {

@@ -15,7 +15,6 @@ import static org.jooq.impl.DSL.name;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.selectOne;
-import static org.jooq.impl.DSL.table;
 import static org.jooq.impl.DSL.update;
 import static org.jooq.impl.DSL.withRecursive;
 
@@ -52,7 +51,10 @@ import org.jooq.Table;
 import org.jooq.impl.DSL;
 import org.jooq.impl.SQLDataType;
 
-/** Finds, claims and deletes completion events. No statement scans a backlog. */
+/**
+ * Finds, claims and deletes completion events. The cost of these statements does not grow with the
+ * number of events.
+ */
 final class CompletionSql {
 
   private static final Param<String> SCOPES = param("scopes", SQLDataType.VARCHAR);
@@ -77,7 +79,10 @@ final class CompletionSql {
   private static final Field<Integer> EVENT_REVISION = named("event_revision", SQLDataType.INTEGER);
   private static final Field<String> WORK_VERSION = named("work_version", SQLDataType.VARCHAR);
 
-  /** Changes when a failed or canceled job is retried or finishes again. */
+  /**
+   * Identifies a job's state by its final state and revision. The value changes when a failed or
+   * canceled job is retried or finishes again.
+   */
   private static final Field<String> CURRENT_VERSION =
       SessionSettings.function("concat", SQLDataType.VARCHAR, WORK.FINAL_STATE, WORK.REVISION);
 
@@ -89,8 +94,11 @@ final class CompletionSql {
 
   private static final Field<Instant> NOW = SessionSettings.function("now", SQLDataType.INSTANT);
 
-  /** The commit is asynchronous, since losing it only makes a call due earlier. */
-  private static final Script ENTER =
+  /**
+   * Takes the epoch lock and configures the transaction. The commit is asynchronous: if a claim is
+   * lost in a crash, its callback is only due earlier.
+   */
+  private static final Script PREAMBLE =
       Script.of(
           Statement.of(
               select(
@@ -105,7 +113,7 @@ final class CompletionSql {
   private static final Script FIND =
       Script.of(Statement.of(select(NO_SORT).select(PlannerSql.USE_INDEXES)), DUE);
   private static final Statement CLAIMED = claimEvents();
-  private static final Script CLAIM = ENTER.then(Script.of(CLAIMED));
+  private static final Script CLAIM = PREAMBLE.then(Script.of(CLAIMED));
 
   private static final Statement DELETED = deleteEvents();
 
@@ -119,7 +127,7 @@ final class CompletionSql {
                       StoreSql.LIMIT_IDLE_TIME)
                   .select(PlannerSql.DISABLE_SEQSCAN)),
           DELETED);
-  private static final Script PROBE = Script.of(Statement.of(selectOne()));
+  private static final Script SELECT_ONE = Script.of(Statement.of(selectOne()));
 
   private static final Script POSTPONE =
       Script.of(
@@ -193,11 +201,14 @@ final class CompletionSql {
   }
 
   /** Throws if the transaction is aborted. The driver attaches the original error as the cause. */
-  static void probe(Connection transaction) throws SQLException {
-    new RoundTrip().add(PROBE, new Binds()).send(transaction, null);
+  static void requireNotAborted(Connection transaction) throws SQLException {
+    new RoundTrip().add(SELECT_ONE, new Binds()).send(transaction, null);
   }
 
-  /** Stores the error of a callback or reconciler. A callback's backoff restarts now. */
+  /**
+   * Stores the error of a callback or reconciler. For a callback, also restarts the backoff, so
+   * that it counts from the failure instead of the claim.
+   */
   static Results recordFailure(Connection runtime, StoreIdentity store, ErrorSql.Entry error)
       throws SQLException {
     Binds binds =
@@ -205,49 +216,49 @@ final class CompletionSql {
             .set(SCOPES, "{" + error.scopeKey() + "}")
             .set(SCOPE_KEY, error.scopeKey())
             .set(WORK_ID, error.workId());
-    RoundTrip roundTrip = new RoundTrip().add(ENTER, binds);
+    RoundTrip roundTrip = new RoundTrip().add(PREAMBLE, binds);
     if (error.source() == ErrorSource.CALLBACK) {
       roundTrip.add(POSTPONE, binds);
     }
     return ErrorSql.append(roundTrip, store, List.of(error)).send(runtime, null);
   }
 
-  /** A loose index scan that reads the first event of each backlog. */
+  /**
+   * Builds a loose index scan. For each contract, it jumps from scope to scope and reads only the
+   * earliest event.
+   */
   private static Statement dueBacklogs() {
     var event = DUE_COMPLETION_EVENT;
+    Field<Boolean> isDue = named("is_due", SQLDataType.BOOLEAN);
+    var start =
+        select(
+                CONTRACT.CONTRACT_KEY.as(EVENT_CONTRACT),
+                inline(Long.MIN_VALUE).as(EVENT_SCOPE),
+                inline(false).as(isDue))
+            .from(CONTRACT)
+            .where(DSL.concat(CONTRACT.NAME, inline("/"), CONTRACT.VERSION).eq(any(CONTRACTS)));
+    Table<?> previous = name("backlog").as(start); // the CTE's reference to itself
+    Field<Long> contract = column(previous, EVENT_CONTRACT);
     Table<?> next =
         select(event.SCOPE_KEY, event.DUE_AT)
             .from(event)
-            .where(event.ATTEMPTS.ge(inline(0)))
-            .and(event.CONTRACT_KEY.eq(EVENT_CONTRACT))
-            .and(event.SCOPE_KEY.gt(EVENT_SCOPE))
+            .where(event.ATTEMPTS.ge(inline(0))) // the predicate of the partial index
+            .and(event.CONTRACT_KEY.eq(contract))
+            .and(event.SCOPE_KEY.gt(column(previous, EVENT_SCOPE)))
             .orderBy(event.SCOPE_KEY, event.DUE_AT)
             .limit(inline(1))
             .asTable("next");
-    Field<Boolean> isDue = named("is_due", SQLDataType.BOOLEAN);
-    CommonTableExpression<?> backlog =
-        name("backlog")
-            .as(
-                select(
-                        CONTRACT.CONTRACT_KEY.as(EVENT_CONTRACT),
-                        inline(Long.MIN_VALUE).as(EVENT_SCOPE),
-                        inline(false).as(isDue))
-                    .from(CONTRACT)
-                    .where(
-                        DSL.concat(CONTRACT.NAME, inline("/"), CONTRACT.VERSION).eq(any(CONTRACTS)))
-                    .unionAll(
-                        select(
-                                EVENT_CONTRACT,
-                                column(next, event.SCOPE_KEY),
-                                field(column(next, event.DUE_AT).le(NOW)))
-                            .from(table(name("backlog")), lateral(next))));
+    var step =
+        select(contract, column(next, event.SCOPE_KEY), field(column(next, event.DUE_AT).le(NOW)))
+            .from(previous, lateral(next));
+    CommonTableExpression<?> backlog = previous.getUnqualifiedName().as(start.unionAll(step));
     return Statement.ofRows(
         withRecursive(backlog)
-            .select(CONTRACT.NAME, EVENT_CONTRACT, EVENT_SCOPE)
+            .select(CONTRACT.NAME, contract, column(backlog, EVENT_SCOPE))
             .from(backlog)
             .join(CONTRACT)
-            .on(CONTRACT.CONTRACT_KEY.eq(EVENT_CONTRACT))
-            .where(isDue));
+            .on(CONTRACT.CONTRACT_KEY.eq(contract))
+            .where(column(backlog, isDue)));
   }
 
   /**
@@ -278,7 +289,7 @@ final class CompletionSql {
     Table<?> due =
         select(ctid.as("location"))
             .from(event)
-            .where(event.ATTEMPTS.ge(inline(0)))
+            .where(event.ATTEMPTS.ge(inline(0))) // the predicate of the partial index
             .and(event.CONTRACT_KEY.eq(QUOTA_CONTRACT.field()))
             .and(event.SCOPE_KEY.eq(QUOTA_SCOPE.field()))
             .and(event.DUE_AT.le(NOW))
@@ -303,31 +314,30 @@ final class CompletionSql {
                         event.WORK_ID.as(EVENT_WORK),
                         event.REVISION.as(EVENT_REVISION),
                         event.ATTEMPTS.as(CALLS)));
+    Field<Long> scope = column(claimed, EVENT_SCOPE);
+    Field<UUID> workId = column(claimed, EVENT_WORK);
     Field<Integer> latest =
         field(
             select(DSL.max(event.REVISION))
                 .from(event)
-                .where(event.SCOPE_KEY.eq(EVENT_SCOPE))
-                .and(event.WORK_ID.eq(EVENT_WORK)));
-    var lookup =
-        LookupSql.of(WORK.SCOPE_KEY.eq(EVENT_SCOPE).and(WORK.WORK_ID.eq(EVENT_WORK))).getQuery();
+                .where(event.SCOPE_KEY.eq(scope))
+                .and(event.WORK_ID.eq(workId)));
+    var lookup = LookupSql.of(WORK.SCOPE_KEY.eq(scope).and(WORK.WORK_ID.eq(workId))).getQuery();
     lookup.addSelect(CURRENT_VERSION.as(WORK_VERSION));
     lookup.addLimit(inline(1)); // keeps the planner from reordering the join
     Table<?> job = lookup.asTable("job");
     return Statement.ofRows(
         DSL.with(claimed)
-            .select(
-                EVENT_CONTRACT,
-                EVENT_SCOPE,
-                EVENT_WORK,
-                EVENT_REVISION,
-                CALLS,
-                field(latest.eq(EVENT_REVISION)).as(IS_LATEST))
+            .select(claimed.fields())
+            .select(field(latest.eq(column(claimed, EVENT_REVISION))).as(IS_LATEST))
             .select(job.fields())
             .from(claimed, lateral(job)));
   }
 
-  /** One second, doubled for each earlier call, and at most 15 minutes. */
+  /**
+   * Returns the time of the next call. The backoff starts at one second and doubles with each
+   * earlier call, up to 15 minutes.
+   */
   private static Field<Instant> afterBackoff(Field<Integer> earlierCalls) {
     return field(
         "{0} + least(power(2, least({1}, 10)), 900) * interval '1 second'",

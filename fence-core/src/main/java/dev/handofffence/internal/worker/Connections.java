@@ -10,9 +10,10 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Assigns a worker's statements to connections. Two are held permanently: the main connection,
- * which records outcomes, and the heartbeat's. Under load, claims move from the main connection to
- * a borrowed one, so that their commits overlap with those of outcomes. Thread-safe.
+ * Assigns a worker's statements to connections. A background worker permanently holds a main
+ * connection and a heartbeat connection. The main connection claims jobs and records outcomes.
+ * Under load, claims move to a third, borrowed connection, so that claims and outcomes can commit
+ * in parallel. Thread-safe.
  */
 final class Connections {
 
@@ -51,8 +52,9 @@ final class Connections {
   }
 
   /**
-   * Returns the connection that other threads {@link StoreConnection#borrow} to poll across scopes.
-   * A worker therefore needs only one dispatcher connection.
+   * Returns the connection that polls for schedules, reconciliations and completion events. Their
+   * threads share it through {@link StoreConnection#borrow}, so a worker needs only one dispatcher
+   * connection.
    */
   StoreConnection forSharedPolls() {
     return dispatcher == null ? main() : dispatcher;

@@ -3,6 +3,7 @@ package dev.handofffence.internal.worker;
 import dev.handofffence.CancellationSource;
 import dev.handofffence.Problem;
 import dev.handofffence.internal.dispatch.Partition;
+import dev.handofffence.internal.jdbc.StoreConnection;
 import dev.handofffence.internal.thread.Backoff;
 import dev.handofffence.internal.thread.Threads;
 import dev.handofffence.internal.worker.Claimer.ClaimStatus;
@@ -11,14 +12,14 @@ import dev.handofffence.worker.WorkerHealth;
 import dev.handofffence.worker.WorkerHealth.State;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.SplittableRandom;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -27,39 +28,60 @@ final class DefaultWorker implements Worker {
 
   private static final Logger LOG = LoggerFactory.getLogger(DefaultWorker.class);
 
-  /** A worker that has been busy for this long stops requesting notifications. */
-  private static final long BUSY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+  /**
+   * A worker that is busy for longer than this stops requesting notifications. A worker that waits
+   * for longer than this returns its borrowed connections.
+   */
+  private static final long BRIEF_PERIOD_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   /** The number of consecutive claims after which claims get their own connection. */
   private static final int LOAD_THRESHOLD = 4;
 
+  /** A loop counts as blocked if one iteration takes longer than this. */
   private static final long BLOCKED_THRESHOLD_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  private static final long RECHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long MIN_SCHEDULE_POLL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** How long shutdown waits for each thread. A thread that is blocked on its pool exits later. */
+  /**
+   * How long shutdown waits for each thread. A thread that is waiting for a connection may exit
+   * later.
+   */
   private static final Duration JOIN_TIMEOUT = Duration.ofSeconds(1);
 
   private final WorkerContext context;
   private final WorkerConfig config;
   private final Engine engine;
   private final Claimer claimer;
-  private final Loop loop;
+  private final Loop claims;
   private final Heartbeat heartbeat;
-  private final ReconciliationLoop reconciliations;
+  private final Loop reconciliations;
   private final CompletionLoop completions;
   private final Loop schedules;
   private final Backoff pollBackoff;
-  private final CancellationSource stop = new CancellationSource();
-  private final CountDownLatch terminated = new CountDownLatch(1);
+  private final CancellationSource reconcilerCancellation = new CancellationSource();
+
+  /**
+   * The loops that the worker needs to run jobs. A failure of any of them makes the worker
+   * unhealthy.
+   */
+  private final List<Loop> essentialLoops = new ArrayList<>();
 
   private volatile boolean hasPolled;
   private volatile boolean isIdle;
   private volatile boolean isNotified;
-  private volatile long idleAt = System.nanoTime() - BUSY_NANOS;
+  private volatile long idleAt = System.nanoTime() - BRIEF_PERIOD_NANOS;
+
+  /**
+   * When shutdown stops waiting for running calls. It is far in the future until {@link #close}
+   * cancels them.
+   */
   private volatile long stopDeadline = System.nanoTime() + Duration.ofDays(365).toNanos();
+
   private volatile boolean timedOut;
-  private boolean draining;
+  private volatile boolean hasStopped;
+
+  /** The thread that runs {@link #shutDown}; null until the worker is drained or closed. */
+  private volatile @Nullable Thread shutdownThread;
 
   /** Consecutive claims without an empty poll or a long wait. Confined to the claim thread. */
   private int consecutiveClaims;
@@ -74,67 +96,73 @@ final class DefaultWorker implements Worker {
     this.config = context.config();
     this.engine = new Engine(context, true, this::wakeCompletions, this::wake);
     this.claimer = new Claimer(engine, new FairScheduler(System::nanoTime));
-    this.loop = new Loop("claims", "Claiming jobs", this::iterate, engine::endClaiming);
-    this.heartbeat =
-        new Heartbeat(
-            config,
-            context.leases().server(),
-            engine.connections().heartbeat(),
-            engine.rollups(),
-            this::isWaitingForJobs,
-            this::wake);
+    this.claims = new Loop("claims", "Claiming jobs", this::claimBatch, engine::endClaiming);
+    this.heartbeat = new Heartbeat(engine, this::isWaitingForJobs, this::wake);
+    var poller = new ReconciliationPoller(engine, reconcilerCancellation.token());
     this.reconciliations =
-        new ReconciliationLoop(
-            context, engine.connections().forSharedPolls(), this::mayClaim, stop.token());
+        new Loop("reconciler", "Reconciling jobs", () -> poller.iterate(this::mayClaim), () -> {});
+    StoreConnection runtime = engine.connections().main();
+    StoreConnection dispatcher = engine.connections().forSharedPolls();
     this.completions =
-        new CompletionLoop(
-            context,
-            engine.connections().main(),
-            engine.connections().forSharedPolls(),
-            () -> mayClaim() && !isDraining(),
-            Threads.pool("callback"));
-    this.schedules =
-        new Loop(
-            "schedules",
-            "Firing schedules",
-            new ScheduleTask(
-                config,
-                engine.connections(),
-                () -> claimer.hasSchedules() && mayClaim() && !isDraining(),
-                this::wake),
-            () -> {});
+        new CompletionLoop(context, runtime, dispatcher, this::mayClaim, Threads.pool("callback"));
+    this.schedules = new Loop("schedules", "Firing schedules", this::fireSchedules, () -> {});
     this.pollBackoff =
         new Backoff(config.minPollInterval(), config.maxPollInterval(), new SplittableRandom());
+    essentialLoops.addAll(List.of(heartbeat.loop(), claims));
+    essentialLoops.addAll(engine.loops());
   }
 
   static DefaultWorker start(WorkerContext context) {
     PoolSize.check(context.config());
     DefaultWorker worker = new DefaultWorker(context);
     worker.heartbeat.loop().start();
-    worker.loop.start();
-    worker.reconciliations.start();
-    worker.completions.start();
+    worker.claims.start();
+    if (!worker.config.registrations().withReconciler().isEmpty()) {
+      worker.reconciliations.start();
+    }
+    if (worker.config.registrations().completionHandlers() > 0) {
+      worker.completions.loop().start();
+    }
     worker.schedules.start();
     return worker;
   }
 
   private void wake() {
     isNotified = true;
-    loop.wake();
+    claims.wake();
   }
 
   private void wakeCompletions(Partition partition) {
     completions.expectEvent(partition);
   }
 
+  /**
+   * Fires the due schedules and returns the delay until the next iteration, in nanoseconds. Writes
+   * on a borrowed connection, so that it does not delay outcomes.
+   */
+  private long fireSchedules() throws SQLException {
+    if (!claimer.hasSchedules() || !mayClaim()) {
+      return Loop.RECHECK_NANOS;
+    }
+    try (StoreConnection runtime = new StoreConnection(config.runtimeDataSource())) {
+      config.scheduler().declare(runtime);
+      StoreConnection dispatcher = engine.connections().forSharedPolls();
+      long delay = config.scheduler().fireDue(dispatcher, runtime, this::mayClaim).toNanos();
+      if (delay == 0) { // a schedule may have enqueued a job
+        wake();
+      }
+      return Math.min(delay, Math.max(MIN_SCHEDULE_POLL_NANOS, config.maxPollInterval().toNanos()));
+    }
+  }
+
   /** Claims one batch and returns the delay until the next iteration, in nanoseconds. */
-  private long iterate() throws SQLException {
-    context.attempts().releaseOverdue();
+  private long claimBatch() throws SQLException {
+    context.slots().releaseOverdue();
     engine.open();
     if (!mayClaim()) {
       engine.connections().releaseBorrowed();
       isIdle = false;
-      return RECHECK_NANOS;
+      return Loop.RECHECK_NANOS;
     }
     if (isNotified) {
       isNotified = false;
@@ -145,15 +173,15 @@ final class DefaultWorker implements Worker {
     ClaimStatus status = claimer.claim(Integer.MAX_VALUE);
     hasPolled = true;
     trackLoad(status);
-    if (status == ClaimStatus.NOTHING) {
+    if (status == ClaimStatus.NONE_DUE) {
       idleAt = System.nanoTime();
       isIdle = true;
       followsNotification = false;
       long delay = Math.min(pollBackoff.next(), claimer.nanosUntilNextDue());
-      if (delay > BUSY_NANOS) {
+      if (delay > BRIEF_PERIOD_NANOS) {
         engine.connections().releaseBorrowed();
       }
-      return context.attempts().hasPrefetched() ? Math.min(delay, Claimer.SLOT_WAIT_NANOS) : delay;
+      return context.slots().hasPrefetched() ? Math.min(delay, Claimer.SLOT_WAIT_NANOS) : delay;
     }
     isIdle = false;
     resetPollInterval();
@@ -164,8 +192,8 @@ final class DefaultWorker implements Worker {
   }
 
   /**
-   * Resets the poll backoff, unless a notification woke this worker and it still requests
-   * notifications. In that case, frequent polls would only compete with the notified workers.
+   * Resets the poll interval to its minimum. A worker that is being woken by notifications keeps
+   * its longer interval, because frequent polls would only compete with other notified workers.
    */
   private void resetPollInterval() {
     if (!followsNotification || !heartbeat.requestsNotifications()) {
@@ -174,192 +202,136 @@ final class DefaultWorker implements Worker {
   }
 
   private void trackLoad(ClaimStatus status) {
-    if (status == ClaimStatus.WORK) {
+    if (status == ClaimStatus.MORE_DUE) {
       claimedAt = System.nanoTime();
       consecutiveClaims = Math.min(LOAD_THRESHOLD, consecutiveClaims + 1);
-    } else if (status == ClaimStatus.NOTHING || System.nanoTime() - claimedAt > BUSY_NANOS) {
+    } else if (status == ClaimStatus.NONE_DUE
+        || System.nanoTime() - claimedAt > BRIEF_PERIOD_NANOS) {
       consecutiveClaims = 0;
     }
     engine.connections().setUnderLoad(consecutiveClaims == LOAD_THRESHOLD);
   }
 
-  /** The worker claims nothing while a connection is missing or a loop is failing or blocked. */
+  /**
+   * Whether the worker may start new work. It may not while it is draining or disconnected, or
+   * while it has trouble sending heartbeats, renewing leases or recording outcomes.
+   */
   private boolean mayClaim() {
     return heartbeat.isRegistered()
-        && !heartbeat.drainRequested()
+        && !isDraining()
         && heartbeat.loop().isHealthy()
         && engine.isHealthy()
         && blockedLoop().isEmpty();
   }
 
   private boolean isWaitingForJobs() {
-    return isIdle || System.nanoTime() - idleAt < BUSY_NANOS;
+    return isIdle || System.nanoTime() - idleAt < BRIEF_PERIOD_NANOS;
   }
 
   @Override
   public WorkerHealth health() {
-    Optional<Outage> outage = outage();
+    Optional<HealthIssue> outage = blockingIssue();
     State state;
-    if (hasStopped()) {
+    if (hasStopped) {
       state = State.STOPPED;
     } else if (outage.isPresent()) {
-      state = outage.get().state;
+      state = outage.get().state();
     } else if (isDraining()) {
       state = State.DRAINING;
     } else {
       state = heartbeat.isRegistered() && hasPolled ? State.HEALTHY : State.NOT_STARTED;
     }
-    Optional<HealthIssue> issue = outage.map(Outage::issue).or(this::nonBlockingIssue);
+    Optional<HealthIssue> issue = outage.or(this::nonBlockingIssue);
     return new HealthSnapshot(
         state,
         issue.map(HealthIssue::problem),
         issue.map(HealthIssue::detail),
-        engine.attempts(attempt -> true).size() + reconciliations.open().count(),
-        context.attempts().slots(),
-        context.attempts().stuck().size());
+        engine.attempts(attempt -> true).size() + context.reconcilerSlots().running(),
+        config.concurrency(),
+        context.slots().stuck().size());
   }
 
-  private record Outage(State state, HealthIssue issue) {}
-
-  /** Returns the failure that prevents the worker from claiming jobs, if any. */
-  private Optional<Outage> outage() {
-    return loops()
+  /** Returns the issue that prevents the worker from claiming jobs, if any. */
+  private Optional<HealthIssue> blockingIssue() {
+    return essentialLoops.stream()
         .filter(Loop::hasDied)
         .findFirst()
-        .map(dead -> stalled("the thread " + dead.name() + " terminated unexpectedly"))
-        .or(() -> issues().findFirst().map(DefaultWorker::outage))
+        .map(dead -> "the thread " + dead.name() + " terminated unexpectedly")
+        .map(detail -> new HealthIssue(Problem.WORKER_STALLED, detail))
+        .or(() -> Loop.firstIssue(essentialLoops))
         .or(this::blockedLoop)
-        .or(
-            () ->
-                stuckCalls()
-                    .filter(any -> context.attempts().areAllStuck(stallThresholdNanos()))
-                    .map(issue -> new Outage(State.STALLED, issue)));
+        .or(() -> context.slots().issue().filter(issue -> context.slots().isStalled()));
   }
 
   /**
-   * Detects a loop that is blocked on a lock, the server, a pool or a {@link
-   * dev.handofffence.WorkListener}, well before the stall threshold.
+   * Returns an issue if a loop is blocked, for example on a lock, a connection pool or a listener.
+   * The worker is unavailable at first, and stalled after the stall threshold.
    */
-  private Optional<Outage> blockedLoop() {
-    return loops()
-        .filter(
-            each ->
-                each.nanosInIteration() > Math.min(BLOCKED_THRESHOLD_NANOS, stallThresholdNanos()))
-        .max(Comparator.comparingLong(Loop::nanosInIteration))
-        .map(
-            slow -> {
-              String detail =
-                  "the thread " + slow.name() + " is blocked on the database or a listener";
-              return slow.nanosInIteration() > stallThresholdNanos()
-                  ? stalled(detail)
-                  : outage(new HealthIssue(Problem.STORE_BUSY, detail));
-            });
-  }
-
-  private long stallThresholdNanos() {
-    return config.stallThreshold().toNanos();
-  }
-
-  private static Outage stalled(String detail) {
-    return new Outage(State.STALLED, new HealthIssue(Problem.WORKER_STALLED, detail));
-  }
-
-  private static Outage outage(HealthIssue issue) {
-    boolean isTransient =
-        issue.problem() == Problem.STORE_UNAVAILABLE
-            || issue.problem() == Problem.STORE_BUSY
-            || issue.problem() == Problem.STALE_TIMELINE;
-    return new Outage(isTransient ? State.UNAVAILABLE : State.INCOMPATIBLE, issue);
-  }
-
-  private Stream<Loop> loops() {
-    return Stream.concat(Stream.of(heartbeat.loop(), loop), engine.loops().stream());
-  }
-
-  private Stream<HealthIssue> issues() {
-    return loops().map(Loop::issue).filter(Objects::nonNull);
+  private Optional<HealthIssue> blockedLoop() {
+    Loop slowest =
+        Collections.max(essentialLoops, Comparator.comparingLong(Loop::nanosInIteration));
+    long elapsed = slowest.nanosInIteration();
+    boolean isStalled = elapsed > config.stallThreshold().toNanos();
+    if (!isStalled && elapsed <= BLOCKED_THRESHOLD_NANOS) {
+      return Optional.empty();
+    }
+    Problem problem = isStalled ? Problem.WORKER_STALLED : Problem.STORE_BUSY;
+    String detail = "the thread " + slowest.name() + " is blocked on the database or a listener";
+    return Optional.of(new HealthIssue(problem, detail));
   }
 
   /** Returns an issue that does not prevent claiming, if any. */
   private Optional<HealthIssue> nonBlockingIssue() {
-    return stuckCalls()
-        .or(() -> context.activeReconciliations().issue())
-        .or(() -> Optional.ofNullable(reconciliations.loop().issue()))
-        .or(() -> completions.issue())
-        .or(() -> Optional.ofNullable(schedules.issue()))
-        .or(this::failover);
-  }
-
-  private Optional<HealthIssue> failover() {
     return context
-        .leases()
-        .server()
-        .unacknowledgedFailover()
-        .map(
-            id ->
-                new HealthIssue(
-                    Problem.FAILOVER_DETECTED, "failover " + id + " is not acknowledged"));
+        .slots()
+        .issue()
+        .or(context.reconcilerSlots()::issue)
+        .or(() -> Optional.ofNullable(reconciliations.issue()))
+        .or(completions::issue)
+        .or(() -> Loop.firstIssue(List.of(completions.loop(), schedules)))
+        .or(() -> context.leases().server().unacknowledgedFailover().map(this::failoverIssue));
   }
 
-  private Optional<HealthIssue> stuckCalls() {
-    List<Attempt> stuck = context.attempts().stuck();
-    return stuck.isEmpty()
-        ? Optional.empty()
-        : Optional.of(new HealthIssue(Problem.EXECUTORS_STUCK, context.attempts().describe(stuck)));
+  private HealthIssue failoverIssue(long id) {
+    return new HealthIssue(Problem.FAILOVER_DETECTED, "failover " + id + " is not acknowledged");
   }
 
-  private boolean hasStopped() {
-    return terminated.getCount() == 0;
-  }
-
-  private synchronized boolean isDraining() {
-    return draining || heartbeat.drainRequested();
+  private boolean isDraining() {
+    return shutdownThread != null || heartbeat.drainRequested();
   }
 
   @Override
   public boolean drain(Duration timeout) {
-    startDraining();
-    return awaitTermination(timeout);
-  }
-
-  /** Cancels all running calls and waits for them. */
-  private void stopNow(Duration timeout) {
-    synchronized (this) {
-      long deadline = System.nanoTime() + timeout.toNanos();
-      stopDeadline = deadline - stopDeadline < 0 ? deadline : stopDeadline;
-    }
-    startDraining();
-    engine.cancelAll();
-    completions.abortAll();
-    context.signals().execute(stop::cancel);
-    awaitTermination(timeout.plus(JOIN_TIMEOUT).plus(JOIN_TIMEOUT));
+    Threads.join(startShutdown(), timeout);
+    return hasStopped && !timedOut;
   }
 
   @Override
   public void close() {
-    if (!drain(config.drainTimeout())) {
-      stopNow(config.stopTimeout());
+    if (drain(config.drainTimeout())) {
+      return;
     }
+    synchronized (this) { // a second call must not extend the deadline
+      long deadline = System.nanoTime() + config.stopTimeout().toNanos();
+      stopDeadline = deadline - stopDeadline < 0 ? deadline : stopDeadline;
+    }
+    engine.cancelAll();
+    completions.abortAll();
+    context.helperThreads().execute(reconcilerCancellation::cancel);
+    drain(config.stopTimeout().plus(JOIN_TIMEOUT.multipliedBy(2)));
   }
 
-  private boolean awaitTermination(Duration timeout) {
-    return Threads.await(terminated, timeout) && !timedOut;
-  }
-
-  private synchronized void startDraining() {
-    if (!draining) {
-      Threads.start("stop", this::shutDown);
-      draining = true; // set afterward, so that the next call retries if thread creation fails
+  private synchronized Thread startShutdown() {
+    if (shutdownThread == null) {
+      shutdownThread = Threads.start("stop", this::shutDown);
       stopClaiming();
     }
+    return shutdownThread;
   }
 
   private void stopClaiming() {
-    engine.stats().drain();
-    loop.stop();
-    reconciliations.loop().stop();
-    completions.loop().stop();
-    schedules.stop();
+    engine.stats().rejectClaims();
+    List.of(claims, reconciliations, completions.loop(), schedules).forEach(Loop::stop);
   }
 
   /**
@@ -370,11 +342,10 @@ final class DefaultWorker implements Worker {
     stopClaiming();
     boolean isDone = false;
     while (!isDone && stopDeadline - System.nanoTime() > 0) {
-      context.attempts().releasePrefetched(engine);
+      context.slots().releasePrefetched();
       isDone =
-          engine.stats().open().awaitNone(RECHECK_NANOS)
-              && reconciliations.open().count() == 0
-              && completions.loop().join(Duration.ofNanos(RECHECK_NANOS))
+          engine.stats().awaitIdle(Loop.RECHECK_NANOS)
+              && completions.loop().join(Duration.ofNanos(Loop.RECHECK_NANOS))
               && completions.awaitIdle();
     }
     if (!isDone) {
@@ -382,14 +353,14 @@ final class DefaultWorker implements Worker {
       LOG.warn(
           "{} attempts and {} reconcilers did not finish before stopTimeout; their jobs are left to recovery",
           engine.attempts(attempt -> true).size(),
-          reconciliations.open().count());
+          context.reconcilerSlots().running());
     }
     heartbeat.loop().stop();
     schedules.join(JOIN_TIMEOUT);
     engine.stop(JOIN_TIMEOUT);
-    loop.join(JOIN_TIMEOUT);
+    claims.join(JOIN_TIMEOUT);
     heartbeat.loop().join(JOIN_TIMEOUT);
 
-    terminated.countDown();
+    hasStopped = true;
   }
 }

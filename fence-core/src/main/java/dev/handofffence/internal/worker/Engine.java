@@ -3,27 +3,20 @@ package dev.handofffence.internal.worker;
 import dev.handofffence.WorkState;
 import dev.handofffence.internal.dispatch.NextState;
 import dev.handofffence.internal.dispatch.Partition;
-import dev.handofffence.internal.jdbc.StoreConnection;
-import dev.handofffence.internal.log.Failures;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
-import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * Owns the connections, the lease renewer and the outcome writer of one background worker or one
- * {@code runOnce} call. Thread-safe.
+ * Manages attempts from their claim until their outcome is recorded. An engine owns the connections
+ * and threads that renew leases and record outcomes. Each background worker and each {@code
+ * runOnce} call has its own engine. Thread-safe.
  */
 final class Engine {
-
-  private static final Logger LOG = LoggerFactory.getLogger(Engine.class);
 
   private final WorkerContext context;
   private final Connections connections;
@@ -44,7 +37,7 @@ final class Engine {
    *
    * @param isBackground false for {@code runOnce}
    * @param onCompletion called when an outcome creates a completion event
-   * @param onReady called when an outcome schedules another attempt
+   * @param onReady called when an outcome may allow another claim
    */
   Engine(
       WorkerContext context,
@@ -58,8 +51,8 @@ final class Engine {
     this.onReady = onReady;
     this.rollups = new Rollups(config.store());
     this.connections = new Connections(config);
-    this.outcomes = new OutcomeWriter(context.leases(), connections.main(), isBackground);
-    this.renewer = new LeaseRenewer(this, context.leases());
+    this.outcomes = new OutcomeWriter(this);
+    this.renewer = new LeaseRenewer(this);
   }
 
   /**
@@ -78,15 +71,7 @@ final class Engine {
 
   /** Whether the main connection is open and all loops are healthy. */
   boolean isHealthy() {
-    return started
-        && connections.main().isOpen()
-        && issue().isEmpty()
-        && loops().stream().noneMatch(Loop::hasDied);
-  }
-
-  /** Returns the current failure of the outcome writer or lease renewer, if any. */
-  Optional<HealthIssue> issue() {
-    return loops().stream().map(Loop::issue).filter(Objects::nonNull).findFirst();
+    return started && connections.main().isOpen() && loops().stream().allMatch(Loop::isHealthy);
   }
 
   List<Loop> loops() {
@@ -99,16 +84,6 @@ final class Engine {
 
   WorkerContext context() {
     return context;
-  }
-
-  /** Returns the claim thread's runtime connection. */
-  StoreConnection runtime() {
-    return connections.forClaims();
-  }
-
-  /** Returns the claim thread's dispatcher connection. */
-  StoreConnection dispatcher() {
-    return connections.forPolls();
   }
 
   Connections connections() {
@@ -129,7 +104,7 @@ final class Engine {
 
   /** Returns this engine's unfinished attempts that match a condition. */
   List<Attempt> attempts(Predicate<Attempt> condition) {
-    return context.attempts().current().stream()
+    return context.slots().current().stream()
         .filter(attempt -> attempt.engine() == this && condition.test(attempt))
         .toList();
   }
@@ -140,21 +115,18 @@ final class Engine {
    * @return false if an earlier attempt of the job is unfinished in this worker
    */
   boolean track(Attempt attempt) {
-    stats.recordClaim();
-    boolean added = context.attempts().add(attempt);
+    stats.claimed.incrementAndGet();
+    stats.beginOperation();
+    boolean added = context.slots().add(attempt);
     renewer.track(attempt);
     if (canceled) {
-      attempt.cancel(); // no application callback is registered yet
+      attempt.cancel(); // cannot block, because the token has no callbacks yet
     }
     return added;
   }
 
-  void invoke(Attempt attempt) {
-    context.invoker().invoke(attempt);
-  }
-
   /** Queues the attempt's outcome for recording. */
-  void ended(Attempt attempt) {
+  void queueOutcome(Attempt attempt) {
     outcomes.add(attempt);
   }
 
@@ -163,50 +135,39 @@ final class Engine {
    *
    * @param next the job's new state; null if the outcome was dropped and is left to lease recovery
    */
-  void closed(Attempt attempt, @Nullable NextState next) {
-    if (!attempt.isRunning()) {
-      context.attempts().remove(attempt);
+  void finish(Attempt attempt, @Nullable NextState next) {
+    if (!attempt.occupiesSlot()) {
+      context.slots().remove(attempt);
     }
-    if (attempt.close()) {
+    if (attempt.markFinished()) {
       if (next != null) {
         rollups.add(attempt);
-        context.events().ended(attempt, next);
+        if (attempt.wasExecutorCalled()) {
+          JobEvent event = attempt.event(next.state(), attempt.code(), attempt.nanosSinceClaim());
+          context.listener().onOutcomeRecorded(event);
+        }
+        stats.recordOutcome(next);
         wakeLoops(attempt, next);
       }
-      stats.ended(next);
+      stats.endOperation();
     }
   }
 
   private void wakeLoops(Attempt attempt, NextState next) {
-    if (waits.release(attempt.work().partition())) {
+    Partition partition = attempt.work().partition();
+    WorkState state = next.state();
+    if (waits.release(partition) || state == WorkState.READY) {
       onReady.run();
     }
-    WorkState state = next.state();
-    if (state == WorkState.READY) {
-      onReady.run();
-    } else if (state != null
-        && state.isTerminal()
-        && attempt.contract().definition().notifiesOnCompletion()) {
-      onCompletion.accept(attempt.work().partition());
+    boolean isFinished = state != null && state.isTerminal();
+    if (isFinished && attempt.registration().contract().notifiesOnCompletion()) {
+      onCompletion.accept(partition);
     }
   }
 
-  /** Cancels an attempt's token asynchronously, because its callbacks may block. */
+  /** Cancels an attempt's token on another thread, because the token's callbacks may block. */
   void cancel(Attempt attempt) {
-    context
-        .signals()
-        .execute(
-            () -> {
-              try {
-                attempt.cancel();
-              } catch (RuntimeException e) {
-                LOG.warn(
-                    "Job {}: a cancellation callback threw {}",
-                    attempt.workId(),
-                    Failures.describe(e),
-                    context.config().redact(e).throwable());
-              }
-            });
+    context.helperThreads().execute(attempt::cancel);
   }
 
   /** Cancels all current and future attempts. */
@@ -223,7 +184,10 @@ final class Engine {
     }
   }
 
-  /** Stops the loops and waits for them. Each loop closes its own connection. */
+  /**
+   * Stops the loops and waits for them. The outcome writer closes the main connection when it
+   * stops.
+   */
   void stop(Duration timeout) {
     long deadline = System.nanoTime() + timeout.toNanos();
     loops().forEach(Loop::stop);

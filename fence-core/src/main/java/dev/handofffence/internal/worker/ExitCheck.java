@@ -10,8 +10,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compares an executor's exit with what the library observed during the attempt (protocol section
- * 5).
+ * Checks that an executor's exit agrees with its handoff and its send (protocol section 5). For
+ * example, an executor must not report "no effect" after a send that succeeded.
  */
 final class ExitCheck {
 
@@ -19,7 +19,10 @@ final class ExitCheck {
 
   private ExitCheck() {}
 
-  /** Returns the exit to record. */
+  /**
+   * Returns the executor's exit if it is consistent with the attempt, and otherwise a safe
+   * replacement.
+   */
   static <R> @Nullable WorkExit<R> verify(
       Attempt attempt, Invocation invocation, @Nullable WorkExit<R> exit) {
     WorkExit<?> observed = invocation.observed();
@@ -31,7 +34,9 @@ final class ExitCheck {
       return WorkExit.ambiguous(report(attempt, Problem.HANDOFF_MISSING));
     } else if (exit instanceof WorkExit.Rejected<R> rejected
         && (lacksHandoff || observed instanceof WorkExit.NoEffect)) {
-      return WorkExit.failedWithoutEffect(rejected.code()); // proves nothing about earlier attempts
+      // This rejection did not come from a send, so an earlier attempt may still have had an
+      // effect.
+      return WorkExit.failedWithoutEffect(rejected.code());
     } else if (observed == null || !contradicts(exit, observed)) {
       return exit;
     }
@@ -44,6 +49,10 @@ final class ExitCheck {
         : WorkExit.reconcile(code);
   }
 
+  /**
+   * Whether the executor's exit contradicts the observed one, which is the exit that the send
+   * produced.
+   */
   private static boolean contradicts(@Nullable WorkExit<?> exit, WorkExit<?> observed) {
     if (observed instanceof WorkExit.Pending) {
       return !(exit instanceof WorkExit.Pending);
@@ -59,11 +68,12 @@ final class ExitCheck {
     return exit instanceof WorkExit.NoEffect || exit instanceof WorkExit.Rejected;
   }
 
+  /** Logs a problem and returns its code. */
   private static String report(Attempt attempt, Problem problem) {
     LOG.error(
         "Job {} of contract {}: {}",
         attempt.workId(),
-        attempt.contract().definition(),
+        attempt.registration().contract(),
         new FenceException(problem).getMessage());
     return problem.code();
   }

@@ -20,23 +20,31 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Schedules backlogs round-robin. A backlog holds the jobs of one contract in one scope, with one
- * partition per priority; the highest priority goes first. A backlog that flow control refuses
- * keeps its turn. Not thread-safe.
+ * Chooses the partitions for each claim. The jobs of one contract in one scope form a backlog, and
+ * backlogs take turns in round-robin order. Within a backlog, the partition with the highest
+ * priority goes first. A backlog that flow control blocks keeps its place in the order. Not
+ * thread-safe.
  *
- * <p>A cursor per partition lets claims skip dead index entries that have not been vacuumed yet.
+ * <p>Each partition has a cursor, which is the latest due time claimed so far. Claims start at the
+ * cursor to skip dead index entries that have not been vacuumed yet.
  */
 final class FairScheduler {
 
   /** The maximum number of partitions per claim. */
   private static final int MAX_PARTITIONS = 8;
 
-  /** An enqueue can commit behind the cursor, so claims periodically rewind by this much. */
+  /**
+   * How far a claim periodically starts before the cursor. This finds jobs whose enqueue committed
+   * after the cursor had passed their due time.
+   */
   private static final long REWIND_MICROS = TimeUnit.SECONDS.toMicros(1);
 
   private static final long REWIND_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** A released job keeps its due time, so claims rescan the partition at this interval. */
+  /**
+   * How often a claim starts at the beginning of the partition. This finds released jobs, which
+   * keep their old due time.
+   */
   private static final long RESCAN_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** Rescans use at most about 1/100 of the time. */
@@ -183,9 +191,9 @@ final class FairScheduler {
   }
 
   /**
-   * Advances the schedule after a claim. A partition that filled its quota moves to the back. One
-   * that did not is dropped until a poll finds it again. One that the claim did not reach keeps its
-   * position.
+   * Advances the schedule after a claim. A partition that filled its quota moves to the back. A
+   * partition with fewer jobs is dropped until a poll finds it again. A partition that the claim
+   * did not reach keeps its place.
    *
    * @param slots the number of jobs requested
    * @param maxPerPartition the quota of each partition
@@ -202,7 +210,7 @@ final class FairScheduler {
     for (Backlog backlog : selected.subList(0, visited)) {
 
       if (backlog.claimedCount < Math.min(maxPerPartition, remaining)) {
-        markEmpty(backlog.partitions.pollFirstEntry().getValue());
+        dropFirstPartition(backlog);
       }
       remaining -= backlog.claimedCount;
       endTurn(backlog);
@@ -211,7 +219,7 @@ final class FairScheduler {
 
   /**
    * Advances the schedule after a claim in which flow control set the quota of each partition. A
-   * partition with a smaller share gets its next turn earlier.
+   * partition that received fewer jobs gets its next turn earlier.
    */
   void recordAllottedClaims(ClaimBatch batch, long elapsedNanos) {
     moveCursors(batch.jobs(), elapsedNanos);
@@ -220,12 +228,13 @@ final class FairScheduler {
       Backlog backlog = selected.get(i);
       int quota = batch.allotments().get(i).quota();
       if (quota == 0) {
-        backlog.first().lastDueAt = backlog.start; // nothing was scanned, so a rewind is still due
+        // Nothing was scanned, so the next claim must start at the same position.
+        backlog.first().lastDueAt = backlog.start;
       } else {
         served.add(backlog);
       }
       if (backlog.claimedCount < quota) {
-        markEmpty(backlog.partitions.pollFirstEntry().getValue());
+        dropFirstPartition(backlog);
       }
     }
     served.sort(Comparator.comparingInt(backlog -> backlog.claimedCount));
@@ -249,8 +258,8 @@ final class FairScheduler {
     }
   }
 
-  private void markEmpty(Position position) {
-    recentlyEmptied.addFirst(position);
+  private void dropFirstPartition(Backlog backlog) {
+    recentlyEmptied.addFirst(backlog.partitions.pollFirstEntry().getValue());
     if (recentlyEmptied.size() > MAX_PARTITIONS) {
       recentlyEmptied.removeLast();
     }

@@ -18,13 +18,20 @@ final class FlowWaits {
   /** Every wait is rechecked at this interval, because another process may have ended it. */
   private static final long RECHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** Lengthens the interval for scopes when hundreds of them wait. */
+  /**
+   * The recheck interval of a single scope is at least this time multiplied by the number of waits.
+   * This limits the load when hundreds of scopes are waiting.
+   */
   private static final long RECHECK_NANOS_PER_SCOPE = TimeUnit.MILLISECONDS.toNanos(5);
 
   private static final long ALL_SCOPES = 0;
 
+  /** The provider names by contract key. */
   private final Map<Long, String> providers = new ConcurrentHashMap<>();
+
+  /** The partitions in which a lease has ended since the last {@link #refresh}. */
   private final Set<Partition> released = ConcurrentHashMap.newKeySet();
+
   private final Map<Key, Long> waitUntil = new HashMap<>();
 
   private sealed interface Key {}
@@ -53,6 +60,7 @@ final class FlowWaits {
     return waitUntil.keySet().stream().anyMatch(Limited.class::isInstance);
   }
 
+  /** Remembers the flow control decision that a claim returned for a partition. */
   void record(Partition partition, ClaimBatch.Allotment allotment, long now) {
     String provider = allotment.provider();
     if (provider != null) {

@@ -5,6 +5,8 @@ import dev.handofffence.internal.jdbc.FailureKind;
 import dev.handofffence.internal.jdbc.UnusableStoreException;
 import dev.handofffence.internal.log.Failures;
 import dev.handofffence.internal.sql.SqlFailure;
+import dev.handofffence.worker.WorkerHealth.State;
+import java.util.Optional;
 
 /**
  * A failure that affects a worker's health.
@@ -26,6 +28,22 @@ record HealthIssue(Problem problem, String detail) {
     return new HealthIssue(
         problem,
         kind == FailureKind.OTHER ? Failures.describe(failure) : SqlFailure.detail(failure));
+  }
+
+  /** Returns an issue such as "2 reconcilers are stuck", or empty if the count is zero. */
+  static Optional<HealthIssue> ifStuck(long count, String description) {
+    return count == 0
+        ? Optional.empty()
+        : Optional.of(new HealthIssue(Problem.EXECUTORS_STUCK, count + " " + description));
+  }
+
+  /** Returns the state of a worker that cannot claim jobs because of this issue. */
+  State state() {
+    return switch (problem) {
+      case WORKER_STALLED, EXECUTORS_STUCK -> State.STALLED;
+      case STORE_UNAVAILABLE, STORE_BUSY, STALE_TIMELINE -> State.UNAVAILABLE;
+      default -> State.INCOMPATIBLE;
+    };
   }
 
   String text() {

@@ -8,7 +8,6 @@ import dev.handofffence.internal.jdbc.UnusableStoreException;
 import dev.handofffence.internal.log.Failures;
 import dev.handofffence.internal.store.ServerMonitor;
 import dev.handofffence.internal.store.StoreCheck;
-import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.internal.store.WakeSql;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -26,8 +25,6 @@ final class Heartbeat {
 
   private static final Logger LOG = LoggerFactory.getLogger(Heartbeat.class);
 
-  private static final int TTL_IN_HEARTBEATS = 4;
-
   /** The maximum time to block while waiting for notifications. */
   private static final Duration LISTEN_TIMEOUT = Duration.ofMillis(100);
 
@@ -35,14 +32,15 @@ final class Heartbeat {
 
   private static final Duration INTEGRITY_CHECK_INTERVAL = Duration.ofMinutes(1);
 
-  /** Shorter than a minute, so that every minute has a sample. */
+  /**
+   * How often the backlog is sampled. The interval is shorter than a minute, so that every minute
+   * has a sample.
+   */
   private static final Duration SAMPLE_INTERVAL = Duration.ofSeconds(30);
 
   private static final Set<String> BYPASS_ATTRIBUTES = Set.of("SUPERUSER", "BYPASSRLS");
 
-  private final StoreIdentity store;
   private final StoreConnection connection;
-  private final WorkerSql.Identity identity;
   private final WorkerConfig config;
   private final Rollups rollups;
   private final ServerMonitor server;
@@ -73,26 +71,11 @@ final class Heartbeat {
    * @param isWaitingForJobs whether the worker wants notifications of new jobs
    * @param onWake called when jobs may be available or the drain request has changed
    */
-  Heartbeat(
-      WorkerConfig config,
-      ServerMonitor server,
-      StoreConnection connection,
-      Rollups rollups,
-      BooleanSupplier isWaitingForJobs,
-      Runnable onWake) {
-    this.store = config.store();
-    this.connection = connection;
-    this.identity =
-        new WorkerSql.Identity(
-            config.workerId(),
-            config.name(),
-            config.contracts().names(),
-            config.contracts().reconciled().stream().map(Registrations.Key::name).toList(),
-            config.heartbeatInterval(),
-            config.heartbeatInterval().multipliedBy(TTL_IN_HEARTBEATS));
-    this.config = config;
-    this.rollups = rollups;
-    this.server = server;
+  Heartbeat(Engine engine, BooleanSupplier isWaitingForJobs, Runnable onWake) {
+    this.connection = engine.connections().heartbeat();
+    this.config = engine.context().config();
+    this.rollups = engine.rollups();
+    this.server = engine.context().leases().server();
     this.isWaitingForJobs = isWaitingForJobs;
     this.onWake = onWake;
   }
@@ -131,8 +114,7 @@ final class Heartbeat {
     }
     List<String> received = connection.inOneRoundTrip(c -> WakeSql.await(c, LISTEN_TIMEOUT));
     notificationLimit.received(received.size());
-    if (received.contains(WakeSql.ALL_WORKERS)
-        || received.contains(identity.workerId().toString())) {
+    if (received.contains(WakeSql.ALL_WORKERS) || received.contains(config.workerId().toString())) {
       onWake.run();
     }
     return 0;
@@ -142,21 +124,14 @@ final class Heartbeat {
     long sentAt = System.nanoTime();
     WorkerSql.HeartbeatResult result =
         connection.inOneRoundTrip(
-            c ->
-                WorkerSql.sendHeartbeat(
-                    c,
-                    server,
-                    store,
-                    identity,
-                    notify,
-                    notificationsRequested,
-                    config.useNotifications()));
-    StoreCheck.require(result.store(), store);
+            c -> WorkerSql.sendHeartbeat(c, server, config, notify, notificationsRequested));
+    StoreCheck.require(result.store(), config.store());
     checkIntegrity();
 
-    nextHeartbeatAt = System.nanoTime() + config.heartbeatInterval().toNanos(); // only on success
+    nextHeartbeatAt = System.nanoTime() + config.heartbeatInterval().toNanos();
     boolean wasRequested =
-        notificationsRequested && System.nanoTime() - lastHeartbeatAt < identity.ttl().toNanos();
+        notificationsRequested
+            && System.nanoTime() - lastHeartbeatAt < config.heartbeatTtl().toNanos();
     boolean changed =
         !registered
             || drainRequested != result.drainRequested()
@@ -172,8 +147,8 @@ final class Heartbeat {
   }
 
   /**
-   * Flushes statistics with regular heartbeats only, not with those that report a change between
-   * idle and busy.
+   * Writes the statistics that are due. Attempt counts are written at most once per heartbeat
+   * interval, although each change between idle and busy causes an extra heartbeat.
    */
   private void recordStatistics() {
     if (nextFlushAt - System.nanoTime() <= 0) {
@@ -186,7 +161,10 @@ final class Heartbeat {
     }
   }
 
-  /** Detects hidden or missing rows, which a poll cannot distinguish from an empty queue. */
+  /**
+   * Periodically checks for rows that are missing or hidden by row-level security. To a poll, such
+   * a store would look like an empty queue.
+   */
   private void checkIntegrity() throws SQLException {
     if (nextIntegrityCheckAt - System.nanoTime() <= 0) {
       List<String> problems = connection.inOneRoundTrip(IntegritySql::sample);
@@ -215,12 +193,7 @@ final class Heartbeat {
   private void deregister() {
     try {
       if (connection.isOpen()) {
-        connection.inOneRoundTrip(
-            DEREGISTER_TIMEOUT,
-            c -> {
-              WorkerSql.deregister(c, store, identity);
-              return true;
-            });
+        connection.inOneRoundTrip(DEREGISTER_TIMEOUT, c -> WorkerSql.deregister(c, config));
         rollups.flush(connection);
       }
     } catch (SQLException | RuntimeException e) {

@@ -1,11 +1,10 @@
 package dev.handofffence.internal.worker;
 
-import dev.handofffence.PayloadCodec;
 import dev.handofffence.Problem;
-import dev.handofffence.TransactionRunner;
-import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExit;
+import dev.handofffence.WorkListener;
+import dev.handofffence.WorkState;
 import dev.handofffence.internal.codec.PayloadCodecs;
 import dev.handofffence.internal.dispatch.ClaimedWork;
 import dev.handofffence.internal.dispatch.ContractRow;
@@ -15,11 +14,11 @@ import dev.handofffence.internal.handoff.Invocation;
 import dev.handofffence.internal.handoff.InvocationBinder;
 import dev.handofffence.internal.log.ApplicationError;
 import dev.handofffence.internal.log.Failures;
-import dev.handofffence.internal.log.JobMdc;
 import dev.handofffence.internal.store.Fingerprint;
 import dev.handofffence.internal.store.WorkReader;
 import java.lang.invoke.MethodHandles;
 import java.security.MessageDigest;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,209 +35,191 @@ final class Invoker {
   private static final Logger LOG = LoggerFactory.getLogger(Invoker.class);
 
   private final InvocationBinder binder;
-  private final TransactionRunner transactions;
-  private final Events events;
+  private final WorkListener listener;
   private final int maxResultBytes;
 
-  Invoker(WorkerConfig config, Events events) {
+  Invoker(WorkerConfig config) {
     this.binder =
         InvocationBinder.open(
             MethodHandles.lookup(),
             config.store(),
             config.queue().fences(),
             new CommitVerifier(config.runtimeDataSource(), config.store()));
-    this.transactions = config.queue().transactions();
-    this.events = events;
+    this.listener = config.queue().listener();
     this.maxResultBytes = config.queue().maxPayloadBytes();
   }
 
   void invoke(Attempt attempt) {
-    JobMdc.run(
-        attempt.workId(),
-        attempt.contractRow().name(),
-        attempt.claim().scope(),
-        attempt.claim().attempt(),
-        () -> {
-          invoke(attempt, attempt.contract());
-          attempt.error().ifPresent(error -> log(attempt, error));
-        });
+    attempt.event(null, null, 0).runWithMdc(() -> invoke(attempt, attempt.registration()));
   }
 
-  private static void log(Attempt attempt, ApplicationError error) {
-    LOG.warn(
-        "Job {} attempt {} failed: {}, {}",
-        attempt.workId(),
-        attempt.claim().attempt(),
-        attempt.code(),
-        error.summary(),
-        error.throwable());
-  }
-
-  private <P, R> void invoke(Attempt attempt, Registration<P, R> contract) {
-    Call<P, R> call = prepare(attempt, contract);
-    if (call == null) {
-      return;
-    } else if (attempt.token().isCancelled()) {
-      attempt.setOutcome(Exit.CLAIM_RELEASED, "stopped_before_start", null);
-      return;
+  private <P, R> void invoke(Attempt attempt, Registration<P, R> registration) {
+    RunningWork<P, R> work = prepare(attempt, registration.contract());
+    if (work != null && attempt.token().isCancelled()) {
+      attempt.setOutcome(Exit.CLAIM_RELEASED, "stopped_before_start");
+    } else if (work != null) {
+      callExecutor(attempt, registration, work);
     }
-    attempt.engine().stats().invoked();
-    attempt.markCalled();
+    ApplicationError error = attempt.error().orElse(null);
+    if (error != null) {
+      LOG.warn(
+          "Job {} attempt {} failed: {}, {}",
+          attempt.workId(),
+          attempt.claim().attempt(),
+          attempt.code(),
+          error.summary(),
+          error.throwable());
+    }
+  }
+
+  private <P, R> void callExecutor(
+      Attempt attempt, Registration<P, R> registration, RunningWork<P, R> work) {
+    Invocation invocation = work.invocation;
+    attempt.engine().stats().executorCalls.incrementAndGet();
     long startedAt = System.nanoTime();
-    events.started(attempt);
+    long waited = attempt.work().waitedNanos() + attempt.nanosSinceClaim();
+    listener.onAttemptStarted(attempt.event(WorkState.LEASED, null, waited));
     try {
-      WorkExit<R> exit = call.invocation.run(() -> contract.executor().execute(call.work));
-      applyExit(attempt, contract.definition(), ExitCheck.verify(attempt, call.invocation, exit));
+      WorkExit<R> exit = invocation.run(() -> registration.executor().execute(work));
+      applyExit(attempt, registration.contract(), ExitCheck.verify(attempt, invocation, exit));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      applyException(attempt, call.invocation, "executor_interrupted", e);
+      applyException(attempt, invocation, "executor_interrupted", e);
     } catch (Throwable e) { // including Errors: the effect may have happened
-      applyException(attempt, call.invocation, "executor_exception", e);
+      applyException(attempt, invocation, "executor_exception", e);
     } finally {
-      attempt.setSent(call.invocation.mayHaveSent(attempt.contractRow().providerSafety()));
-      events.exited(attempt, System.nanoTime() - startedAt);
+      attempt.markExecutorCalled(invocation.mayHaveSent(attempt.contractRow().providerSafety()));
+      long elapsed = System.nanoTime() - startedAt;
+      listener.onAttemptFinished(attempt.event(WorkState.LEASED, attempt.code(), elapsed));
     }
   }
 
-  private record Call<P, R>(Invocation invocation, WorkContext<P, R> work) {}
-
-  /** Prepares the call. If the job cannot run here, sets the outcome and returns null. */
-  private <P, R> @Nullable Call<P, R> prepare(Attempt attempt, Registration<P, R> contract) {
-    ContractRow contractRow = attempt.contractRow();
+  /**
+   * Creates the executor's argument. If this worker cannot run the job, sets the outcome and
+   * returns null.
+   */
+  private <P, R> @Nullable RunningWork<P, R> prepare(Attempt attempt, WorkContract<P, R> contract) {
+    ContractRow row = attempt.contractRow();
     String failureCode = "payload_undecodable";
     try {
-      if (!isReadable(contract.definition(), contractRow)) {
-        attempt.setOutcome(Exit.UNAVAILABLE, "payload_format_unknown", null);
-        return null;
-      } else if (!isResultCompatible(contract.definition(), contractRow)) {
-        attempt.setOutcome(Exit.UNAVAILABLE, "result_format_unknown", null);
-        return null;
-      } else if (!isIntact(attempt.work(), contractRow)) {
-        attempt.setOutcome(Exit.UNAVAILABLE, "payload_hash_mismatch", null);
+      String mismatch = findMismatch(contract, row, attempt.work());
+      if (mismatch != null) {
+        attempt.setOutcome(Exit.UNAVAILABLE, mismatch);
         return null;
       }
       P payload =
           WorkReader.payload(
-              contract.definition(),
-              contractRow.version(),
-              contractRow.payloadFormat(),
-              attempt.work().payload());
+              contract, row.version(), row.payloadFormat(), attempt.work().payload());
       failureCode = "executor_unavailable";
       Invocation invocation = binder.prepare(attempt.claim(), () -> isCurrent(attempt));
-      return new Call<>(
-          invocation, new RunningWork<>(attempt, payload, invocation, transactions, events));
+      return new RunningWork<>(attempt, payload, invocation);
     } catch (Throwable e) { // including Errors such as NoClassDefFoundError
       if (e.getCause() instanceof InterruptedException) { // not a decoding failure
         Thread.currentThread().interrupt();
-        attempt.setOutcome(Exit.CLAIM_RELEASED, "interrupted_before_start", null);
+        attempt.setOutcome(Exit.CLAIM_RELEASED, "interrupted_before_start");
         return null;
       }
       LOG.warn(
           "Job {} of contract {} cannot run here: {} {}, {}",
           attempt.workId(),
-          contract.definition(),
+          contract,
           Problem.CONTRACT_UNAVAILABLE.code(),
           failureCode,
           Failures.describe(e));
-      attempt.setOutcome(Exit.UNAVAILABLE, failureCode, null);
+      attempt.setOutcome(Exit.UNAVAILABLE, failureCode);
       attempt.failed(e);
+      return null;
     }
-    return null;
+  }
+
+  /**
+   * Compares the stored formats with the registered contract, and the payload with its fingerprint.
+   * Returns the code of the first mismatch, or null.
+   */
+  private static @Nullable String findMismatch(
+      WorkContract<?, ?> contract, ContractRow row, ClaimedWork work) {
+    var codec = WorkReader.codec(contract, row.version());
+    if (codec.isEmpty() || !codec.get().format().equals(row.payloadFormat())) {
+      return "payload_format_unknown";
+    }
+    if (hasResult(contract, row) && !contract.resultCodec().format().equals(row.resultFormat())) {
+      return "result_format_unknown";
+    }
+    byte[] fingerprint = Fingerprint.of(row.name(), row.payloadFormat(), work.payload());
+    return MessageDigest.isEqual(work.fingerprint(), fingerprint) ? null : "payload_hash_mismatch";
+  }
+
+  /** Whether both the registered and the stored contract have a result type. */
+  private static boolean hasResult(WorkContract<?, ?> contract, ContractRow row) {
+    return contract.hasResult() && !row.resultFormat().equals(PayloadCodecs.NONE);
   }
 
   private static boolean isCurrent(Attempt attempt) {
     return !attempt.token().isCancelled()
-        && !attempt.timeout().isCancelled()
+        && !attempt.leaseToken().isCancelled()
         && attempt.hasLease(System.nanoTime());
   }
 
-  /** Whether the payload matches the fingerprint stored at enqueue time. */
-  private static boolean isIntact(ClaimedWork work, ContractRow contractRow) {
-    return MessageDigest.isEqual(
-        work.fingerprint(),
-        Fingerprint.of(contractRow.name(), contractRow.payloadFormat(), work.payload()));
-  }
-
-  private static boolean isReadable(WorkContract<?, ?> contract, ContractRow contractRow) {
-    return WorkReader.codec(contract, contractRow.version())
-        .filter(codec -> codec.format().equals(contractRow.payloadFormat()))
-        .isPresent();
-  }
-
-  /** Whether the registered and stored result formats match, or either side has no result. */
-  private static boolean isResultCompatible(WorkContract<?, ?> contract, ContractRow contractRow) {
-    return !contract.hasResult()
-        || !hasResult(contractRow)
-        || contract.resultCodec().format().equals(contractRow.resultFormat());
-  }
-
-  private static boolean hasResult(ContractRow contractRow) {
-    return !contractRow.resultFormat().equals(PayloadCodecs.NONE);
-  }
-
   private <R> void applyExit(
-      Attempt attempt, WorkContract<?, R> definition, @Nullable WorkExit<R> exit) {
+      Attempt attempt, WorkContract<?, R> contract, @Nullable WorkExit<R> exit) {
     if (exit instanceof WorkExit.Succeeded<R> succeeded) {
-      succeeded(attempt, definition, succeeded.result());
+      succeeded(attempt, contract, succeeded.result());
     } else if (exit instanceof WorkExit.RetryBeforeEffect<R> retry) {
-      attempt.setOutcome(
-          wasStopped(attempt) ? Exit.CLAIM_RELEASED : Exit.RETRY, retry.code(), null);
+      attempt.setOutcome(wasStopped(attempt) ? Exit.CLAIM_RELEASED : Exit.RETRY, retry.code());
     } else if (exit instanceof WorkExit.Snooze<R> snooze) {
-      attempt.setDelayedOutcome(Exit.SNOOZED, snooze.code(), snooze.delay());
+      attempt.setOutcome(Exit.SNOOZED, snooze.code(), snooze.delay());
     } else if (exit instanceof WorkExit.Throttled<R> throttled) {
-      attempt.setDelayedOutcome(Exit.THROTTLED, throttled.code(), throttled.delay());
+      attempt.setOutcome(Exit.THROTTLED, throttled.code(), throttled.delay());
     } else if (exit instanceof WorkExit.FailedWithoutEffect<R> failed) {
-      attempt.setOutcome(Exit.NO_EFFECT, failed.code(), null);
+      attempt.setOutcome(Exit.NO_EFFECT, failed.code());
     } else if (exit instanceof WorkExit.Ambiguous<R> ambiguous) {
-      attempt.setOutcome(Exit.UNKNOWN, ambiguous.code(), null);
+      attempt.setOutcome(Exit.UNKNOWN, ambiguous.code());
     } else if (exit instanceof WorkExit.Rejected<R> rejected) {
-      attempt.setOutcome(Exit.REJECTED, rejected.code(), null);
+      attempt.setOutcome(Exit.REJECTED, rejected.code());
     } else if (exit instanceof WorkExit.Reconcile<R> reconcile) {
-      attempt.setOutcome(Exit.RECONCILE, reconcile.code(), null);
+      attempt.setOutcome(Exit.RECONCILE, reconcile.code());
     } else if (exit instanceof WorkExit.Pending<R> pending) {
       attempt.setPending(pending);
     } else {
-      attempt.setOutcome(Exit.UNKNOWN, "no_exit", null);
+      attempt.setOutcome(Exit.UNKNOWN, "no_exit");
     }
-  }
-
-  /** A shutdown does not count toward the attempt limit, but a timeout does. */
-  private static boolean wasStopped(Attempt attempt) {
-    return attempt.token().isCancelled() && !attempt.timeout().isCancelled();
   }
 
   /**
-   * If the result cannot be stored, the job succeeds without it, and the history has the reason.
+   * Whether the attempt was canceled while its lease was valid, for example by a shutdown. Unlike a
+   * timeout, this does not count toward the attempt limit.
    */
-  private <R> void succeeded(Attempt attempt, WorkContract<?, R> definition, @Nullable R result) {
-    if (!definition.hasResult() || !hasResult(attempt.contractRow())) {
-      attempt.setOutcome(Exit.SUCCEEDED, null, null);
-    } else if (result == null) {
-      attempt.setOutcome(Exit.SUCCEEDED, "result_missing", null);
-    } else {
-      encodeResult(attempt, definition.resultCodec(), result);
-    }
+  private static boolean wasStopped(Attempt attempt) {
+    return attempt.token().isCancelled() && !attempt.leaseToken().isCancelled();
   }
 
-  private <R> void encodeResult(Attempt attempt, PayloadCodec<R> codec, R result) {
+  /**
+   * Sets a successful outcome. The job succeeds even if its result cannot be stored; the outcome's
+   * code then gives the reason.
+   */
+  private <R> void succeeded(Attempt attempt, WorkContract<?, R> contract, @Nullable R result) {
+    boolean needsResult = hasResult(contract, attempt.contractRow());
+    attempt.setOutcome(Exit.SUCCEEDED, needsResult && result == null ? "result_missing" : null);
+    if (!needsResult || result == null) {
+      return;
+    }
+    UUID id = attempt.workId();
     try {
-      byte[] bytes = codec.encode(result);
+      byte[] bytes = contract.resultCodec().encode(result);
       if (bytes.length <= maxResultBytes) {
-        attempt.setOutcome(Exit.SUCCEEDED, null, bytes);
+        attempt.setResult(bytes);
       } else {
+        attempt.setOutcome(Exit.SUCCEEDED, "result_too_large");
         LOG.warn(
             "Job {}: the result has {} bytes, but the maximum is {}",
-            attempt.workId(),
+            id,
             bytes.length,
             maxResultBytes);
-        attempt.setOutcome(Exit.SUCCEEDED, "result_too_large", null);
       }
     } catch (Throwable e) { // including Errors: the effect has happened
-      attempt.setOutcome(Exit.SUCCEEDED, "result_unencodable", null);
+      attempt.setOutcome(Exit.SUCCEEDED, "result_unencodable");
       LOG.warn(
-          "Job {} succeeded without its result: result_unencodable, {}",
-          attempt.workId(),
-          Failures.describe(e));
+          "Job {} succeeded without its result: result_unencodable, {}", id, Failures.describe(e));
     }
   }
 
@@ -247,7 +228,7 @@ final class Invoker {
     if (invocation.observed() instanceof WorkExit.Pending<?> pending) {
       attempt.setPending(pending);
     } else {
-      attempt.setOutcome(Exit.UNKNOWN, code, null);
+      attempt.setOutcome(Exit.UNKNOWN, code);
     }
     attempt.failed(failure);
   }

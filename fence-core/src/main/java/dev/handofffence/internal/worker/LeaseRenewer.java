@@ -3,7 +3,6 @@ package dev.handofffence.internal.worker;
 import dev.handofffence.Problem;
 import dev.handofffence.internal.dispatch.Claim;
 import dev.handofffence.internal.dispatch.Lease;
-import dev.handofffence.internal.dispatch.Leases;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
@@ -13,8 +12,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Renews an engine's leases in batches without depending on the pool. A second thread, which never
- * accesses the database, cancels attempts whose lease has expired.
+ * Renews the leases of an {@link Engine} in batches. It uses connections that the worker already
+ * holds, so renewal also works if the pool is exhausted. A second thread, which never accesses the
+ * database, cancels attempts whose lease has expired.
  */
 final class LeaseRenewer {
 
@@ -22,19 +22,20 @@ final class LeaseRenewer {
 
   private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  /** A renewal is retried on another connection after 1/4 of the shortest remaining lease. */
+  /**
+   * A renewal times out after 1/4 of the shortest remaining lease, which leaves time to try another
+   * connection.
+   */
   private static final int TIMEOUT_DIVISOR = 4;
 
   private final Engine engine;
-  private final Leases leases;
 
   private final Loop renewalLoop = new Loop("leases", "Renewing leases", this::renew, () -> {});
   private final Loop expiryLoop =
       new Loop("lease-expiry", "Checking lease expiry", this::checkExpiry, () -> {});
 
-  LeaseRenewer(Engine engine, Leases leases) {
+  LeaseRenewer(Engine engine) {
     this.engine = engine;
-    this.leases = leases;
   }
 
   List<Loop> loops() {
@@ -47,6 +48,10 @@ final class LeaseRenewer {
     expiryLoop.wakeBy(attempt.leaseEndsAt());
   }
 
+  /**
+   * Renews the leases that are due, and returns the delay until the next renewal in nanoseconds. An
+   * attempt that the thread pool has failed to start in time is withdrawn instead.
+   */
   private long renew() throws SQLException {
 
     long now = System.nanoTime();
@@ -65,7 +70,7 @@ final class LeaseRenewer {
         .reduce(IDLE_NANOS, Math::min);
   }
 
-  /** Returns the minimum delay between renewal batches. */
+  /** Returns the minimum delay between renewal batches, which is 2% of the lease duration. */
   private static long batchWindowNanos(Attempt attempt) {
     return attempt.contractRow().leaseDuration().toNanos() / 50;
   }
@@ -74,10 +79,9 @@ final class LeaseRenewer {
     long sentAt = System.nanoTime();
     long shortest = due.stream().mapToLong(a -> a.leaseEndsAt() - sentAt).min().orElse(0);
     List<Claim> claims = due.stream().map(Attempt::claim).toList();
+    Duration timeout = Duration.ofNanos(shortest / TIMEOUT_DIVISOR);
     List<@Nullable Lease> renewed =
-        engine
-            .connections()
-            .onAny(Duration.ofNanos(shortest / TIMEOUT_DIVISOR), c -> leases.renew(c, claims));
+        engine.connections().onAny(timeout, c -> engine.context().leases().renew(c, claims));
     for (int i = 0; i < due.size(); i++) {
       Lease lease = renewed.get(i);
       if (lease == null) {
@@ -94,14 +98,17 @@ final class LeaseRenewer {
   private long checkExpiry() {
     long now = System.nanoTime();
     engine
-        .attempts(attempt -> !attempt.hasLease(now) && !attempt.timeout().isCancelled())
+        .attempts(attempt -> !attempt.hasLease(now) && !attempt.leaseToken().isCancelled())
         .forEach(this::markLeaseLost);
     return engine.attempts(attempt -> attempt.hasLease(now)).stream()
         .mapToLong(attempt -> attempt.leaseEndsAt() - now)
         .reduce(IDLE_NANOS, Math::min);
   }
 
-  /** Cancels before logging. If thread creation fails, the next iteration retries. */
+  /**
+   * Cancels an attempt that has lost its lease, and reports the loss. If no thread can be created
+   * for the cancellation, this method throws and {@link #checkExpiry} tries again.
+   */
   private void markLeaseLost(Attempt attempt) {
     if (withdraw(attempt)) {
       return;
@@ -112,13 +119,17 @@ final class LeaseRenewer {
       LOG.warn(
           "Job {} of contract {}: lease lost, {}",
           attempt.workId(),
-          attempt.contract().definition(),
+          attempt.registration().contract(),
           Problem.LEASE_EXPIRED.code());
-      engine.context().signals().execute(() -> engine.context().events().lost(attempt));
+      JobEvent event = attempt.event(null, null, 0);
+      engine
+          .context()
+          .helperThreads()
+          .execute(() -> engine.context().listener().onLeaseLost(event));
     }
   }
 
   private boolean withdraw(Attempt attempt) {
-    return engine.context().attempts().withdraw(attempt);
+    return engine.context().slots().withdraw(attempt);
   }
 }

@@ -6,6 +6,9 @@ import dev.handofffence.internal.thread.Backoff;
 import dev.handofffence.internal.thread.Threads;
 import dev.handofffence.internal.thread.WakeSignal;
 import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -20,12 +23,16 @@ final class Loop {
 
   private static final Logger LOG = LoggerFactory.getLogger(Loop.class);
 
-  private static final long OUT_OF_MEMORY_DELAY_NANOS = Duration.ofMillis(100).toNanos();
+  /** How long a thread waits before it checks again whether it can continue. */
+  static final long RECHECK_NANOS = Duration.ofMillis(100).toNanos();
 
   private static final HealthIssue UNKNOWN_FAILURE =
       new HealthIssue(Problem.STORE_UNAVAILABLE, "a failure that could not be described");
 
-  /** A far-future wake time, so that {@link #wakeBy} always signals during an iteration. */
+  /**
+   * During an iteration, the time of the next one is not known yet. It is set this far ahead, so
+   * that no call of {@link #wakeBy} is ignored.
+   */
   private static final long FAR_FUTURE_NANOS = Duration.ofDays(365).toNanos();
 
   private final String name;
@@ -82,7 +89,7 @@ final class Loop {
     wakeSignal.signal();
   }
 
-  /** Wakes the thread unless its next iteration is scheduled by the given time. */
+  /** Ensures that an iteration starts no later than the given {@link System#nanoTime()}. */
   void wakeBy(long nanoTime) {
     if (nanoTime - nextRunAt < 0) {
       wake();
@@ -104,6 +111,10 @@ final class Loop {
   /** Returns the failure of the last iteration, or null if it succeeded. */
   @Nullable HealthIssue issue() {
     return issue;
+  }
+
+  static Optional<HealthIssue> firstIssue(List<Loop> loops) {
+    return loops.stream().map(Loop::issue).filter(Objects::nonNull).findFirst();
   }
 
   boolean isHealthy() {
@@ -166,7 +177,10 @@ final class Loop {
     }
   }
 
-  /** Describing the failure can itself run out of memory, which the loop must survive. */
+  /**
+   * Records a failure and returns the backoff in nanoseconds. Never throws, even if logging runs
+   * out of memory.
+   */
   private long handleFailure(Throwable failure) {
     try {
       HealthIssue newIssue = HealthIssue.of(failure);
@@ -175,7 +189,7 @@ final class Loop {
       return failureBackoff.next();
     } catch (Throwable reportingFailure) {
       issue = UNKNOWN_FAILURE;
-      return OUT_OF_MEMORY_DELAY_NANOS;
+      return RECHECK_NANOS;
     }
   }
 }

@@ -4,8 +4,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Switches to polling for 500 ms after more than ten notifications in 100 ms, because PostgreSQL
- * serializes the commits of transactions that call NOTIFY. Thread-safe.
+ * Limits the rate of notifications, because PostgreSQL serializes the commits of transactions that
+ * call NOTIFY. After more than ten notifications in 100 ms, the worker relies on polling for 500
+ * ms. Thread-safe.
  */
 final class NotificationLimit {
 

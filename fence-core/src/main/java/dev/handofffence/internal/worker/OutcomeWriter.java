@@ -14,16 +14,18 @@ import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.store.ErrorSql;
 import dev.handofffence.internal.store.StoreCheck;
 import dev.handofffence.internal.store.StoreSql;
-import dev.handofffence.internal.thread.Threads;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -44,14 +46,18 @@ final class OutcomeWriter {
   private static final long MIN_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   /**
-   * A brief delay before each flush, because attempts that start together often finish together.
+   * A brief delay before each flush. Attempts that start together often finish together, and can
+   * then share a batch.
    */
-  private static final Duration FLUSH_DELAY = Duration.ofNanos(100_000);
+  private static final long FLUSH_DELAY_NANOS = TimeUnit.MICROSECONDS.toNanos(100);
 
   private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final int MAX_BATCH_SIZE = 200;
 
-  /** A transaction that an executor left open must not block other outcomes. */
+  /**
+   * How long a retry waits for the job's lock. The timeout is short, so that a transaction that an
+   * executor left open does not block other outcomes.
+   */
   private static final Duration LOCK_TIMEOUT = Duration.ofMillis(50);
 
   private static final long INITIAL_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -60,9 +66,8 @@ final class OutcomeWriter {
   /** This many consecutive rejections of different outcomes count as an outage. */
   private static final int OUTAGE_THRESHOLD = 3;
 
-  private final Leases leases;
+  private final Engine engine;
   private final StoreConnection connection;
-  private final boolean retainsDuringOutage;
   private final Loop loop = new Loop("outcomes", "Recording outcomes", this::iterate, this::close);
   private final Queue<Attempt> incoming = new ConcurrentLinkedQueue<>();
 
@@ -72,28 +77,20 @@ final class OutcomeWriter {
   /** This and the following fields are confined to the loop's thread. */
   private final List<Attempt> buffer = new ArrayList<>();
 
-  private final List<Retry> retries = new ArrayList<>();
+  private final Map<Attempt, Retry> retries = new LinkedHashMap<>();
   private long sendAt;
   private int consecutiveRejections;
 
-  /** An outcome that is retried individually. */
-  private record Retry(Attempt attempt, int count, long dueAt, boolean wasRejected) {
-
-    static Retry now(Attempt attempt) {
-      return new Retry(attempt, 0, System.nanoTime(), false);
-    }
+  /** An outcome that is retried individually. The first retry is due immediately. */
+  private static final class Retry {
+    long dueAt = System.nanoTime();
+    int failures;
+    boolean wasRejected;
   }
 
-  /**
-   * Creates a writer without starting it.
-   *
-   * @param retainsDuringOutage whether to keep retrying after the lease expires; false for {@code
-   *     runOnce}, which has to return
-   */
-  OutcomeWriter(Leases leases, StoreConnection connection, boolean retainsDuringOutage) {
-    this.leases = leases;
-    this.connection = connection;
-    this.retainsDuringOutage = retainsDuringOutage;
+  OutcomeWriter(Engine engine) {
+    this.engine = engine;
+    this.connection = engine.connections().main();
   }
 
   Loop loop() {
@@ -106,20 +103,17 @@ final class OutcomeWriter {
 
   /** Queues an outcome. Blocks and retries if the JVM is out of memory. */
   void add(Attempt attempt) {
-    while (!tryOffer(attempt)) {
-      Threads.pause(Duration.ofMillis(10));
+    boolean isQueued = false;
+    while (!isQueued) {
+      try {
+        isQueued = incoming.offer(attempt);
+      } catch (OutOfMemoryError e) {
+        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
+      }
     }
     loop.wakeBy(dueAt(attempt, System.nanoTime()));
     if (closed) {
       dropQueued();
-    }
-  }
-
-  private boolean tryOffer(Attempt attempt) {
-    try {
-      return incoming.offer(attempt);
-    } catch (OutOfMemoryError e) {
-      return false;
     }
   }
 
@@ -135,15 +129,17 @@ final class OutcomeWriter {
       fillBuffer(System.nanoTime());
       boolean isDue = !buffer.isEmpty() && sendAt - System.nanoTime() <= 0;
       if (isDue || buffer.size() >= MAX_BATCH_SIZE) {
-        Threads.pause(FLUSH_DELAY);
+        LockSupport.parkNanos(FLUSH_DELAY_NANOS);
         fillBuffer(System.nanoTime());
         flushedAt = System.nanoTime();
         sendBatch(buffer.subList(0, Math.min(MAX_BATCH_SIZE, buffer.size())));
       }
-      sendRetries();
+      for (Attempt attempt : List.copyOf(retries.keySet())) {
+        retryIfDue(attempt);
+      }
       connection.open(); // a rejected outcome may have closed the connection
     } catch (SQLException | RuntimeException | Error e) {
-      if (!retainsDuringOutage) {
+      if (!engine.isBackground()) { // runOnce has to return, so it gives up when a lease expires
         drop(HealthIssue.of(e), attempt -> !attempt.hasLease(System.nanoTime()));
       }
       throw e;
@@ -162,7 +158,7 @@ final class OutcomeWriter {
   private long nanosUntilNextSend() {
     long now = System.nanoTime();
     long next = buffer.isEmpty() ? IDLE_NANOS : sendAt - now;
-    for (Retry each : retries) {
+    for (Retry each : retries.values()) {
       next = Math.min(next, each.dueAt - now);
     }
     return next;
@@ -173,13 +169,15 @@ final class OutcomeWriter {
       List<AttemptOutcome> outcomes = batch.stream().map(Attempt::outcome).toList();
       List<ProviderResponse> responses =
           batch.stream().map(Attempt::response).filter(Objects::nonNull).toList();
-      List<ErrorSql.Entry> errors = batch.stream().flatMap(Attempt::errorsToStore).toList();
+      List<ErrorSql.Entry> errors =
+          batch.stream().map(Attempt::errorToStore).filter(Objects::nonNull).toList();
       List<@Nullable NextState> states =
-          connection.inOneRoundTrip(c -> leases.finish(c, outcomes, responses, errors));
+          connection.inOneRoundTrip(
+              c -> engine.context().leases().finish(c, outcomes, responses, errors));
       for (int i = 0; i < batch.size(); i++) {
         NextState next = states.get(i);
         if (next == null) {
-          retries.add(Retry.now(batch.get(i)));
+          retries.put(batch.get(i), new Retry());
         } else {
           onRecorded(batch.get(i), next);
         }
@@ -188,101 +186,87 @@ final class OutcomeWriter {
       if (!FailureKind.of(e).mayConcernOneRow()) {
         throw e;
       }
-      batch.forEach(attempt -> retries.add(Retry.now(attempt)));
+      batch.forEach(attempt -> retries.put(attempt, new Retry()));
     }
     batch.clear();
   }
 
-  private void sendRetries() throws SQLException {
-    for (Retry each : List.copyOf(retries)) {
-      if (each.dueAt - System.nanoTime() <= 0) {
-        send(each);
-      }
+  private void retryIfDue(Attempt attempt) throws SQLException {
+    Retry retry = retries.get(attempt);
+    if (retry == null || retry.dueAt - System.nanoTime() > 0) {
+      return;
     }
-  }
-
-  private void send(Retry retry) throws SQLException {
-    Attempt attempt = retry.attempt;
     try {
       onRecorded(attempt, connection.inOneRoundTrip(c -> recordOne(c, attempt)));
-      retries.remove(retry);
+      retries.remove(attempt);
     } catch (UnusableStoreException e) {
-      boolean keepsEvidence = e.problem() == Problem.EPOCH_MISMATCH;
-      drop(HealthIssue.of(e), each -> !keepsEvidence || !each.outcome().exit().wasAccepted());
+      // After an epoch rotation, accepted requests can still be recorded as late outcomes.
+      boolean keepAccepted = e.problem() == Problem.EPOCH_MISMATCH;
+      drop(HealthIssue.of(e), each -> !(keepAccepted && each.outcome().exit().wasAccepted()));
       throw e;
     } catch (SQLException | RuntimeException | Error e) {
       FailureKind kind = FailureKind.of(e);
-      if (kind == FailureKind.BUSY) {
-        scheduleRetry(retry, retry.wasRejected);
-      } else if (kind.mayConcernOneRow()) {
-        onRejected(retry, e);
+      if (kind != FailureKind.BUSY && !kind.mayConcernOneRow()) {
+        throw e;
+      }
+      long delay = INITIAL_BACKOFF_NANOS << Math.min(retry.failures++, MAX_DOUBLINGS);
+      retry.dueAt = System.nanoTime() + delay;
+      if (kind.mayConcernOneRow()) {
+        onRejected(attempt, retry, e);
         if (consecutiveRejections >= OUTAGE_THRESHOLD && !retries.isEmpty()) {
           throw e; // marks the loop as failing, which stops claiming
         }
-      } else {
-        throw e;
       }
     }
   }
 
   private NextState recordOne(Connection runtime, Attempt attempt) throws SQLException {
+    Leases leases = engine.context().leases();
     NextState next =
         OutcomeRecorder.finish(
             leases, runtime, attempt.outcome(), attempt.work().providerKey(), LOCK_TIMEOUT);
-    if (next
-        == NextState
-            .LATE) { // A late outcome is recorded even after an epoch rotation, so check the epoch
-      // here.
+    if (next == NextState.LATE) {
+      // Recording a late outcome succeeds even after an epoch rotation, so check the epoch here.
       StoreCheck.problem(StoreSql.store(RoundTrip.query(runtime, StoreSql.READ)), leases.store())
-          .ifPresent(attempt.engine().stats()::stopped);
+          .ifPresent(engine.stats()::stopWith);
     }
     return next;
   }
 
-  private void scheduleRetry(Retry retry, boolean wasRejected) {
-    long delay = INITIAL_BACKOFF_NANOS << Math.min(retry.count, MAX_DOUBLINGS);
-    retries.remove(retry);
-    retries.add(new Retry(retry.attempt, retry.count + 1, System.nanoTime() + delay, wasRejected));
-  }
-
-  private void onRejected(Retry retry, Throwable failure) {
+  /** Logs the first rejection of an outcome. Drops the outcome once its lease has expired. */
+  private void onRejected(Attempt attempt, Retry retry, Throwable e) {
     if (!retry.wasRejected) {
+      retry.wasRejected = true;
       consecutiveRejections++;
       LOG.warn(
-          "Failed to record the outcome of job {}: {}",
-          retry.attempt.workId(),
-          Failures.describe(failure));
+          "Failed to record the outcome of job {}: {}", attempt.workId(), Failures.describe(e));
     }
-    if (retry.attempt.hasLease(System.nanoTime())) {
-      scheduleRetry(retry, true);
-    } else {
-      retries.remove(retry);
-      retry.attempt.engine().closed(retry.attempt, null);
+    if (!attempt.hasLease(System.nanoTime())) {
+      retries.remove(attempt);
+      engine.finish(attempt, null);
     }
   }
 
   private void onRecorded(Attempt attempt, NextState next) {
     consecutiveRejections = 0;
-    attempt.engine().closed(attempt, next);
+    engine.finish(attempt, next);
   }
 
   /** Drops outcomes and leaves their jobs to lease recovery. */
   private void drop(HealthIssue reason, Predicate<Attempt> condition) {
     fillBuffer(System.nanoTime());
     List<Attempt> dropped =
-        Stream.concat(buffer.stream(), retries.stream().map(Retry::attempt))
-            .filter(condition)
-            .toList();
+        Stream.concat(buffer.stream(), retries.keySet().stream()).filter(condition).toList();
     buffer.removeAll(dropped);
-    retries.removeIf(each -> dropped.contains(each.attempt));
+    dropped.forEach(retries::remove);
     for (Attempt attempt : dropped) {
       LOG.warn("Dropped the outcome of job {}: {}", attempt.workId(), reason.text());
-      attempt.engine().stats().stopped(reason.problem());
-      attempt.engine().closed(attempt, null);
+      engine.stats().stopWith(reason.problem());
+      engine.finish(attempt, null);
     }
   }
 
-  /** Outcomes that arrive after shutdown are dropped. */
+  /** Closes the connection at shutdown. Outcomes that arrive later are dropped. */
   private void close() {
     closed = true;
     connection.close();
@@ -291,7 +275,7 @@ final class OutcomeWriter {
 
   private void dropQueued() {
     for (Attempt next = incoming.poll(); next != null; next = incoming.poll()) {
-      next.engine().closed(next, null);
+      engine.finish(next, null);
     }
   }
 }

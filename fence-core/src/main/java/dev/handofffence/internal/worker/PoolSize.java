@@ -1,29 +1,28 @@
 package dev.handofffence.internal.worker;
 
 import dev.handofffence.FenceException;
-import dev.handofffence.Problem;
+import dev.handofffence.internal.validation.Arguments;
 import java.util.List;
-import java.util.OptionalInt;
 import javax.sql.DataSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks that the connection pool is large enough; otherwise attempts wait for connections until
- * their leases expire. Reads the size by reflection to avoid depending on a pool library.
+ * Derives a worker's limits from the size of its connection pool, and checks that the pool is large
+ * enough. Reads the size by reflection to avoid depending on a pool library.
  */
 final class PoolSize {
 
   private static final Logger LOG = LoggerFactory.getLogger(PoolSize.class);
 
-  /** See {@link Connections}. */
+  /** The number of connections that an idle worker holds. See {@link Connections}. */
   private static final int HELD_WHEN_IDLE = 2;
 
   private static final int HELD_UNDER_LOAD = 3;
 
   /**
-   * The minimum number of callback slots. It leaves one slot for other scopes and one for other
-   * contracts.
+   * The number of callback slots of a worker with a low concurrency. With four, blocked callbacks
+   * of one scope still leave one slot for other scopes and one for other contracts.
    */
   private static final int MIN_CALLBACKS = 4;
 
@@ -34,28 +33,34 @@ final class PoolSize {
   private PoolSize() {}
 
   /**
-   * Logs a warning if the pool cannot serve the worker and all executors concurrently.
+   * Logs a warning if handoffs are likely to wait for a connection.
    *
    * @throws FenceException DUR100 if no connection would be left for executors
    */
   static void check(WorkerConfig config) {
-    OptionalInt size = of(config.runtimeDataSource());
-    int held = HELD_UNDER_LOAD;
-    int recommended = held + config.concurrency();
-    if (size.isPresent() && size.getAsInt() <= held) {
-      throw new FenceException(
-          Problem.INVALID_REQUEST,
+    int size = of(config.runtimeDataSource());
+    int recommended = HELD_UNDER_LOAD + forHandoffs(config.concurrency());
+    if (size <= HELD_UNDER_LOAD) {
+      throw Arguments.invalid(
           "the maximum pool size is %d, but a worker holds up to %d connections; increase it to %d"
-              .formatted(size.getAsInt(), held, recommended));
-    } else if (size.isPresent() && size.getAsInt() < recommended) {
+              .formatted(size, HELD_UNDER_LOAD, recommended));
+    } else if (size < recommended) {
       LOG.warn(
-          "The maximum pool size is {}. This worker holds up to {} connections, and each of its {}"
-              + " executors needs one for its handoff. Increase the pool size to {} or lower the concurrency.",
-          size.getAsInt(),
-          held,
-          config.concurrency(),
+          "The maximum pool size is {}. This worker holds up to {} connections, and each handoff"
+              + " borrows another. Increase the pool size to {} or lower the concurrency.",
+          size,
+          HELD_UNDER_LOAD,
           recommended);
     }
+  }
+
+  /**
+   * Estimates how many connections handoffs need: one for each of the first ten slots, and one for
+   * every four further slots. Slots can share connections, because an attempt holds none while it
+   * calls the provider.
+   */
+  private static int forHandoffs(int concurrency) {
+    return concurrency <= 10 ? concurrency : 10 + (concurrency - 10) / 4;
   }
 
   /**
@@ -64,10 +69,7 @@ final class PoolSize {
    */
   static int forCallbacks(WorkerConfig config) {
     int max = Math.max(MIN_CALLBACKS, config.concurrency());
-    OptionalInt size = of(config.runtimeDataSource());
-    return size.isEmpty()
-        ? max
-        : Math.max(1, Math.min(max, (size.getAsInt() - HELD_WHEN_IDLE) / 2));
+    return Math.max(1, Math.min(max, (of(config.runtimeDataSource()) - HELD_WHEN_IDLE) / 2));
   }
 
   /**
@@ -75,21 +77,20 @@ final class PoolSize {
    * even if all handoffs and callbacks block.
    */
   static int limitConcurrency(DataSource runtime, int concurrency) {
-    OptionalInt size = of(runtime);
-    return size.isEmpty() ? concurrency : Math.max(1, Math.min(concurrency, size.getAsInt() / 3));
+    return Math.max(1, Math.min(concurrency, of(runtime) / 3));
   }
 
-  /** Returns the maximum pool size, or empty if it is unknown or unlimited. */
-  static OptionalInt of(DataSource source) {
+  /** Returns the maximum pool size, or {@link Integer#MAX_VALUE} if it is unknown or unlimited. */
+  private static int of(DataSource source) {
     for (String getter : GETTERS) {
       try {
         if (source.getClass().getMethod(getter).invoke(source) instanceof Integer max) {
-          return max > 0 ? OptionalInt.of(max) : OptionalInt.empty();
+          return max > 0 ? max : Integer.MAX_VALUE;
         }
       } catch (ReflectiveOperationException | RuntimeException e) {
         // Try the next pool's getter.
       }
     }
-    return OptionalInt.empty();
+    return Integer.MAX_VALUE;
   }
 }

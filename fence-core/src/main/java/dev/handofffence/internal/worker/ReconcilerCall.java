@@ -7,64 +7,92 @@ import dev.handofffence.Problem;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkReconciler;
 import dev.handofffence.WorkState;
+import dev.handofffence.internal.log.ApplicationError;
 import dev.handofffence.internal.operator.AmbiguousWork;
 import dev.handofffence.internal.operator.ReconciliationWriter;
+import dev.handofffence.internal.operator.Reconciliations.Due;
 import dev.handofffence.internal.store.StoredWork;
 import dev.handofffence.internal.store.WorkReader;
 import dev.handofffence.operator.ErrorSource;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Calls a reconciler outside any transaction, and records its evidence if the job's revision is
- * unchanged. After a failure the job stays suspended and is reconciled again later.
+ * Calls a reconciler outside any transaction and records its evidence. If the call fails, the job
+ * stays suspended and is reconciled again later.
  */
-final class ReconcilerCall {
+final class ReconcilerCall<P, R> {
 
   private static final Logger LOG = LoggerFactory.getLogger(ReconcilerCall.class);
 
-  private final WorkerContext context;
+  private final Engine engine;
+  private final WorkerConfig config;
+  private final AmbiguousWork work;
+  private final WorkContract<P, R> contract;
+  private final WorkReconciler<P, R> reconciler;
   private final CallReporter reporter;
 
-  private final ReconciliationWriter writer;
-  private final AmbiguousWork work;
-  private final Registration<?, ?> contract;
-  private final RunStats stats;
+  /**
+   * Set by the thread that is responsible for releasing the slot. Two threads can compete, because
+   * an application's thread pool can throw after it has started the task.
+   */
+  private final AtomicBoolean hasOwner = new AtomicBoolean();
 
-  ReconcilerCall(
-      WorkerContext context,
-      ReconciliationWriter writer,
-      AmbiguousWork work,
-      Registration<?, ?> contract,
-      RunStats stats) {
-    this.context = context;
-    this.reporter =
-        new CallReporter(
-            context,
-            new CallReporter.Call(
-                ErrorSource.RECONCILER,
-                work.contractName(),
-                work.scope(),
-                work.workId(),
-                work.reconcileCount(),
-                work.headers()));
-    this.writer = writer;
+  ReconcilerCall(Engine engine, AmbiguousWork work, Registration<P, R> registration) {
+    this.engine = engine;
+    this.config = engine.context().config();
     this.work = work;
-    this.contract = contract;
-    this.stats = stats;
+    this.contract = registration.contract();
+    this.reconciler = Objects.requireNonNull(registration.reconciler());
+    JobEvent call =
+        JobEvent.of(
+            contract.name(), work.scope(), work.workId(), work.reconcileCount(), work.headers());
+    this.reporter = new CallReporter(config, ErrorSource.RECONCILER, call);
   }
 
-  void run(CancellationToken cancellation) {
-    stats.recordReconcilerCall();
-    reporter.withMdc(() -> reconcile(cancellation));
+  /** Occupies a slot and submits the call to the thread pool. */
+  void start(Due job, CancellationToken cancellation) {
+    engine.stats().beginOperation();
+    try {
+      engine.context().reconcilerSlots().acquire(job, contract.leaseDuration());
+      config.threadPool().execute(() -> run(cancellation));
+    } catch (Throwable e) { // the pool rejected the task or could not create a thread
+      if (hasOwner.compareAndSet(false, true)) {
+        releaseSlot();
+      }
+      ApplicationError error = config.redact(e);
+      LOG.warn(
+          "Job {}: the thread pool threw {}", work.workId(), error.summary(), error.throwable());
+    }
+  }
+
+  private void run(CancellationToken cancellation) {
+    if (hasOwner.compareAndSet(false, true)) {
+      try {
+        engine.stats().reconcilerCalls.incrementAndGet();
+        reporter.withMdc(() -> reconcile(cancellation));
+      } finally {
+        releaseSlot();
+      }
+    }
+  }
+
+  private void releaseSlot() {
+    engine.context().reconcilerSlots().release(work.workId());
+    engine.stats().endOperation();
   }
 
   private void reconcile(CancellationToken cancellation) {
     try {
-      callAndRecord(contract, cancellation);
+      Evidence<R> evidence = callWithTimeout(cancellation);
+      if (evidence != null && !evidence.isUnknown()) {
+        record(evidence);
+      }
     } catch (InterruptedException e) {
       reporter.failed(e);
       Thread.currentThread().interrupt();
@@ -73,48 +101,36 @@ final class ReconcilerCall {
     }
   }
 
-  private <P, R> void callAndRecord(Registration<P, R> registration, CancellationToken cancellation)
-      throws Exception {
-    Evidence<R> evidence = callReconciler(registration, cancellation);
-    if (evidence == null || evidence.isUnknown()) {
-
-      return;
-    }
-    Set<Problem> refused =
-        writer.record(work, registration.definition(), evidence).refused().keySet();
-    if (refused.isEmpty()) {
-      stats.recordReconciled();
-    } else {
-      logRefusal(refused.iterator().next().code());
-    }
-  }
-
-  private <P, R> @Nullable Evidence<R> callReconciler(
-      Registration<P, R> registration, CancellationToken cancellation) throws Exception {
-    WorkReconciler<P, R> reconciler = registration.reconciler();
-    if (reconciler == null) {
-      return null;
-    }
-    WorkContract<P, R> definition = registration.definition();
-    StoredWork<P, R> job = work(definition);
+  private @Nullable Evidence<R> callWithTimeout(CancellationToken cancellation) throws Exception {
+    Thread caller = Thread.currentThread();
+    Runnable reportTimeout =
+        () -> {
+          if (!cancellation.isCancelled()) {
+            Throwable error = CallReporter.timeout(caller, contract.leaseDuration());
+            engine.context().helperThreads().execute(() -> reporter.failed(error));
+          }
+        };
     try (CancellationSource timeout = CancellationSource.linkedTo(cancellation)) {
-      CancellationToken token = timeout.cancelAfter(definition.leaseDuration()).token();
-      Thread caller = Thread.currentThread();
-      CancellationToken.Registration timeoutListener =
-          token.onCancel(
-              () -> {
-                if (!cancellation.isCancelled()) {
-                  Throwable error = CallReporter.timeout(caller, definition.leaseDuration());
-                  context.signals().execute(() -> reporter.failed(error));
-                }
-              });
+      CancellationToken token = timeout.cancelAfter(contract.leaseDuration()).token();
+      CancellationToken.Registration timeoutListener = token.onCancel(reportTimeout);
       try (timeoutListener) {
-        return reconciler.reconcile(job, token);
+        return reconciler.reconcile(snapshot(), token);
       }
     }
   }
 
-  private <P, R> StoredWork<P, R> work(WorkContract<P, R> definition) {
+  private void record(Evidence<R> evidence) {
+    var writer = new ReconciliationWriter(config.store(), config.runtimeDataSource());
+    Set<Problem> refused = writer.record(work, contract, evidence).refused().keySet();
+    if (refused.isEmpty()) {
+      engine.stats().reconciled.incrementAndGet();
+    } else {
+      String code = refused.iterator().next().code();
+      LOG.warn("Job {} stays suspended because reconciliation failed: {}", work.workId(), code);
+    }
+  }
+
+  private StoredWork<P, R> snapshot() {
     return new StoredWork<>(
         work.workId(),
         work.providerKey(),
@@ -122,7 +138,7 @@ final class ReconcilerCall {
         work.key(),
         () ->
             WorkReader.payload(
-                definition, work.contractVersion(), work.payloadFormat(), work.payload()),
+                contract, work.contractVersion(), work.payloadFormat(), work.payload()),
         WorkState.SUSPENDED,
         Optional::empty,
         Optional.empty(),
@@ -130,9 +146,5 @@ final class ReconcilerCall {
         Optional.empty(),
         work.headers(),
         work.reference());
-  }
-
-  private void logRefusal(String reason) {
-    LOG.warn("Job {} stays suspended because reconciliation failed: {}", work.workId(), reason);
   }
 }

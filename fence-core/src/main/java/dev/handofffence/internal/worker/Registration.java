@@ -8,22 +8,23 @@ import org.jspecify.annotations.Nullable;
 
 /** A contract with its executor, optional reconciler and optional completion handler. */
 record Registration<P, R>(
-    WorkContract<P, R> definition,
+    WorkContract<P, R> contract,
     WorkExecutor<P, R> executor,
     @Nullable WorkReconciler<P, R> reconciler,
     @Nullable WorkCompletionHandler<P, R> completionHandler) {
 
-  /** Assumes that the executor's optional interfaces use the type arguments of its contract. */
+  /**
+   * Creates the registration of an executor. If the executor is also a reconciler or a completion
+   * handler, it must use the payload and result types of its contract.
+   */
   @SuppressWarnings("unchecked")
   static <P, R> Registration<P, R> of(WorkExecutor<P, R> executor) {
     return new Registration<>(
         executor.contract(),
         executor,
-        executor instanceof WorkReconciler<?, ?> reconciler
-            ? (WorkReconciler<P, R>) reconciler
-            : null,
-        executor instanceof WorkCompletionHandler<?, ?> completionHandler
-            ? (WorkCompletionHandler<P, R>) completionHandler
+        executor instanceof WorkReconciler<?, ?> ? (WorkReconciler<P, R>) executor : null,
+        executor instanceof WorkCompletionHandler<?, ?>
+            ? (WorkCompletionHandler<P, R>) executor
             : null);
   }
 }

@@ -3,58 +3,50 @@ package dev.handofffence.internal.worker;
 import dev.handofffence.Limit;
 import dev.handofffence.Provider;
 import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkContract;
 import dev.handofffence.internal.dispatch.ContractRow;
 import dev.handofffence.internal.validation.Arguments;
-import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 
-/** A worker's registrations by contract name and version. Immutable. */
+/**
+ * The executors that are registered with a worker, and the providers of their contracts. Immutable.
+ */
 final class Registrations {
 
-  private final Map<Key, Registration<?, ?>> byKey;
-  private final List<Key> reconciled;
+  private final Map<String, Registration<?, ?>> byName;
+  private final Set<Key> versions = new HashSet<>();
   private final Map<String, Provider> providers = new HashMap<>();
 
-  Registrations(Collection<Registration<?, ?>> registered, Collection<Provider> changes) {
-    Map<Key, Registration<?, ?>> contracts = new HashMap<>();
-    for (Registration<?, ?> contract : registered) {
-      contract
-          .definition()
-          .provider()
-          .ifPresent(provider -> addProvider(contract.definition().name(), provider));
-      for (int version : contract.definition().versions()) {
-        contracts.put(new Key(contract.definition().name(), String.valueOf(version)), contract);
-      }
+  Registrations(Map<String, Registration<?, ?>> byName, List<Provider> providerChanges) {
+    this.byName = new LinkedHashMap<>(byName);
+    for (WorkContract<?, ?> contract : contracts()) {
+      contract.provider().ifPresent(provider -> addProvider(contract.name(), provider));
+      contract.versions().forEach(each -> versions.add(new Key(contract.name(), each.toString())));
     }
-    this.byKey = Map.copyOf(contracts);
-    this.reconciled =
-        byKey.entrySet().stream()
-            .filter(entry -> isReconciled(entry.getValue()))
-            .map(Map.Entry::getKey)
-            .toList();
-    changes.forEach(this::mergeProvider);
+    providerChanges.forEach(this::mergeProvider);
   }
 
-  private void mergeProvider(Provider provider) {
-    List<String> members =
-        names().stream().filter(name -> providerName(name).equals(provider.name())).toList();
-    if (members.isEmpty()) {
+  /** Applies changed settings to all contracts that use the provider with the same name. */
+  private void mergeProvider(Provider changes) {
+    Map<String, List<String>> contractsByProvider =
+        byName.keySet().stream().collect(Collectors.groupingBy(this::providerName));
+    List<String> members = contractsByProvider.get(changes.name());
+    if (members == null) {
       throw Arguments.invalid(
           "no registered contract uses provider %s; use one of %s"
-              .formatted(
-                  provider.name(),
-                  names().stream().map(this::providerName).distinct().sorted().toList()));
+              .formatted(changes.name(), contractsByProvider.keySet().stream().sorted().toList()));
     }
-    Provider merged =
-        members.stream()
-            .filter(providers::containsKey)
-            .map(providers::get)
-            .findAny()
-            .map(declared -> merge(declared, provider))
-            .orElse(provider);
+    Optional<Provider> declared =
+        members.stream().map(providers::get).filter(Objects::nonNull).findAny();
+    Provider merged = declared.map(provider -> merge(provider, changes)).orElse(changes);
     members.forEach(contract -> providers.put(contract, merged));
   }
 
@@ -76,6 +68,7 @@ final class Registrations {
     return rate.maxPerPeriod() > 0 ? merged.andRate(rate.maxPerPeriod(), rate.period()) : merged;
   }
 
+  /** Returns the name of a contract's provider, which defaults to the name of the contract. */
   private String providerName(String contract) {
     Provider declared = providers.get(contract);
     return declared == null ? contract : declared.name();
@@ -98,47 +91,44 @@ final class Registrations {
     return providers;
   }
 
-  @Nullable Registration<?, ?> find(ContractRow row) {
-    return find(row.name(), row.version());
+  /** Whether an executor can run this version of a contract. */
+  boolean supports(ContractRow row) {
+    return versions.contains(new Key(row.name(), row.version()));
   }
 
-  @Nullable Registration<?, ?> find(String name, String version) {
-    return byKey.get(new Key(name, version));
+  /** Returns the registration of a contract, which must be registered. */
+  Registration<?, ?> get(String contractName) {
+    return Objects.requireNonNull(byName.get(contractName));
   }
 
-  List<String> names() {
-    return byKey.keySet().stream().map(Key::name).distinct().toList();
+  List<WorkContract<?, ?>> contracts() {
+    return byName.values().stream().<WorkContract<?, ?>>map(Registration::contract).toList();
   }
 
   long completionHandlers() {
-    return byKey.values().stream()
-        .filter(each -> each.completionHandler() != null)
-        .distinct()
-        .count();
+    return byName.values().stream().filter(each -> each.completionHandler() != null).count();
   }
 
-  boolean hasReconcilers() {
-    return !reconciled.isEmpty();
-  }
-
-  /** Returns all contract versions that have a reconciler. */
-  List<Key> reconciled() {
-    return reconciled;
-  }
-
-  /** Only an operator can resolve a job with {@code MANUAL_RESOLUTION}. */
-  private static boolean isReconciled(Registration<?, ?> contract) {
-    return contract.reconciler() != null
-        && contract.definition().providerSafety() != ProviderSafety.MANUAL_RESOLUTION;
-  }
-
-  /** Returns the contracts that have a completion handler, as {@code name/version}. */
-  List<String> withCompletionHandler() {
-    return byKey.entrySet().stream()
-        .filter(entry -> entry.getValue().completionHandler() != null)
-        .map(entry -> entry.getKey().name + "/" + entry.getKey().version)
+  /**
+   * Returns the contract versions that have a reconciler. Omits {@code MANUAL_RESOLUTION}
+   * contracts, whose jobs only an operator can resolve.
+   */
+  List<Key> withReconciler() {
+    return versions.stream()
+        .filter(key -> get(key.name).reconciler() != null)
+        .filter(
+            key -> get(key.name).contract().providerSafety() != ProviderSafety.MANUAL_RESOLUTION)
         .toList();
   }
 
+  /** Returns the contract versions that have a completion handler, as {@code name/version}. */
+  List<String> withCompletionHandler() {
+    return versions.stream()
+        .filter(key -> get(key.name).completionHandler() != null)
+        .map(key -> key.name + "/" + key.version)
+        .toList();
+  }
+
+  /** Identifies one version of a contract. */
   record Key(String name, String version) {}
 }

@@ -22,7 +22,10 @@ import org.jooq.Field;
 import org.jooq.Routine;
 import org.jooq.impl.SQLDataType;
 
-/** Writes statistics. Nothing is written on a store or epoch mismatch. */
+/**
+ * SQL that writes the statistics for the console and the CLI. It writes nothing if the worker's
+ * store ID or epoch does not match the database.
+ */
 final class RollupSql {
 
   /** The grouping key of attempts. See {@code durable.attempt_rollup}. */
@@ -37,8 +40,8 @@ final class RollupSql {
   }
 
   /**
-   * Both ages read the clock. Computing {@code last_age} first keeps it from exceeding {@code
-   * first_age}.
+   * The arguments of {@code record_attempts}. Each age is computed from the clock when it is bound.
+   * {@code last_age} is bound first, so it cannot exceed {@code first_age}.
    */
   private static final ArrayTable<Count> COUNTS =
       new ArrayTable<>(
@@ -52,7 +55,10 @@ final class RollupSql {
               column("first_age", SQLDataType.BIGINT, count -> microsSince(count.firstAt)),
               column("work_id", SQLDataType.UUID, Count::latestWorkId)));
 
-  /** Statistics must not delay the next heartbeat. */
+  /**
+   * Sets a short timeout and takes the epoch lock. Statistics use the heartbeat's connection and
+   * must not delay the next heartbeat.
+   */
   private static final Script PREAMBLE =
       Script.of(
           Statement.of(

@@ -16,14 +16,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Counts attempts in memory until they are flushed. A failed write is logged and not repeated,
- * because it may have committed. Thread-safe.
+ * Collects the statistics for the console and the CLI. Attempts are counted in memory until they
+ * are flushed. A failed write is logged and not repeated, because it may have committed.
+ * Thread-safe.
  */
 final class Rollups {
 
   private static final Logger LOG = LoggerFactory.getLogger(Rollups.class);
 
-  /** Bounds the memory and the size of a flush if codes contain IDs. */
+  /**
+   * The maximum number of distinct causes per flush. Further failures are counted under the code
+   * "(other)". This limits memory use if an application puts unique IDs in its codes.
+   */
   private static final int MAX_CAUSES = 200;
 
   private final StoreIdentity store;

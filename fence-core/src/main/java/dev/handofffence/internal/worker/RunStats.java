@@ -2,148 +2,97 @@ package dev.handofffence.internal.worker;
 
 import dev.handofffence.Problem;
 import dev.handofffence.internal.dispatch.NextState;
+import dev.handofffence.internal.thread.Threads;
 import dev.handofffence.worker.RunResult;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
+import java.util.concurrent.atomic.AtomicInteger;
 
-/** Counts claims, outcomes and reconciliations. Thread-safe. */
-final class RunStats implements RunResult {
+/**
+ * Counts what an {@link Engine} has done, and how many of its operations are in progress. An
+ * operation is a claim query, a reconciler call, or an attempt whose outcome is not recorded yet.
+ * Shutdown waits for all operations. Thread-safe.
+ */
+final class RunStats {
+
+  final AtomicInteger claimed = new AtomicInteger();
+  final AtomicInteger executorCalls = new AtomicInteger();
+  final AtomicInteger reconcilerCalls = new AtomicInteger();
+  final AtomicInteger reconciled = new AtomicInteger();
 
   private final Map<NextState, Integer> outcomes = new EnumMap<>(NextState.class);
-  private int claimed;
-  private int invoked;
-  private int reconcilerCalls;
-  private int reconciled;
-  private final OpenCount open = new OpenCount();
-  private boolean draining;
-  private @Nullable Problem stoppedBy;
+  private int operations;
+  private boolean rejectsClaims;
+  private Optional<Problem> stoppedBy = Optional.empty();
 
-  /** Registers a claim query as in progress. Returns false if the worker is draining. */
-  synchronized boolean beginClaim() {
-    if (!draining) {
-      open.begin();
+  /**
+   * Begins the operation for a claim query. Returns false, and begins nothing, after {@link
+   * #rejectClaims}.
+   */
+  synchronized boolean tryBeginClaim() {
+    if (!rejectsClaims) {
+      beginOperation();
     }
-    return !draining;
+    return !rejectsClaims;
   }
 
-  void endClaim() {
-    open.end();
+  synchronized void rejectClaims() {
+    rejectsClaims = true;
   }
 
-  /** Rejects further claims. */
-  synchronized void drain() {
-    draining = true;
+  synchronized void beginOperation() {
+    operations++;
   }
 
-  synchronized void recordClaim() {
-    claimed++;
-    open.begin();
-  }
-
-  synchronized void invoked() {
-    invoked++;
-  }
-
-  /** Counts a finished attempt; {@code next} is null if its outcome was not recorded. */
-  synchronized void ended(@Nullable NextState next) {
-    if (next != null) {
-      recordTransition(next);
+  synchronized void endOperation() {
+    if (--operations == 0) {
+      notifyAll();
     }
-    open.end();
   }
 
-  synchronized void recordTransition(NextState next) {
+  /** Waits uninterruptibly until no operation is in progress. Returns false on timeout. */
+  synchronized boolean awaitIdle(long timeoutNanos) {
+    return Threads.await(this, () -> operations == 0, timeoutNanos);
+  }
+
+  synchronized void recordOutcome(NextState next) {
     outcomes.merge(next, 1, Integer::sum);
   }
 
-  /** Keeps only the first problem. */
-  synchronized void stopped(Problem problem) {
-    if (stoppedBy == null) {
-      stoppedBy = problem;
-    }
+  /** Records a problem that ends a {@code runOnce} call. Only the first problem is kept. */
+  synchronized void stopWith(Problem problem) {
+    stoppedBy = Optional.of(stoppedBy.orElse(problem));
   }
 
-  synchronized boolean isStopped() {
-    return stoppedBy != null;
-  }
-
-  @Override
-  public synchronized int claimed() {
-    return claimed;
-  }
-
-  /** Returns the count of running claim queries, running reconcilers and unrecorded attempts. */
-  OpenCount open() {
-    return open;
-  }
-
-  synchronized void recordReconcilerCall() {
-    reconcilerCalls++;
-  }
-
-  synchronized void recordReconciled() {
-    reconciled++;
-  }
-
-  @Override
-  public synchronized int attempts() {
-    return invoked;
-  }
-
-  @Override
-  public synchronized int succeeded() {
-    return count(NextState.SUCCEEDED);
-  }
-
-  @Override
-  public synchronized int finished() {
-    return succeeded() + count(NextState.FAILED) + count(NextState.CANCELED);
-  }
-
-  @Override
-  public synchronized int retried() {
-    return count(NextState.READY);
-  }
-
-  @Override
-  public synchronized int suspended() {
-    return count(NextState.SUSPENDED);
-  }
-
-  @Override
-  public synchronized int reconcilerCalls() {
-    return reconcilerCalls;
-  }
-
-  @Override
-  public synchronized int reconciled() {
-    return reconciled;
-  }
-
-  @Override
-  public synchronized Optional<Problem> stoppedBy() {
-    return Optional.ofNullable(stoppedBy);
-  }
-
-  @Override
-  public synchronized String toString() {
-    return ("RunResult[claimed=%d, attempts=%d, finished=%d, succeeded=%d, retried=%d,"
-            + " suspended=%d, lateOutcomes=%d, reconciled=%d, stoppedBy=%s]")
-        .formatted(
-            claimed,
-            invoked,
-            finished(),
-            succeeded(),
-            retried(),
-            suspended(),
-            count(NextState.LATE),
-            reconciled,
-            stoppedBy);
+  synchronized RunResult snapshot() {
+    return new Result(
+        claimed.get(),
+        executorCalls.get(),
+        count(NextState.SUCCEEDED) + count(NextState.FAILED) + count(NextState.CANCELED),
+        count(NextState.SUCCEEDED),
+        count(NextState.READY),
+        count(NextState.SUSPENDED),
+        count(NextState.LATE),
+        reconcilerCalls.get(),
+        reconciled.get(),
+        stoppedBy);
   }
 
   private int count(NextState next) {
     return outcomes.getOrDefault(next, 0);
   }
+
+  private record Result(
+      int claimed,
+      int attempts,
+      int finished,
+      int succeeded,
+      int retried,
+      int suspended,
+      int lateOutcomes,
+      int reconcilerCalls,
+      int reconciled,
+      Optional<Problem> stoppedBy)
+      implements RunResult {}
 }

@@ -3,11 +3,11 @@ package dev.handofffence.internal.worker;
 import dev.handofffence.CancellationToken;
 import dev.handofffence.Handoff;
 import dev.handofffence.HandoffFence;
-import dev.handofffence.TransactionRunner;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkState;
 import dev.handofffence.internal.handoff.GuardedSend;
 import dev.handofffence.internal.handoff.Invocation;
+import dev.handofffence.internal.queue.QueueContext;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Objects;
@@ -21,15 +21,11 @@ final class RunningWork<P, R> implements WorkContext<P, R> {
 
   final Attempt attempt;
   private final P payload;
-  private final Invocation invocation;
+  final Invocation invocation;
   final GuardedSend.Attempt sending;
 
-  RunningWork(
-      Attempt attempt,
-      P payload,
-      Invocation invocation,
-      TransactionRunner transactions,
-      Events events) {
+  RunningWork(Attempt attempt, P payload, Invocation invocation) {
+    QueueContext queue = attempt.engine().context().config().queue();
     this.attempt = attempt;
     this.payload = payload;
     this.invocation = invocation;
@@ -38,11 +34,11 @@ final class RunningWork<P, R> implements WorkContext<P, R> {
             id(),
             providerKey(),
             invocation,
-            transactions,
+            queue.transactions(),
             attempt.token(),
-            attempt.timeout(),
+            attempt.leaseToken(),
             attempt::failed,
-            (code, elapsed) -> events.handoffDecided(attempt, code, elapsed));
+            (code, nanos) -> queue.listener().onHandoff(attempt.event(state(), code, nanos)));
   }
 
   @Override

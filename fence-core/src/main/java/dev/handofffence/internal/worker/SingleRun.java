@@ -1,155 +1,155 @@
 package dev.handofffence.internal.worker;
 
 import dev.handofffence.CancellationToken;
-import dev.handofffence.Problem;
 import dev.handofffence.internal.jdbc.FailureKind;
 import dev.handofffence.internal.jdbc.StoreConnection;
 import dev.handofffence.internal.jdbc.UnusableStoreException;
-import dev.handofffence.internal.queue.Scheduler;
 import dev.handofffence.internal.sql.SqlFailure;
+import dev.handofffence.internal.store.ServerMonitor;
 import dev.handofffence.internal.thread.Threads;
 import dev.handofffence.internal.worker.Claimer.ClaimStatus;
+import dev.handofffence.worker.RunResult;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Implements {@code runOnce}. Each call uses its own {@link Engine}. Thread-safe. */
+/**
+ * One call of {@code runOnce}. It has three phases: jobs, reconcilers and completion callbacks.
+ * Each phase waits for its calls before the next phase starts.
+ */
 final class SingleRun {
 
   private static final Logger LOG = LoggerFactory.getLogger(SingleRun.class);
 
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(5);
 
-  private final WorkerContext context;
+  private final Shared shared;
+  private final WorkerConfig config;
+  private final Engine engine;
+  private final RunStats stats;
+  private final Duration maxTime;
+  private final CancellationToken cancellation;
+  private volatile long phaseDeadline;
 
-  /** Carries the round-robin position to the next run. Null while a run is using it. */
-  private final AtomicReference<@Nullable FairScheduler> scheduler = new AtomicReference<>();
+  /**
+   * The state that the {@code runOnce} calls of one builder share.
+   *
+   * @param scheduler carries the round-robin position to the next call; holds null while a call is
+   *     using the scheduler
+   */
+  record Shared(WorkerContext context, AtomicReference<@Nullable FairScheduler> scheduler) {}
 
-  SingleRun(WorkerContext context) {
-    this.context = context;
+  private interface Phase {
+    void run() throws SQLException;
   }
 
-  RunStats run(int maxJobs, Duration maxTime, CancellationToken cancellation) {
-    RunStats stats = runAttempts(maxJobs, maxTime, cancellation);
-    if (!stats.isStopped() && context.config().contracts().hasReconcilers()) {
-      reconcile(maxJobs, maxTime, cancellation, stats);
-    }
-    if (!stats.isStopped() && context.config().contracts().completionHandlers() > 0) {
-      runCompletionCallbacks(maxTime, cancellation, stats);
-    }
-    return stats;
+  SingleRun(Shared shared, Duration maxTime, CancellationToken cancellation) {
+    this.shared = shared;
+    this.config = shared.context.config();
+    this.engine = new Engine(shared.context, false, partition -> {}, () -> {});
+    this.stats = engine.stats();
+    this.maxTime = maxTime;
+    this.cancellation = cancellation;
   }
 
-  private RunStats runAttempts(int maxJobs, Duration maxTime, CancellationToken cancellation) {
-    FairScheduler previous = scheduler.getAndSet(null);
-    FairScheduler current = previous == null ? new FairScheduler(System::nanoTime) : previous;
-    Engine engine = new Engine(context, false, partition -> {}, () -> {});
-    CancellationToken.Registration registration = cancellation.onCancel(engine::cancelAll);
-    try {
-      claimAll(new Claimer(engine, current), engine, maxJobs, maxTime, cancellation);
-    } catch (SQLException | UnusableStoreException e) {
-      engine.stats().stopped(problemOf("runOnce", e));
+  RunResult run(int maxJobs) {
+    CancellationToken.Registration cancellationListener = cancellation.onCancel(engine::cancelAll);
+    try (cancellationListener) {
+      runPhase("runOnce", () -> runJobs(maxJobs));
     } finally {
-      scheduler.set(current);
-      engine.stats().open().awaitNone();
-      registration.close();
       engine.rollups().flush(engine.connections().main());
       engine.endClaiming();
       engine.stop(STOP_TIMEOUT);
     }
-    return engine.stats();
+    // These connections are opened on demand, and the phases close them.
+    var dispatcher = new StoreConnection(config.dispatcherDataSource());
+    var runtime = new StoreConnection(config.runtimeDataSource());
+    if (!config.registrations().withReconciler().isEmpty()) {
+      var poller = new ReconciliationPoller(engine, cancellation);
+      runPhase("Reconciliation", () -> poller.startDue(dispatcher, maxJobs, this::mayContinue));
+    }
+    if (config.registrations().completionHandlers() > 0) {
+      var completions =
+          new CompletionLoop(
+              shared.context, runtime, dispatcher, this::mayContinue, Threads.pool("callback"));
+      runPhase("Running completion callbacks", completions::deliverAll);
+    }
+    return stats.snapshot();
   }
 
-  private static void claimAll(
-      Claimer claimer, Engine engine, int maxJobs, Duration maxTime, CancellationToken cancellation)
-      throws SQLException {
-    long deadline = System.nanoTime() + maxTime.toNanos();
-    engine.open();
-    if (shouldContinue(engine, cancellation, deadline) && claimer.findSchedules()) {
-      fireSchedules(engine, () -> shouldContinue(engine, cancellation, deadline));
+  /**
+   * Runs a phase unless an earlier one failed. An outage or an incompatible store is reported in
+   * the result. Any other SQL error is thrown.
+   */
+  private void runPhase(String name, Phase phase) {
+    phaseDeadline = System.nanoTime() + maxTime.toNanos();
+    try {
+      if (stats.snapshot().stoppedBy().isEmpty()) {
+        phase.run();
+      }
+    } catch (SQLException | UnusableStoreException e) {
+      if (e instanceof SQLException sql && FailureKind.of(sql) == FailureKind.OTHER) {
+        throw SqlFailure.ofStatement(name, sql);
+      }
+      HealthIssue issue = HealthIssue.of(e);
+      LOG.warn("{} stopped: {}", name, issue.text());
+      stats.stopWith(issue.problem());
+    } finally {
+      stats.awaitIdle(Long.MAX_VALUE);
     }
-    ClaimStatus status = ClaimStatus.WORK;
-    for (int remaining = maxJobs;
-        remaining > 0
-            && status != ClaimStatus.NOTHING
-            && shouldContinue(engine, cancellation, deadline);
-        remaining = maxJobs - engine.stats().claimed()) {
-      status = claimer.claim(remaining);
+  }
+
+  private void runJobs(int maxJobs) throws SQLException {
+    FairScheduler previous = shared.scheduler.getAndSet(null);
+    FairScheduler scheduler = previous == null ? new FairScheduler(System::nanoTime) : previous;
+    try {
+      Claimer claimer = new Claimer(engine, scheduler);
+      engine.open();
+      if (mayClaimJobs() && claimer.findSchedules()) {
+        fireSchedules();
+      }
+      claimAll(claimer, maxJobs);
+    } finally {
+      shared.scheduler.set(scheduler);
+    }
+  }
+
+  private void fireSchedules() throws SQLException {
+    config.scheduler().declare(engine.connections().main());
+    StoreConnection dispatcher = engine.connections().forPolls();
+    while (config
+        .scheduler()
+        .fireDue(dispatcher, engine.connections().main(), this::mayClaimJobs)
+        .isZero()) {
+      // A delay of zero means that more schedules may be due.
+    }
+  }
+
+  private void claimAll(Claimer claimer, int maxJobs) throws SQLException {
+    while (stats.claimed.get() < maxJobs && mayClaimJobs()) {
+      ClaimStatus status = claimer.claim(maxJobs - stats.claimed.get());
       if (status == ClaimStatus.NO_CAPACITY) {
         claimer.awaitCapacity();
-      } else if (status == ClaimStatus.NOTHING && claimer.awaitOwnAttempts()) {
-        status = ClaimStatus.WORK;
+      } else if (status == ClaimStatus.NONE_DUE && !claimer.awaitOwnAttempts()) {
+        if (stats.claimed.get() == 0) {
+          // Claims and heartbeats detect a failover, but this call has had neither.
+          ServerMonitor server = shared.context.leases().server();
+          engine.connections().main().inOneRoundTrip(c -> WorkerSql.checkServer(c, server));
+        }
+        return;
       }
     }
-    if (status == ClaimStatus.NOTHING && engine.stats().claimed() == 0) {
-      // Neither a claim nor a heartbeat has checked for a failover.
-      engine
-          .runtime()
-          .inOneRoundTrip(
-              connection -> {
-                WorkerSql.checkServer(connection, engine.context().leases().server());
-                return true;
-              });
-    }
   }
 
-  private static void fireSchedules(Engine engine, BooleanSupplier proceed) throws SQLException {
-    Scheduler schedules = engine.context().config().scheduler();
-    schedules.declare(engine.runtime());
-    Duration delay;
-    do {
-      delay = schedules.fireDue(engine.dispatcher(), engine.runtime(), proceed);
-    } while (delay.isZero());
+  private boolean mayClaimJobs() {
+    Loop.firstIssue(engine.loops()).ifPresent(issue -> stats.stopWith(issue.problem()));
+    return stats.snapshot().stoppedBy().isEmpty() && mayContinue();
   }
 
-  private static boolean shouldContinue(
-      Engine engine, CancellationToken cancellation, long deadline) {
-    engine.issue().ifPresent(issue -> engine.stats().stopped(issue.problem()));
-    return !engine.stats().isStopped()
-        && !cancellation.isCancelled()
-        && deadline - System.nanoTime() > 0;
-  }
-
-  private void reconcile(
-      int maxJobs, Duration maxTime, CancellationToken cancellation, RunStats stats) {
-    try {
-      new ReconciliationRun(context, context.reconciliations(), cancellation, () -> true, stats)
-          .start(new StoreConnection(context.config().dispatcherDataSource()), maxJobs, maxTime);
-    } catch (SQLException | UnusableStoreException e) {
-      stats.stopped(problemOf("Reconciliation", e));
-    } finally {
-      stats.open().awaitNone();
-    }
-  }
-
-  private void runCompletionCallbacks(
-      Duration maxTime, CancellationToken cancellation, RunStats stats) {
-    long deadline = System.nanoTime() + maxTime.toNanos();
-    CompletionLoop completions =
-        new CompletionLoop(
-            context,
-            new StoreConnection(context.config().runtimeDataSource()),
-            new StoreConnection(context.config().dispatcherDataSource()),
-            () -> !cancellation.isCancelled() && deadline - System.nanoTime() > 0,
-            Threads.pool("callback"));
-    try {
-      completions.deliverAll();
-    } catch (SQLException | UnusableStoreException e) {
-      stats.stopped(problemOf("Running completion callbacks", e));
-    }
-  }
-
-  /** Maps a database outage or mismatch to a problem, and rethrows any other SQL error. */
-  private static Problem problemOf(String operation, Exception failure) {
-    if (failure instanceof SQLException sql && FailureKind.of(sql) == FailureKind.OTHER) {
-      throw SqlFailure.ofStatement(operation, sql);
-    }
-    HealthIssue issue = HealthIssue.of(failure);
-    LOG.warn("{} stopped: {}", operation, issue.text());
-    return issue.problem();
+  private boolean mayContinue() {
+    return !cancellation.isCancelled() && phaseDeadline - System.nanoTime() > 0;
   }
 }

@@ -3,7 +3,6 @@ package dev.handofffence.internal.worker;
 import dev.handofffence.CancellationToken;
 import dev.handofffence.Provider;
 import dev.handofffence.Schedule;
-import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.internal.queue.QueueContext;
@@ -21,10 +20,14 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicReference;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
-/** Validates worker settings and builds a {@link WorkerConfig}. */
+/**
+ * Implements {@link Worker.Builder}: validates the settings, then starts a background worker or
+ * runs jobs once.
+ */
 public final class WorkerBuilder implements Worker.Builder {
 
   private static final int SLOTS_PER_PROCESSOR = 4;
@@ -47,7 +50,7 @@ public final class WorkerBuilder implements Worker.Builder {
   private Duration stallThreshold = Duration.ofSeconds(60);
   private Duration drainTimeout = Duration.ofSeconds(30);
   private Duration stopTimeout = Duration.ofSeconds(10);
-  private @Nullable SingleRun singleRun;
+  private SingleRun.@Nullable Shared runOnceState;
 
   public WorkerBuilder(WorkQueue queue) {
     if (!(queue.unwrap() instanceof StoreQueue storeQueue)) {
@@ -75,8 +78,8 @@ public final class WorkerBuilder implements Worker.Builder {
   }
 
   private void add(Registration<?, ?> registration) {
-    String contractName = registration.definition().name();
-    if (registration.definition().notifiesOnCompletion()
+    String contractName = registration.contract().name();
+    if (registration.contract().notifiesOnCompletion()
         && registration.completionHandler() == null) {
       throw Arguments.invalid(
           "contract %s uses notifyOnCompletion(), so its executor must implement WorkCompletionHandler"
@@ -179,19 +182,22 @@ public final class WorkerBuilder implements Worker.Builder {
     Arguments.between("maxJobs", maxJobs, 1, 10_000);
     Arguments.between("maxTime", maxTime, Duration.ofMillis(1), Duration.ofDays(366));
     Objects.requireNonNull(cancellation, "cancellation");
-    return singleRun().run(maxJobs, maxTime, cancellation);
+    return new SingleRun(runOnceState(), maxTime, cancellation).run(maxJobs);
   }
 
-  /** Runs share their slots and round-robin position until a setting changes. */
-  private synchronized SingleRun singleRun() {
-    if (singleRun == null) {
-      singleRun = new SingleRun(context());
+  /**
+   * Returns the slots and the round-robin position, which {@code runOnce} calls share until a
+   * setting changes.
+   */
+  private synchronized SingleRun.Shared runOnceState() {
+    if (runOnceState == null) {
+      runOnceState = new SingleRun.Shared(context(), new AtomicReference<>());
     }
-    return singleRun;
+    return runOnceState;
   }
 
   private synchronized Worker.Builder changed() {
-    singleRun = null;
+    runOnceState = null;
     return this;
   }
 
@@ -199,18 +205,14 @@ public final class WorkerBuilder implements Worker.Builder {
     if (contracts.isEmpty()) {
       throw Arguments.invalid("no executor is registered; call register() first");
     }
+    Registrations registrations = new Registrations(contracts, providerChanges);
     return WorkerContext.of(
         new WorkerConfig(
             queueContext,
             queueContext.store(),
             dispatcher,
-            new Registrations(contracts.values(), providerChanges),
-            new Scheduler(
-                queueContext,
-                contracts.values().stream()
-                    .<WorkContract<?, ?>>map(Registration::definition)
-                    .toList(),
-                schedules.values()),
+            registrations,
+            new Scheduler(queueContext, registrations.contracts(), schedules.values()),
             UUID.randomUUID(),
             name,
             concurrency,

@@ -14,7 +14,7 @@ record WorkerConfig(
     QueueContext queue,
     StoreIdentity store,
     DataSource dispatcherDataSource,
-    Registrations contracts,
+    Registrations registrations,
     Scheduler scheduler,
     UUID workerId,
     String name,
@@ -30,6 +30,13 @@ record WorkerConfig(
 
   ApplicationError redact(Throwable error) {
     return ApplicationError.of(error, queue.redactor());
+  }
+
+  /**
+   * Returns how long a heartbeat stays valid. The worker gets notifications only during that time.
+   */
+  Duration heartbeatTtl() {
+    return heartbeatInterval.multipliedBy(4);
   }
 
   DataSource runtimeDataSource() {

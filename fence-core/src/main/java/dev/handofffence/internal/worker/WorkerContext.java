@@ -1,50 +1,43 @@
 package dev.handofffence.internal.worker;
 
-import dev.handofffence.internal.dispatch.ContractTable;
+import dev.handofffence.WorkListener;
+import dev.handofffence.internal.dispatch.ContractRow;
 import dev.handofffence.internal.dispatch.Leases;
-import dev.handofffence.internal.operator.Reconciliations;
 import dev.handofffence.internal.thread.Threads;
+import java.util.Objects;
 import java.util.concurrent.Executor;
 
 /**
- * The components that the threads of one worker share.
+ * The components that the threads of one worker share. The {@code runOnce} calls of one builder
+ * also share a context.
  *
- * @param rows the cache of stored contracts
- * @param executor runs executors and reconcilers
- * @param signals runs cancellation callbacks, which may block
+ * @param helperThreads runs tasks that could block a worker's own threads, such as cancellation
+ *     callbacks
  */
 record WorkerContext(
     WorkerConfig config,
-    Attempts attempts,
-    ActiveReconciliations activeReconciliations,
-    Invoker invoker,
+    ExecutorSlots slots,
+    ReconcilerSlots reconcilerSlots,
     Leases leases,
-    ContractTable rows,
-    Executor executor,
-    Executor signals,
-    Events events) {
+    Executor helperThreads) {
 
   static WorkerContext of(WorkerConfig config) {
-    Executor executor = config.threadPool();
-    Events events = new Events(config.queue().listener());
-    Leases leases = new Leases(config.store(), config.workerId());
     return new WorkerContext(
         config,
-        new Attempts(config.concurrency(), executor),
-        new ActiveReconciliations(config.concurrency()),
-        new Invoker(config, events),
-        leases,
-        leases.contracts(),
-        executor,
-        Threads.pool("signal"),
-        events);
+        new ExecutorSlots(config),
+        new ReconcilerSlots(config.concurrency()),
+        new Leases(config.store(), config.workerId()),
+        Threads.pool("helper"));
   }
 
-  /** Returns a new reconciliation cursor, which is not thread-safe. */
-  Reconciliations reconciliations() {
-    return new Reconciliations(
-        config.store(),
-        config.contracts().reconciled().stream().map(Registrations.Key::name).toList(),
-        config.contracts().reconciled().stream().map(Registrations.Key::version).toList());
+  /**
+   * Returns the stored contract of a partition. The poll that found the partition has cached it.
+   */
+  ContractRow contractRow(long contractKey) {
+    return Objects.requireNonNull(leases.contracts().find(contractKey));
+  }
+
+  WorkListener listener() {
+    return config.queue().listener();
   }
 }

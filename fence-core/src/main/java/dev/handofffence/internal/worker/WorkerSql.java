@@ -11,6 +11,7 @@ import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.update;
 import static org.jooq.impl.DSL.when;
 
+import dev.handofffence.WorkContract;
 import dev.handofffence.generated.tables.records.StoreRecord;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Results;
@@ -22,15 +23,13 @@ import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.sql.Times;
 import dev.handofffence.internal.store.ServerMonitor;
 import dev.handofffence.internal.store.ServerSql;
-import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.internal.store.StoreSql;
 import dev.handofffence.internal.store.WakeSql;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.jooq.Field;
 import org.jooq.Param;
 import org.jooq.impl.SQLDataType;
@@ -51,14 +50,17 @@ final class WorkerSql {
   private static final Param<Long> TTL = param("ttl_micros", SQLDataType.BIGINT);
 
   private static final Field<Instant> NOW = SessionSettings.clock();
-  private static final Field<Instant> NEVER = inline((Instant) null, SQLDataType.INSTANT);
-  private static final Field<Boolean> DRAINS =
-      field(WORKER.DRAIN_REQUESTED_AT.isNotNull()).as("drains");
+  private static final Field<Instant> NOT_IDLE = inline((Instant) null, SQLDataType.INSTANT);
+  private static final Field<Boolean> DRAIN_REQUESTED =
+      field(WORKER.DRAIN_REQUESTED_AT.isNotNull()).as("drain_requested");
 
   private static final Script PREAMBLE =
       Script.of(Statement.of(select(StoreSql.EPOCH_LOCK, StoreSql.asyncCommit())), StoreSql.READ);
 
-  /** Detects a failover and recovers from it. The recovery time grows with the backlog. */
+  /**
+   * Detects a failover and recovers from it. The statement timeout is disabled, because the
+   * recovery time grows with the backlog.
+   */
   private static final Script CHECK_SERVER =
       Script.of(
           Statement.of(select(SessionSettings.setLocally("statement_timeout", inline("0")))),
@@ -71,28 +73,19 @@ final class WorkerSql {
   private static final Script LISTEN = Script.of(WakeSql.LISTEN);
   private static final Script UNLISTEN = Script.of(WakeSql.UNLISTEN);
 
-  /** A worker that stops being idle may have received a notification that it cannot act on. */
+  /**
+   * Notifies one idle worker per contract. It runs when this worker becomes busy or stops, because
+   * this worker may have received a notification that it can no longer act on.
+   */
   private static final Script WAKE_OTHERS = Script.of(WakeSql.notifyOnePerElement(CONTRACTS));
 
   private WorkerSql() {}
 
   /**
-   * Identifies a worker.
-   *
-   * @param ttl how long after a heartbeat the worker counts as alive
-   */
-  record Identity(
-      UUID workerId,
-      String displayName,
-      List<String> contracts,
-      List<String> reconcilers,
-      Duration interval,
-      Duration ttl) {}
-
-  /**
    * The result of a heartbeat.
    *
-   * @param store must be checked first: nothing is written on a store or epoch mismatch
+   * @param store the store's row. The caller must check it, because no heartbeat is written if the
+   *     store ID or epoch does not match
    * @param drainRequested whether an operator has requested a drain
    */
   record HeartbeatResult(@Nullable StoreRecord store, boolean drainRequested) {}
@@ -102,64 +95,61 @@ final class WorkerSql {
    *
    * @param idle whether enqueues should send notifications
    * @param wasIdle the previous value of {@code idle}
-   * @param listens whether to execute LISTEN
    */
   static HeartbeatResult sendHeartbeat(
       Connection connection,
       ServerMonitor server,
-      StoreIdentity store,
-      Identity identity,
+      WorkerConfig config,
       boolean idle,
-      boolean wasIdle,
-      boolean listens)
+      boolean wasIdle)
       throws SQLException {
-    RoundTrip roundTrip =
-        new RoundTrip()
-            .add(PREAMBLE, new Binds())
-            .add(CHECK_SERVER, new Binds())
-            .add(HEARTBEAT, binds(store, identity).set(IDLE, idle));
+    RoundTrip roundTrip = beginServerCheck().add(HEARTBEAT, binds(config).set(IDLE, idle));
     if (wasIdle && !idle) {
-      roundTrip.add(WAKE_OTHERS, binds(store, identity));
+      roundTrip.add(WAKE_OTHERS, binds(config));
     }
-    if (listens) {
+    if (config.useNotifications()) {
       roundTrip.add(LISTEN, new Binds());
     }
     Results results = roundTrip.send(connection, null);
     server.observe(connection, results);
     Rows rows = results.of(UPSERT);
     return new HeartbeatResult(
-        StoreSql.store(results.of(StoreSql.READ)), !rows.isEmpty() && rows.single().get(DRAINS));
+        StoreSql.store(results.of(StoreSql.READ)),
+        !rows.isEmpty() && rows.single().get(DRAIN_REQUESTED));
   }
 
   /** Detects a failover and recovers from it. Requires autocommit mode. */
-  static void checkServer(Connection connection, ServerMonitor server) throws SQLException {
-    server.observe(
-        connection,
-        new RoundTrip()
-            .add(PREAMBLE, new Binds())
-            .add(CHECK_SERVER, new Binds())
-            .send(connection, null));
+  static Results checkServer(Connection connection, ServerMonitor server) throws SQLException {
+    Results results = beginServerCheck().send(connection, null);
+    server.observe(connection, results);
+    return results;
+  }
+
+  private static RoundTrip beginServerCheck() {
+    return new RoundTrip().add(PREAMBLE, new Binds()).add(CHECK_SERVER, new Binds());
   }
 
   /** Marks the worker as stopped and executes UNLISTEN. */
-  static void deregister(Connection connection, StoreIdentity store, Identity identity)
-      throws SQLException {
-    new RoundTrip()
+  static Results deregister(Connection connection, WorkerConfig config) throws SQLException {
+    return new RoundTrip()
         .add(PREAMBLE, new Binds())
-        .add(DEREGISTER, binds(store, identity))
-        .add(WAKE_OTHERS, binds(store, identity))
+        .add(DEREGISTER, binds(config))
+        .add(WAKE_OTHERS, binds(config))
         .add(UNLISTEN, new Binds())
         .send(connection, null);
   }
 
-  private static Binds binds(StoreIdentity store, Identity identity) {
-    return StoreSql.bind(new Binds(), store)
-        .set(WORKER_ID, identity.workerId())
-        .set(DISPLAY_NAME, identity.displayName())
-        .set(CONTRACTS, identity.contracts().toArray(String[]::new))
-        .set(RECONCILERS, identity.reconcilers().toArray(String[]::new))
-        .set(INTERVAL, identity.interval().toNanos() / 1_000)
-        .set(TTL, identity.ttl().toNanos() / 1_000);
+  private static Binds binds(WorkerConfig config) {
+    Stream<String> contracts = config.registrations().contracts().stream().map(WorkContract::name);
+    Stream<String> reconcilers =
+        config.registrations().withReconciler().stream().map(Registrations.Key::name);
+    return StoreSql.bind(new Binds(), config.store())
+        .set(WORKER_ID, config.workerId())
+        .set(DISPLAY_NAME, config.name())
+        .set(CONTRACTS, contracts.toArray(String[]::new))
+        .set(RECONCILERS, reconcilers.toArray(String[]::new))
+        .set(INTERVAL, config.heartbeatInterval().toNanos() / 1_000)
+        .set(TTL, config.heartbeatTtl().toNanos() / 1_000);
   }
 
   private static Statement upsert() {
@@ -182,21 +172,21 @@ final class WorkerSql {
                         CONTRACTS,
                         RECONCILERS,
                         Times.ofMicros(INTERVAL),
-                        when(IDLE, Times.plusMicros(NOW, TTL)).otherwise(NEVER))
+                        when(IDLE, Times.plusMicros(NOW, TTL)).otherwise(NOT_IDLE))
                     .from(STORE)
                     .where(StoreSql.IS_USABLE))
             .onConflict(WORKER.WORKER_ID)
             .doUpdate()
             .set(WORKER.HEARTBEAT_AT, NOW)
             .set(WORKER.IDLE_UNTIL, excluded(WORKER.IDLE_UNTIL))
-            .returning(DRAINS));
+            .returning(DRAIN_REQUESTED));
   }
 
   private static Statement deregister() {
     return Statement.of(
         update(WORKER)
             .set(WORKER.STOPPED_AT, NOW)
-            .set(WORKER.IDLE_UNTIL, NEVER)
+            .set(WORKER.IDLE_UNTIL, NOT_IDLE)
             .where(WORKER.WORKER_ID.eq(WORKER_ID)));
   }
 }

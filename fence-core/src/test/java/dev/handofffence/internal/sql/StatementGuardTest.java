@@ -4,7 +4,7 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.handofffence.internal.thread.QueryCanceler;
+import dev.handofffence.internal.thread.Threads;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -25,7 +25,7 @@ class StatementGuardTest {
 
   @Test
   void cancel_isRepeatedUntilTheSectionEnds() throws Exception {
-    StatementGuard guard = new StatementGuard(QueryCanceler.INSTANCE);
+    StatementGuard guard = new StatementGuard(Threads.QUERY_CANCELER);
     guard.enter(connection);
     guard.cancel();
 
@@ -62,7 +62,7 @@ class StatementGuardTest {
 
   @Test
   void canceledGuard_rejectsEntry() {
-    StatementGuard guard = new StatementGuard(QueryCanceler.INSTANCE);
+    StatementGuard guard = new StatementGuard(Threads.QUERY_CANCELER);
     guard.cancel();
 
     assertThat(guard.enter(connection)).isFalse();

@@ -75,7 +75,7 @@ class MissingThreadTest {
     UUID work = store.enqueue(contract);
     WorkerContext context = ((WorkerBuilder) store.worker(contract, awaitsCancellation)).context();
     try (Worker worker =
-        DefaultWorker.start(withSignals(context, failingOnce(context.signals())))) {
+        DefaultWorker.start(withHelperThreads(context, failingOnce(context.helperThreads())))) {
       WorkerConditions.until(() -> running.getCount() == 0);
 
       store.expireLease(work);
@@ -95,17 +95,9 @@ class MissingThreadTest {
     };
   }
 
-  private static WorkerContext withSignals(WorkerContext context, Executor signals) {
+  private static WorkerContext withHelperThreads(WorkerContext context, Executor threads) {
     return new WorkerContext(
-        context.config(),
-        context.attempts(),
-        context.activeReconciliations(),
-        context.invoker(),
-        context.leases(),
-        context.rows(),
-        context.executor(),
-        signals,
-        context.events());
+        context.config(), context.slots(), context.reconcilerSlots(), context.leases(), threads);
   }
 
   private static final class RecordingCallback

@@ -3,27 +3,29 @@ package dev.handofffence.internal.worker;
 import dev.handofffence.internal.dispatch.Exit;
 import dev.handofffence.internal.log.Failures;
 import dev.handofffence.internal.thread.Threads;
+import dev.handofffence.internal.worker.Attempt.StartState;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Assigns attempts to executor slots. Attempts can be prefetched and wait briefly for a slot.
- * Thread-safe.
+ * Runs attempts on the thread pool, with at most one attempt per slot. Thread-safe.
+ *
+ * <p>If slots become free frequently, the worker prefetches attempts, which wait here for a slot.
+ * The number of prefetched attempts depends on the average attempt duration.
  */
-final class Attempts {
+final class ExecutorSlots {
 
-  private static final Logger LOG = LoggerFactory.getLogger(Attempts.class);
+  private static final Logger LOG = LoggerFactory.getLogger(ExecutorSlots.class);
 
   private static final int MAX_PREFETCH_PER_SLOT = 10;
 
@@ -36,17 +38,24 @@ final class Attempts {
   private static final long PREFETCH_WINDOW_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   /**
-   * The minimum number of expected starts per window for prefetching slow attempts. Below it, slots
-   * become free too irregularly.
+   * An attempt is slow if it takes longer than the prefetch window. Slow attempts are prefetched
+   * only if at least this many are expected to start per window. With fewer, slots become free too
+   * irregularly.
    */
   private static final int MIN_STEADY_STARTS = 8;
 
+  /**
+   * After a prefetched claim had to be released, this many attempts per slot must finish before
+   * slow attempts are prefetched again.
+   */
   private static final int COOLDOWN_PER_SLOT = 5;
 
+  /** The latest attempt has a weight of 1/8 in the average duration. */
   private static final int SMOOTHING_DIVISOR = 8;
 
   private final int slots;
-  private final Executor executor;
+  private final WorkerConfig config;
+  private final Invoker invoker;
   private final Map<UUID, Attempt> current = new ConcurrentHashMap<>();
   private final ArrayDeque<Attempt> waiting = new ArrayDeque<>();
 
@@ -59,14 +68,11 @@ final class Attempts {
   /** The number of attempts that must finish before slow attempts are prefetched. */
   private int cooldown;
 
-  Attempts(int slots, Executor executor) {
+  ExecutorSlots(WorkerConfig config) {
+    this.config = config;
+    this.invoker = new Invoker(config);
+    this.slots = config.concurrency();
     this.cooldown = slots;
-    this.slots = slots;
-    this.executor = executor;
-  }
-
-  int slots() {
-    return slots;
   }
 
   /** Returns a live view of the unfinished attempts. */
@@ -81,26 +87,22 @@ final class Attempts {
   /** Returns the attempts that still occupy a slot after losing their lease. */
   List<Attempt> stuck() {
     long now = System.nanoTime();
-    return current.values().stream().filter(a -> a.isRunning() && !a.hasLease(now)).toList();
+    return current.values().stream().filter(a -> a.occupiesSlot() && !a.hasLease(now)).toList();
   }
 
-  /**
-   * Whether every slot is occupied by an attempt whose lease expired more than {@code nanos} ago.
-   */
-  boolean areAllStuck(long nanos) {
-    long now = System.nanoTime();
-    return stuck().stream().filter(a -> now - a.leaseEndsAt() > nanos).count() >= slots;
+  /** Whether every slot has been stuck for longer than the stall threshold. */
+  boolean isStalled() {
+    long cutoff = System.nanoTime() - config.stallThreshold().toNanos();
+    return stuck().stream().filter(attempt -> cutoff - attempt.leaseEndsAt() > 0).count() >= slots;
   }
 
-  String describe(List<Attempt> stuck) {
-    Map<String, Long> contracts =
-        stuck.stream()
-            .collect(
-                Collectors.groupingBy(
-                    a -> a.contract().definition().toString(),
-                    TreeMap::new,
-                    Collectors.counting()));
-    return stuck.size() + " of " + slots + " slots are stuck, by contract: " + contracts;
+  /** Returns an issue if any slot is stuck. */
+  Optional<HealthIssue> issue() {
+    List<Attempt> stuck = stuck();
+    Map<String, Integer> counts = new TreeMap<>();
+    stuck.forEach(each -> counts.merge(each.registration().contract().toString(), 1, Integer::sum));
+    return HealthIssue.ifStuck(
+        stuck.size(), "of " + slots + " slots are stuck, by contract: " + counts);
   }
 
   /** Adds an attempt. Returns false if an earlier attempt of the job is unfinished. */
@@ -125,27 +127,17 @@ final class Attempts {
   }
 
   /**
-   * Waits for capacity or the timeout. May return spuriously.
+   * Waits until more jobs can be claimed or the timeout elapses.
    *
    * @param needsSlot true if the next attempts cannot be prefetched
    */
   synchronized void awaitCapacity(boolean needsSlot, long nanos) {
-    if (usedSlots >= slots && (needsSlot || !shouldPrefetch())) {
-      Threads.awaitUninterruptibly(this, nanos);
-    }
+    Threads.await(this, () -> usedSlots < slots || (!needsSlot && shouldPrefetch()), nanos);
   }
 
-  /**
-   * Waits until all slots are free or the timeout elapses. Short attempts finish together, so the
-   * next claim can fill all slots with one commit.
-   */
+  /** Waits until all slots are free or the timeout elapses. */
   synchronized void awaitAllSlots(long nanos) {
-    long deadline = System.nanoTime() + nanos;
-    for (long remaining = nanos;
-        usedSlots > 0 && remaining > 0;
-        remaining = deadline - System.nanoTime()) {
-      Threads.awaitUninterruptibly(this, remaining);
-    }
+    Threads.await(this, () -> usedSlots == 0, nanos);
   }
 
   /**
@@ -169,40 +161,37 @@ final class Attempts {
 
   /** Releases prefetched claims that have waited too long for a slot. */
   synchronized void releaseOverdue() {
-    long now = System.nanoTime();
-    for (Attempt first = waiting.peek();
-        first != null && hasWaitedTooLong(first, now);
-        first = waiting.peek()) {
-      release(waiting.remove());
+    while (!waiting.isEmpty() && hasWaitedTooLong(waiting.element())) {
+      waiting.remove().release(Exit.CLAIM_RELEASED, "no_free_slot");
       meanNanos = Math.max(meanNanos, MAX_WAIT_NANOS); // suspends prefetching
       cooldown = COOLDOWN_PER_SLOT * slots;
     }
   }
 
-  /** Releases the prefetched claims of an engine that is stopping. */
-  synchronized void releasePrefetched(Engine engine) {
-    waiting.stream().filter(a -> a.engine() == engine).forEach(Attempts::release);
-    waiting.removeIf(a -> a.engine() == engine);
+  /** Releases all prefetched claims during shutdown. */
+  synchronized void releasePrefetched() {
+    while (!waiting.isEmpty()) {
+      waiting.remove().release(Exit.CLAIM_RELEASED, "no_free_slot");
+    }
   }
 
-  private static void release(Attempt attempt) {
-    attempt.setOutcome(Exit.CLAIM_RELEASED, "no_free_slot", null);
-    attempt.engine().ended(attempt);
-  }
-
-  private static boolean hasWaitedTooLong(Attempt attempt, long now) {
+  private static boolean hasWaitedTooLong(Attempt attempt) {
     long maxWaitNanos =
         Math.min(MAX_WAIT_NANOS, attempt.contractRow().leaseDuration().toNanos() / 10);
-    return attempt.nanosSinceClaim(now) > maxWaitNanos;
+    return attempt.nanosSinceClaim() > maxWaitNanos;
   }
 
+  /** Returns the current limit on the number of prefetched attempts. */
   private int maxWaiting() {
     int expected =
         (int) (slots * Math.min(MAX_PREFETCH_PER_SLOT, (double) PREFETCH_WINDOW_NANOS / meanNanos));
     return expected >= slots || (expected >= MIN_STEADY_STARTS && cooldown == 0) ? expected : 0;
   }
 
-  /** Refills only when the buffer is half empty, so that claims are batched. */
+  /**
+   * Whether at most half of the prefetch limit is in use. Waiting until then keeps claim batches
+   * large.
+   */
   private boolean shouldPrefetch() {
     return maxWaiting() > 0 && waiting.size() <= maxWaiting() / 2;
   }
@@ -213,6 +202,10 @@ final class Attempts {
     }
   }
 
+  /**
+   * Assigns a free slot to the oldest prefetched attempt. Returns null if there is no such slot or
+   * attempt.
+   */
   private synchronized @Nullable Attempt nextPrefetched() {
     releaseOverdue();
     Attempt next = usedSlots < slots ? waiting.poll() : null;
@@ -220,31 +213,49 @@ final class Attempts {
     return next;
   }
 
-  /** An application's thread pool can throw anything, even after it has started the task. */
+  /**
+   * Submits an attempt that has a slot. An application's thread pool can throw anything, even after
+   * it has started the task.
+   */
   private void execute(Attempt attempt) {
-    attempt.markSubmitted();
+    attempt.transition(StartState.NOT_SUBMITTED, StartState.SUBMITTED);
     try {
-      executor.execute(() -> runInSlot(attempt));
-    } catch (Throwable e) { // rejected, or thread creation failed
-      if (attempt.begin()) {
+      config.threadPool().execute(() -> runInSlot(attempt));
+    } catch (Throwable e) { // the pool rejected the task or could not create a thread
+      if (dequeue(attempt)) {
         freeSlot();
-        attempt.setOutcome(Exit.POSTPONED, "executor_rejected", null);
-        attempt.engine().ended(attempt);
+        attempt.release(Exit.POSTPONED, "executor_rejected");
         warn(attempt, e);
-      } else {
-        freeWithdrawnSlot(attempt);
       }
     }
   }
 
-  /** Logging can run out of memory, which must not prevent the remaining attempts from starting. */
-  private static void warn(Attempt attempt, Throwable failure) {
+  /**
+   * Records that the thread pool has started or rejected an attempt. Returns true if the caller
+   * must finish the attempt. If the attempt was withdrawn, frees its slot instead.
+   */
+  private boolean dequeue(Attempt attempt) {
+    if (attempt.transition(StartState.SUBMITTED, StartState.DEQUEUED)) {
+      return true;
+    } else if (attempt.transition(StartState.WITHDRAWN, StartState.DEQUEUED)) {
+      remove(attempt);
+      freeSlot();
+      startWaiting();
+    }
+    return false;
+  }
+
+  /**
+   * Logs a rejection. Never throws, so that the rest of the batch starts even if logging runs out
+   * of memory.
+   */
+  private void warn(Attempt attempt, Throwable failure) {
     try {
       LOG.warn(
           "Job {}: the thread pool threw {}; the job is postponed",
           attempt.workId(),
           Failures.describe(failure),
-          attempt.engine().context().config().redact(failure).throwable());
+          config.redact(failure).throwable());
     } catch (Throwable loggingFailure) {
       // The job's history still records the rejection.
     }
@@ -257,51 +268,37 @@ final class Attempts {
    * @return false if the attempt is not queued in the thread pool
    */
   boolean withdraw(Attempt attempt) {
-    if (!attempt.withdraw()) {
+    if (!attempt.transition(StartState.SUBMITTED, StartState.WITHDRAWN)) {
       return false;
     }
     attempt.markLeaseLost();
-    attempt.setOutcome(Exit.POSTPONED, "executor_rejected", null);
-    attempt.engine().ended(attempt);
+    attempt.release(Exit.POSTPONED, "executor_rejected");
     LOG.warn(
         "Job {}: the thread pool did not start it in time; the job is postponed", attempt.workId());
     return true;
   }
 
-  private void freeWithdrawnSlot(Attempt attempt) {
-    if (attempt.acknowledgeWithdrawal()) {
-      remove(attempt);
-      freeSlot();
-      startWaiting();
-    }
-  }
-
   /** Runs an attempt, then any prefetched attempts on the same thread. */
   private void runInSlot(Attempt first) {
-    Attempt next = first.begin() ? first : null;
-    if (next == null) {
-      freeWithdrawnSlot(first);
-    }
-    while (next != null) {
-      next = run(next);
+    Attempt attempt = dequeue(first) ? first : null;
+    while (attempt != null) {
+      long startedAt = System.nanoTime();
+      attempt.setRunning(true);
+      try {
+        invoker.invoke(attempt);
+      } catch (Throwable e) {
+        // The invoker's own error handling failed. The outcome is ambiguous by default.
+      }
+      attempt.setRunning(false);
+      attempt.engine().queueOutcome(attempt);
+      attempt = nextOnThisThread(System.nanoTime() - startedAt);
     }
   }
 
-  /** Runs an attempt and returns the next one for this thread, if any. */
-  private @Nullable Attempt run(Attempt attempt) {
-    long startedAt = System.nanoTime();
-    attempt.setRunning(true);
-    try {
-      attempt.engine().invoke(attempt);
-    } catch (Throwable e) {
-      // Error handling itself failed. The outcome is ambiguous by default.
-    }
-    attempt.setRunning(false);
-    attempt.engine().ended(attempt);
-    return nextOnThisThread(System.nanoTime() - startedAt);
-  }
-
-  /** An interrupted thread returns to its pool instead of running another attempt. */
+  /**
+   * Frees this thread's slot and returns the next attempt to run, if any. An interrupted thread
+   * gets no further attempt and returns to its pool.
+   */
   private @Nullable Attempt nextOnThisThread(long elapsedNanos) {
     if (Thread.currentThread().isInterrupted()) {
       freeSlot();

@@ -1,0 +1,121 @@
+package dev.handofffence.internal.worker;
+
+import dev.handofffence.CancellationToken;
+import dev.handofffence.internal.jdbc.StoreConnection;
+import dev.handofffence.internal.operator.AmbiguousWork;
+import dev.handofffence.internal.operator.Reconciliations;
+import dev.handofffence.internal.operator.Reconciliations.Due;
+import dev.handofffence.internal.thread.Backoff;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Claims suspended jobs that are due for reconciliation and starts their reconcilers. Not
+ * thread-safe.
+ */
+final class ReconciliationPoller {
+
+  private static final int BATCH_SIZE = 50;
+  private static final Duration MIN_POLL_INTERVAL = Duration.ofSeconds(1);
+
+  // These limits keep an iteration short, so that the next one can revisit skipped jobs.
+  private static final int MAX_JOBS_PER_ITERATION = 1_000;
+  private static final Duration MAX_ITERATION_TIME = Duration.ofSeconds(10);
+
+  private final Engine engine;
+  private final WorkerConfig config;
+  private final ReconcilerSlots slots;
+  private final Reconciliations reconciliations;
+  private final CancellationToken cancellation;
+  private final Backoff pollBackoff =
+      new Backoff(MIN_POLL_INTERVAL, Duration.ofSeconds(15), new SplittableRandom());
+
+  /** Creates a poller. The token cancels the reconcilers that the poller has started. */
+  ReconciliationPoller(Engine engine, CancellationToken cancellation) {
+    this.engine = engine;
+    this.config = engine.context().config();
+    this.slots = engine.context().reconcilerSlots();
+    this.cancellation = cancellation;
+    List<Registrations.Key> contracts = config.registrations().withReconciler();
+    this.reconciliations =
+        new Reconciliations(
+            config.store(),
+            contracts.stream().map(Registrations.Key::name).toList(),
+            contracts.stream().map(Registrations.Key::version).toList());
+  }
+
+  /**
+   * Runs one iteration for a background worker. Returns the delay until the next one, in
+   * nanoseconds.
+   */
+  long iterate(BooleanSupplier mayClaim) throws SQLException {
+    if (!mayClaim.getAsBoolean()) {
+      return MIN_POLL_INTERVAL.toNanos();
+    }
+    long deadline = System.nanoTime() + MAX_ITERATION_TIME.toNanos();
+    BooleanSupplier mayContinue = () -> mayClaim.getAsBoolean() && deadline - System.nanoTime() > 0;
+    if (startDue(engine.connections().forSharedPolls(), MAX_JOBS_PER_ITERATION, mayContinue) > 0) {
+      pollBackoff.reset();
+    }
+    return pollBackoff.next();
+  }
+
+  /**
+   * Starts reconcilers for up to {@code maxJobs} due jobs, and returns how many it started. Tries
+   * each job at most once. Does not wait for the last reconcilers to return.
+   */
+  int startDue(StoreConnection dispatcher, int maxJobs, BooleanSupplier mayContinue)
+      throws SQLException {
+    Set<Due> tried = new HashSet<>();
+    int started = 0;
+    while (started < maxJobs && mayContinue.getAsBoolean()) {
+      List<Due> found = dispatcher.borrow(c -> reconciliations.find(c, BATCH_SIZE));
+      List<Due> untried = found.stream().filter(job -> !tried.contains(job)).toList();
+      if (untried.isEmpty()) {
+        break;
+      }
+      try (StoreConnection runtime = new StoreConnection(config.runtimeDataSource())) {
+        for (Due job : untried) {
+          if (isRunningHere(job)) {
+            tried.add(job);
+          } else if (started < maxJobs && awaitSlot(job, mayContinue)) {
+            tried.add(job);
+            started += claimAndStart(job, runtime) ? 1 : 0;
+          }
+        }
+      }
+      if (Collections.disjoint(tried, untried)) { // no job of this batch got a slot
+        slots.awaitChange(MIN_POLL_INTERVAL.toNanos());
+      }
+    }
+    return started;
+  }
+
+  private boolean awaitSlot(Due job, BooleanSupplier mayContinue) {
+    return mayContinue.getAsBoolean() && slots.awaitSlot(job) && mayContinue.getAsBoolean();
+  }
+
+  /**
+   * Whether this worker is still running the job's reconciler or executor. A running executor could
+   * cause the effect after the provider has reported that there was none.
+   */
+  private boolean isRunningHere(Due job) {
+    return slots.has(job.workId()) || engine.context().slots().has(job.workId());
+  }
+
+  private boolean claimAndStart(Due job, StoreConnection runtime) throws SQLException {
+    AmbiguousWork work = runtime.inOneRoundTrip(c -> reconciliations.claim(c, job)).orElse(null);
+    if (work == null) {
+      return false;
+    }
+    Registration<?, ?> registration = config.registrations().get(work.contractName());
+    new ReconcilerCall<>(engine, work, registration).start(job, cancellation);
+    return true;
+  }
+}

@@ -1,0 +1,53 @@
+package dev.handofffence.internal.worker;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.internal.worker.CompletionEvent.Backlog;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Each claim increases the backoff of a completion event, so each claim should lead to a call, even
+ * after a long wait for a slot.
+ */
+class CompletionSchedulerTest {
+
+  private static final Backlog BACKLOG = new Backlog("charge-card", 1, 1);
+
+  private boolean isStopping;
+  private final CompletionScheduler scheduler =
+      new CompletionScheduler(1, false, backlog -> !isStopping);
+
+  @Test
+  void eventThatWaitedLong_stillStarts() {
+    CompletionEvent event = addEventClaimedAMinuteAgo();
+
+    assertThat(scheduler.start()).isSameAs(event);
+  }
+
+  @Test
+  void waitingEvent_isNotClaimedAgain() {
+    addEventClaimedAMinuteAgo();
+    scheduler.markDue(BACKLOG);
+
+    assertThat(scheduler.nextClaim()).isEmpty();
+  }
+
+  @Test
+  void eventThatWaitedLong_doesNotDelayShutdown() {
+    addEventClaimedAMinuteAgo();
+    isStopping = true;
+
+    assertThat(scheduler.start()).isNull();
+    assertThat(scheduler.hasClaims()).isFalse();
+  }
+
+  @SuppressWarnings("NullAway") // the scheduler never reads the event's row
+  private CompletionEvent addEventClaimedAMinuteAgo() {
+    long claimedAt = System.nanoTime() - Duration.ofMinutes(1).toNanos();
+    CompletionEvent event = new CompletionEvent(BACKLOG, null, claimedAt);
+    scheduler.claimed(List.of(), List.of(event));
+    return event;
+  }
+}
