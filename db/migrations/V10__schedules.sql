@@ -31,16 +31,19 @@ CREATE TABLE durable.schedule
 );
 
 CREATE INDEX schedule_due_idx ON durable.schedule (due_at);
-CREATE INDEX schedule_scope_due_idx ON durable.schedule (scope_key, due_at) WHERE due_at IS NOT NULL; -- not for lookups by name
+-- The WHERE clause is always true. It keeps lookups by name from choosing this index instead of the primary key.
+CREATE INDEX schedule_scope_due_idx ON durable.schedule (scope_key, due_at) WHERE due_at IS NOT NULL;
 ALTER TABLE durable.schedule ALTER scope_key SET STATISTICS 0;
 
 COMMENT ON TABLE durable.schedule IS 'Recurring schedules and their next run.';
 COMMENT ON COLUMN durable.schedule.expression IS 'A cron expression, or an ISO 8601 duration if zone is empty.';
-COMMENT ON COLUMN durable.schedule.declared IS 'Only workers that declare this name fire the schedule.';
+COMMENT ON COLUMN durable.schedule.declared IS
+    'Whether the schedule is defined in the configuration of a worker. If so, only workers that define it fire it.';
 COMMENT ON COLUMN durable.schedule.changed_at IS 'When the timing last changed. The new timing applies only after this time.';
 COMMENT ON COLUMN durable.schedule.next_label IS 'The planned time in the job key. It is stored because time zone data can differ between workers.';
 COMMENT ON COLUMN durable.schedule.due_at IS 'When a worker next evaluates the row. It is later than next_at after an error.';
-COMMENT ON COLUMN durable.schedule.clock_offset IS 'Time that the test kit has simulated. Calendar times cannot be shifted like other timestamps.';
+COMMENT ON COLUMN durable.schedule.clock_offset IS
+    'How far the test kit has advanced the clock of this schedule. Zero in production.';
 
 ALTER TABLE durable.schedule ENABLE ROW LEVEL SECURITY;
 CREATE POLICY scope_isolation ON durable.schedule
@@ -63,8 +66,8 @@ WHERE s.disabled_at IS NULL;
 
 COMMENT ON VIEW durable.all_schedules IS 'The schedules of all enabled scopes, without payloads. For operators.';
 
--- If a run was planned before a failover, restore or epoch rotation, its job may have been enqueued and then lost. This
--- function marks the new job as ambiguous, as mark_ambiguous() would have done for the lost job.
+-- Marks the new job of a scheduled run as ambiguous if the run was planned before a failover, restore or epoch rotation. A job
+-- for the same run may already have been executed and then lost.
 CREATE FUNCTION durable.mark_repeated_run(scope bigint, job uuid, planned timestamptz) RETURNS void
     LANGUAGE plpgsql
     SECURITY DEFINER

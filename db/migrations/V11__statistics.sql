@@ -1,5 +1,5 @@
--- Rollups for the console and the CLI. Workers count attempts in memory and add them with their heartbeat.
--- Each value is stored once per resolution, so a query reads a bounded number of rows per contract.
+-- Statistics for the console and the CLI. Workers count attempts in memory and store the counts with each heartbeat. Every
+-- count is stored at two resolutions, in buckets of 1 and 30 minutes, so that a query reads few rows even for a whole day.
 SELECT durable.lock_exclusively(durable.epoch_lock_key(), interval '60 seconds');
 SET LOCAL citus.enable_ddl_propagation = off;
 
@@ -21,7 +21,8 @@ CREATE TABLE durable.attempt_rollup
 
 COMMENT ON TABLE durable.attempt_rollup IS 'The number of attempts per time bucket, contract and cause, in all scopes.';
 COMMENT ON COLUMN durable.attempt_rollup.minutes IS 'The length of the bucket.';
-COMMENT ON COLUMN durable.attempt_rollup.first_at IS 'The first occurrence since the last gap of 15 minutes. May precede the bucket.';
+COMMENT ON COLUMN durable.attempt_rollup.first_at IS
+    'When this cause began to occur, possibly before the bucket. Resets after 15 minutes without an occurrence.';
 
 CREATE TABLE durable.backlog_sample
 (
@@ -42,7 +43,9 @@ FROM (VALUES (1, interval '1 hour'), (30, interval '24 hours')) AS resolution (m
 
 COMMENT ON VIEW durable.current_bucket IS 'The current time bucket of each resolution of the statistics.';
 
--- Ages are in microseconds before now, so that the worker's clock does not matter.
+-- Adds a worker's counts to the current buckets, and deletes expired buckets. Each array has one element per contract and
+-- cause; a cause is a code and an exception class. Times are passed as ages in microseconds, so that the worker's clock does
+-- not matter.
 CREATE FUNCTION durable.record_attempts(contracts text[], kinds text[], codes text[], classes text[], counts bigint[],
                                         last_ages bigint[], first_ages bigint[], work_ids uuid[]) RETURNS void
     LANGUAGE plpgsql SECURITY DEFINER
@@ -55,7 +58,7 @@ DECLARE
     given               record;
     since               timestamptz;
 BEGIN
-    -- Workers update the same rows in different orders.
+    -- Serialize the callers. They update the same rows in different orders and could otherwise deadlock.
     PERFORM pg_advisory_xact_lock('durable.attempt_rollup'::regclass::integer, 0);
     FOR b IN SELECT * FROM durable.current_bucket
         LOOP
@@ -64,7 +67,8 @@ BEGIN
                          FROM unnest(contracts, kinds, codes, classes, counts, first_ages, last_ages, work_ids)
                                   AS t (contract, kind, code, class, attempts, first_age, last_age, work_id)
                 LOOP
-                    -- A code that contains an ID would otherwise add a row per job.
+                    -- Count causes beyond the maximum as '(other)'. A code that contains an ID would otherwise add a row per
+                    -- job.
                     IF (SELECT count(*) >= max_causes AND NOT bool_or(code = given.code AND exception_class = given.class)
                         FROM durable.attempt_rollup
                         WHERE (minutes, bucket, contract_name, kind) = (b.minutes, b.bucket, given.contract, given.kind)) THEN
@@ -92,7 +96,8 @@ BEGIN
 END
 $$;
 
--- Only the first call in each minute counts the jobs, regardless of the number of workers.
+-- Stores the current backlog of each contract. Every worker calls this function, but only the first call in each minute counts
+-- the jobs.
 CREATE FUNCTION durable.sample_backlog() RETURNS void
     LANGUAGE plpgsql SECURITY DEFINER
     SET search_path = pg_catalog, pg_temp

@@ -3,8 +3,10 @@
 SELECT durable.lock_exclusively(durable.epoch_lock_key(), interval '60 seconds');
 SET LOCAL citus.enable_ddl_propagation = off;
 
--- Citus does not track writes to local tables. If a transaction also writes to one data node, that node commits first, in
--- one phase. Writing to a managed table on the coordinator makes Citus use two-phase commit.
+-- Makes Citus use two-phase commit for a transaction that writes to both the store and a data node. Citus does not track writes
+-- to local tables such as the store's. If only one data node is involved, it would commit there first, and a crash could lose
+-- the store's part. The trigger therefore runs an empty DELETE on citus_anchor, a table on the coordinator that Citus does
+-- track.
 CREATE FUNCTION durable.citus_use_two_phase_commit() RETURNS trigger
     LANGUAGE plpgsql SECURITY DEFINER
     SET search_path = pg_catalog, pg_temp
@@ -23,7 +25,9 @@ BEGIN
 END
 $$;
 
--- Runs before a callback. A move or split replaces placements by ones with higher ids, which changes the sum of the ids.
+-- Records the shard placements before a handoff callback or completion callback, so that citus_check_locks() can detect a
+-- change. It stores the highest placement ID and the sum of all IDs. Moving or splitting a shard replaces its placement with
+-- new ones that have higher IDs. The sum of the IDs up to the recorded maximum then changes.
 CREATE FUNCTION durable.citus_record_placements() RETURNS trigger
     LANGUAGE plpgsql
     SET search_path = pg_catalog, pg_temp
@@ -36,8 +40,8 @@ BEGIN
         RETURN NULL;
     END IF;
     SELECT ARRAY [max(p.placementid), sum(p.placementid)]::text INTO placements FROM pg_dist_placement p;
-    -- Sessions route to the old placement until a committed move releases its locks. Reading pg_locks is expensive, so
-    -- the session remembers the placements that passed.
+    -- Fail if a shard move has committed but still holds its locks, because queries are still routed to the old placement.
+    -- Reading pg_locks is expensive, so a session repeats this check only when the placements change.
     IF placements IS DISTINCT FROM current_setting('durable.checked_placements', true) THEN
         IF EXISTS (SELECT FROM pg_locks l JOIN pg_dist_placement p ON p.xmin = l.transactionid WHERE l.pid <> pg_backend_pid()) THEN
             RAISE EXCEPTION 'A change of Citus shard placements is still committing'
@@ -50,7 +54,8 @@ BEGIN
 END
 $$;
 
--- Runs at commit. If a callback only locks rows on a data node, Citus lets it commit after those locks were lost.
+-- Fails the commit if the callback may have lost its row locks on a data node, through a restart or a shard move. Citus itself
+-- does not notice this if the callback locked rows without changing them.
 CREATE FUNCTION durable.citus_check_locks() RETURNS trigger
     LANGUAGE plpgsql
     SET search_path = pg_catalog, pg_temp
@@ -62,7 +67,8 @@ BEGIN
     IF recorded IS NULL THEN
         RETURN NULL; -- already checked for another row
     END IF;
-    -- The EXCEPTION clause creates a savepoint on every data node in the transaction, which fails if one has restarted.
+    -- Test the connections to the data nodes. A block with an EXCEPTION clause creates a savepoint on each node in the
+    -- transaction, and that fails if the node has restarted.
     BEGIN
         PERFORM set_config('durable.placements', '', true);
     EXCEPTION
@@ -97,7 +103,8 @@ WHERE c.relnamespace = 'durable'::regnamespace
   AND NOT EXISTS (SELECT FROM pg_trigger g WHERE g.tgrelid = c.oid AND g.tgname = t.name || '_trg')
 $$;
 
--- Part of integrity_problems(). Workers pass false, so that they keep running until the first table is distributed.
+-- Returns the problems of the Citus setup, for integrity_problems(). If even_if_unused is false, an incomplete setup is
+-- reported only once Citus manages a table. Workers pass false, so that merely installing the extension does not stop them.
 CREATE FUNCTION durable.citus_problems(even_if_unused boolean) RETURNS text[]
     LANGUAGE plpgsql STABLE
     SET search_path = pg_catalog, pg_temp

@@ -1,5 +1,6 @@
--- The identity of the store and its active epoch.
--- The library locates its Flyway history table by the name of this file.
+-- Creates the schema, the identity of the store and its first epoch.
+--
+-- Do not rename this file: the library finds its Flyway history table by searching for this file name.
 DO
 $$
     BEGIN
@@ -42,8 +43,8 @@ CREATE FUNCTION durable.epoch_lock_key() RETURNS bigint
 COMMENT ON FUNCTION durable.epoch_lock_key() IS
     'Advisory lock key of the epoch: shared by runtimes, exclusive for rotation and migrations.';
 
--- A scope's key is derived from its name, so it is stable across stores and restores. A cached sequence number could refer
--- to a different scope after a restore.
+-- Tables refer to a scope by a hash of its name, which is the same in every store. A sequence number would be unsafe to cache,
+-- because it could belong to a different scope after a restore.
 CREATE FUNCTION durable.scope_key(scope_id text) RETURNS bigint
     LANGUAGE sql IMMUTABLE PARALLEL SAFE
     RETURN ('x' || pg_catalog.encode(pg_catalog.substr(pg_catalog.sha256(pg_catalog.convert_to(scope_id, 'UTF8')), 1, 8),
@@ -52,11 +53,12 @@ CREATE FUNCTION durable.scope_key(scope_id text) RETURNS bigint
 COMMENT ON FUNCTION durable.scope_key(text) IS
     'Key of a scope: the first eight bytes of the SHA-256 of its name. It is also the key of its advisory lock.';
 
--- Retries with a short lock timeout, because a pending exclusive lock blocks all new shared locks.
+-- Acquires an exclusive advisory lock, or fails after max_wait. It makes many short attempts instead of one long one, because a
+-- waiting request for an exclusive lock blocks all new shared locks.
 --
--- Functions list pg_temp last in search_path. Otherwise it is searched first for types, and a caller could run code as the
--- owner of a SECURITY DEFINER function. Inlinable functions with a SQL-standard body bind names at creation and need no
--- setting.
+-- The functions of this schema put pg_temp last in their search_path. By default, PostgreSQL searches it first, so a caller
+-- could use a temporary type to run code with the privileges of a SECURITY DEFINER function. Functions with a SQL-standard body
+-- (RETURN or BEGIN ATOMIC) do not need the setting, because their names are resolved when they are created.
 CREATE FUNCTION durable.lock_exclusively(lock_key bigint, max_wait interval) RETURNS void
     LANGUAGE plpgsql
     SET search_path = pg_catalog, pg_temp
@@ -86,6 +88,7 @@ BEGIN
 END
 $$;
 
+-- Lists the process IDs of the other sessions that hold an advisory lock. pg_locks splits the key into two 32-bit columns.
 CREATE FUNCTION durable.lock_holders(lock_key bigint) RETURNS text
     LANGUAGE sql STABLE
     SET search_path = pg_catalog, pg_temp

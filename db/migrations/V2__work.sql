@@ -33,7 +33,7 @@ CREATE TABLE durable.scope
 
 COMMENT ON TABLE durable.scope IS 'An isolation boundary, usually a tenant. Disabling a scope is permanent.';
 
--- Acquires the scope lock for manual updates. The library already holds it at this point.
+-- Makes manual updates of a scope acquire the scope lock, as the library's updates do. Rejects changes to a disabled scope.
 CREATE FUNCTION durable.guard_scope_change() RETURNS trigger
     LANGUAGE plpgsql
     SET search_path = pg_catalog, pg_temp
@@ -56,9 +56,10 @@ CREATE TRIGGER scope_no_delete_trg
     BEFORE DELETE OR TRUNCATE ON durable.scope
     FOR EACH STATEMENT EXECUTE FUNCTION durable.reject_change();
 
--- Above READ COMMITTED, a snapshot can predate an epoch rotation or the disabling of a scope. Locking a row version that
--- has been replaced raises a serialization failure. A version with xmax = 0 is current, so these hot rows are normally not
--- locked. Row locks require the UPDATE privilege, which the runtime role lacks.
+-- Protects transactions at REPEATABLE READ and SERIALIZABLE, whose snapshot may not show an epoch rotation or a disabled scope.
+-- The function locks the store and scope rows, which raises a serialization failure if one has changed since the snapshot. A
+-- row with xmax = 0 has not changed, so it needs no lock. The function is SECURITY DEFINER because locking a row requires the
+-- UPDATE privilege, which the runtime role lacks.
 CREATE FUNCTION durable.require_current_snapshot(scope_keys bigint[]) RETURNS void
     LANGUAGE plpgsql SECURITY DEFINER
     SET search_path = pg_catalog, pg_temp
@@ -153,8 +154,9 @@ CREATE TABLE durable.work
     CONSTRAINT work_pk PRIMARY KEY (scope_key, work_id)
 ) WITH (fillfactor = 100);
 
--- The key precedes the contract name so that searches by key or key prefix can use this index. The predicate is always
--- true. It hides the index from lookups without a key, which could otherwise use it to scan a whole scope.
+-- Makes a job's key unique per scope and contract. The key precedes the contract name, so that searches by key or key prefix
+-- can use the index. The WHERE clause is always true, but it restricts the index to queries that filter by key. Other queries
+-- might otherwise use the index to scan a whole scope.
 CREATE UNIQUE INDEX work_idempotency_key_key ON durable.work (scope_key, idempotency_key, contract_name) WHERE idempotency_key IS NOT NULL;
 
 COMMENT ON TABLE durable.work IS 'Enqueued jobs. The state of an unfinished job is in dispatch; success is recorded in permit.';
@@ -169,7 +171,7 @@ COMMENT ON COLUMN durable.work.rejected IS 'Whether the final state follows a fi
 COMMENT ON COLUMN durable.work.headers IS 'Alternating header names and values.';
 COMMENT ON COLUMN durable.work.payload IS 'Null after the job is purged; the row then serves only for deduplication.';
 
--- Omits scope_key, so that the planner never considers this index for other lookups within a scope.
+-- Finds a job by its provider key. The index omits scope_key, so that the planner cannot use it to scan a scope.
 CREATE INDEX work_provider_key_idx ON durable.work (provider_key);
 
 -- Finds failed and canceled jobs for operators and retention.
@@ -227,7 +229,8 @@ COMMENT ON COLUMN durable.dispatch.attempt IS 'The number of attempts that count
 COMMENT ON COLUMN durable.dispatch.lost_lease_count IS
     'Leases that expired without an outcome. The first 100 do not count as attempts.';
 COMMENT ON COLUMN durable.dispatch.decode_failure_count IS 'Consecutive failures to decode the payload or create the executor.';
-COMMENT ON COLUMN durable.dispatch.probe IS 'The last claim tests a half-open circuit, so its failure uses no attempt.';
+COMMENT ON COLUMN durable.dispatch.probe IS
+    'Whether the latest claim is a circuit breaker probe. A failed probe does not count as an attempt.';
 COMMENT ON COLUMN durable.dispatch.has_outcome IS 'Whether the outcome table must be checked when the lease ends.';
 COMMENT ON COLUMN durable.dispatch.confirmed IS 'The effect is known to have happened. The job succeeds when its lease ends.';
 COMMENT ON COLUMN durable.dispatch.rank IS
@@ -238,7 +241,8 @@ COMMENT ON COLUMN durable.dispatch.ambiguous IS
 
 -- Orders each partition (epoch, contract, scope and rank) by due time.
 CREATE INDEX dispatch_ready_idx ON durable.dispatch (epoch_no, contract_key, scope_key, rank, due_at) WHERE state = 'ready';
--- Counts the leases of a provider. It omits the expiry time, so that lease renewals update no index.
+-- Finds the leased jobs of a contract, for concurrency limits. The index omits the expiry time, so that a lease renewal does
+-- not have to update it.
 CREATE INDEX dispatch_leased_idx ON durable.dispatch (contract_key) WHERE state = 'leased';
 -- Finds ready jobs whose deadline passed before they were claimed.
 CREATE INDEX dispatch_expiring_idx ON durable.dispatch (epoch_no, least(deadline_at, repeat_until))
@@ -246,7 +250,8 @@ CREATE INDEX dispatch_expiring_idx ON durable.dispatch (epoch_no, least(deadline
 CREATE INDEX dispatch_suspended_idx ON durable.dispatch (scope_key, work_id) WHERE state = 'suspended';
 CREATE INDEX dispatch_reconcile_idx ON durable.dispatch (epoch_no, contract_key, scope_key, reconcile_at) WHERE reconcile_at IS NOT NULL;
 
--- The final time check of a handoff. As a function, it keeps its planner setting out of the application's transaction.
+-- Returns whether a job's lease and deadline are still valid. The fence calls it after the handoff callback. The query is in a
+-- function so that enable_seqscan = off does not affect the rest of the application's transaction.
 CREATE FUNCTION durable.has_time_left(job_scope bigint, job uuid) RETURNS boolean
     LANGUAGE plpgsql
     SET search_path = pg_catalog, pg_temp
@@ -284,7 +289,7 @@ CREATE TABLE durable.permit
 COMMENT ON TABLE durable.permit IS 'The authorization and outcome of each attempt.';
 COMMENT ON COLUMN durable.permit.reference IS 'The id of a pending operation at the provider.';
 COMMENT ON COLUMN durable.permit.reported_state IS
-    'The state at settled_at, if evidence changed it at resolved_at. Evidence never changes settled_at or code.';
+    'The state that the attempt originally reported, if evidence changed it later. Otherwise null.';
 COMMENT ON COLUMN durable.permit.lease_owner IS
     'Null if the permit was recreated from evidence after a restore lost the original.';
 
@@ -318,9 +323,11 @@ CREATE TABLE durable.completion_event
 COMMENT ON TABLE durable.completion_event IS 'Finished jobs whose completion callback is pending.';
 COMMENT ON COLUMN durable.completion_event.revision IS
     'The revision at which the job finished. A retried job can finish more than once.';
-COMMENT ON COLUMN durable.completion_event.attempts IS 'The number of claims. Each claim also postpones due_at.';
+COMMENT ON COLUMN durable.completion_event.attempts IS
+    'How often a worker has claimed the event. Each claim also postpones due_at.';
 
--- The predicate is always true. It keeps lookups by key from using this index when the table has no statistics.
+-- Finds due completion events. The WHERE clause is always true, but it restricts the index to queries that repeat the clause. A
+-- lookup by job ID might otherwise choose this index while the table has no statistics.
 CREATE INDEX completion_event_due_idx ON durable.completion_event (contract_key, scope_key, due_at) WHERE attempts >= 0;
 
 CREATE TABLE durable.attempt_error
@@ -340,7 +347,8 @@ CREATE TABLE durable.attempt_error
 COMMENT ON TABLE durable.attempt_error IS 'Exceptions thrown by application code. Messages and stack traces are application data.';
 COMMENT ON COLUMN durable.attempt_error.source IS 'One of attempt, callback and reconciler.';
 COMMENT ON COLUMN durable.attempt_error.number IS 'The lease generation of an attempt, or the number of a callback or reconciler call.';
-COMMENT ON COLUMN durable.attempt_error.slot IS 'Equals number up to a maximum, after which new errors overwrite the last row.';
+COMMENT ON COLUMN durable.attempt_error.slot IS
+    'The value of the number column, capped at a maximum. Errors beyond the maximum overwrite the last row.';
 
 -- A job's dispatch row is deleted whenever the job finishes, so one trigger covers all final states.
 CREATE FUNCTION durable.insert_completion_event() RETURNS trigger
@@ -394,7 +402,8 @@ CREATE TABLE durable.operator_command
 
 COMMENT ON TABLE durable.operator_command IS 'Commands of operators and reconcilers, deduplicated by command id.';
 CREATE INDEX operator_command_performed_at_idx ON durable.operator_command (scope_key, performed_at) WHERE performed_at IS NOT NULL;
--- Queries by job wrap their scope condition in IS TRUE, so that they cannot scan the scope through the primary key.
+-- Finds the commands of one job. Such queries wrap their scope condition in IS TRUE, which keeps the planner from scanning the
+-- whole scope through the primary key instead.
 CREATE INDEX operator_command_work_idx ON durable.operator_command (work_id) WHERE work_id IS NOT NULL;
 
 COMMENT ON COLUMN durable.operator_command.affected IS 'The number of jobs that the command changed.';
@@ -412,11 +421,11 @@ CREATE TRIGGER permit_no_truncate_trg
     BEFORE TRUNCATE ON durable.permit
     FOR EACH STATEMENT EXECUTE FUNCTION durable.reject_change();
 
--- A transaction sees only the scopes listed in the durable.scopes setting, formatted as '{key,key}'; none if it is unset
--- or empty. The subquery evaluates the setting once per statement. IS TRUE stops the planner from using the policy as an
--- index condition, which would scan a whole scope.
+-- Row-level security: a transaction sees only the scopes in its durable.scopes setting, which has the format '{key,key}'. If
+-- the setting is missing or empty, the transaction sees no rows. In the policy, the subquery makes PostgreSQL parse the setting
+-- once per statement. IS TRUE keeps the planner from using the policy as an index condition, which would scan a whole scope.
 --
--- The policies do not apply to the owner: forcing them would break pg_dump and logical replication.
+-- The policies do not apply to the schema owner. FORCE ROW LEVEL SECURITY would break pg_dump and logical replication.
 DO
 $$
     DECLARE
@@ -425,7 +434,8 @@ $$
         FOREACH scope_owned IN ARRAY ARRAY ['scope', 'work', 'dispatch', 'permit', 'handoff', 'work_event', 'operator_command',
             'attempt_error', 'completion_event']
             LOOP
-                -- With statistics, the planner assumes that a scope which was small or absent at the last ANALYZE is cheap to scan.
+                -- Collect no statistics on scope_key. They would make a scope that has grown since the last ANALYZE look cheap
+                -- to scan.
                 EXECUTE format('ALTER TABLE durable.%I ALTER scope_key SET STATISTICS 0', scope_owned);
                 EXECUTE format('ALTER TABLE durable.%I ENABLE ROW LEVEL SECURITY', scope_owned);
                 EXECUTE format('CREATE POLICY scope_isolation ON durable.%I USING ((scope_key = ANY '

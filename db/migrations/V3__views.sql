@@ -2,8 +2,8 @@
 SELECT durable.lock_exclusively(durable.epoch_lock_key(), interval '60 seconds');
 SET LOCAL citus.enable_ddl_propagation = off;
 
--- Polling crosses scopes, so its view exposes no application data. Unlike a function, a view is planned as part of the
--- calling query. It reads with the owner's privileges, so row-level security does not apply.
+-- Workers poll this view for due jobs. It reads with the owner's privileges, so it bypasses row-level security and shows all
+-- scopes. For that reason, it exposes no application data.
 CREATE VIEW durable.dispatch_queue AS
 SELECT state, epoch_no, contract_key, scope_key, rank, due_at, lease_generation, lease_expires_at, reconcile_at, work_id,
        least(deadline_at, repeat_until) AS expires_at
@@ -49,6 +49,8 @@ FROM durable.work w
 COMMENT ON VIEW durable.work_state IS
     'The state of each job: from dispatch while unfinished, then from work.final_state, where null means succeeded.';
 
+-- The columns lease_generation and step order events that have the same time. Final states use the largest integer as their
+-- lease generation, so that they sort last.
 CREATE VIEW durable.work_history WITH (security_invoker = true) AS
 SELECT w.scope_key, w.work_id, w.enqueued_at AS recorded_at, 0 AS lease_generation, 0 AS step, 'enqueued' AS event,
        NULL::text AS code, NULL::text AS actor, NULL::text AS reason
@@ -87,7 +89,8 @@ WHERE w.final_state IS NOT NULL
 COMMENT ON VIEW durable.work_history IS
     'The history of each job, from work, permit, handoff, work_event and attempt_error. Order by recorded_at, lease_generation, step.';
 
--- A call is counted before it runs, so the error of the previous call still applies while the next one is running.
+-- A completion callback or reconciler is failing if one of its last two calls has an error. The view considers two calls
+-- because the latest may still be running.
 CREATE VIEW durable.failing_call WITH (security_invoker = true) AS
 SELECT c.scope_key, c.work_id, c.contract_key, c.source, c.calls, c.due_at, x.exception_class
 FROM (SELECT e.scope_key, e.work_id, e.contract_key, 'callback' AS source, e.attempts AS calls, e.due_at

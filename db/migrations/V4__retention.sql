@@ -10,6 +10,7 @@ CREATE FUNCTION durable.first_id_at(instant timestamptz) RETURNS uuid
 
 COMMENT ON FUNCTION durable.first_id_at(timestamptz) IS 'The smallest possible id of a job enqueued at the given time.';
 
+-- Validates the arguments of the retention functions.
 CREATE FUNCTION durable.check_retention(ttl_seconds bigint, min_seconds bigint, max_rows integer) RETURNS void
     LANGUAGE plpgsql
     SET search_path = pg_catalog, pg_temp
@@ -25,7 +26,8 @@ BEGIN
 END
 $$;
 
--- Reads the catalog, so that retention and erasure also cover the tables of later migrations.
+-- Returns the tables of this schema that have the given column. Retention and erasure use it instead of a fixed list, so that
+-- they also cover tables that later migrations add.
 CREATE FUNCTION durable.tables_with(column_name text) RETURNS text[]
     LANGUAGE sql STABLE
     SET search_path = pg_catalog, pg_temp
@@ -37,8 +39,8 @@ CREATE FUNCTION durable.tables_with(column_name text) RETURNS text[]
 
 -- Reduces finished jobs to tombstones. The caller has locked their work rows.
 --
--- This file joins each array of job ids as the table k, which forces one primary key lookup per job. PostgreSQL 16 can
--- evaluate "scope_key = scope AND work_id = ANY (...)" by scanning the whole scope.
+-- Throughout this file, an array of job IDs is turned into a table k of primary keys and then joined. This forces one index
+-- lookup per job. With the simpler "scope_key = scope AND work_id = ANY (...)", PostgreSQL 16 may scan the whole scope.
 CREATE FUNCTION durable.purge_jobs(scope bigint, jobs uuid[]) RETURNS void
     LANGUAGE plpgsql
     SET search_path = pg_catalog, pg_temp
@@ -50,7 +52,8 @@ BEGIN
     IF cardinality(jobs) = 0 THEN
         RETURN;
     END IF;
-    -- The key expires relative to finished_at. For a succeeded job, only the history has that time.
+    -- A tombstone needs finished_at, which determines when its key expires. A succeeded job has no such value yet, so take it
+    -- from the history.
     UPDATE durable.work w
     SET payload     = NULL,
         headers     = NULL,
@@ -69,10 +72,11 @@ BEGIN
 END
 $$;
 
--- Purges jobs that finished more than ttl_seconds ago. The idempotency key is kept.
+-- Purges one batch of jobs that finished more than ttl_seconds ago (at least one hour). Their keys are kept.
 --
--- Processes the first scope whose key is at least from_scope, starting after after_work. In the result, last_work is null
--- when that scope is done, and scope is null when no scopes remain.
+-- The arguments from_scope and after_work are a cursor. The function selects the first scope whose key is at least from_scope,
+-- and examines its jobs with an ID greater than after_work. In the result, last_work is null when that scope is done, and scope
+-- is null when no scopes remain.
 CREATE FUNCTION durable.remove_finished_work(ttl_seconds bigint, states text[], from_scope bigint, after_work uuid,
                                              max_rows integer)
     RETURNS TABLE (scope bigint, last_work uuid, examined integer, removed integer)
@@ -137,8 +141,9 @@ BEGIN
 END
 $$;
 
--- Removes the keys of purged jobs that finished more than ttl_seconds ago, and operator commands of the same age.
--- Reusing a removed key creates a new job. The cursor works as in remove_finished_work().
+-- Deletes one batch of tombstones of jobs that finished more than ttl_seconds ago (at least seven days). Enqueueing with such a
+-- job's key then creates a new job. Also deletes operator commands of the same age. The cursor works as in
+-- remove_finished_work().
 CREATE FUNCTION durable.remove_expired_keys(ttl_seconds bigint, from_scope bigint, after_work uuid, max_rows integer)
     RETURNS TABLE (scope bigint, last_work uuid, examined integer, removed integer, removed_commands integer)
     LANGUAGE plpgsql SECURITY DEFINER
@@ -191,8 +196,8 @@ BEGIN
 END
 $$;
 
--- Removes workers that have sent no heartbeat for ttl_seconds and hold no live lease. A worker that returns registers
--- again.
+-- Deletes workers that have sent no heartbeat for ttl_seconds and hold no unexpired lease. If such a worker is still alive, it
+-- registers again.
 CREATE FUNCTION durable.remove_workers(ttl_seconds bigint, max_rows integer) RETURNS integer
     LANGUAGE plpgsql SECURITY DEFINER
     SET search_path = pg_catalog, pg_temp
@@ -207,7 +212,7 @@ DECLARE
 BEGIN
     PERFORM durable.check_retention(ttl_seconds, 3600, max_rows);
     PERFORM pg_catalog.pg_advisory_xact_lock_shared(durable.epoch_lock_key());
-    -- The outer condition is rechecked on the locked row, so a concurrent heartbeat keeps the worker.
+    -- PostgreSQL checks heartbeat_at again after locking the row, so a concurrent heartbeat prevents the deletion.
     DELETE
     FROM durable.worker w
     WHERE w.heartbeat_at < cutoff
@@ -226,8 +231,9 @@ BEGIN
 END
 $$;
 
--- Purges one job now, and removes the digests from which its payload could be guessed. Returns no row if the job does not
--- exist; refusal is null on success.
+-- Erases one job: purges it immediately, and removes its fingerprint and provider key, which could be used to guess the
+-- payload. Returns no row if the job does not exist. The column refusal explains why the job cannot be erased, and is null on
+-- success.
 CREATE FUNCTION durable.erase_work(scope_name text, job_contract text, job_key text, erased_by text, erase_reason text)
     RETURNS TABLE (job uuid, refusal text)
     LANGUAGE plpgsql SECURITY DEFINER
@@ -269,8 +275,9 @@ BEGIN
 END
 $$;
 
--- Deletes the next batch of jobs of a disabled scope, or its other rows if no job remains; last_work is then null. The keys
--- are not needed, because the scope rejects every enqueue. Returns no row if the scope does not exist.
+-- Erases a disabled scope in steps. Each call deletes up to 1,000 jobs. When no job remains, the call deletes the scope's other
+-- data and returns null as last_work. No tombstones are needed, because a disabled scope accepts no new jobs. Returns no row if
+-- the scope does not exist.
 CREATE FUNCTION durable.erase_scope(scope_name text, after_work uuid, erased_by text, erase_reason text)
     RETURNS TABLE (refusal text, erased integer, last_work uuid)
     LANGUAGE plpgsql SECURITY DEFINER

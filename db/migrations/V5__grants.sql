@@ -3,8 +3,9 @@
 SELECT durable.lock_exclusively(durable.epoch_lock_key(), interval '60 seconds');
 SET LOCAL citus.enable_ddl_propagation = off;
 
--- Column privileges on this view record which role provides each service. They survive the renaming of a role, and cannot
--- be granted accidentally by GRANT ON ALL TABLES or by default privileges.
+-- Records which database role is the dispatcher, the runtime, and so on. Each service role is granted SELECT on its own column
+-- of this view. Unlike a stored role name, a column privilege survives the renaming of the role. It also cannot be granted
+-- accidentally by GRANT ON ALL TABLES or by default privileges.
 CREATE VIEW durable.service_role WITH (security_invoker = true) AS
 SELECT true AS dispatcher, true AS runtime, true AS operator, true AS retention, true AS viewer;
 

@@ -1,4 +1,4 @@
--- Evidence that arrives outside a live claim, and the conflicts that it reveals.
+-- Outcomes that come from a source other than the job's current attempt, such as a webhook, and the conflicts that they reveal.
 SELECT durable.lock_exclusively(durable.epoch_lock_key(), interval '60 seconds');
 SET LOCAL citus.enable_ddl_propagation = off;
 
@@ -54,8 +54,9 @@ CREATE TRIGGER conflict_event_trg
     AFTER INSERT ON durable.conflict
     FOR EACH ROW EXECUTE FUNCTION durable.insert_conflict_event();
 
--- A volatile function takes a new snapshot, so it sees an outcome that committed after the calling statement began and
--- before that statement locked the job.
+-- When an attempt ends, the worker calls this function to find an outcome that has arrived in the meantime. The function is
+-- VOLATILE so that it takes a new snapshot. It therefore also sees an outcome that committed while the calling statement was
+-- waiting for the job's lock.
 CREATE FUNCTION durable.early_outcome(scope bigint, job uuid, operation text)
     RETURNS TABLE (entry integer, kind text, source text, code text, result bytea)
     LANGUAGE plpgsql VOLATILE ROWS 1

@@ -20,7 +20,7 @@ COMMENT ON COLUMN durable.server.timeline IS 'The WAL timeline. Like system_id, 
 COMMENT ON COLUMN durable.server.table_oid IS 'The OID of this table, which changes in a logical restore.';
 COMMENT ON COLUMN durable.server.synchronous IS 'The owner has declared that only synchronous standbys are promoted.';
 COMMENT ON COLUMN durable.server.switchover_until IS
-    'No job is claimed before this time. It is never moved back, because that change could be lost in the switchover.';
+    'No job is claimed before this time. The pause cannot be shortened, because the switchover could lose that update.';
 
 CREATE TRIGGER server_no_delete_trg
     BEFORE DELETE OR TRUNCATE ON durable.server
@@ -51,7 +51,8 @@ CREATE TABLE durable.failover
 COMMENT ON TABLE durable.failover IS 'Every detected failover and restore.';
 COMMENT ON COLUMN durable.failover.lost_after IS 'The start of the loss interval: every earlier claim has survived.';
 
--- Managed services may revoke or disable these functions.
+-- Returns three values that identify the server. A failover or restore normally changes at least one of them. Managed
+-- PostgreSQL services may block the system functions that are used here; the corresponding value is then null.
 CREATE FUNCTION durable.server_identity(OUT system_id bigint, OUT timeline bigint, OUT table_oid bigint)
     LANGUAGE plpgsql
     SET search_path = pg_catalog, pg_temp
@@ -73,8 +74,9 @@ BEGIN
 END
 $$;
 
--- Point-in-time recovery also starts a timeline, but it loses commits in every replication mode. A standby differs in
--- that it streamed, had no recovery target, and replayed a commit that was made while it was running.
+-- Returns whether this server was promoted from a streaming standby, as opposed to restored by point-in-time recovery. Both
+-- start a new timeline, but point-in-time recovery loses commits even with synchronous replication. The server counts as a
+-- former standby if it received streamed WAL, has no recovery target, and replayed a commit that was made after its own start.
 CREATE FUNCTION durable.was_live_standby() RETURNS boolean
     LANGUAGE plpgsql
     SET search_path = pg_catalog, pg_temp
@@ -89,7 +91,8 @@ EXCEPTION
 END
 $$;
 
--- Returns the kind of a failover that has not been recovered yet, or null. Changes nothing.
+-- Compares the server with the identity in durable.server. Returns null if they match, and otherwise the kind of failover.
+-- Changes nothing.
 CREATE FUNCTION durable.pending_failover() RETURNS text
     LANGUAGE plpgsql
     SET search_path = pg_catalog, pg_temp
@@ -110,7 +113,8 @@ BEGIN
     ELSIF actual.timeline IS DISTINCT FROM known.timeline THEN
         RETURN CASE WHEN durable.was_live_standby() THEN 'promotion' ELSE 'recovery' END;
     ELSIF known.use_sentinel THEN
-        -- A server that hides its timeline may also preserve unlogged tables, so every restart counts.
+        -- A missing sentinel row reveals a crash or a restored snapshot. A managed service that hides the timeline might
+        -- preserve that row, so on such a service every restart counts as a failover.
         IF NOT EXISTS (SELECT FROM durable.sentinel WHERE actual.timeline IS NOT NULL OR server_started_at = pg_postmaster_start_time()) THEN
             RETURN 'restart';
         END IF;
@@ -119,11 +123,16 @@ BEGIN
 END
 $$;
 
--- Marks the jobs that could have run as ambiguous, and suspends the ready ones that are not safe to repeat. Leases stay
--- valid. Revisions and lease generations skip ahead, so that lost values are not reused. The ambiguity of a job of an older
--- epoch is not attributed to the failover, because a restore may also have caused it.
--- A job that is waiting for a retry is marked too, because a lost retry command may have started it early. Its retry
--- delay is preserved in not_before.
+-- Marks jobs as ambiguous if a failover may have lost one of their attempts, and returns their number. Ready jobs that are
+-- unsafe to repeat are also suspended. Leases stay valid.
+--
+-- Revisions and lease generations advance by 1000, a margin that avoids reusing values from lost transactions.
+--
+-- A job that is waiting for a retry is marked too, because an operator may have started it early with a command that was lost.
+-- Its retry time is preserved in not_before.
+--
+-- Setting failover_id allows confirm_no_data_loss() to undo the marking. It is not set for a job of an older epoch, which may
+-- also be ambiguous because of a restore.
 CREATE FUNCTION durable.mark_ambiguous(id integer, detected timestamptz, leased_only boolean) RETURNS bigint
     LANGUAGE sql
     SET search_path = pg_catalog, pg_temp
@@ -165,8 +174,10 @@ WITH marked AS (
 SELECT count(*) FROM marked
 $$;
 
--- Returns a time that precedes every lost claim. Heartbeats and claims check the server first, so during a recovery all
--- stored ones come from the previous server. A sample of claims covers applications that only use runOnce.
+-- Returns the start of the loss interval: the time of the latest heartbeat or claim that is known to have survived the
+-- failover. All stored heartbeats and claims come from the previous server, because a worker runs check_server() before it
+-- writes new ones. Applications that only use runOnce send no heartbeats, so the function also samples the claims of up to 100
+-- scopes.
 CREATE FUNCTION durable.loss_interval_start() RETURNS timestamptz
     LANGUAGE plpgsql
     SET search_path = pg_catalog, pg_temp
@@ -182,12 +193,14 @@ BEGIN
         LOOP
             latest := greatest(latest, (SELECT p.granted_at FROM durable.permit p WHERE p.scope_key = scope ORDER BY p.work_id DESC LIMIT 1));
         END LOOP;
-    -- A lost job may itself have repeated one that an earlier failover lost.
+    -- Include the loss intervals of the failovers in the preceding 12 hours. The same job may have been lost in one of them,
+    -- enqueued again, and lost a second time.
     RETURN least(latest, (SELECT min(lost_after) FROM durable.failover WHERE NOT lossless AND detected_at > latest - interval '12 hours'));
 END
 $$;
 
--- The server row serializes concurrent callers. Those that time out retry, instead of piling up behind a long recovery.
+-- Marks the affected jobs, records the failover and stores the server's new identity. Concurrent callers wait for the lock on
+-- the server row. If the recovery takes more than ten seconds, they time out and retry later.
 CREATE FUNCTION durable.recover_from_failover() RETURNS void
     LANGUAGE plpgsql
     SET search_path = pg_catalog, pg_temp
@@ -243,7 +256,8 @@ $$;
 COMMENT ON FUNCTION durable.check_server() IS
     'Recovers from a pending failover. Called at the start of every transaction that claims a job or concludes that nothing was sent.';
 
--- Combines the failovers whose replay period is open for a contract. Returns no row if there is none.
+-- Returns a row if a contract is currently in a replay period (protocol section 4, "Repeated enqueues"). If the periods of
+-- several failovers overlap, the row spans all of their loss intervals.
 CREATE FUNCTION durable.replay_period(contract_name text, safety durable.provider_safety)
     RETURNS TABLE (failover_id integer, lost_after timestamptz, detected_at timestamptz, has_reconciler boolean)
     LANGUAGE plpgsql
@@ -264,9 +278,10 @@ BEGIN
 END
 $$;
 
--- After a failover, a new job may repeat one that ran and was lost, so it starts as ambiguous.
+-- Marks new jobs as ambiguous during a replay period. Such a job may repeat one that already ran and was lost in the failover.
 --
--- Every enqueue runs this. A session never moves to another server, so it checks each version of the server row only once.
+-- This trigger runs on every enqueue, so it caches a negative result in the session setting durable.checked_server. The setting
+-- holds the version (xmin) of the server row. Caching is safe because a session never moves to another server.
 CREATE FUNCTION durable.mark_repeated_jobs() RETURNS trigger
     LANGUAGE plpgsql
     SECURITY DEFINER
@@ -284,7 +299,8 @@ BEGIN
         RETURN NULL;
     END IF;
     PERFORM durable.check_server();
-    -- Recovery updates the server row, so the cached version also proves that no replay period has begun.
+    -- Cache the result if no replay period is open. A new period begins with an update of the server row, which invalidates the
+    -- cache.
     IF NOT EXISTS (SELECT FROM durable.failover
                    WHERE NOT lossless AND (acknowledged_at IS NULL OR detected_at > clock_timestamp() - interval '1 hour')) THEN
         PERFORM set_config('durable.checked_server', concat(s.tableoid, '/', s.xmin), false) FROM durable.server s;
@@ -314,7 +330,7 @@ BEGIN
             INSERT INTO durable.work_event (recorded_at, scope_key, work_id, lease_generation, event, code)
             SELECT c.now, scope_key, work_id, 0, 'failover', code
             FROM marked
-            WHERE lease_generation = 0; -- otherwise check_server() has just recorded the event
+            WHERE lease_generation = 0; -- check_server() has just recorded the event for the other jobs
         END LOOP;
     RETURN NULL;
 END
@@ -324,8 +340,9 @@ CREATE TRIGGER dispatch_mark_repeated_trg
     AFTER INSERT ON durable.dispatch REFERENCING NEW TABLE AS inserted
     FOR EACH STATEMENT EXECUTE FUNCTION durable.mark_repeated_jobs();
 
--- Lists the jobs that have no cause of ambiguity except the given failover. A job that an attempt or a cancellation has
--- suspended since then needs a state transition, which is left to the resolve command.
+-- Lists the jobs that are ambiguous only because of the given failover. The column resumes is true if the job was suspended for
+-- that ambiguity. The column needs_resolution is true if a suspended job has a cancellation request, or has ended an attempt
+-- since the failover. Such a job cannot simply become ready; the caller must resolve it as not applied.
 CREATE FUNCTION durable.jobs_ambiguous_only_by(id integer)
     RETURNS TABLE (scope_key bigint, scope_id text, work_id uuid, revision integer, resumes boolean, needs_resolution boolean)
     LANGUAGE sql
@@ -346,13 +363,14 @@ FROM durable.failover f
               WHERE e.scope_key = d.scope_key AND e.work_id = d.work_id AND e.event = 'failover') mark
 WHERE f.failover_id = id AND d.ambiguous
   AND NOT EXISTS (SELECT FROM durable.failover later WHERE later.failover_id > id AND NOT later.lossless)
-  -- A release after a rotation may have marked the same jobs.
+  -- If the epoch was rotated since the failover, the jobs may also be ambiguous because of a restore.
   AND NOT EXISTS (SELECT FROM durable.epoch WHERE epoch_no > 1 AND activated_at > f.detected_at)
   AND NOT EXISTS (SELECT FROM durable.outcome o WHERE o.scope_key = d.scope_key AND o.work_id = d.work_id AND o.kind <> 'rejected')
   AND NOT EXISTS (SELECT FROM durable.permit p WHERE p.scope_key = d.scope_key AND p.work_id = d.work_id AND p.state = 'unresolved')
 $$;
 
--- Removes the ambiguity that a failover caused, where that needs no resolution. Returns the number of jobs.
+-- Records an operator's confirmation that a failover lost no data. Clears the ambiguity of the jobs that
+-- jobs_ambiguous_only_by() lists, except those with needs_resolution. Returns the number of changed jobs.
 CREATE FUNCTION durable.confirm_no_data_loss(id integer, confirmed_by text, justification text) RETURNS bigint
     LANGUAGE plpgsql
     SECURITY DEFINER
@@ -395,7 +413,8 @@ BEGIN
 END
 $$;
 
--- The exclusive lock waits for claims in progress. A server that has this commit therefore has every claim.
+-- Pauses all claims for the given duration, ahead of a planned switchover. The exclusive lock waits for claims in progress. A
+-- standby that has received this transaction has therefore received every claim.
 CREATE FUNCTION durable.prepare_switchover(duration interval) RETURNS void
     LANGUAGE plpgsql
     SECURITY DEFINER

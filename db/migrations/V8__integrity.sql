@@ -2,7 +2,8 @@
 SELECT durable.lock_exclusively(durable.epoch_lock_key(), interval '60 seconds');
 SET LOCAL citus.enable_ddl_propagation = off;
 
--- Without full_scan, it reads only the catalog and 100 unfinished jobs, so workers can call it regularly.
+-- Returns a description of each problem found. If full_scan is false, the function reads only the system catalog and 100
+-- unfinished jobs, which is cheap enough for workers to do regularly.
 CREATE FUNCTION durable.integrity_problems(full_scan boolean) RETURNS text[]
     LANGUAGE plpgsql STABLE SECURITY DEFINER
     SET search_path = pg_catalog, pg_temp
@@ -27,7 +28,8 @@ BEGIN
     IF problems <> '{}' THEN
         RETURN problems; -- hidden rows would be reported as missing
     END IF;
-    -- Scalar subqueries stay index lookups; EXISTS could be planned as a hash of the whole table.
+    -- Find jobs whose work, scope or contract row is missing. These are scalar subqueries, because PostgreSQL may scan the
+    -- whole table for an EXISTS.
     problems := ARRAY(SELECT DISTINCT p.parent || ': rows are missing'
                       FROM ((SELECT d.scope_key, d.work_id, d.contract_key FROM durable.dispatch d LIMIT CASE WHEN NOT full_scan THEN 100 END)
                             UNION ALL
@@ -46,7 +48,7 @@ BEGIN
                WHERE NOT EXISTS (SELECT FROM durable.work w WHERE w.scope_key = p.scope_key AND w.work_id = p.work_id)) THEN
         problems := array_append(problems, 'work: rows are missing');
     END IF;
-    -- Such a job would be reported as succeeded.
+    -- Find jobs that have no final state, no dispatch row and no applied permit. They would wrongly be reported as succeeded.
     IF EXISTS (SELECT FROM durable.work w
                WHERE w.final_state IS NULL AND w.payload IS NOT NULL
                  AND NOT EXISTS (SELECT FROM durable.dispatch d WHERE d.scope_key = w.scope_key AND d.work_id = w.work_id)

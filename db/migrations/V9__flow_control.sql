@@ -1,7 +1,9 @@
--- Flow control: pauses, provider limits, circuit breakers and Retry-After holds. None of them updates waiting jobs.
+-- Flow control: pauses, provider limits, circuit breakers and holds. They delay claims without updating the waiting jobs.
 --
--- A claim calls allot_claims(), claims the allotted jobs and calls charge_claims(), all in one round trip. These are
--- functions because limits span scopes, and because state must be read in a statement after its lock is acquired.
+-- A worker calls allot_claims(), claims the allotted jobs and calls charge_claims(), all in one round trip. The logic is in
+-- functions for two reasons. It must count jobs in scopes that the worker's transaction cannot see. It must also read a
+-- provider's state with a new snapshot after locking the provider.
+--
 -- In this file, scope key 0 means all scopes, and a limit of 0 means unlimited.
 SELECT durable.lock_exclusively(durable.epoch_lock_key(), interval '60 seconds');
 SET LOCAL citus.enable_ddl_propagation = off;
@@ -82,12 +84,13 @@ CREATE FUNCTION durable.claim_lock_key() RETURNS bigint
 
 COMMENT ON FUNCTION durable.claim_lock_key() IS 'Advisory lock key: shared by claims, exclusive for pauses and limit overrides.';
 
--- A scope name cannot contain a space, so this is not the key of a scope.
+-- Returns the advisory lock key of a provider. The hashed text contains a space, so it differs from every scope name.
 CREATE FUNCTION durable.provider_lock_key(provider text) RETURNS bigint
     LANGUAGE sql IMMUTABLE PARALLEL SAFE
     RETURN durable.scope_key('provider ' || provider);
 
--- A contract without a declared provider is its own provider.
+-- Returns whether a pause applies to a contract. If the contract declares no provider, its own name serves as the provider
+-- name.
 CREATE FUNCTION durable.pause_matches(paused_provider text, paused_contract text, of_provider text, of_contract text) RETURNS boolean
     LANGUAGE sql IMMUTABLE
     RETURN (paused_provider IN ('', coalesce(of_provider, of_contract)) AND paused_contract IN ('', of_contract)) IS TRUE;
@@ -101,7 +104,8 @@ BEGIN ATOMIC
       AND durable.pause_matches(p.provider, p.contract_name, of_provider, of_contract);
 END;
 
--- Concurrency is the number of leases, so there is no counter that a crash could leak. OFFSET 0 fixes the join order.
+-- Returns the leased jobs of a provider. Concurrency limits count these rows, because a separate counter could be wrong after a
+-- crash. OFFSET 0 keeps the planner from reordering the join.
 CREATE FUNCTION durable.provider_leases(of_provider text) RETURNS TABLE (scope_key bigint, work_id uuid, written_by xid)
     LANGUAGE sql STABLE
 BEGIN ATOMIC
@@ -118,8 +122,11 @@ END;
 
 CREATE INDEX provider_contract_provider_idx ON durable.provider_contract (provider);
 
--- The effective limit and the state of a provider or of one of its scopes. The bucket holds 5% of the rate and gains a
--- token every period / (rate - burst + 1), so no interval of one period contains more than rate permits.
+-- Returns the effective limits and the current state of a provider, or of one scope within it.
+--
+-- The rate limit is a token bucket. Its capacity (burst) is 5% of the rate, rounded up. The time to refill one token (spacing)
+-- is period / (rate - burst + 1). This ensures that the claims within any one period never exceed the rate, even if the bucket
+-- starts full.
 CREATE FUNCTION durable.provider_bucket(of_provider text, of_scope bigint, moment timestamptz)
     RETURNS TABLE (concurrency integer, rate integer, period interval, burst integer, spacing float8, tokens_used float8,
                    held_until timestamptz, open_until timestamptz, next_cooldown interval)
@@ -146,8 +153,11 @@ BEGIN
 END
 $$;
 
--- Returns the number of jobs that may be claimed now, or null if it is unlimited. If it is 0, returns the reason and,
--- if known, the end of the wait. A claim passes lock = true and never waits for the lock.
+-- Returns how many jobs of a provider may be claimed now; null means unlimited. If the number is 0, the function also returns
+-- the reason and, if known, the end of the wait.
+--
+-- Claims pass lock = true. If a limit applies, the function then locks the provider and evaluates the limit again. If another
+-- transaction holds the lock, it returns 0 instead of waiting.
 CREATE FUNCTION durable.provider_allowance(of_provider text, of_scope bigint, lock boolean,
                                            OUT allowed integer, OUT reason text, OUT until timestamptz)
     LANGUAGE plpgsql STRICT
@@ -190,9 +200,11 @@ BEGIN
 END
 $$;
 
--- Distributes max_jobs among the given partitions, round-robin and within all limits. Returns a row per partition and
--- stores the quotas in the setting durable.quotas for the claim statement. Returns nothing if flow control applies to
--- none of the partitions. Sequential scans are enabled because they read no page of an empty table.
+-- Decides how many jobs a worker may claim from each partition (the partition's quota). It distributes max_jobs round-robin,
+-- within all limits. Returns a row per partition, and stores the quotas in the setting durable.quotas for the claim statement.
+-- Returns no rows if flow control applies to none of the partitions.
+--
+-- Sequential scans are enabled because the tables are often empty, and scanning an empty table reads no page.
 CREATE FUNCTION durable.allot_claims(contracts text[], scopes bigint[], max_jobs integer, max_per_partition integer)
     RETURNS TABLE (provider text, quota integer, reason text, all_scopes boolean, wait_seconds float8)
     LANGUAGE plpgsql SECURITY DEFINER
@@ -204,11 +216,12 @@ DECLARE
     providers text[];
     paused    boolean[]; -- true for all scopes, false for one scope, null if not paused
     quotas    integer[];
-    max_read constant integer := 50; -- about one page; more pauses are looked up by scope
+    max_read constant integer := 50; -- with this many pauses or more, read only those of the given scopes
     pauses    durable.pause[];
     members   jsonb;     -- contract name to provider; read once regardless of the number of partitions
 BEGIN
-    -- Never waits, because the worker's connection may also be needed to renew leases.
+    -- If an operator is changing a pause or a limit, claim nothing. Waiting for the lock would block a connection that the
+    -- worker may need to renew leases.
     IF NOT pg_try_advisory_xact_lock_shared(durable.claim_lock_key()) THEN
         PERFORM set_config('durable.quotas', array_fill(0, ARRAY [cardinality(contracts)])::text, true);
         RETURN QUERY SELECT NULL::text, 0, 'paused', true, 0.02::float8 FROM unnest(contracts);
@@ -233,6 +246,8 @@ BEGIN
     IF num_nonnulls(VARIADIC providers) + num_nonnulls(VARIADIC paused) = 0 THEN
         RETURN;
     END IF;
+    -- The CTEs whole and part compute the allowance of each provider and of each scope. by_scope generates a row for each job
+    -- that could be claimed. by_provider drops the rows above a scope's allowance, and allotted drops those above a provider's.
     FOR provider, quota, reason, all_scopes, wait_seconds IN
         WITH given AS (SELECT * FROM unnest(providers, scopes, paused) WITH ORDINALITY AS g (name, scope, pause, n)),
              whole AS MATERIALIZED (
@@ -266,8 +281,11 @@ BEGIN
 END
 $$;
 
--- Takes a token for each job that this transaction claimed. Tokens are checked before the permits are granted and taken
--- afterward, so a slow claim cannot exceed the rate. A probe reopens the circuit, so a lost probe needs no recovery.
+-- Consumes a rate limit token for each job that this transaction has claimed. Availability is checked before the claim and the
+-- tokens are consumed after it, so a slow claim cannot cause the rate to be exceeded.
+--
+-- If the circuit is half-open, the claimed job becomes the probe and the circuit opens again immediately. A successful probe
+-- closes it. If the probe's worker crashes, another probe follows after the cooldown.
 CREATE FUNCTION durable.charge_claims(contracts text[]) RETURNS void
     LANGUAGE plpgsql SECURITY DEFINER
     SET search_path = pg_catalog, pg_temp
@@ -306,7 +324,7 @@ BEGIN
 END
 $$;
 
--- Makes a contract without a declared provider its own provider, so that a hold or limit can be stored for it.
+-- Creates a provider with the same name as a contract, so that a hold or limit can be stored for a contract that declares none.
 CREATE FUNCTION durable.add_default_provider(of_contract text) RETURNS void
     LANGUAGE sql SECURITY DEFINER
     SET search_path = pg_catalog, pg_temp
@@ -319,8 +337,9 @@ $$
     ON CONFLICT DO NOTHING;
 $$;
 
--- Updates holds and circuits from the responses to current leases, before their outcomes are recorded. A response has
--- either a Retry-After delay or a failure flag. A healthy provider causes no lock and no write.
+-- Updates holds and circuit breakers from a batch of provider responses. The worker calls it before recording the outcomes,
+-- because responses of ended claims are ignored. Each response is a success, a failure or a Retry-After delay. Successes of a
+-- healthy provider need no lock and no write.
 CREATE FUNCTION durable.record_responses(scopes bigint[], ids uuid[], generations integer[], failed boolean[],
                                          retry_after_micros bigint[]) RETURNS void
     LANGUAGE plpgsql SECURITY DEFINER
@@ -371,7 +390,8 @@ BEGIN
             END IF;
         END LOOP;
 EXCEPTION
-    -- A stalled lock holder must not keep outcomes from being recorded. Later responses repeat the information.
+    -- If a provider stays locked, skip the update so that the worker can still record the outcomes. Later responses will update
+    -- the provider's state.
     WHEN lock_not_available THEN NULL;
 END
 $$;

@@ -86,8 +86,8 @@ $$
                 END IF;
             END LOOP;
 
-        -- 4. Find the roles to revoke from: current and former service roles. Other read-only roles, such as a monitoring
-        -- role, keep their privileges.
+        -- 4. Find the roles whose privileges are revoked: current and former service roles, and any other role that can do more
+        -- than read. The owner and unrelated read-only roles, such as a monitoring role, keep their privileges.
         SELECT string_agg(format('%I', named), ', ') INTO services FROM unnest(service_roles) AS named;
         SELECT string_agg(DISTINCT r.rolname::regrole::text, ', ')
         INTO former
@@ -108,7 +108,8 @@ $$
             OR r.oid IN (SELECT (aclexplode(a.attacl)).grantee FROM pg_attribute a WHERE a.attrelid = 'durable.service_role'::regclass));
         grantees := concat_ws(', ', services, former);
 
-        -- 5. Revoke and grant. Retry on 'tuple concurrently updated', which a concurrent privilege change causes.
+        -- 5. Revoke the old privileges and grant the new ones. If another session changes privileges at the same time,
+        -- PostgreSQL fails with 'tuple concurrently updated', so retry.
         PERFORM pg_advisory_xact_lock(hashtextextended('durable grants', 0));
         FOR attempt IN 1..20
             LOOP

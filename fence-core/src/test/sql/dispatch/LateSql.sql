@@ -13,7 +13,7 @@ with
       (
         durable.permit.state = cast('unresolved' as durable.permit_state)
         and :permit_state = 'no_effect'
-      ) as is_cleared
+      ) as resolves_permit
     from durable.permit
     where (
       durable.permit.scope_key = :scope_key
@@ -45,7 +45,7 @@ with
       durable.permit.scope_key = :scope_key
       and durable.permit.work_id = cast(:work_id as uuid)
       and durable.permit.lease_generation = own_permit.lease_generation
-      and own_permit.is_cleared
+      and own_permit.resolves_permit
       and durable.permit.state = cast('unresolved' as durable.permit_state)
     )
     returning durable.permit.work_id

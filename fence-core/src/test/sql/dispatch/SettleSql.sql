@@ -246,7 +246,7 @@ with
       locked.enqueued_at,
       locked.now,
       locked.disabled,
-      early_entry,
+      early.early_entry,
       case
         when (
           (
@@ -277,18 +277,12 @@ with
     from locked
       left outer join lateral (
         select
-          early_entry,
-          early_kind,
-          early_source,
-          early_code,
-          early_result
-        from durable.early_outcome(locked.scope_key, locked.work_id, locked.reference) as found (
-          early_entry,
-          early_kind,
-          early_source,
-          early_code,
-          early_result
-        )
+          early_outcome.entry as early_entry,
+          early_outcome.kind as early_kind,
+          early_outcome.source as early_source,
+          early_outcome.code as early_code,
+          early_outcome.result as early_result
+        from durable.early_outcome(locked.scope_key, locked.work_id, locked.reference)
         where (
           locked.has_outcome
           or locked.exit in ('pending')
@@ -1121,7 +1115,7 @@ with
       locked.enqueued_at,
       locked.now,
       locked.disabled,
-      early_entry,
+      early.early_entry,
       case
         when (
           (
@@ -1152,18 +1146,12 @@ with
     from locked
       left outer join lateral (
         select
-          early_entry,
-          early_kind,
-          early_source,
-          early_code,
-          early_result
-        from durable.early_outcome(locked.scope_key, locked.work_id, locked.reference) as found (
-          early_entry,
-          early_kind,
-          early_source,
-          early_code,
-          early_result
-        )
+          early_outcome.entry as early_entry,
+          early_outcome.kind as early_kind,
+          early_outcome.source as early_source,
+          early_outcome.code as early_code,
+          early_outcome.result as early_result
+        from durable.early_outcome(locked.scope_key, locked.work_id, locked.reference)
         where (
           locked.has_outcome
           or locked.exit in ('pending')
@@ -1996,7 +1984,7 @@ with
       locked.enqueued_at,
       locked.now,
       locked.disabled,
-      early_entry,
+      early.early_entry,
       case
         when (
           (
@@ -2027,18 +2015,12 @@ with
     from locked
       left outer join lateral (
         select
-          early_entry,
-          early_kind,
-          early_source,
-          early_code,
-          early_result
-        from durable.early_outcome(locked.scope_key, locked.work_id, locked.reference) as found (
-          early_entry,
-          early_kind,
-          early_source,
-          early_code,
-          early_result
-        )
+          early_outcome.entry as early_entry,
+          early_outcome.kind as early_kind,
+          early_outcome.source as early_source,
+          early_outcome.code as early_code,
+          early_outcome.result as early_result
+        from durable.early_outcome(locked.scope_key, locked.work_id, locked.reference)
         where (
           locked.has_outcome
           or locked.exit in ('pending')

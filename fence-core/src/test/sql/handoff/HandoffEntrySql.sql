@@ -2,7 +2,7 @@
 SAVEPOINT durable_op;
 
 -- HandoffEntrySql.CALLER_ENTRY[1]: HandoffEntrySql.CHECK_SESSION_AND_LOCK_EPOCH
--- HandoffEntrySql.CALLER_ENTRY[2]: HandoffEntrySql.LOCK_SCOPE_OF_OUR_STORE
+-- HandoffEntrySql.CALLER_ENTRY[2]: HandoffEntrySql.LOCK_SCOPE_IF_STORE_MATCHES
 -- HandoffEntrySql.CALLER_ENTRY[3]: HandoffEntrySql.LOCK_ROWS
 -- HandoffEntrySql.CALLER_ENTRY[4]
 SAVEPOINT durable_cb;
@@ -58,8 +58,8 @@ select
     when s.disabled_at is not null then 'SCOPE_DISABLED'
     when w.work_id is null then 'WORK_NOT_FOUND'
     when w.final_state is not null then 'WORK_FAILED_OR_CANCELED'
-    when d.is_ours is null then 'DISPATCH_ABSENT'
-    when d.is_ours = false then 'CLAIM_LOST'
+    when d.matches_claim is null then 'DISPATCH_ABSENT'
+    when d.matches_claim = false then 'CLAIM_LOST'
     when p.state is null then 'PERMIT_ABSENT'
     when p.state <> cast('admitted' as durable.permit_state) then 'PERMIT_SETTLED'
     when d.was_accepted then 'EFFECT_CONFIRMED'
@@ -102,7 +102,7 @@ from (
         and durable.dispatch.lease_generation = :lease_generation
         and durable.dispatch.lease_owner is not distinct from cast(:lease_owner as uuid)
         and cast(durable.dispatch.epoch_no as varchar) = pg_catalog.current_setting('durable.handoff')
-      ) as is_ours,
+      ) as matches_claim,
       (
         durable.dispatch.confirmed
         or (
@@ -136,7 +136,7 @@ from (
     where (
       durable.permit.scope_key = :scope_key
       and durable.permit.work_id = case
-        when d.is_ours then cast(:work_id as uuid)
+        when d.matches_claim then cast(:work_id as uuid)
       end
       and durable.permit.lease_generation = :lease_generation
     )
@@ -156,8 +156,8 @@ select
     when s.disabled_at is not null then 'SCOPE_DISABLED'
     when w.work_id is null then 'WORK_NOT_FOUND'
     when w.final_state is not null then 'WORK_FAILED_OR_CANCELED'
-    when d.is_ours is null then 'DISPATCH_ABSENT'
-    when d.is_ours = false then 'CLAIM_LOST'
+    when d.matches_claim is null then 'DISPATCH_ABSENT'
+    when d.matches_claim = false then 'CLAIM_LOST'
     when p.state is null then 'PERMIT_ABSENT'
     when p.state <> cast('admitted' as durable.permit_state) then 'PERMIT_SETTLED'
     when d.was_accepted then 'EFFECT_CONFIRMED'
@@ -201,7 +201,7 @@ from (
         and durable.dispatch.lease_generation = :lease_generation
         and durable.dispatch.lease_owner is not distinct from cast(:lease_owner as uuid)
         and cast(durable.dispatch.epoch_no as varchar) = pg_catalog.current_setting('durable.handoff')
-      ) as is_ours,
+      ) as matches_claim,
       (
         durable.dispatch.confirmed
         or (
@@ -235,7 +235,7 @@ from (
     where (
       durable.permit.scope_key = :scope_key
       and durable.permit.work_id = case
-        when d.is_ours then cast(:work_id as uuid)
+        when d.matches_claim then cast(:work_id as uuid)
       end
       and durable.permit.lease_generation = :lease_generation
     )
@@ -243,7 +243,7 @@ from (
   ) as p
     on true;
 
--- HandoffEntrySql.LOCK_SCOPE_OF_OUR_STORE
+-- HandoffEntrySql.LOCK_SCOPE_IF_STORE_MATCHES
 select
   pg_catalog.pg_advisory_xact_lock_shared(:scope_key),
   pg_catalog.set_config(
@@ -308,7 +308,7 @@ select
   );
 
 -- HandoffEntrySql.NEW_TRANSACTION_ENTRY[2]: HandoffEntrySql.READ_SESSION_AND_LOCK_EPOCH
--- HandoffEntrySql.NEW_TRANSACTION_ENTRY[3]: HandoffEntrySql.LOCK_SCOPE_OF_OUR_STORE
+-- HandoffEntrySql.NEW_TRANSACTION_ENTRY[3]: HandoffEntrySql.LOCK_SCOPE_IF_STORE_MATCHES
 -- HandoffEntrySql.NEW_TRANSACTION_ENTRY[4]: HandoffEntrySql.LOCK_ROWS_AND_RECORD
 
 -- HandoffEntrySql.READ_SESSION_AND_LOCK_EPOCH

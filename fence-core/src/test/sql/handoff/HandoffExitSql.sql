@@ -1,17 +1,11 @@
--- HandoffExitSql.BACK_TO_CALLBACK
-ROLLBACK TO SAVEPOINT durable_cb;
-
--- HandoffExitSql.BACK_TO_CHECK
-ROLLBACK TO SAVEPOINT durable_check;
-
--- HandoffExitSql.BACK_TO_OPERATION
-ROLLBACK TO SAVEPOINT durable_op;
-
 -- HandoffExitSql.CHECK
 select
   (1 / case
     when (
-      durable.has_time_left(:scope_key, cast(:work_id as uuid))
+      durable.has_time_left(
+        job_scope := :scope_key,
+        job := cast(:work_id as uuid)
+      )
       and coalesce(
         pg_catalog.current_setting('durable.scopes', true),
         ''
@@ -46,12 +40,15 @@ select
     else pg_catalog.set_config('synchronous_commit', 'on', true)
   end;
 
--- HandoffExitSql.CHECK_AND_COMMIT[0]: HandoffExitSql.SET_CHECK
+-- HandoffExitSql.CHECK_AND_COMMIT[0]: HandoffExitSql.SET_CHECK_SAVEPOINT
 -- HandoffExitSql.CHECK_AND_COMMIT[1]
 select
   (1 / case
     when (
-      durable.has_time_left(:scope_key, cast(:work_id as uuid))
+      durable.has_time_left(
+        job_scope := :scope_key,
+        job := cast(:work_id as uuid)
+      )
       and coalesce(
         pg_catalog.current_setting('durable.scopes', true),
         ''
@@ -89,19 +86,19 @@ select
 -- HandoffExitSql.CHECK_AND_COMMIT[2]
 COMMIT;
 
--- HandoffExitSql.CHECK_AND_KEEP[0]: HandoffExitSql.SET_CHECK
+-- HandoffExitSql.CHECK_AND_KEEP[0]: HandoffExitSql.SET_CHECK_SAVEPOINT
 -- HandoffExitSql.CHECK_AND_KEEP[1]: HandoffExitSql.CHECK
 -- HandoffExitSql.CHECK_AND_KEEP[2]: HandoffExitSql.RELEASE_CALLBACK
 -- HandoffExitSql.CHECK_AND_KEEP[3]: HandoffExitSql.RELEASE_OPERATION
 
--- HandoffExitSql.CHECK_AND_UNDO[0]: HandoffExitSql.SET_CHECK
+-- HandoffExitSql.CHECK_AND_UNDO[0]: HandoffExitSql.SET_CHECK_SAVEPOINT
 -- HandoffExitSql.CHECK_AND_UNDO[1]: HandoffExitSql.CHECK
--- HandoffExitSql.CHECK_AND_UNDO[2]: HandoffExitSql.BACK_TO_CALLBACK
+-- HandoffExitSql.CHECK_AND_UNDO[2]: HandoffExitSql.ROLLBACK_TO_CALLBACK
 -- HandoffExitSql.CHECK_AND_UNDO[3]: HandoffExitSql.RESTORE
 -- HandoffExitSql.CHECK_AND_UNDO[4]: HandoffExitSql.RELEASE_CALLBACK
 -- HandoffExitSql.CHECK_AND_UNDO[5]: HandoffExitSql.RELEASE_OPERATION
 
--- HandoffExitSql.CHECK_ONLY[0]: HandoffExitSql.SET_CHECK
+-- HandoffExitSql.CHECK_ONLY[0]: HandoffExitSql.SET_CHECK_SAVEPOINT
 -- HandoffExitSql.CHECK_ONLY[1]: HandoffExitSql.CHECK
 
 -- HandoffExitSql.READ_ACCESS_MODE
@@ -173,7 +170,7 @@ select
     )
   ) > 0) as permit;
 
--- HandoffExitSql.REFUSE[0]: HandoffExitSql.BACK_TO_CALLBACK
+-- HandoffExitSql.REFUSE[0]: HandoffExitSql.ROLLBACK_TO_CALLBACK
 -- HandoffExitSql.REFUSE[1]: PlannerSql.OVERRIDE
 -- HandoffExitSql.REFUSE[2]: HandoffExitSql.READ_TIME_REFUSAL
 -- HandoffExitSql.REFUSE[3]: PlannerSql.RESTORE
@@ -208,18 +205,23 @@ select
   pg_catalog.set_config('durable.scopes', :prior_scopes, true),
   pg_catalog.set_config('durable.handoff', :prior_marker, true);
 
--- HandoffExitSql.ROLLBACK_AND_CHECK_SCHEMA[0]: HandoffExitSql.BACK_TO_OPERATION
+-- HandoffExitSql.ROLLBACK_AND_CHECK_SCHEMA[0]: HandoffExitSql.ROLLBACK_TO_OPERATION
 -- HandoffExitSql.ROLLBACK_AND_CHECK_SCHEMA[1]: HandoffExitSql.RELEASE_OPERATION
 -- HandoffExitSql.ROLLBACK_AND_CHECK_SCHEMA[2]: HandoffExitSql.READ_SCHEMA_MISSING
 
--- HandoffExitSql.ROLLBACK_AND_READ_ACCESS_MODE[0]: HandoffExitSql.BACK_TO_OPERATION
+-- HandoffExitSql.ROLLBACK_AND_READ_ACCESS_MODE[0]: HandoffExitSql.ROLLBACK_TO_OPERATION
 -- HandoffExitSql.ROLLBACK_AND_READ_ACCESS_MODE[1]: HandoffExitSql.READ_ACCESS_MODE
 -- HandoffExitSql.ROLLBACK_AND_READ_ACCESS_MODE[2]: HandoffExitSql.RELEASE_OPERATION
 
--- HandoffExitSql.ROLLBACK_CALL[0]: HandoffExitSql.BACK_TO_OPERATION
+-- HandoffExitSql.ROLLBACK_CALL[0]: HandoffExitSql.ROLLBACK_TO_OPERATION
 -- HandoffExitSql.ROLLBACK_CALL[1]: HandoffExitSql.RELEASE_OPERATION
 
--- HandoffExitSql.ROLLBACK_CALL_AFTER_CALLBACK[0]: HandoffExitSql.BACK_TO_OPERATION
+-- HandoffExitSql.ROLLBACK_CALLBACK[0]: HandoffExitSql.ROLLBACK_TO_CALLBACK
+-- HandoffExitSql.ROLLBACK_CALLBACK[1]: HandoffExitSql.RESTORE
+-- HandoffExitSql.ROLLBACK_CALLBACK[2]: HandoffExitSql.RELEASE_CALLBACK
+-- HandoffExitSql.ROLLBACK_CALLBACK[3]: HandoffExitSql.RELEASE_OPERATION
+
+-- HandoffExitSql.ROLLBACK_CALL_AFTER_CALLBACK[0]: HandoffExitSql.ROLLBACK_TO_OPERATION
 -- HandoffExitSql.ROLLBACK_CALL_AFTER_CALLBACK[1]
 select (1 / case
   when (
@@ -240,13 +242,17 @@ end);
 
 -- HandoffExitSql.ROLLBACK_CALL_AFTER_CALLBACK[2]: HandoffExitSql.RELEASE_OPERATION
 
--- HandoffExitSql.ROLLBACK_CHECK_AND_READ_SESSION[0]: HandoffExitSql.BACK_TO_CHECK
+-- HandoffExitSql.ROLLBACK_CHECK_AND_READ_SESSION[0]: HandoffExitSql.ROLLBACK_TO_CHECK
 -- HandoffExitSql.ROLLBACK_CHECK_AND_READ_SESSION[1]: HandoffExitSql.READ_SESSION
 
--- HandoffExitSql.SET_CHECK
-SAVEPOINT durable_check;
+-- HandoffExitSql.ROLLBACK_TO_CALLBACK
+ROLLBACK TO SAVEPOINT durable_cb;
 
--- HandoffExitSql.UNDO[0]: HandoffExitSql.BACK_TO_CALLBACK
--- HandoffExitSql.UNDO[1]: HandoffExitSql.RESTORE
--- HandoffExitSql.UNDO[2]: HandoffExitSql.RELEASE_CALLBACK
--- HandoffExitSql.UNDO[3]: HandoffExitSql.RELEASE_OPERATION
+-- HandoffExitSql.ROLLBACK_TO_CHECK
+ROLLBACK TO SAVEPOINT durable_check;
+
+-- HandoffExitSql.ROLLBACK_TO_OPERATION
+ROLLBACK TO SAVEPOINT durable_op;
+
+-- HandoffExitSql.SET_CHECK_SAVEPOINT
+SAVEPOINT durable_check;

@@ -68,8 +68,8 @@ enum Fault {
       return List.of(
           new Mutation(
               "dispatch/TransitionRulesSql",
-              "ambiguous.and(reconciled.or(manual))",
-              "manual.and(reconciled)"));
+              "ambiguous.and(needsReconciliation.or(needsOperator))",
+              "needsOperator.and(needsReconciliation)"));
     }
   },
 
@@ -148,7 +148,7 @@ enum Fault {
               "store/StoreCheck", "!expected.epoch().equals(store.getActiveEpoch())", "false"),
           new Mutation("store/StoreSql", ".and(STORE.ACTIVE_EPOCH.eq(EPOCH))", ""),
           new Mutation("dispatch/PollSql", ".and(row.EPOCH_NO.eq(StoreSql.epochNo()))", ""),
-          new Mutation("dispatch/ClaimSql", ".and(r.EPOCH_NO.eq(StoreSql.epochNo()))", ""));
+          new Mutation("dispatch/ClaimSql", ".and(candidate.EPOCH_NO.eq(StoreSql.epochNo()))", ""));
     }
   },
 

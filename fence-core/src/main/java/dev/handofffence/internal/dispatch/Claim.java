@@ -3,10 +3,14 @@ package dev.handofffence.internal.dispatch;
 import java.util.UUID;
 
 /**
- * The identity of one lease, which every write by its owner must match.
+ * Identifies one claim of a job. Renewing the lease, handing off and recording the outcome all
+ * check that the job still has this lease generation and owner.
  *
+ * @param scopeKey the 64-bit hash of the scope's name, by which tables refer to the scope
  * @param leaseGeneration the fencing token, incremented by every claim of the job
- * @param attempt the attempt number; reused after an attempt that does not count
+ * @param attempt the attempt number. The next claim reuses it if this attempt does not count toward
+ *     the maximum, for example after a snooze.
+ * @param leaseOwner the ID of the worker
  */
 public record Claim(
     String scope, long scopeKey, UUID workId, int leaseGeneration, int attempt, UUID leaseOwner)

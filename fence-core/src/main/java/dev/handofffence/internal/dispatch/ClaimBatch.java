@@ -4,9 +4,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The jobs claimed in one batch.
+ * The jobs that a worker claimed in one round trip.
  *
- * @param allotments one per requested partition, in order; empty if no flow control applies
+ * @param allotments the flow control decision for each requested partition, in request order; empty
+ *     if no flow control applies
  */
 public record ClaimBatch(List<ClaimedWork> jobs, List<Allotment> allotments) {
 

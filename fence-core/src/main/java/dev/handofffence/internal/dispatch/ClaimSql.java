@@ -49,11 +49,11 @@ import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
 
 /**
- * Claims jobs and inserts their permits in one statement.
+ * The statements with which a worker claims due jobs. {@link Leases#claim} sends them in one round
+ * trip.
  *
- * <p>The statement skips locked rows, so no lock wait can make its deadline checks stale. It
- * updates by {@code ctid}: a concurrently changed row stays ready for the next claim. Jobs that
- * missed a deadline are left to {@link LostLeases}.
+ * <p>A claim skips locked rows instead of waiting for them. It also skips jobs whose deadline or
+ * idempotency window has passed; {@link LostLeases} fails or suspends those.
  */
 final class ClaimSql {
 
@@ -63,39 +63,52 @@ final class ClaimSql {
       ArrayColumn.of("part", "scope_key", SQLDataType.BIGINT, c -> c.partition().scopeKey());
   private static final ArrayColumn<PartitionCursor, Short> RANK =
       ArrayColumn.of("part", "rank", SQLDataType.SMALLINT, c -> c.partition().rank());
-  private static final ArrayColumn<PartitionCursor, Double> START =
+  private static final ArrayColumn<PartitionCursor, Double> CURSOR_SECONDS =
       ArrayColumn.of("part", "start", SQLDataType.DOUBLE, PartitionCursor::seconds);
 
+  /** The partitions to claim from, each with the due time at which its scan starts. */
   static final ArrayTable<PartitionCursor> PARTITIONS =
-      new ArrayTable<>(List.of(CONTRACT_KEY, SCOPE_KEY, RANK, START));
+      new ArrayTable<>(List.of(CONTRACT_KEY, SCOPE_KEY, RANK, CURSOR_SECONDS));
 
-  /** The contract name of each partition, so that flow control need not read it. */
+  /** The contract name of each partition. Passing the names saves flow control a lookup. */
   static final Param<String[]> CONTRACT_NAMES = param("contract_names", SQLDataType.CLOB.array());
 
+  /** The ID of the worker. */
   static final Param<UUID> OWNER = param("owner", SQLDataType.UUID);
+
+  /** The maximum number of jobs to claim in total. */
   static final Param<Integer> LIMIT = param("limit", SQLDataType.INTEGER);
+
+  /** The maximum number of jobs to claim from one partition. */
   static final Param<Integer> PARTITION_LIMIT = param("partition_limit", SQLDataType.INTEGER);
+
   static final Param<Long[]> UNCACHED_SCOPES = param("uncached_scopes", SQLDataType.BIGINT.array());
 
   static final Field<Double> DUE_SECONDS = named("due_seconds", SQLDataType.DOUBLE);
   static final Field<Double> WAIT_SECONDS = named("wait_seconds", SQLDataType.DOUBLE);
   static final Field<Double> LEASE_SECONDS = named("lease_seconds", SQLDataType.DOUBLE);
 
-  /** The quota of each partition as an array literal, or null without flow control. */
+  /**
+   * The number of jobs that flow control allows for each partition, as an array literal. {@link
+   * #ALLOT} stores it in a transaction-local setting. Null if no flow control applies.
+   */
   private static final Field<String> QUOTAS =
       nullif(SessionSettings.ownSetting("durable.quotas"), inline(""));
 
   private static final Field<Instant> NOW = SessionSettings.clock();
   private static final CommonTableExpression<?> LEASED = lease();
 
-  /** Reads the ids of scopes that are not cached yet. */
+  /** Reads the names of the scopes that the worker has not cached yet. */
   static final Statement SCOPE_IDS =
       Statement.ofRows(
           select(SCOPE.SCOPE_KEY, SCOPE.SCOPE_ID)
               .from(SCOPE)
               .where(SCOPE.SCOPE_KEY.eq(any(UNCACHED_SCOPES))));
 
-  /** Applies pauses and provider limits. Must precede {@link #CLAIM}. */
+  /**
+   * Evaluates pauses and provider limits, and returns each partition's quota. Must precede {@link
+   * #CLAIM}.
+   */
   static final Statement ALLOT =
       Statement.ofRows(
           select(ALLOT_CLAIMS.fields())
@@ -103,9 +116,13 @@ final class ClaimSql {
                   ALLOT_CLAIMS.call(
                       CONTRACT_NAMES, SCOPE_KEY.parameter(), LIMIT, PARTITION_LIMIT)));
 
+  /** Leases due jobs, inserts their permits, and returns the jobs with their payloads. */
   static final Statement CLAIM = claim();
 
-  /** Consumes rate limit tokens and marks probes. Must follow {@link #CLAIM}. */
+  /**
+   * Counts the claimed jobs against their providers' rate limits, and marks the jobs that are
+   * circuit breaker probes. Must follow {@link #CLAIM}.
+   */
   static final Statement CHARGE =
       Statement.of(
           select(StoreSql.call(new ChargeClaims(), CONTRACT_NAMES)).where(QUOTAS.isNotNull()));
@@ -151,17 +168,19 @@ final class ClaimSql {
                 leased(DISPATCH.RANK),
                 Times.seconds(leased(DISPATCH.DUE_AT)).as(DUE_SECONDS),
                 Times.secondsBetween(leased(DISPATCH.LEASED_AT), leased(DISPATCH.LEASE_EXPIRES_AT))
-                    .as(LEASE_SECONDS),
-                column(work, WORK.PAYLOAD),
-                column(work, WORK.FINGERPRINT),
-                column(work, WORK.IDEMPOTENCY_KEY),
-                column(work, WORK.PROVIDER_KEY),
-                column(work, WORK.HEADERS),
+                    .as(LEASE_SECONDS))
+            .select(work.fields())
+            .select(
                 Times.secondsBetween(leased(DISPATCH.DUE_AT), leased(DISPATCH.LEASED_AT))
                     .as(WAIT_SECONDS))
             .from(LEASED, lateral(work)));
   }
 
+  /**
+   * Leases the locked rows. The update finds them by {@code ctid}, PostgreSQL's physical row
+   * address, which saves an index lookup. It misses a row that another transaction changed after
+   * this statement began. That job stays ready for the next claim.
+   */
   private static CommonTableExpression<?> lease() {
     return name("leased")
         .as(
@@ -181,7 +200,7 @@ final class ClaimSql {
                 .from(CONTRACT)
                 .where(inArray(ctid(DISPATCH), lockDueRows()))
                 .and(CONTRACT.CONTRACT_KEY.eq(DISPATCH.CONTRACT_KEY))
-                // Checked again, because the server may stall between locking and updating.
+                // Check the time again, in case the server stalled after it locked the row.
                 .and(mayStart(DISPATCH))
                 .returning(
                     DISPATCH.SCOPE_KEY,
@@ -199,21 +218,21 @@ final class ClaimSql {
 
   /** Locks the first due rows of each partition and returns their ctids. */
   private static Select<Record1<Object>> lockDueRows() {
-    Dispatch r = DISPATCH.as("r");
-    Field<Object> rowId = ctid(r).as("row_id");
+    Dispatch candidate = DISPATCH.as("r");
+    Field<Object> rowId = ctid(candidate).as("row_id");
     Table<?> due =
         select(rowId)
-            .from(r)
-            .where(r.STATE.eq(inline(DispatchState.ready)))
-            .and(r.EPOCH_NO.eq(StoreSql.epochNo()))
-            .and(r.CONTRACT_KEY.eq(CONTRACT_KEY.field()))
-            .and(r.SCOPE_KEY.eq(SCOPE_KEY.field()))
-            .and(r.RANK.eq(RANK.field()))
-            .and(r.DUE_AT.ge(Times.since1970(START.field())))
-            .and(r.DUE_AT.le(SessionSettings.function("now", SQLDataType.INSTANT)))
-            .and(mayStart(r))
+            .from(candidate)
+            .where(candidate.STATE.eq(inline(DispatchState.ready)))
+            .and(candidate.EPOCH_NO.eq(StoreSql.epochNo()))
+            .and(candidate.CONTRACT_KEY.eq(CONTRACT_KEY.field()))
+            .and(candidate.SCOPE_KEY.eq(SCOPE_KEY.field()))
+            .and(candidate.RANK.eq(RANK.field()))
+            .and(candidate.DUE_AT.ge(Times.since1970(CURSOR_SECONDS.field())))
+            .and(candidate.DUE_AT.le(SessionSettings.function("now", SQLDataType.INSTANT)))
+            .and(mayStart(candidate))
             .and(ServerSql.ALLOWS_CLAIMS)
-            .orderBy(r.DUE_AT)
+            .orderBy(candidate.DUE_AT)
             .limit(quota())
             .forUpdate()
             .skipLocked()
@@ -221,6 +240,7 @@ final class ClaimSql {
     return select(column(due, rowId)).from(PARTITIONS.table(), lateral(due)).limit(LIMIT);
   }
 
+  /** Matches unless the job's deadline or idempotency window has passed. Both are optional. */
   private static Condition mayStart(Dispatch row) {
     return isNotTrue(least(row.DEADLINE_AT, row.REPEAT_UNTIL).le(NOW));
   }

@@ -3,89 +3,31 @@ package dev.handofffence.internal.dispatch;
 import java.util.Map;
 import java.util.UUID;
 
-/** A job that this worker may run, because its permit is committed. */
-public final class ClaimedWork {
+/**
+ * A job that this worker has claimed. Its permit is committed, so the worker may run it.
+ *
+ * @param dueAt the due time in microseconds since 1970, by the database clock
+ * @param waitedNanos the time between the due time and the claim
+ * @param leaseNanos the duration of the lease, which ends no later than the job's deadline. To get
+ *     a safe local expiry time, add it to a time taken before the claim statement was sent.
+ * @param key the application's key for the job
+ */
+@SuppressWarnings("ArrayRecordComponent") // The arrays are never modified.
+public record ClaimedWork(
+    Claim claim,
+    UUID providerKey,
+    Partition partition,
+    long dueAt,
+    long waitedNanos,
+    long leaseNanos,
+    byte[] payload,
+    byte[] fingerprint,
+    String key,
+    Map<String, String> headers) {
 
-  private final Claim claim;
-  private final Partition partition;
-  private final long dueAt;
-  private final long waitedNanos;
-  private final long leaseNanos;
-  private final byte[] payload;
-  private final byte[] fingerprint;
-  private final String key;
-  private final UUID providerKey;
-  private final Map<String, String> headers;
-
-  ClaimedWork(
-      Claim claim,
-      UUID providerKey,
-      Partition partition,
-      long dueAt,
-      long waitedNanos,
-      long leaseNanos,
-      byte[] payload,
-      byte[] fingerprint,
-      String key,
-      Map<String, String> headers) {
-    this.claim = claim;
-    this.partition = partition;
-    this.dueAt = dueAt;
-    this.waitedNanos = waitedNanos;
-    this.leaseNanos = leaseNanos;
-    this.payload = payload;
-    this.fingerprint = fingerprint;
-    this.key = key;
-    this.providerKey = providerKey;
-    this.headers = headers;
-  }
-
-  public Claim claim() {
-    return claim;
-  }
-
-  /** Returns the partition instance that was passed to {@link Leases#claim}. */
-  public Partition partition() {
-    return partition;
-  }
-
-  /** Returns the due time in microseconds since 1970, by the database clock. */
-  public long dueAt() {
-    return dueAt;
-  }
-
-  /** Returns the time between the due time and the claim. */
-  public long waitedNanos() {
-    return waitedNanos;
-  }
-
-  /**
-   * Returns the lease duration, capped by the deadline. Measure it from before the claim was sent.
-   */
-  public long leaseNanos() {
-    return leaseNanos;
-  }
-
-  /** Returns the payload; not a copy. */
-  public byte[] payload() {
-    return payload;
-  }
-
-  /** Returns the idempotency key. */
-  public String key() {
-    return key;
-  }
-
-  public UUID providerKey() {
-    return providerKey;
-  }
-
-  public Map<String, String> headers() {
-    return headers;
-  }
-
-  /** Returns the request fingerprint; not a copy. */
-  public byte[] fingerprint() {
-    return fingerprint;
+  /** Omits application data. */
+  @Override
+  public String toString() {
+    return "ClaimedWork[" + claim + "]";
   }
 }

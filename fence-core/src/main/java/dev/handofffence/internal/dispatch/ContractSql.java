@@ -2,15 +2,17 @@ package dev.handofffence.internal.dispatch;
 
 import static dev.handofffence.generated.Tables.CONTRACT;
 import static org.jooq.impl.DSL.any;
+import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
 
 import dev.handofffence.internal.sql.Statement;
+import org.jooq.Field;
 import org.jooq.Param;
 import org.jooq.impl.SQLDataType;
 
 /** Reads contracts by their keys. */
-final class ContractSql {
+public final class ContractSql {
 
   static final Param<Long[]> KEYS = param("contract_keys", SQLDataType.BIGINT.array());
 
@@ -28,4 +30,9 @@ final class ContractSql {
               .where(CONTRACT.CONTRACT_KEY.eq(any(KEYS))));
 
   private ContractSql() {}
+
+  /** Returns a scalar subquery that evaluates an expression on the contract with the given key. */
+  public static <T> Field<T> lookup(Field<T> expression, Field<Long> contractKey) {
+    return field(select(expression).from(CONTRACT).where(CONTRACT.CONTRACT_KEY.eq(contractKey)));
+  }
 }

@@ -6,7 +6,6 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
-import dev.handofffence.internal.sql.Script;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Collection;
@@ -17,8 +16,6 @@ import org.jspecify.annotations.Nullable;
 
 /** A thread-safe cache of the immutable rows of {@code durable.contract}. */
 public final class ContractTable {
-
-  private static final Script READ = Script.of(ContractSql.READ);
 
   private final Map<Long, ContractRow> rows = new ConcurrentHashMap<>();
 
@@ -33,7 +30,7 @@ public final class ContractTable {
         keys.stream().mapToLong(Long::longValue).filter(key -> !rows.containsKey(key)).toArray();
     if (unknown.length > 0) {
       Binds binds = new Binds().set(ContractSql.KEYS, unknown);
-      for (Row row : new RoundTrip().add(READ, binds).send(connection, null).of(ContractSql.READ)) {
+      for (Row row : RoundTrip.query(connection, ContractSql.READ, binds)) {
         ContractRow contract = contract(row);
         rows.put(contract.key(), contract);
       }

@@ -1,6 +1,9 @@
 package dev.handofffence.internal.dispatch;
 
-/** An operator's or reconciler's decision about a job that is not running (protocol section 7). */
+/**
+ * A decision about a job that is not running, made by an operator, a reconciler or the application
+ * (protocol section 7). {@link TransitionSql} derives the job's next state from it.
+ */
 public enum Decision {
   /** The job must not be attempted again. */
   CANCELED,

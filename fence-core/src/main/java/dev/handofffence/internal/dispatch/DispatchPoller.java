@@ -23,12 +23,14 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Polls all scopes for due jobs, using the dispatcher role, which cannot read payloads or scope
- * ids. Not thread-safe.
+ * Finds the partitions that have due jobs, so that the worker knows where to claim. It uses the
+ * dispatcher role, which sees all scopes but cannot read payloads or scope names. Not thread-safe.
  */
 public final class DispatchPoller {
 
   private static final int MAX_PARTITIONS = 1_000;
+
+  /** A position after all partitions. The scan runs in descending order, so it starts here. */
   private static final Partition END =
       new Partition(Long.MAX_VALUE, Long.MAX_VALUE, Short.MAX_VALUE);
 
@@ -40,10 +42,12 @@ public final class DispatchPoller {
   private final ContractTable contracts;
   private final Predicate<ContractRow> isSupported;
 
+  /** The keys of the contracts that this worker can run. */
   private final Set<Long> supported = new HashSet<>();
+
   private final Set<Long> unsupported = new HashSet<>();
 
-  /** The partition after which the next backward scan resumes. */
+  /** The position from which the next poll continues the scan. */
   private Partition cursor = END;
 
   private volatile boolean hasSchedules;
@@ -73,7 +77,7 @@ public final class DispatchPoller {
       partitions = scan(dispatcher);
     }
     boolean isComplete = partitions.size() < MAX_PARTITIONS;
-    cursor = isComplete ? END : last(partitions);
+    cursor = isComplete ? END : resumePosition(partitions);
     return toResult(partitions, isComplete);
   }
 
@@ -93,8 +97,9 @@ public final class DispatchPoller {
   }
 
   /**
-   * Returns true if a new contract is supported. The scan skipped its partitions and must be
-   * repeated.
+   * Loads the contracts that a scan has returned for the first time. Returns true if this worker
+   * can run one of them. The scan must then be repeated, because it skips the partitions of unknown
+   * contracts.
    */
   private boolean loadNewContracts(Connection dispatcher, Rows partitions) throws SQLException {
     Set<Long> unknown = new HashSet<>();
@@ -117,7 +122,11 @@ public final class DispatchPoller {
     return anySupported;
   }
 
-  private static Partition last(Rows partitions) {
+  /**
+   * Returns the position from which to continue an incomplete scan. If the scan ended in an
+   * unsupported contract, the position skips the rest of that contract.
+   */
+  private static Partition resumePosition(Rows partitions) {
     Row last = partitions.get(partitions.size() - 1);
     return last.get(PollSql.SUPPORTED)
         ? partition(last)

@@ -3,6 +3,8 @@ package dev.handofffence.internal.dispatch;
 import static dev.handofffence.generated.Tables.CONFLICT;
 import static dev.handofffence.generated.Tables.CONTRACT;
 import static dev.handofffence.generated.Tables.DISPATCH;
+import static dev.handofffence.generated.Tables.EARLY_OUTCOME;
+import static dev.handofffence.internal.sql.Columns.column;
 import static dev.handofffence.internal.sql.Columns.named;
 import static org.jooq.impl.DSL.coalesce;
 import static org.jooq.impl.DSL.field;
@@ -11,48 +13,54 @@ import static org.jooq.impl.DSL.insertInto;
 import static org.jooq.impl.DSL.lateral;
 import static org.jooq.impl.DSL.name;
 import static org.jooq.impl.DSL.select;
-import static org.jooq.impl.DSL.table;
 import static org.jooq.impl.DSL.trueCondition;
 import static org.jooq.impl.DSL.when;
 
 import dev.handofffence.generated.enums.ProviderSafety;
+import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jooq.CommonTableExpression;
 import org.jooq.Condition;
 import org.jooq.Field;
 import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
 
-/** Combines an attempt's exit with an outcome that arrived while the attempt was running. */
+/**
+ * Handles an early outcome: one that was stored while the job's attempt was still running. For
+ * example, a provider's webhook can arrive before the executor returns. When the attempt ends,
+ * {@link SettleSql} uses this class to combine the attempt's exit with that outcome.
+ */
 final class EarlyOutcomeSql {
 
-  private static final Field<Integer> ENTRY = named("early_entry", SQLDataType.INTEGER);
-  private static final Field<String> KIND = named("early_kind", SQLDataType.CLOB);
-  private static final Field<String> CODE = named("early_code", SQLDataType.CLOB);
-  private static final Field<byte[]> RESULT = named("early_result", SQLDataType.BLOB);
-  private static final Field<String> SOURCE = named("early_source", SQLDataType.CLOB);
+  private static final Field<Integer> ENTRY = EARLY_OUTCOME.ENTRY.as("early_entry");
+  private static final Field<String> KIND = EARLY_OUTCOME.KIND.as("early_kind");
+  private static final Field<String> CODE = EARLY_OUTCOME.CODE.as("early_code");
+  private static final Field<byte[]> RESULT = EARLY_OUTCOME.RESULT.as("early_result");
+  private static final Field<String> SOURCE = EARLY_OUTCOME.SOURCE.as("early_source");
   private static final Field<String> CONFLICT_KIND = named("conflict_kind", SQLDataType.CLOB);
 
   private EarlyOutcomeSql() {}
 
   /**
-   * Returns the transition input with the result of an early success. An early rejection replaces a
-   * pending exit that has the same reference.
+   * Returns the locked jobs, adjusted for their early outcomes. An early success supplies the
+   * result if the attempt has none. An early rejection turns a pending exit with the same reference
+   * into a rejected exit. Two additional columns describe a conflict, for {@link #insertConflicts}.
    */
   static CommonTableExpression<?> merge(CommonTableExpression<?> locked) {
     TransitionRowSql job = new TransitionRowSql(locked);
     Condition applied = KIND.eq(inline("applied"));
     Condition rejected = applied.not().and(job.causedBy(Exit.PENDING));
-    Map<String, Field<?>> replacements =
-        Map.of(
-            TransitionSql.EXIT.getName(),
-                when(rejected, inline(TransitionSql.text(Exit.REJECTED)))
-                    .otherwise(job.get(TransitionSql.EXIT))
-                    .as(TransitionSql.EXIT),
-            TransitionSql.CODE.getName(),
-                when(rejected, CODE).otherwise(job.get(TransitionSql.CODE)).as(TransitionSql.CODE),
-            TransitionSql.RESULT.getName(),
-                coalesce(job.get(TransitionSql.RESULT), RESULT).as(TransitionSql.RESULT));
+    Field<String> exit = job.get(TransitionSql.EXIT);
+    Field<String> code = job.get(TransitionSql.CODE);
+    Field<byte[]> result = job.get(TransitionSql.RESULT);
+    Map<String, Field<?>> columns = new LinkedHashMap<>();
+    locked.fieldStream().forEach(column -> columns.put(column.getName(), column));
+    Stream.of(
+            when(rejected, inline(TransitionSql.text(Exit.REJECTED))).otherwise(exit).as(exit),
+            when(rejected, CODE).otherwise(code).as(code),
+            coalesce(result, RESULT).as(result))
+        .forEach(replacement -> columns.put(replacement.getName(), replacement));
     Condition contradicts =
         applied
             .and(job.causedBy(Exit.REJECTED))
@@ -60,66 +68,48 @@ final class EarlyOutcomeSql {
     Field<String> conflict =
         when(contradicts, inline("rejected_effect"))
             .when(isSecondEffect(job), inline("duplicate_effect"));
+    Table<?> early = find(job);
     return name("merged")
         .asMaterialized(
-            select(
-                    locked
-                        .fieldStream()
-                        .<Field<?>>map(
-                            column -> replacements.getOrDefault(column.getName(), column))
-                        .toList())
-                .select(ENTRY, conflict.as(CONFLICT_KIND))
-                .from(locked)
-                .leftJoin(lateral(find(job)))
-                .on(trueCondition()));
-  }
-
-  /** Whether two attempts succeeded, and the provider did not deduplicate them. */
-  private static Condition isSecondEffect(TransitionRowSql job) {
-    Condition isDistinct =
-        CONTRACT
-            .PROVIDER_SAFETY
-            .ne(inline(ProviderSafety.idempotent))
-            .and(
-                CONTRACT
-                    .PROVIDER_SAFETY
-                    .ne(inline(ProviderSafety.provider_keyed))
-                    .or(RESULT.ne(job.get(TransitionSql.RESULT))));
-    return job.causedBy(Exit.SUCCEEDED)
-        .and(SOURCE.eq(inline("worker")))
-        .and(
-            field(
-                select(field(isDistinct))
-                    .from(CONTRACT)
-                    .where(CONTRACT.CONTRACT_KEY.eq(job.get(DISPATCH.CONTRACT_KEY)))));
+            select(columns.values())
+                .select(column(early, ENTRY), conflict.as(CONFLICT_KIND))
+                .from(locked.leftJoin(lateral(early)).on(trueCondition())));
   }
 
   /**
-   * Finds the stored outcome. The lookup is never skipped for a pending exit, because retrying a
-   * failed job resets {@code has_outcome}.
+   * Matches if both this attempt and an earlier one report a success, and there were two effects.
+   * That is never the case for an idempotent contract. For a keyed contract, it is the case if the
+   * results differ.
+   */
+  private static Condition isSecondEffect(TransitionRowSql job) {
+    Field<ProviderSafety> safety = CONTRACT.PROVIDER_SAFETY;
+    Condition resultsDiffer = RESULT.ne(job.get(TransitionSql.RESULT));
+    Condition notDeduplicated = safety.ne(inline(ProviderSafety.provider_keyed)).or(resultsDiffer);
+    Condition isDistinct = safety.ne(inline(ProviderSafety.idempotent)).and(notDeduplicated);
+    return job.causedBy(Exit.SUCCEEDED)
+        .and(SOURCE.eq(inline("worker")))
+        .and(ContractSql.lookup(field(isDistinct), job.get(DISPATCH.CONTRACT_KEY)));
+  }
+
+  /**
+   * Looks up the job's early outcome if the flag {@code has_outcome} is set or the exit is pending.
+   * A pending exit cannot rely on the flag: retrying a failed job clears it, although a rejection
+   * may still be stored.
    */
   private static Table<?> find(TransitionRowSql job) {
     Table<?> call =
-        table(
-                "durable.early_outcome({0}, {1}, {2})",
-                job.get(DISPATCH.SCOPE_KEY),
-                job.get(DISPATCH.WORK_ID),
-                job.get(TransitionSql.REFERENCE))
-            .as(
-                "found",
-                ENTRY.getName(),
-                KIND.getName(),
-                SOURCE.getName(),
-                CODE.getName(),
-                RESULT.getName());
+        EARLY_OUTCOME.call(
+            job.get(DISPATCH.SCOPE_KEY),
+            job.get(DISPATCH.WORK_ID),
+            job.get(TransitionSql.REFERENCE));
     return select(ENTRY, KIND, SOURCE, CODE, RESULT)
         .from(call)
         .where(job.is(DISPATCH.HAS_OUTCOME).or(job.causedBy(Exit.PENDING)))
-        .offset(inline(0)) // evaluates the condition before the function
+        .offset(inline(0)) // skips the function call if the condition is false
         .asTable("early");
   }
 
-  /** Records a conflict between the exit and the earlier outcome. */
+  /** Records a conflict for each job whose exit contradicts its early outcome. */
   static CommonTableExpression<?> insertConflicts(CommonTableExpression<?> merged) {
     TransitionRowSql job = new TransitionRowSql(merged);
     return name("conflicts")

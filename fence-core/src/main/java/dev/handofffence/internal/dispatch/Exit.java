@@ -1,6 +1,9 @@
 package dev.handofffence.internal.dispatch;
 
-/** The outcome of a claim (protocol section 5). The lowercase names are used in SQL. */
+/**
+ * How a claim ended (protocol section 5). This includes the exits that an executor can return and
+ * those that the worker determines itself. The lowercase names are used in SQL.
+ */
 public enum Exit {
   /** The effect happened. */
   SUCCEEDED,
@@ -24,7 +27,7 @@ public enum Exit {
   UNAVAILABLE,
   /** It is unknown whether there was an effect. */
   UNKNOWN,
-  /** Ambiguous like {@link #UNKNOWN}, but a retry cannot resolve it. */
+  /** The outcome is ambiguous, and the executor requests reconciliation instead of a retry. */
   RECONCILE,
   /**
    * The lease expired. The outcome is ambiguous if the attempt may have called the provider. A

@@ -14,7 +14,10 @@ import java.util.UUID;
 import org.jooq.Condition;
 import org.jooq.Field;
 
-/** Reads the record of committed handoffs (protocol section 4). */
+/**
+ * Conditions on handoff records. Lease recovery uses them to decide whether an attempt may have
+ * called the provider (protocol section 4).
+ */
 public final class HandoffRecordSql {
   private HandoffRecordSql() {}
 
@@ -29,19 +32,16 @@ public final class HandoffRecordSql {
   }
 
   /**
-   * Whether the claim of a dispatch row has sent nothing. An <em>earlier statement</em> must have
-   * locked the job or its scope; otherwise a handoff could commit after this statement's snapshot.
+   * Matches if the job's current claim has certainly sent nothing, because it has no handoff
+   * record. An <em>earlier statement</em> must have locked the job or its scope; otherwise a
+   * handoff could commit after this statement took its snapshot.
    *
-   * <p>An idempotent job may send without a handoff. A job that is ambiguous or belongs to an older
-   * epoch may have lost its record in a failover or restore.
+   * <p>Three kinds of jobs never match. Idempotent jobs may send without a handoff. Ambiguous jobs
+   * and jobs of an older epoch may have lost their handoff record in a failover or restore.
    */
   public static Condition provesNoEffect(Dispatch row) {
-    // Scalar subqueries are always key lookups. EXISTS can become a hashed scan of the whole table.
-    Field<ProviderSafety> safety =
-        field(
-            select(CONTRACT.PROVIDER_SAFETY)
-                .from(CONTRACT)
-                .where(CONTRACT.CONTRACT_KEY.eq(row.CONTRACT_KEY)));
+    // These are scalar subqueries, because PostgreSQL may scan the whole table for an EXISTS.
+    Field<ProviderSafety> safety = ContractSql.lookup(CONTRACT.PROVIDER_SAFETY, row.CONTRACT_KEY);
     Field<Integer> handoffs =
         field(
             selectCount()

@@ -16,6 +16,7 @@ import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.selectOne;
 import static org.jooq.impl.DSL.with;
+import static org.jooq.impl.SQLDataType.VARCHAR;
 
 import dev.handofffence.generated.enums.PermitState;
 import dev.handofffence.internal.sql.SessionSettings;
@@ -30,11 +31,13 @@ import org.jooq.Select;
 import org.jooq.impl.SQLDataType;
 
 /**
- * Records an outcome whose claim is no longer current. It adds a history event, and resolves the
- * claim's permit if the outcome says that nothing was sent. The job's state does not change.
+ * Records a late outcome, which an attempt reports after it has lost its claim. The outcome is
+ * added to the job's history, but does not change the job's state. If the attempt sent nothing, its
+ * permit changes from {@code unresolved} to {@code no_effect}.
  *
- * <p>An outcome that is resent after a lost response is recognized by its permit and not recorded
- * twice.
+ * <p>An outcome also appears to be late if the worker reports it again because the database's first
+ * response was lost. The permit then already has the reported state and code, and the outcome is a
+ * duplicate.
  */
 final class LateSql {
 
@@ -43,21 +46,24 @@ final class LateSql {
   static final Param<Integer> GENERATION = param("generation", SQLDataType.INTEGER);
 
   /** The reported code; empty for a success. */
-  static final Param<String> REPORTED_CODE = param("code", SQLDataType.VARCHAR);
+  static final Param<String> REPORTED_CODE = param("code", VARCHAR);
 
   /** The permit state that corresponds to the outcome. */
-  static final Param<String> REPORTED_STATE = param("permit_state", SQLDataType.VARCHAR);
+  static final Param<String> REPORTED_STATE = param("permit_state", VARCHAR);
 
   /**
-   * Whether the provider accepted the request. If so, this statement only checks for a duplicate,
-   * because recording the outcome requires the job's locks.
+   * Whether the provider accepted the request. If so, the statement only checks for a duplicate.
+   * The caller then locks the job and records the outcome as evidence.
    */
   static final Param<Boolean> WAS_ACCEPTED = param("was_accepted", SQLDataType.BOOLEAN);
 
   static final Field<Boolean> IS_DUPLICATE = named("is_duplicate", SQLDataType.BOOLEAN);
-  static final Field<String> STATE = named("state", SQLDataType.VARCHAR);
 
-  private static final Field<Boolean> IS_CLEARED = named("is_cleared", SQLDataType.BOOLEAN);
+  /** The job's current state or suspension reason. */
+  static final Field<String> STATE = named("state", VARCHAR);
+
+  private static final Field<Boolean> RESOLVES_PERMIT =
+      named("resolves_permit", SQLDataType.BOOLEAN);
   private static final CommonTableExpression<?> OWN_PERMIT = permit();
 
   /** Returns {@link #IS_DUPLICATE} and {@link #STATE}, or no row if the permit does not exist. */
@@ -65,24 +71,23 @@ final class LateSql {
 
   private LateSql() {}
 
+  private static Condition isJob(Field<Long> scopeKey, Field<UUID> workId) {
+    return scopeKey.eq(SCOPE_KEY).and(workId.eq(WORK_ID));
+  }
+
   private static Statement recordLate() {
     Field<String> dispatchState =
         field(
-            select(
-                    coalesce(
-                        DISPATCH.REASON.cast(SQLDataType.VARCHAR),
-                        DISPATCH.STATE.cast(SQLDataType.VARCHAR)))
+            select(coalesce(DISPATCH.REASON.cast(VARCHAR), DISPATCH.STATE.cast(VARCHAR)))
                 .from(DISPATCH)
-                .where(DISPATCH.SCOPE_KEY.eq(SCOPE_KEY))
-                .and(DISPATCH.WORK_ID.eq(WORK_ID)));
+                .where(isJob(DISPATCH.SCOPE_KEY, DISPATCH.WORK_ID)));
     Field<String> finalState =
         field(
-            select(WORK.FINAL_STATE.cast(SQLDataType.VARCHAR))
+            select(WORK.FINAL_STATE.cast(VARCHAR))
                 .from(WORK)
-                .where(WORK.SCOPE_KEY.eq(SCOPE_KEY))
-                .and(WORK.WORK_ID.eq(WORK_ID)));
+                .where(isJob(WORK.SCOPE_KEY, WORK.WORK_ID)));
     return Statement.ofRows(
-        with(OWN_PERMIT, settle(), insertEvent())
+        with(OWN_PERMIT, resolvePermit(), insertEvent())
             .select(
                 column(OWN_PERMIT, IS_DUPLICATE),
                 coalesce(dispatchState, finalState, inline(TransitionSql.SUCCEEDED)).as(STATE))
@@ -91,13 +96,12 @@ final class LateSql {
 
   /** Reads the claim's permit without locking it. */
   private static CommonTableExpression<?> permit() {
-
     Condition isDuplicate =
         coalesce(PERMIT.REPORTED_STATE, PERMIT.STATE)
-            .cast(SQLDataType.VARCHAR)
+            .cast(VARCHAR)
             .eq(REPORTED_STATE)
             .and(coalesce(PERMIT.CODE, inline("")).eq(REPORTED_CODE));
-    Condition isCleared =
+    Condition resolvesPermit =
         PERMIT
             .STATE
             .eq(inline(PermitState.unresolved))
@@ -107,24 +111,22 @@ final class LateSql {
             select(
                     PERMIT.LEASE_GENERATION,
                     field(isDuplicate).as(IS_DUPLICATE),
-                    field(isCleared).as(IS_CLEARED))
+                    field(resolvesPermit).as(RESOLVES_PERMIT))
                 .from(PERMIT)
-                .where(PERMIT.SCOPE_KEY.eq(SCOPE_KEY))
-                .and(PERMIT.WORK_ID.eq(WORK_ID))
+                .where(isJob(PERMIT.SCOPE_KEY, PERMIT.WORK_ID))
                 .and(PERMIT.LEASE_GENERATION.eq(GENERATION))
                 .and(PERMIT.LEASE_OWNER.eq(ClaimSql.OWNER))
                 .and(StoreSql.epochNo().isNotNull()));
   }
 
-  private static CommonTableExpression<?> settle() {
+  private static CommonTableExpression<?> resolvePermit() {
     return name("settled")
         .as(
             PermitResolutionSql.resolve(inline(PermitState.no_effect), SessionSettings.clock())
                 .from(OWN_PERMIT)
-                .where(PERMIT.SCOPE_KEY.eq(SCOPE_KEY))
-                .and(PERMIT.WORK_ID.eq(WORK_ID))
+                .where(isJob(PERMIT.SCOPE_KEY, PERMIT.WORK_ID))
                 .and(PERMIT.LEASE_GENERATION.eq(column(OWN_PERMIT, PERMIT.LEASE_GENERATION)))
-                .and(condition(column(OWN_PERMIT, IS_CLEARED)))
+                .and(condition(column(OWN_PERMIT, RESOLVES_PERMIT)))
                 .and(PERMIT.STATE.eq(inline(PermitState.unresolved))) // rechecked after locking
                 .returning(PERMIT.WORK_ID));
   }
@@ -133,8 +135,7 @@ final class LateSql {
     Select<?> earlier =
         selectOne()
             .from(WORK_EVENT)
-            .where(WORK_EVENT.SCOPE_KEY.eq(SCOPE_KEY))
-            .and(WORK_EVENT.WORK_ID.eq(WORK_ID))
+            .where(isJob(WORK_EVENT.SCOPE_KEY, WORK_EVENT.WORK_ID))
             .and(WORK_EVENT.LEASE_GENERATION.eq(GENERATION))
             .and(WORK_EVENT.EVENT.eq(inline("late_outcome")));
     return name("recorded")

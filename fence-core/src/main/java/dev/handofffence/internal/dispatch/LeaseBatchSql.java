@@ -16,7 +16,12 @@ import org.jooq.Condition;
 import org.jooq.Field;
 import org.jooq.impl.SQLDataType;
 
-/** A batch of leases passed to a statement: their keys, followed by any additional columns. */
+/**
+ * Passes a list of Java objects to a statement as a table with one row per lease. The columns are
+ * the scope key, job ID and lease generation, followed by any additional columns.
+ *
+ * @param <S> the type of the objects
+ */
 final class LeaseBatchSql<S> {
 
   final Field<Long> scopeKey;
@@ -41,9 +46,11 @@ final class LeaseBatchSql<S> {
   }
 
   /**
-   * Matches the dispatch row of a lease in the active epoch.
+   * Joins the batch to the dispatch rows that still have the same lease generation and belong to
+   * the active epoch.
    *
-   * @param filter hidden from the planner, which might otherwise scan the index of all leases
+   * @param filter an additional condition. It is wrapped in {@code IS TRUE}, so that the planner
+   *     uses the primary key instead of scanning the index of all leased jobs.
    */
   Condition matches(Dispatch row, Condition filter) {
     return row.SCOPE_KEY
@@ -54,6 +61,7 @@ final class LeaseBatchSql<S> {
         .and(isTrue(filter));
   }
 
+  /** Matches if the job is leased by the worker that executes the statement. */
   static Condition isOwned(Dispatch row) {
     return row.STATE.eq(inline(DispatchState.leased)).and(row.LEASE_OWNER.eq(ClaimSql.OWNER));
   }

@@ -34,11 +34,13 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Claims, renews and finishes the leases of one worker, using the runtime role. Thread-safe.
+ * The database operations of one worker: it claims jobs, renews their leases and records their
+ * outcomes. Uses the runtime role. Thread-safe.
  *
- * <p>Connections must be in autocommit mode, so that each round trip is one transaction. Only
- * {@link #finishOne} waits for row locks. If the store or epoch does not match, the statements
- * affect no rows, and {@link DispatchPoller#poll} reports the mismatch.
+ * <p>Connections must be in autocommit mode, so that each round trip is one transaction. Batch
+ * operations skip locked jobs, whereas {@link #finishOne} waits for the lock. If the store ID or
+ * epoch is not the expected one, batch operations affect no rows, and {@link DispatchPoller#poll}
+ * reports the mismatch.
  */
 public final class Leases {
 
@@ -70,7 +72,7 @@ public final class Leases {
   private final ServerMonitor server = new ServerMonitor();
   private final ContractTable contracts = new ContractTable();
 
-  /** Caches scope ids by key. The mapping never changes. */
+  /** Caches the ID (name) of each scope by its key. The mapping never changes. */
   private final Map<Long, String> scopeIds = new ConcurrentHashMap<>();
 
   public Leases(StoreIdentity store, UUID owner) {
@@ -89,8 +91,8 @@ public final class Leases {
       Connection runtime, List<PartitionCursor> cursors, int limit, int partitionLimit)
       throws SQLException {
     long[] scopeKeys = cursors.stream().mapToLong(c -> c.partition().scopeKey()).toArray();
-    Map<Long, String> scopes =
-        new HashMap<>(); // a copy, because another thread may clear the cache
+    // Copy the cached scope IDs, because another thread may clear the cache.
+    Map<Long, String> scopes = new HashMap<>();
     for (long key : scopeKeys) {
       scopes.computeIfAbsent(key, scopeIds::get);
     }
@@ -102,25 +104,21 @@ public final class Leases {
             .set(ClaimSql.UNCACHED_SCOPES, uncached)
             .set(ClaimSql.PARTITION_LIMIT, partitionLimit)
             .set(ClaimSql.LIMIT, limit);
-    Results results =
-        new RoundTrip()
-            .add(uncached.length == 0 ? CLAIM : CLAIM_WITH_SCOPE_IDS, binds)
-            .executePrepared(runtime);
+    Script script = uncached.length == 0 ? CLAIM : CLAIM_WITH_SCOPE_IDS;
+    Results results = new RoundTrip().add(script, binds).executePrepared(runtime);
     server.observe(runtime, results);
     if (uncached.length > 0) {
       cacheScopeIds(results.of(ClaimSql.SCOPE_IDS), scopes);
     }
     return new ClaimBatch(
-        results.of(ClaimSql.CLAIM).map(row -> claimedWork(row, cursors, scopes)),
+        results.of(ClaimSql.CLAIM).map(row -> claimedWork(row, scopes)),
         results.of(ClaimSql.ALLOT).map(ClaimSql::allotment));
   }
 
-  /** Stores the provider of a contract, which then applies to the claims of every worker. */
+  /** Stores a contract's provider and its limits. They then apply to the claims of all workers. */
   public void declare(Connection runtime, String contract, Provider provider) throws SQLException {
-    Results results =
-        new RoundTrip()
-            .add(ProviderSql.DECLARE, ProviderSql.bind(binds(), contract, provider))
-            .send(runtime, null);
+    Binds binds = ProviderSql.bind(binds(), contract, provider);
+    Results results = RoundTrip.execute(runtime, ProviderSql.DECLARE, binds);
     StoreCheck.require(StoreSql.store(results.of(StoreSql.READ)), store);
   }
 
@@ -132,7 +130,10 @@ public final class Leases {
     return contracts;
   }
 
-  /** Usually needs no query, because polling has already cached the contracts. */
+  /**
+   * Returns the contract name of each partition. This rarely needs a query, because polling caches
+   * the contracts.
+   */
   private String[] contractNames(Connection runtime, List<PartitionCursor> cursors)
       throws SQLException {
     List<Long> keys = cursors.stream().map(c -> c.partition().contractKey()).toList();
@@ -150,8 +151,7 @@ public final class Leases {
     scopeIds.putAll(scopes);
   }
 
-  private ClaimedWork claimedWork(
-      Row row, List<PartitionCursor> cursors, Map<Long, String> scopes) {
+  private ClaimedWork claimedWork(Row row, Map<Long, String> scopes) {
     long scopeKey = row.get(DISPATCH.SCOPE_KEY);
     return new ClaimedWork(
         new Claim(
@@ -162,7 +162,7 @@ public final class Leases {
             row.get(DISPATCH.ATTEMPT),
             owner),
         row.get(WORK.PROVIDER_KEY),
-        partition(cursors, row.get(DISPATCH.CONTRACT_KEY), scopeKey, row.get(DISPATCH.RANK)),
+        new Partition(row.get(DISPATCH.CONTRACT_KEY), scopeKey, row.get(DISPATCH.RANK)),
         PartitionCursor.dueAt(row.get(ClaimSql.DUE_SECONDS)),
         nanos(row.get(ClaimSql.WAIT_SECONDS)),
         nanos(row.get(ClaimSql.LEASE_SECONDS)),
@@ -170,17 +170,6 @@ public final class Leases {
         row.get(WORK.FINGERPRINT),
         row.get(WORK.IDEMPOTENCY_KEY),
         Headers.of(row.get(WORK.HEADERS)));
-  }
-
-  private static Partition partition(
-      List<PartitionCursor> cursors, long contractKey, long scopeKey, short rank) {
-    for (PartitionCursor cursor : cursors) {
-      Partition p = cursor.partition();
-      if (p.scopeKey() == scopeKey && p.contractKey() == contractKey && p.rank() == rank) {
-        return p;
-      }
-    }
-    throw new IllegalStateException("Claimed a job from a partition that was not requested");
   }
 
   /**
@@ -211,6 +200,7 @@ public final class Leases {
       List<ProviderResponse> responses,
       List<ErrorSql.Entry> errors)
       throws SQLException {
+    // Ordinary successes use a cheaper statement. Both lists hold indexes into outcomes.
     List<Integer> successes = new ArrayList<>(outcomes.size());
     List<Integer> others = new ArrayList<>();
     for (int i = 0; i < outcomes.size(); i++) {
@@ -247,14 +237,15 @@ public final class Leases {
   }
 
   /**
-   * Records one outcome, waiting for locks such as those of an open handoff. Idempotent. If the
-   * result is {@link NextState#LATE} and the exit {@link Exit#wasAccepted}, the caller must record
-   * it as evidence.
+   * Records one outcome, and waits if the job is locked, for example by an open handoff.
+   * Idempotent.
+   *
+   * <p>Returns {@link NextState#LATE} if the claim is stale. The caller must then record a success
+   * or a pending outcome as evidence.
    *
    * @param lockTimeout the maximum wait for each lock, after which SQLSTATE 55P03 is thrown
-   * @throws dev.handofffence.internal.jdbc.UnusableStoreException if the store or epoch does not
-   *     match. After an epoch rotation, a success or pending outcome is recorded as a late outcome
-   *     instead
+   * @throws dev.handofffence.internal.jdbc.UnusableStoreException if the store ID or epoch does not
+   *     match. For a success or a pending outcome, a different epoch only makes the claim stale.
    */
   public NextState finishOne(Connection runtime, AttemptOutcome outcome, Duration lockTimeout)
       throws SQLException {
@@ -272,7 +263,10 @@ public final class Leases {
         : NextState.of(settled.single().get(TransitionSql.NEXT));
   }
 
-  /** A separate transaction is safe, because a stale claim never becomes current again. */
+  /**
+   * Records the outcome of a stale claim. This runs in a second transaction, which is safe because
+   * a stale claim never becomes current again.
+   */
   private static NextState recordLate(Connection runtime, AttemptOutcome outcome, Binds binds)
       throws SQLException {
     Claim claim = outcome.claim();
@@ -283,9 +277,7 @@ public final class Leases {
         .set(LateSql.GENERATION, claim.leaseGeneration())
         .set(LateSql.REPORTED_STATE, permitState(outcome.exit()).getLiteral())
         .set(LateSql.REPORTED_CODE, Objects.requireNonNullElse(outcome.code(), ""));
-    return new RoundTrip()
-        .add(RECORD_LATE, binds)
-        .send(runtime, null)
+    return RoundTrip.execute(runtime, RECORD_LATE, binds)
         .of(LateSql.RECORD_LATE)
         .optional()
         .filter(row -> row.get(LateSql.IS_DUPLICATE))

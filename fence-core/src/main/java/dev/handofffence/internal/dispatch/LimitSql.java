@@ -11,7 +11,7 @@ import org.jooq.Field;
 import org.jooq.Param;
 import org.jooq.impl.SQLDataType;
 
-/** The bind parameters of a {@link Limit}. */
+/** The three bind parameters that pass a provider's {@link Limit} to a statement. */
 public record LimitSql(Param<Integer> concurrency, Param<Integer> rate, Param<Long> periodMicros) {
 
   public static LimitSql named(String prefix) {

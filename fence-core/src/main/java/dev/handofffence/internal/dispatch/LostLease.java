@@ -2,5 +2,8 @@ package dev.handofffence.internal.dispatch;
 
 import java.util.UUID;
 
-/** A job whose lease expired without an outcome, or that missed a deadline while ready. */
+/**
+ * Identifies an overdue job. Either its lease expired without an outcome, or its deadline or
+ * idempotency window passed while it was waiting to be claimed.
+ */
 public record LostLease(long scopeKey, UUID workId, int leaseGeneration) implements LeaseKey {}

@@ -12,8 +12,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Recovers expired leases and ready jobs that missed a deadline. Any worker can do this for any
- * job, using the runtime role. Thread-safe.
+ * Recovers overdue jobs. A job is overdue if its lease has expired, or if its deadline or
+ * idempotency window passed while it was waiting to be claimed. Any worker can recover any job,
+ * using the runtime role. Thread-safe.
  */
 public final class LostLeases {
 
@@ -27,7 +28,8 @@ public final class LostLeases {
   }
 
   /**
-   * Locks the jobs and transitions those that are still overdue, in one non-blocking round trip.
+   * Moves the jobs that are still overdue to their next state, in one round trip. Skips locked
+   * jobs.
    *
    * @return one state per lease, in order; null if the job is locked or no longer overdue
    */

@@ -3,19 +3,15 @@ package dev.handofffence.internal.dispatch;
 import dev.handofffence.WorkState;
 import org.jspecify.annotations.Nullable;
 
-/** The state of a job after a transition. */
+/** The state of a job after an outcome or an operator's decision has been recorded. */
 public enum NextState {
   READY,
   PENDING,
-
   SUSPENDED,
-
   SUCCEEDED,
-
   FAILED,
-
   CANCELED,
-  /** The claim was stale. */
+  /** The job's state did not change, because the outcome came from a stale claim. */
   LATE;
 
   /** Returns the public state, or null for {@link #LATE}. */

@@ -1,7 +1,9 @@
 package dev.handofffence.internal.dispatch;
 
 /**
- * A worker's position in a partition. Resuming there skips the dead index entries of claimed jobs.
+ * The due time from which a worker continues to claim in a partition. Claimed jobs leave dead index
+ * entries at the start of the partition until PostgreSQL vacuums them. Starting at the cursor
+ * avoids reading those entries again.
  *
  * @param position the {@link ClaimedWork#dueAt} of the last claimed job, or {@link #FIRST}
  */

@@ -2,7 +2,6 @@ package dev.handofffence.internal.dispatch;
 
 import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.PERMIT;
-import static dev.handofffence.internal.sql.Columns.isScope;
 import static org.jooq.impl.DSL.coalesce;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
@@ -21,12 +20,15 @@ import org.jooq.Condition;
 import org.jooq.Field;
 import org.jooq.UpdateSetMoreStep;
 
-/** Applies evidence to settled permits, and preserves what their attempts reported. */
+/** Updates the permits of ambiguous attempts when evidence shows whether the effect happened. */
 public final class PermitResolutionSql {
 
   private PermitResolutionSql() {}
 
-  /** Starts an update that changes the state of settled permits. */
+  /**
+   * Starts an update that changes the state of settled permits. The original state is kept in
+   * {@code reported_state}, so that the history still shows what each attempt reported.
+   */
   public static UpdateSetMoreStep<?> resolve(Field<PermitState> state, Field<Instant> now) {
     return update(PERMIT)
         .set(PERMIT.REPORTED_STATE, coalesce(PERMIT.REPORTED_STATE, PERMIT.STATE))
@@ -35,27 +37,31 @@ public final class PermitResolutionSql {
   }
 
   /**
-   * Evidence of no effect resolves all unresolved permits. Evidence of an effect resolves only the
-   * latest, because the outcome of the others remains unknown.
+   * Resolves the permits that earlier attempts left {@code unresolved}. If there was no effect, all
+   * of them become {@code no_effect}. If there was an effect, the latest becomes {@code applied}
+   * and the others stay unresolved.
    */
   static CommonTableExpression<?> resolveEarlier(TransitionRowSql job) {
-    Condition proven = isProven(job);
+    Condition applied = earlierAttemptSucceeded(job);
     Field<PermitState> state =
-        when(proven, inline(PermitState.applied)).otherwise(inline(PermitState.no_effect));
+        when(applied, inline(PermitState.applied)).otherwise(inline(PermitState.no_effect));
     return name("resolved")
         .as(
             resolve(state, job.get(TransitionSql.NOW))
                 .set(PERMIT.RESULT, job.get(TransitionSql.RESULT))
                 .from(job.cte())
-                .where(proven.or(TransitionRulesSql.refutesAll(job)))
-                .and(isScope(PERMIT.SCOPE_KEY, job.get(DISPATCH.SCOPE_KEY)))
-                .and(PERMIT.WORK_ID.eq(job.get(DISPATCH.WORK_ID)))
+                .where(applied.or(TransitionRulesSql.rulesOutAnyEffect(job)))
+                .and(job.hasKey(PERMIT.SCOPE_KEY, PERMIT.WORK_ID))
                 .and(PERMIT.STATE.eq(inline(PermitState.unresolved)))
-                .and(proven.not().or(PERMIT.LEASE_GENERATION.eq(lastUnresolved(job))))
+                .and(applied.not().or(PERMIT.LEASE_GENERATION.eq(lastUnresolved(job))))
                 .returning(PERMIT.WORK_ID));
   }
 
-  /** Inserts a permit for an effect that has none, for example because a restore lost it. */
+  /**
+   * Inserts an {@code applied} permit if evidence shows an effect but the job has no unresolved
+   * permit, for example because a restore lost it. Every succeeded job needs such a permit, which
+   * stores its result.
+   */
   static CommonTableExpression<?> recreate(TransitionRowSql job) {
     return name("recreated")
         .as(
@@ -84,13 +90,16 @@ public final class PermitResolutionSql {
                             when(job.causedBy(Decision.APPLIED), job.get(TransitionSql.CODE)),
                             job.get(TransitionSql.RESULT))
                         .from(job.cte())
-                        .where(isProven(job))
+                        .where(earlierAttemptSucceeded(job))
                         .and(lastUnresolved(job).isNull()))
                 .returning(PERMIT.WORK_ID));
   }
 
-  /** The job succeeded, and the current attempt, if any, had no effect. */
-  private static Condition isProven(TransitionRowSql job) {
+  /**
+   * Matches if the job succeeds because of evidence about an earlier attempt. Either there is no
+   * current attempt, or the current attempt had no effect.
+   */
+  private static Condition earlierAttemptSucceeded(TransitionRowSql job) {
     return job.get(TransitionSql.NEXT)
         .eq(inline(TransitionSql.SUCCEEDED))
         .andNot(job.causedBy(Exit.SUCCEEDED))

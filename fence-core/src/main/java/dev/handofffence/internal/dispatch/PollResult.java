@@ -5,11 +5,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of one poll.
+ * The result of one poll for due jobs.
  *
  * @param partitions the partitions that have due jobs
- * @param nextDueIn the time until a job in another partition is due, or null if there is none
- * @param isComplete whether the scan reached the last partition; otherwise the next poll resumes it
+ * @param nextDueIn the time until the first job of the other partitions is due, or null if they
+ *     have no ready job
+ * @param isComplete whether the scan reached the last partition; if false, the next poll continues
+ *     the scan
  */
 public record PollResult(
     List<Partition> partitions, @Nullable Duration nextDueIn, boolean isComplete) {}

@@ -35,42 +35,48 @@ import org.jooq.impl.SQLDataType;
 /** Finds due and overdue jobs across all scopes, without taking locks. */
 final class PollSql {
 
+  /** With the next two parameters, identifies the partition from which the scan continues. */
   static final Param<Long> AFTER_CONTRACT = param("after_contract", SQLDataType.BIGINT);
+
   static final Param<Long> AFTER_SCOPE = param("after_scope", SQLDataType.BIGINT);
   static final Param<Integer> AFTER_RANK = param("after_rank", SQLDataType.INTEGER);
   static final Param<Long[]> SUPPORTED_CONTRACTS =
       param("supported_contracts", SQLDataType.BIGINT.array());
   static final Param<Integer> LIMIT = param("limit", SQLDataType.INTEGER);
 
-  private static final DispatchQueue P = DISPATCH_QUEUE.as("p");
+  private static final DispatchQueue JOB = DISPATCH_QUEUE.as("p");
   private static final Field<Instant> NOW = SessionSettings.function("now", SQLDataType.INSTANT);
 
   private static final Field<Boolean> IS_SUPPORTED = named("supported", SQLDataType.BOOLEAN);
   private static final Field<Integer> STEP = named("step", SQLDataType.INTEGER);
 
-  /** Declares the recursive CTE's columns, which its recursive term refers to. */
-  private static final CommonTableExpression<?> PART = name("part").as(start());
+  /**
+   * The CTE of {@link #POLL} without its recursive term. It provides typed references to the CTE's
+   * columns.
+   */
+  private static final CommonTableExpression<?> PARTITIONS = name("part").as(start());
 
-  static final Field<Long> CONTRACT_KEY = column(PART, P.CONTRACT_KEY);
-  static final Field<Long> SCOPE_KEY = column(PART, P.SCOPE_KEY);
-  static final Field<Short> RANK = column(PART, P.RANK);
-  private static final Field<Instant> LAST_DUE = column(PART, P.DUE_AT);
-  static final Field<Boolean> SUPPORTED = column(PART, IS_SUPPORTED);
+  static final Field<Long> CONTRACT_KEY = column(PARTITIONS, JOB.CONTRACT_KEY);
+  static final Field<Long> SCOPE_KEY = column(PARTITIONS, JOB.SCOPE_KEY);
+  static final Field<Short> RANK = column(PARTITIONS, JOB.RANK);
+  private static final Field<Instant> LAST_DUE = column(PARTITIONS, JOB.DUE_AT);
+  static final Field<Boolean> SUPPORTED = column(PARTITIONS, IS_SUPPORTED);
 
   /** Seconds until the partition's first job is due; zero or negative if it already is. */
   static final Field<Double> DUE_IN = named("due_in", SQLDataType.DOUBLE);
 
-  private static final Field<Integer> NUMBER = column(PART, STEP);
+  private static final Field<Integer> PARTITION_NUMBER = column(PARTITIONS, STEP);
 
-  /** Forces index plans, regardless of table statistics. */
+  /** Begins the transaction by making the planner use indexes, regardless of table statistics. */
   static final Statement ENTER = Statement.of(select(PlannerSql.USE_INDEXES));
 
   /**
-   * Returns the partitions that have ready jobs, using a loose index scan: one index descent per
-   * partition, regardless of its size.
+   * Returns the partitions that have ready jobs. A recursive CTE jumps from one partition to the
+   * next (a loose index scan), so the cost does not depend on the number of jobs.
    *
-   * <p>The scan runs backward to avoid the dead index entries at the head of each partition. For a
-   * contract that this worker does not support, it returns one partition and skips the rest.
+   * <p>The scan runs backward, because claimed jobs leave dead index entries at the start of each
+   * partition. For a contract that this worker does not support, the query returns one partition
+   * and skips the rest.
    */
   static final Statement POLL = poll();
 
@@ -93,84 +99,78 @@ final class PollSql {
   /** The non-recursive term: the partition after which the scan starts. */
   private static Select<Record6<Long, Long, Short, Instant, Boolean, Integer>> start() {
     return select(
-        AFTER_CONTRACT.as(P.CONTRACT_KEY),
-        AFTER_SCOPE.as(P.SCOPE_KEY),
-        AFTER_RANK.cast(SQLDataType.SMALLINT).as(P.RANK),
-        inline(null, SQLDataType.INSTANT).as(P.DUE_AT),
+        AFTER_CONTRACT.as(JOB.CONTRACT_KEY),
+        AFTER_SCOPE.as(JOB.SCOPE_KEY),
+        AFTER_RANK.cast(SQLDataType.SMALLINT).as(JOB.RANK),
+        inline(null, SQLDataType.INSTANT).as(JOB.DUE_AT),
         inline(true).as(IS_SUPPORTED),
         inline(0).as(STEP));
   }
 
   private static Statement poll() {
+    // For an unsupported contract, the smallest scope key skips its remaining partitions.
+    Field<Long> scopeBound = when(SUPPORTED, SCOPE_KEY).otherwise(inline(Long.MIN_VALUE));
     Table<?> next =
-        select(P.CONTRACT_KEY, P.SCOPE_KEY, P.RANK, P.DUE_AT)
-            .from(P)
-            .where(isReady(P))
+        select(JOB.CONTRACT_KEY, JOB.SCOPE_KEY, JOB.RANK, JOB.DUE_AT)
+            .from(JOB)
+            .where(isReady(JOB))
             .and(
-                row(P.CONTRACT_KEY, P.SCOPE_KEY, P.RANK)
-                    .lt(
-                        row(
-                            CONTRACT_KEY,
-                            when(SUPPORTED, SCOPE_KEY).otherwise(inline(Long.MIN_VALUE)),
-                            RANK)))
-            .orderBy(P.CONTRACT_KEY.desc(), P.SCOPE_KEY.desc(), P.RANK.desc(), P.DUE_AT.desc())
+                row(JOB.CONTRACT_KEY, JOB.SCOPE_KEY, JOB.RANK)
+                    .lt(row(CONTRACT_KEY, scopeBound, RANK)))
+            .orderBy(
+                JOB.CONTRACT_KEY.desc(), JOB.SCOPE_KEY.desc(), JOB.RANK.desc(), JOB.DUE_AT.desc())
             .limit(inline(1))
             .asTable("next");
-    Field<Long> contract = column(next, P.CONTRACT_KEY);
+    Field<Long> contract = column(next, JOB.CONTRACT_KEY);
     Field<Instant> firstDueAt =
         field(
-            select(P.DUE_AT)
-                .from(P)
-                .where(isReady(P))
-                .and(P.CONTRACT_KEY.eq(CONTRACT_KEY))
-                .and(P.SCOPE_KEY.eq(SCOPE_KEY))
-                .and(P.RANK.eq(RANK))
-                .orderBy(P.DUE_AT)
+            select(JOB.DUE_AT)
+                .from(JOB)
+                .where(isReady(JOB))
+                .and(JOB.CONTRACT_KEY.eq(CONTRACT_KEY))
+                .and(JOB.SCOPE_KEY.eq(SCOPE_KEY))
+                .and(JOB.RANK.eq(RANK))
+                .orderBy(JOB.DUE_AT)
                 .limit(inline(1)));
+    var recursiveTerm =
+        select(
+                contract,
+                column(next, JOB.SCOPE_KEY),
+                column(next, JOB.RANK),
+                column(next, JOB.DUE_AT),
+                field(contract.eq(any(SUPPORTED_CONTRACTS))),
+                PARTITION_NUMBER.plus(inline(1)))
+            .from(PARTITIONS, lateral(next))
+            .where(PARTITION_NUMBER.lt(LIMIT));
+    // If even the last job of a partition is due, there is no need to look up the first.
+    Field<Double> dueIn =
+        Times.secondsBetween(NOW, when(LAST_DUE.gt(NOW), firstDueAt).otherwise(NOW));
     return Statement.ofRows(
-        withRecursive(
-                PART.getUnqualifiedName()
-                    .as(
-                        start()
-                            .unionAll(
-                                select(
-                                        contract,
-                                        column(next, P.SCOPE_KEY),
-                                        column(next, P.RANK),
-                                        column(next, P.DUE_AT),
-                                        field(contract.eq(any(SUPPORTED_CONTRACTS))),
-                                        NUMBER.plus(inline(1)))
-                                    .from(PART, lateral(next))
-                                    .where(NUMBER.lt(LIMIT)))))
-            .select(
-                CONTRACT_KEY,
-                SCOPE_KEY,
-                RANK,
-                SUPPORTED,
-                Times.secondsBetween(NOW, when(LAST_DUE.gt(NOW), firstDueAt).otherwise(NOW))
-                    .as(DUE_IN))
-            .from(PART)
-            .where(NUMBER.gt(inline(0))));
+        withRecursive(PARTITIONS.getUnqualifiedName().as(start().unionAll(recursiveTerm)))
+            .select(CONTRACT_KEY, SCOPE_KEY, RANK, SUPPORTED, dueIn.as(DUE_IN))
+            .from(PARTITIONS)
+            .where(PARTITION_NUMBER.gt(inline(0))));
   }
 
   /**
-   * Uses {@code now()}, because the volatile {@code clock_timestamp()} cannot bound an index scan.
+   * Builds {@link #OVERDUE}. It compares with {@code now()}, because PostgreSQL cannot use {@code
+   * clock_timestamp()} in an index condition.
    */
   private static Statement overdue() {
-    Condition inActiveEpoch = P.EPOCH_NO.eq(StoreSql.epochNo());
+    Condition inActiveEpoch = JOB.EPOCH_NO.eq(StoreSql.epochNo());
     return Statement.ofRows(
-        select(P.SCOPE_KEY, P.WORK_ID, P.LEASE_GENERATION)
-            .from(P)
-            .where(P.STATE.eq(inline(DispatchState.leased)))
+        select(JOB.SCOPE_KEY, JOB.WORK_ID, JOB.LEASE_GENERATION)
+            .from(JOB)
+            .where(JOB.STATE.eq(inline(DispatchState.leased)))
             .and(inActiveEpoch)
-            .and(P.LEASE_EXPIRES_AT.le(NOW))
+            .and(JOB.LEASE_EXPIRES_AT.le(NOW))
             .unionAll(
-                select(P.SCOPE_KEY, P.WORK_ID, P.LEASE_GENERATION)
-                    .from(P)
-                    .where(P.STATE.eq(inline(DispatchState.ready)))
+                select(JOB.SCOPE_KEY, JOB.WORK_ID, JOB.LEASE_GENERATION)
+                    .from(JOB)
+                    .where(JOB.STATE.eq(inline(DispatchState.ready)))
                     .and(inActiveEpoch)
-                    .and(P.EXPIRES_AT.le(NOW))
-                    .orderBy(P.EXPIRES_AT) // selects the index of expiring jobs
+                    .and(JOB.EXPIRES_AT.le(NOW))
+                    .orderBy(JOB.EXPIRES_AT) // makes the planner use dispatch_expiring_idx
                     .limit(LIMIT))
             .limit(LIMIT));
   }

@@ -18,7 +18,11 @@ import org.jooq.Param;
 import org.jooq.SelectFieldOrAsterisk;
 import org.jooq.impl.SQLDataType;
 
-/** The first statement of a worker's transactions: locks the epoch and sets the visible scopes. */
+/**
+ * The first statement of each transaction that claims jobs, renews leases or records outcomes. It
+ * acquires the shared epoch lock, sets the scopes for row-level security, makes the planner use
+ * indexes and checks for a failover.
+ */
 final class PreambleSql {
 
   private static final Param<String> SCOPES = param("scopes", SQLDataType.VARCHAR);
@@ -26,13 +30,16 @@ final class PreambleSql {
   /** The lock timeout of {@link #ENTER_BLOCKING}, such as "500ms". */
   static final Param<String> LOCK_TIMEOUT = param("lock_timeout", SQLDataType.VARCHAR);
 
-  /** For transactions whose commit must be durable. */
+  /** The preamble of a transaction whose commit must be durable. */
   static final Statement ENTER = enter(StoreSql.durableCommit());
 
-  /** For lease renewals, which may safely be lost in a crash. */
+  /**
+   * The preamble of a lease renewal, which commits asynchronously. If a crash loses the renewal,
+   * the lease only expires earlier.
+   */
   static final Statement ENTER_WITHOUT_FLUSH = enter(StoreSql.asyncCommit());
 
-  /** For transactions that wait for row locks. */
+  /** Like {@link #ENTER}, with a lock timeout for transactions that wait for row locks. */
   static final Statement ENTER_BLOCKING =
       enter(StoreSql.durableCommit(), SessionSettings.setLocally("lock_timeout", LOCK_TIMEOUT));
 
@@ -53,7 +60,10 @@ final class PreambleSql {
     return StoreSql.bind(new Binds(), store).set(SCOPES, distinct(scopeKeys));
   }
 
-  /** Removes duplicates, because row-level security compares each row with every element. */
+  /**
+   * Formats scope keys as an array literal. Duplicates are removed, because row-level security
+   * compares each row with every element.
+   */
   private static String distinct(long[] scopeKeys) {
     long[] sorted = scopeKeys.clone();
     Arrays.sort(sorted);

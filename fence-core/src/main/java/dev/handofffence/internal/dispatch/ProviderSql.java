@@ -23,7 +23,7 @@ import org.jooq.Field;
 import org.jooq.Param;
 import org.jooq.impl.SQLDataType;
 
-/** Stores provider declarations, and the responses that affect holds and circuit breakers. */
+/** The statements with which a worker updates the flow control data of a provider. */
 final class ProviderSql {
 
   private static final Param<String> NAME = param("provider", SQLDataType.CLOB);
@@ -33,8 +33,11 @@ final class ProviderSql {
   private static final Param<Integer> THRESHOLD = param("threshold", SQLDataType.INTEGER);
   private static final Param<Long> COOLDOWN = param("cooldown", SQLDataType.BIGINT);
   private static final Param<Boolean> PER_SCOPE = param("per_scope", SQLDataType.BOOLEAN);
+
+  /** True if the store ID, epoch and schema version are those that the worker expects. */
   private static final Condition IS_USABLE = StoreSql.epochNo().isNotNull();
 
+  /** Stores a provider's limits and circuit breaker settings, and assigns a contract to it. */
   static final Script DECLARE =
       Script.of(
           PreambleSql.ENTER,
@@ -66,22 +69,20 @@ final class ProviderSql {
                   .doUpdate()
                   .set(PROVIDER_CONTRACT.PROVIDER, NAME)));
 
-  /** The columns are the arguments of {@code record_responses()}, in order. */
-  static final ArrayTable<ProviderResponse> RESPONSES =
-      new ArrayTable<>(
-          List.<ArrayColumn<ProviderResponse, ?>>of(
-              ArrayColumn.of(
-                  "response", "scope_key", SQLDataType.BIGINT, r -> r.claim().scopeKey()),
-              ArrayColumn.of("response", "work_id", SQLDataType.UUID, r -> r.claim().workId()),
-              ArrayColumn.of(
-                  "response", "generation", SQLDataType.INTEGER, r -> r.claim().leaseGeneration()),
-              ArrayColumn.of("response", "failed", SQLDataType.BOOLEAN, ProviderResponse::failed),
-              ArrayColumn.of(
-                  "response",
-                  "retry_after",
-                  SQLDataType.BIGINT,
-                  r -> ArrayColumn.micros(r.retryAfter()))));
+  private static final ArrayColumn<ProviderResponse, Boolean> FAILED =
+      ArrayColumn.of("response", "failed", SQLDataType.BOOLEAN, ProviderResponse::failed);
+  private static final ArrayColumn<ProviderResponse, Long> RETRY_AFTER =
+      ArrayColumn.of(
+          "response", "retry_after", SQLDataType.BIGINT, r -> ArrayColumn.micros(r.retryAfter()));
 
+  /**
+   * A batch of provider responses. Its columns are the arguments of the SQL function {@code
+   * record_responses()}, in order.
+   */
+  static final ArrayTable<ProviderResponse> RESPONSES =
+      new LeaseBatchSql<>("response", ProviderResponse::claim, List.of(FAILED, RETRY_AFTER)).rows;
+
+  /** Updates holds and circuit breakers from the {@link #RESPONSES}. */
   static final Script RECORD_RESPONSES =
       Script.of(
           PreambleSql.ENTER,

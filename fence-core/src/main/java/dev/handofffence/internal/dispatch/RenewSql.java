@@ -16,6 +16,7 @@ import dev.handofffence.generated.tables.Dispatch;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.sql.Times;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import org.jooq.Condition;
@@ -24,8 +25,9 @@ import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
 
 /**
- * Renews leases. {@code FOR NO KEY UPDATE} does not conflict with an open handoff, and no indexed
- * column changes.
+ * Extends the leases of a worker's running jobs. A renewal locks the dispatch row {@code FOR NO KEY
+ * UPDATE}. That is compatible with the {@code FOR KEY SHARE} lock of a handoff, so a lease can be
+ * renewed during a handoff.
  */
 final class RenewSql {
 
@@ -46,16 +48,9 @@ final class RenewSql {
   private RenewSql() {}
 
   private static Statement renew() {
+    Field<Duration> duration = ContractSql.lookup(CONTRACT.LEASE_DURATION, ROW.CONTRACT_KEY);
     Condition isDueForRenewal =
-        ROW.LEASE_EXPIRES_AT.lt(
-            field(
-                "({0} + {1} * 2 / 3)",
-                SQLDataType.INSTANT,
-                NOW,
-                field(
-                    select(CONTRACT.LEASE_DURATION)
-                        .from(CONTRACT)
-                        .where(CONTRACT.CONTRACT_KEY.eq(ROW.CONTRACT_KEY)))));
+        ROW.LEASE_EXPIRES_AT.lt(field("({0} + {1} * 2 / 3)", SQLDataType.INSTANT, NOW, duration));
     Table<?> row =
         select(ROW.SCOPE_KEY, ROW.WORK_ID)
             .from(ROW)
@@ -65,9 +60,7 @@ final class RenewSql {
             .skipLocked()
             .asTable("r");
     Table<?> locked =
-        select(column(row, DISPATCH.SCOPE_KEY), column(row, DISPATCH.WORK_ID))
-            .from(CLAIMS.rows.table(), lateral(row))
-            .asTable("locked");
+        select(row.fields()).from(CLAIMS.rows.table(), lateral(row)).asTable("locked");
     return Statement.of(
         update(DISPATCH)
             .set(

@@ -4,7 +4,6 @@ import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.internal.sql.Columns.column;
-import static dev.handofffence.internal.sql.Columns.isScope;
 import static org.jooq.impl.DSL.any;
 import static org.jooq.impl.DSL.arrayAgg;
 import static org.jooq.impl.DSL.coalesce;
@@ -40,15 +39,19 @@ import org.jooq.impl.DSL;
 import org.jooq.impl.SQLDataType;
 
 /**
- * Applies {@link TransitionSql} to a batch of reported outcomes or overdue jobs.
+ * Ends a batch of claims: it locks the jobs, moves them to their next state with {@link
+ * TransitionSql}, and settles their permits. The batch contains either outcomes that a worker
+ * reports or overdue jobs.
  *
- * <p>Any job might finish, so all work rows are locked, in key order, before the first dispatch
- * row. Locking both rows job by job could deadlock with a handoff.
+ * <p>A job that fails or is canceled needs an update of its row in {@code work}. Each statement
+ * therefore locks all {@code work} rows, in key order, and only then the dispatch rows. Locking
+ * both rows job by job could deadlock with a handoff.
  */
 final class SettleSql {
 
   /**
-   * The alias of the batch, and of the CTE that repeats its columns after locking the work rows.
+   * The alias of the bound batch. The CTE of {@link #lockWork} has the same name and includes the
+   * same columns, so one set of fields can refer to both.
    */
   private static final String BATCH = "batch";
 
@@ -79,7 +82,10 @@ final class SettleSql {
   private static final Condition IS_LEASED = ROW.STATE.eq(inline(DispatchState.leased));
   private static final Condition IS_OWNED = LeaseBatchSql.isOwned(ROW);
 
-  /** Passes the ids of the locked jobs from {@link #LOCK_OVERDUE} to {@link #OVERDUE}. */
+  /**
+   * A transaction-local setting that passes the IDs of the locked jobs from {@link #LOCK_OVERDUE}
+   * to {@link #OVERDUE}.
+   */
   private static final String LOCKED_IDS = "durable.locked_work";
 
   private static final Condition WAS_LOCKED =
@@ -91,19 +97,20 @@ final class SettleSql {
           .or(IS_READY.and(least(ROW.DEADLINE_AT, ROW.REPEAT_UNTIL).le(CLOCK)));
 
   /** Records the lease owner's outcomes. Skips locked rows. */
-  static final Statement REPORTED = settle(OUTCOMES, reported(), IS_OWNED, true);
+  static final Statement REPORTED = settle(OUTCOMES, reportedColumns(), IS_OWNED, true);
 
   /** Records the lease owner's outcomes. Waits for locked rows. */
-  static final Statement REPORTED_BLOCKING = settle(OUTCOMES, reported(), IS_OWNED, false);
+  static final Statement REPORTED_BLOCKING = settle(OUTCOMES, reportedColumns(), IS_OWNED, false);
 
   /**
-   * Locks the jobs that have no open handoff, so that the next statement sees all their handoff
-   * records.
+   * Locks the jobs for {@link #OVERDUE}, and skips those that an open handoff has locked. Because
+   * this is a separate statement, the snapshot of {@code OVERDUE} includes every handoff record of
+   * the locked jobs.
    */
   static final Statement LOCK_OVERDUE = lockOverdue();
 
   /** Recovers expired leases and ready jobs that missed a deadline. Skips locked rows. */
-  static final Statement OVERDUE = settle(LOST, overdue(), IS_OVERDUE.and(WAS_LOCKED), true);
+  static final Statement OVERDUE = settle(LOST, overdueColumns(), IS_OVERDUE.and(WAS_LOCKED), true);
 
   private SettleSql() {}
 
@@ -130,8 +137,10 @@ final class SettleSql {
     return Statement.of(with(work).select(SessionSettings.setLocally(LOCKED_IDS, ids)).from(work));
   }
 
-  private static List<Field<?>> reported() {
+  /** Returns the input columns of {@link TransitionSql} that describe a reported outcome. */
+  private static List<Field<?>> reportedColumns() {
     Field<Instant> delayEnd = Times.plusMicros(CLOCK, DELAY.field());
+    // Only a pending outcome has a reference. Its delay is a timeout, not a new start time.
     Field<Instant> notBefore = coalesce(when(REFERENCE.field().isNull(), delayEnd), ROW.NOT_BEFORE);
     return List.of(
         EXIT.field(),
@@ -142,7 +151,8 @@ final class SettleSql {
         notBefore.as(ROW.NOT_BEFORE));
   }
 
-  private static List<Field<?>> overdue() {
+  /** Returns the same columns for an overdue job. They are derived from its dispatch row. */
+  private static List<Field<?>> overdueColumns() {
     return List.of(
         when(IS_READY, inline(TransitionSql.text(Exit.EXPIRED)))
             .otherwise(inline(TransitionSql.text(Exit.LOST)))
@@ -161,7 +171,7 @@ final class SettleSql {
   }
 
   private static CommonTableExpression<?> lockWork(LeaseBatchSql<?> batch, boolean skipLocked) {
-    Work w = WORK.as("w");
+    Work job = WORK.as("w");
     Table<?> ordered =
         select(batch.rows.fields())
             .from(batch.rows.table())
@@ -169,10 +179,10 @@ final class SettleSql {
             .asTable(BATCH);
     Table<?> work =
         lock(
-                select(w.ENQUEUED_AT)
-                    .from(w)
-                    .where(w.SCOPE_KEY.eq(batch.scopeKey))
-                    .and(w.WORK_ID.eq(batch.workId))
+                select(job.ENQUEUED_AT)
+                    .from(job)
+                    .where(job.SCOPE_KEY.eq(batch.scopeKey))
+                    .and(job.WORK_ID.eq(batch.workId))
                     .forNoKeyUpdate(),
                 skipLocked)
             .asTable("w");
@@ -189,7 +199,7 @@ final class SettleSql {
     Table<?> row =
         lock(select(columns).from(ROW).where(matches).forUpdate(), skipLocked)
             .asTable(ROW.getName());
-    // Counting runs the CTE to completion before the first dispatch row is locked.
+    // The count makes PostgreSQL lock all work rows before it locks the first dispatch row.
     Condition allWorkLocked = field(select(count()).from(work)).gt(inline(0));
     return name("locked")
         .asMaterialized(
@@ -204,6 +214,7 @@ final class SettleSql {
                 .where(allWorkLocked));
   }
 
+  /** Records the outcome of each ended attempt in its permit. */
   private static CommonTableExpression<?> settlePermits(TransitionRowSql job) {
     Condition confirmed = TransitionRulesSql.confirmsAttempt(job);
     return name("settled")
@@ -220,8 +231,7 @@ final class SettleSql {
                 .set(PERMIT.RESOLVED_AT, when(confirmed, job.get(TransitionSql.NOW)))
                 .from(job.cte())
                 .where(job.was(DispatchState.leased))
-                .and(isScope(PERMIT.SCOPE_KEY, job.get(DISPATCH.SCOPE_KEY)))
-                .and(PERMIT.WORK_ID.eq(job.get(DISPATCH.WORK_ID)))
+                .and(job.hasKey(PERMIT.SCOPE_KEY, PERMIT.WORK_ID))
                 .and(PERMIT.LEASE_GENERATION.eq(job.get(DISPATCH.LEASE_GENERATION)))
                 .returning(PERMIT.WORK_ID));
   }

@@ -26,11 +26,12 @@ import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
 
 /**
- * The fast path for successful attempts: deletes the dispatch row and stores the result in the
- * permit, without locking or updating the work row.
+ * The fast path for recording successful attempts. It deletes each job's dispatch row and stores
+ * the result in the permit. The row in {@code work} needs no update, because a job with neither a
+ * dispatch row nor a final state counts as succeeded.
  *
- * <p>It skips locked rows, such as that of an open handoff, and jobs with a stored outcome. {@link
- * SettleSql} handles those.
+ * <p>The statement skips a job that is locked, or for which a webhook or an earlier attempt has
+ * already reported an outcome. {@link SettleSql} handles those jobs.
  */
 final class SucceedSql {
 
@@ -43,28 +44,25 @@ final class SucceedSql {
   private static final Field<Long> ORDINALITY = SUCCESSES.rows.ordinality();
   private static final CommonTableExpression<?> DELETED = deleteDispatch();
 
-  /** Returns the ordinality of each recorded success. */
+  /** Records the successes. Returns the position in the batch of each one that it recorded. */
   static final Statement SUCCEED =
       Statement.ofRows(with(DELETED, settle()).select(column(DELETED, ORDINALITY)).from(DELETED));
 
   private SucceedSql() {}
 
   private static CommonTableExpression<?> deleteDispatch() {
-    Dispatch r = DISPATCH.as("r");
+    Dispatch job = DISPATCH.as("r");
     Table<?> row =
-        select(r.SCOPE_KEY, r.WORK_ID)
-            .from(r)
-            .where(SUCCESSES.matches(r, LeaseBatchSql.isOwned(r)))
-            .and(isNotTrue(condition(r.HAS_OUTCOME)))
+        select(job.SCOPE_KEY, job.WORK_ID)
+            .from(job)
+            .where(SUCCESSES.matches(job, LeaseBatchSql.isOwned(job)))
+            .and(isNotTrue(condition(job.HAS_OUTCOME)))
             .forUpdate()
             .skipLocked()
             .asTable("r");
     Table<?> locked =
-        select(
-                column(row, DISPATCH.SCOPE_KEY),
-                column(row, DISPATCH.WORK_ID),
-                RESULT.field(),
-                ORDINALITY)
+        select(row.fields())
+            .select(RESULT.field(), ORDINALITY)
             .from(SUCCESSES.rows.table(), lateral(row))
             .asTable("locked");
     return name("deleted")

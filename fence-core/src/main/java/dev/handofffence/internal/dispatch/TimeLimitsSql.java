@@ -19,14 +19,24 @@ import java.time.Instant;
 import org.jooq.Condition;
 import org.jooq.Field;
 
-/** The transition rules for the idempotency window and the retry budget (protocol section 5). */
+/**
+ * Computes the two time limits on retries when a job changes state (protocol section 5).
+ *
+ * <p>The column {@code repeat_until} enforces the idempotency window: an ambiguous job must not be
+ * sent again after the provider has forgotten its key.
+ *
+ * <p>The column {@code retry_until} is the time at which the retry budget runs out. Only failed
+ * attempts and their backoff consume the budget. Whenever a job waits for another reason, such as a
+ * backlog or a snooze, {@code retry_until} is postponed by the length of the wait.
+ */
 public final class TimeLimitsSql {
 
   private TimeLimitsSql() {}
 
   /**
-   * Returns the time from which a repeat could reach the provider after it has forgotten the key,
-   * or null if the contract has no window. The query must join {@code contract}.
+   * Returns the time before which a repeated attempt must start, or null if the contract has no
+   * idempotency window. This is one attempt timeout before the window ends, so that the whole
+   * attempt fits into the window. The query must join {@code contract}.
    */
   public static Field<Instant> windowEnd(Field<Instant> earliestSend) {
     return windowEnd(earliestSend, CONTRACT.IDEMPOTENCY_WINDOW, CONTRACT.ATTEMPT_TIMEOUT);
@@ -38,8 +48,9 @@ public final class TimeLimitsSql {
   }
 
   /**
-   * The window starts with the first ambiguous attempt. If the ambiguity has another source, such
-   * as a restore, the job may have been sent at any time since it was enqueued.
+   * Returns the new {@code repeat_until}, or null if the job is not ambiguous. An existing value is
+   * kept. Otherwise the window starts when the ambiguous attempt was claimed. If a restore made the
+   * job ambiguous, the time of the send is unknown, so the window starts when the job was enqueued.
    */
   static Field<Instant> repeatUntil(TransitionRowSql job) {
     Field<Instant> earliestSend =
@@ -57,8 +68,9 @@ public final class TimeLimitsSql {
   }
 
   /**
-   * Only a failed attempt can exhaust the budget. If an ambiguous attempt is resolved later, the
-   * budget is evaluated at the time when the job was suspended.
+   * Matches if the retry budget allows no further attempt. After a failed attempt, the retry time
+   * must be within the budget. When a job is resolved as not applied, its suspension time ({@code
+   * due_at}) must be within the budget. Other transitions never exhaust the budget.
    */
   static Condition budgetExhausted(TransitionRowSql job) {
     Condition afterAttempt = usedAttempt(job).and(job.get(RETRY_AT).ge(budgetAfterAttempt(job)));
@@ -68,25 +80,29 @@ public final class TimeLimitsSql {
     return isTrue(afterAttempt.or(afterResolution));
   }
 
-  /**
-   * Extends the budget by the time that the job spent waiting. A released job keeps its due time,
-   * so its next transition accounts for the wait. The first reconciliation delay counts toward the
-   * budget like a backoff, so that timeouts and reconciliations cannot alternate indefinitely.
-   */
+  /** Returns the new {@code retry_until}. */
   static Field<Instant> retryUntil(TransitionRowSql job) {
+    // A suspension consumes no budget, except for the delay before the first reconciliation.
+    // That delay counts as backoff, so that a job whose sends keep timing out eventually stops.
     Field<Double> suspension =
         secondsSinceDue(job, RETRY_AT).minus(Times.seconds(TransitionRulesSql.reconcileDelay(job)));
     return when(usedAttempt(job), budgetAfterAttempt(job))
         .when(job.causedBy(Decision.RETRIED), inline(null, DISPATCH.RETRY_UNTIL))
+        // A released job keeps its due time, so its next transition adds the whole wait.
         .when(job.causedBy(Exit.CLAIM_RELEASED, Decision.RELEASED), job.get(DISPATCH.RETRY_UNTIL))
         .when(job.causedBy(Decision.NOT_APPLIED), extend(job, greatest(suspension, inline(0.0))))
         .otherwise(extend(job, secondsSinceDue(job, RETRY_AT)));
   }
 
+  /** Matches if an attempt has just ended and counts toward the maximum number of attempts. */
   private static Condition usedAttempt(TransitionRowSql job) {
     return job.was(DispatchState.leased).and(job.get(ATTEMPTS_USED).eq(job.get(DISPATCH.ATTEMPT)));
   }
 
+  /**
+   * Returns {@code retry_until} after a failed attempt. The first failed attempt starts the budget.
+   * Each later one postpones it by the time that the due job waited to be claimed.
+   */
   private static Field<Instant> budgetAfterAttempt(TransitionRowSql job) {
     return coalesce(
         extend(job, secondsSinceDue(job, DISPATCH.LEASED_AT)),

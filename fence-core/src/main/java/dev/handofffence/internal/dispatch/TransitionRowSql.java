@@ -3,6 +3,7 @@ package dev.handofffence.internal.dispatch;
 import static dev.handofffence.generated.Tables.CONTRACT;
 import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.internal.sql.Columns.column;
+import static dev.handofffence.internal.sql.Columns.isScope;
 import static org.jooq.impl.DSL.condition;
 import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.name;
@@ -11,11 +12,15 @@ import static org.jooq.impl.DSL.select;
 import dev.handofffence.generated.enums.DispatchState;
 import dev.handofffence.generated.enums.ProviderSafety;
 import java.util.Arrays;
+import java.util.UUID;
 import org.jooq.CommonTableExpression;
 import org.jooq.Condition;
 import org.jooq.Field;
 
-/** One job in a CTE of a transition. Each column is checked when the statement is built. */
+/**
+ * Gives typed access to a job's row in one of the common table expressions (CTEs) of {@link
+ * TransitionSql}. A reference to a column that the CTE lacks fails when the statement is built.
+ */
 record TransitionRowSql(CommonTableExpression<?> cte) {
 
   <T> Field<T> get(Field<T> column) {
@@ -32,6 +37,12 @@ record TransitionRowSql(CommonTableExpression<?> cte) {
         .in(Arrays.stream(causes).map(cause -> inline(TransitionSql.text(cause))).toList());
   }
 
+  /** Joins this job to another table, given that table's key columns. */
+  Condition hasKey(Field<Long> scopeKey, Field<UUID> workId) {
+    return isScope(scopeKey, get(DISPATCH.SCOPE_KEY)).and(workId.eq(get(DISPATCH.WORK_ID)));
+  }
+
+  /** Matches if the job had the given state before the transition. */
   Condition was(DispatchState state) {
     return get(DISPATCH.STATE).eq(inline(state));
   }

@@ -35,55 +35,67 @@ import org.jooq.impl.DSL;
 import org.jooq.impl.SQLDataType;
 
 /**
- * The state transition rules of protocol sections 5 and 7, as one SQL expression per method. {@link
- * TransitionSql} evaluates them and writes the results.
+ * The rules that determine a job's next state after an {@link Exit} or a {@link Decision} (protocol
+ * sections 5 and 7). Each method returns an SQL expression over the job's row as it was before the
+ * transition. {@link TransitionSql} evaluates the expressions and writes the results. Start reading
+ * at {@link #next}.
  */
 final class TransitionRulesSql {
 
-  /** The code of a lost lease for which {@link HandoffRecordSql#provesNoEffect} holds. */
+  /**
+   * The code of a lost lease whose attempt has certainly sent nothing; see {@link
+   * HandoffRecordSql#provesNoEffect}.
+   */
   static final String LOST_BEFORE_HANDOFF = "lease_expired_before_handoff";
 
   /** Lost leases beyond this number count as attempts. */
-  private static final short MAX_FREE_LOST_LEASES = 100;
+  private static final short MAX_UNCOUNTED_LOST_LEASES = 100;
 
   private static final int MAX_DECODE_FAILURES = 10;
   private static final double MAX_DECODE_BACKOFF_SECONDS = 60;
   private static final double POSTPONE_SECONDS = 5;
 
-  /** Prevents overflow: 2^40 times the minimum delay (1 ms) exceeds the maximum (366 days). */
+  /**
+   * Caps the exponent of the backoff to prevent an overflow. The cap never shortens a delay: even
+   * an initial delay of 1 ms, doubled 40 times, exceeds the maximum of 366 days.
+   */
   private static final int MAX_EXPONENT = 40;
 
   private TransitionRulesSql() {}
 
-  /** The transition table. The first matching line gives the next state or suspension reason. */
+  /** Returns the job's next state or suspension reason. The first matching {@code when} applies. */
   static Field<String> next(TransitionRowSql job) {
     Condition canceled = job.get(DISPATCH.CANCEL_REQUESTED_AT).isNotNull();
     Condition ambiguous = job.is(AMBIGUOUS);
-    Condition reconciled =
+    Condition needsReconciliation =
         job.hasSafety(ProviderSafety.reconcile_before_retry)
             .or(TimeLimitsSql.retryMissesWindow(job));
-    Condition manual = job.hasSafety(ProviderSafety.manual_resolution);
+    Condition needsOperator = job.hasSafety(ProviderSafety.manual_resolution);
     Condition applied =
         job.causedBy(Exit.SUCCEEDED, Decision.APPLIED).or(job.is(DISPATCH.CONFIRMED));
     Condition notApplied = job.causedBy(Decision.NOT_APPLIED);
-    Condition abandoned =
+    Condition causeForbidsRetry =
         job.causedBy(
             Exit.NO_EFFECT, Exit.REJECTED, Exit.RECONCILE, Decision.CANCELED, Decision.FAILED);
-    Condition unsafeToRetry = ambiguous.and(reconciled.or(manual)).or(notApplied.and(manual));
-    Condition retry = withinRetryLimits(job).andNot(canceled.or(abandoned).or(unsafeToRetry));
+    Condition unsafeToRetry =
+        ambiguous.and(needsReconciliation.or(needsOperator)).or(notApplied.and(needsOperator));
+    Condition retry =
+        withinRetryLimits(job).andNot(canceled.or(causeForbidsRetry).or(unsafeToRetry));
 
     return when(applied, inline(SUCCEEDED))
         .when(becomesPending(job), suspend(SuspendReason.awaiting_outcome))
         .when(job.causedBy(Decision.FAILED).andNot(canceled), inline(FAILED))
         .when(job.is(DISABLED).andNot(canceled), suspend(SuspendReason.scope_disabled))
-        .when(undecodable(job).andNot(canceled), suspend(SuspendReason.contract_unavailable))
+        .when(
+            reachesDecodeFailureLimit(job).andNot(canceled),
+            suspend(SuspendReason.contract_unavailable))
         .when(retry, inline(READY))
-        .when(ambiguous.and(reconciled), suspend(SuspendReason.reconciliation_required))
-        .when(ambiguous.and(manual), suspend(SuspendReason.manual_resolution))
+        .when(ambiguous.and(needsReconciliation), suspend(SuspendReason.reconciliation_required))
+        .when(ambiguous.and(needsOperator), suspend(SuspendReason.manual_resolution))
         .when(job.causedBy(Exit.RECONCILE), suspend(SuspendReason.reconciliation_required))
         .when(ambiguous, suspend(SuspendReason.ambiguous_outcome))
         .when(canceled, inline(CANCELED))
-        .when(notApplied.and(manual), suspend(SuspendReason.manual_resolution))
+        .when(notApplied.and(needsOperator), suspend(SuspendReason.manual_resolution))
         .otherwise(inline(FAILED));
   }
 
@@ -91,12 +103,16 @@ final class TransitionRulesSql {
     return inline(reason.getLiteral());
   }
 
-  private static Condition undecodable(TransitionRowSql job) {
+  private static Condition reachesDecodeFailureLimit(TransitionRowSql job) {
     return job.causedBy(Exit.UNAVAILABLE)
         .and(job.get(DISPATCH.DECODE_FAILURE_COUNT).ge(inline((short) (MAX_DECODE_FAILURES - 1))));
   }
 
-  /** Does not match if a fixed schedule is exhausted, because the retry time is then null. */
+  /**
+   * Matches if an attempt remains and the retry time is within both the retry budget and the
+   * deadline. After the last entry of a retry schedule, the retry time is null, so the condition
+   * does not match.
+   */
   private static Condition withinRetryLimits(TransitionRowSql job) {
     Field<Instant> deadline = job.get(DISPATCH.DEADLINE_AT);
     return job.get(ATTEMPTS_USED)
@@ -105,7 +121,7 @@ final class TransitionRulesSql {
         .and(condition("({0} < coalesce({1}, 'infinity'))", job.get(RETRY_AT), deadline));
   }
 
-  /** Whether the current attempt reported neither "no effect" nor a success. */
+  /** Matches if an attempt has just ended and it is unknown whether that attempt had an effect. */
   static Condition outcomeUnknown(TransitionRowSql job) {
     Condition noEffect = job.causedBy(Exit.RETRY, Exit.NO_EFFECT, Exit.REJECTED).or(deferred(job));
     return job.was(DispatchState.leased)
@@ -115,13 +131,19 @@ final class TransitionRulesSql {
         .andNot(noEffect.or(job.causedBy(Exit.SUCCEEDED)));
   }
 
-  /** Whether this or an earlier attempt may have had an effect. Only evidence clears the flag. */
+  /**
+   * Matches if the job is ambiguous after the transition. An ambiguous job stays so until evidence
+   * rules out an effect.
+   */
   static Condition ambiguous(TransitionRowSql job) {
-    return refutesAll(job).not().and(job.is(DISPATCH.AMBIGUOUS).or(job.is(OUTCOME_UNKNOWN)));
+    return rulesOutAnyEffect(job).not().and(job.is(DISPATCH.AMBIGUOUS).or(job.is(OUTCOME_UNKNOWN)));
   }
 
-  /** Whether the cause proves that no attempt had an effect. */
-  static Condition refutesAll(TransitionRowSql job) {
+  /**
+   * Matches if the exit or decision proves that none of the job's attempts had an effect. A keyed
+   * provider's rejection proves this, because all attempts sent the same provider key.
+   */
+  static Condition rulesOutAnyEffect(TransitionRowSql job) {
     return job.causedBy(Decision.NOT_APPLIED, Decision.FAILED)
         .or(job.causedBy(Exit.REJECTED).and(job.hasSafety(ProviderSafety.provider_keyed)));
   }
@@ -130,7 +152,11 @@ final class TransitionRulesSql {
     return job.causedBy(Exit.PENDING, Decision.ACCEPTED);
   }
 
-  /** The attempts that count toward the maximum. A manual retry always leaves at least one. */
+  /**
+   * Returns the number of attempts that count toward the maximum. Every claim increments that
+   * number, so it is decremented here if the claim does not count. An operator's retry lowers it if
+   * necessary to allow one more attempt.
+   */
   static Field<Integer> attemptsUsed(TransitionRowSql job, Field<Integer> maxAttempts) {
     Field<Integer> attempt = job.get(DISPATCH.ATTEMPT);
     return when(
@@ -140,7 +166,7 @@ final class TransitionRulesSql {
         .otherwise(attempt);
   }
 
-  /** The claim had no effect and does not count as an attempt. */
+  /** Matches if the claim sent nothing and only returns the job to the queue, without a failure. */
   private static Condition deferred(TransitionRowSql job) {
     return job.causedBy(
         Exit.CLAIM_RELEASED, Exit.POSTPONED, Exit.SNOOZED, Exit.THROTTLED, Exit.UNAVAILABLE);
@@ -152,21 +178,25 @@ final class TransitionRulesSql {
 
   private static Condition uncountedLostLease(TransitionRowSql job) {
     return job.causedBy(Exit.LOST)
-        .and(job.get(DISPATCH.LOST_LEASE_COUNT).lt(inline(MAX_FREE_LOST_LEASES)));
+        .and(job.get(DISPATCH.LOST_LEASE_COUNT).lt(inline(MAX_UNCOUNTED_LOST_LEASES)));
   }
 
   /** The time of the next attempt if the job is retried. */
   static Field<Instant> retryAt(TransitionRowSql job) {
     Field<Instant> now = job.get(NOW);
-    Condition attempted = job.causedBy(Exit.RETRY, Exit.UNKNOWN);
-    return when(attempted.and(job.get(CONTRACT.ATTEMPT_OFFSETS).isNotNull()), nextScheduled(job))
-        .when(attempted.or(job.causedBy(Exit.LOST)), Times.plusSeconds(now, backoff(job)))
+    Condition attemptFailed = job.causedBy(Exit.RETRY, Exit.UNKNOWN);
+    return when(
+            attemptFailed.and(job.get(CONTRACT.ATTEMPT_OFFSETS).isNotNull()), nextScheduled(job))
+        .when(attemptFailed.or(job.causedBy(Exit.LOST)), Times.plusSeconds(now, backoff(job)))
         .when(job.causedBy(Exit.POSTPONED), Times.plusSeconds(now, inline(POSTPONE_SECONDS)))
         .when(job.causedBy(Exit.UNAVAILABLE), Times.plusSeconds(now, decodeBackoff(job)))
         .otherwise(greatest(now, job.get(DISPATCH.NOT_BEFORE)));
   }
 
-  /** The first unused future entry of a fixed schedule. Missed entries are skipped. */
+  /**
+   * Returns the time of the next entry in the contract's retry schedule, or null if there is none.
+   * Entries in the past are skipped.
+   */
   private static Field<Instant> nextScheduled(TransitionRowSql job) {
     return field(
         "(select min({0} + make_interval(secs => slot.micros / 1e6)) from unnest({1}) with"
@@ -179,6 +209,7 @@ final class TransitionRulesSql {
         job.get(NOW));
   }
 
+  /** Returns the retry delay in seconds: an exponential backoff, shortened by random jitter. */
   private static Field<Double> backoff(TransitionRowSql job) {
     Field<Double> jitter =
         job.get(CONTRACT.RETRY_JITTER)
@@ -212,8 +243,9 @@ final class TransitionRulesSql {
   }
 
   /**
-   * The new due time. A released job keeps its queue position. For a suspended job, this is the
-   * suspension time.
+   * Returns the new {@code due_at}, whose meaning depends on the next state. For a pending job, it
+   * is the timeout. For a suspended job, it is the time of suspension. For a ready job, it is the
+   * time of the next attempt; a released job keeps its position in the queue.
    */
   static Field<Instant> dueAt(TransitionRowSql job) {
     Condition ready = becomesReady(job);
@@ -226,11 +258,15 @@ final class TransitionRulesSql {
         .otherwise(job.get(NOW));
   }
 
-  /** Delays reconciliation by at least one lease, so that a request in flight can arrive first. */
+  /**
+   * Returns the delay before the first reconciliation. It is at least one lease duration, so that a
+   * request in flight can reach the provider first.
+   */
   static Field<Duration> reconcileDelay(TransitionRowSql job) {
     return greatest(job.get(CONTRACT.RETRY_INITIAL), job.get(CONTRACT.LEASE_DURATION));
   }
 
+  /** Returns when the reconciler is due, or null if the job is not waiting for reconciliation. */
   static Field<Instant> reconcileAt(TransitionRowSql job) {
     Field<Duration> delay = reconcileDelay(job);
     return when(
@@ -247,7 +283,10 @@ final class TransitionRulesSql {
     return when(uncountedLostLease(job), count.plus(inline((short) 1))).otherwise(count);
   }
 
-  /** Counts consecutive failures only. */
+  /**
+   * Returns the number of consecutive claims that failed to decode the payload or to create the
+   * executor.
+   */
   static Field<Short> decodeFailureCount(TransitionRowSql job) {
     Field<Short> count = job.get(DISPATCH.DECODE_FAILURE_COUNT);
     return when(job.causedBy(Exit.UNAVAILABLE), count.plus(inline((short) 1)))
@@ -261,7 +300,10 @@ final class TransitionRulesSql {
         .otherwise(inline(PermitState.no_effect));
   }
 
-  /** Whether stored evidence resolves the current attempt's ambiguous outcome. */
+  /**
+   * Matches if the attempt itself ended as ambiguous or pending, but evidence has already confirmed
+   * the effect.
+   */
   static Condition confirmsAttempt(TransitionRowSql job) {
     return job.get(NEXT).eq(inline(SUCCEEDED)).and(job.is(OUTCOME_UNKNOWN));
   }

@@ -5,7 +5,6 @@ import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.generated.Tables.WORK_EVENT;
 import static dev.handofffence.internal.sql.Columns.column;
-import static dev.handofffence.internal.sql.Columns.isScope;
 import static dev.handofffence.internal.sql.Columns.named;
 import static org.jooq.impl.DSL.deleteFrom;
 import static org.jooq.impl.DSL.field;
@@ -25,17 +24,20 @@ import java.util.Locale;
 import org.jooq.CommonTableExpression;
 import org.jooq.Condition;
 import org.jooq.Field;
+import org.jooq.Select;
 import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
 
 /**
- * Builds the CTEs that apply {@link TransitionRulesSql} to locked jobs and write the results.
+ * Moves locked jobs to their next state after an attempt or an operator's decision. This class
+ * builds a chain of common table expressions (CTEs) that evaluate {@link TransitionRulesSql} and
+ * write the results. The caller embeds the chain in its own statement. The CTEs are:
  *
  * <pre>
  * input      supplied by the caller: the locked rows and the cause of the transition
- * facts      + contract settings, OUTCOME_UNKNOWN, ATTEMPTS_USED
- * evaluated  + AMBIGUOUS, RETRY_AT
- * decided    + NEXT
+ * facts      adds contract settings, OUTCOME_UNKNOWN, ATTEMPTS_USED
+ * evaluated  adds AMBIGUOUS, RETRY_AT
+ * decided    adds NEXT
  * updated    updates the dispatch rows of ready and suspended jobs
  * deleted    deletes the dispatch rows of finished jobs
  * output     updated and deleted together; drives the writes to work, work_event and permit
@@ -43,7 +45,7 @@ import org.jooq.impl.SQLDataType;
  *
  * <p>To add a rule, write it in {@link TransitionRulesSql}. If it needs another stored column, add
  * that to {@link #DISPATCH_COLUMNS} or {@link #CONTRACT_COLUMNS}. If several rules share a computed
- * value, add it to a stage in the constructor. A rule can read the columns of all earlier stages.
+ * value, add it to a CTE in the constructor. A rule can read the columns of all earlier CTEs.
  */
 public final class TransitionSql {
 
@@ -61,7 +63,7 @@ public final class TransitionSql {
   /** Input: the provider's ID of a pending operation. */
   public static final Field<String> REFERENCE = named("reference", SQLDataType.CLOB);
 
-  /** Input: the timeout of a pending operation. */
+  /** Input: the time at which a pending operation times out. */
   public static final Field<Instant> PENDING_UNTIL = named("pending_until", SQLDataType.INSTANT);
 
   /** Input: identifies the row within a batch. It is copied to the output. */
@@ -114,7 +116,7 @@ public final class TransitionSql {
           CONTRACT.LEASE_DURATION,
           CONTRACT.ATTEMPT_OFFSETS);
 
-  // Computed by the rules of the same names.
+  // Intermediate columns, each computed by the TransitionRulesSql method of the same name.
   static final Field<Boolean> OUTCOME_UNKNOWN = named("outcome_unknown", SQLDataType.BOOLEAN);
   static final Field<Integer> ATTEMPTS_USED = named("attempts_used", SQLDataType.INTEGER);
   static final Field<Boolean> AMBIGUOUS = named("next_ambiguous", SQLDataType.BOOLEAN);
@@ -146,13 +148,9 @@ public final class TransitionSql {
         evaluated.extend("decided", TransitionRulesSql.next(evaluated).as(NEXT));
     CommonTableExpression<?> updated = updateDispatch(decided);
     CommonTableExpression<?> deleted = deleteDispatch(decided);
-    output =
-        new TransitionRowSql(
-            name("output")
-                .asMaterialized(
-                    select(updated.asterisk())
-                        .from(updated)
-                        .unionAll(select(deleted.asterisk()).from(deleted))));
+    Select<?> changed =
+        select(updated.asterisk()).from(updated).unionAll(select(deleted.asterisk()).from(deleted));
+    output = new TransitionRowSql(name("output").asMaterialized(changed));
     ctes =
         List.of(
             input,
@@ -206,6 +204,11 @@ public final class TransitionSql {
                     .from(job.cte(), lateral(contract))));
   }
 
+  /**
+   * Updates the jobs that stay unfinished. The join uses the primary key, not the {@code ctid}. If
+   * a row changed just before it was locked, this statement cannot see the row at its new {@code
+   * ctid}.
+   */
   private static CommonTableExpression<?> updateDispatch(TransitionRowSql job) {
     Condition ready = TransitionRulesSql.becomesReady(job);
     Field<DispatchState> state =
@@ -236,7 +239,7 @@ public final class TransitionSql {
                 .set(DISPATCH.LEASED_AT, inline(null, DISPATCH.LEASED_AT))
                 .set(DISPATCH.LEASE_EXPIRES_AT, inline(null, DISPATCH.LEASE_EXPIRES_AT))
                 .from(job.cte())
-                .where(isDispatchRowOf(job))
+                .where(job.hasKey(DISPATCH.SCOPE_KEY, DISPATCH.WORK_ID))
                 .andNot(TransitionRulesSql.finishes(job))
                 .returning(outputColumns(job)));
   }
@@ -246,15 +249,9 @@ public final class TransitionSql {
         .as(
             deleteFrom(DISPATCH)
                 .using(job.cte())
-                .where(isDispatchRowOf(job))
+                .where(job.hasKey(DISPATCH.SCOPE_KEY, DISPATCH.WORK_ID))
                 .and(TransitionRulesSql.finishes(job))
                 .returning(outputColumns(job)));
-  }
-
-  /** Joins by key: if a row changed before it was locked, its new ctid is not in our snapshot. */
-  private static Condition isDispatchRowOf(TransitionRowSql job) {
-    return isScope(DISPATCH.SCOPE_KEY, job.get(DISPATCH.SCOPE_KEY))
-        .and(DISPATCH.WORK_ID.eq(job.get(DISPATCH.WORK_ID)));
   }
 
   private static List<Field<?>> outputColumns(TransitionRowSql job) {
@@ -291,13 +288,15 @@ public final class TransitionSql {
                 .set(WORK.DEADLINE_AT, job.get(DISPATCH.DEADLINE_AT))
                 .set(WORK.NOT_BEFORE, job.get(DISPATCH.NOT_BEFORE))
                 .from(job.cte())
-                .where(isScope(WORK.SCOPE_KEY, job.get(DISPATCH.SCOPE_KEY)))
-                .and(WORK.WORK_ID.eq(job.get(DISPATCH.WORK_ID)))
+                .where(job.hasKey(WORK.SCOPE_KEY, WORK.WORK_ID))
                 .and(job.get(NEXT).in(inline(FAILED), inline(CANCELED)))
                 .returning(WORK.WORK_ID));
   }
 
-  /** Records suspensions that follow an attempt. A decision writes its own audit event. */
+  /**
+   * Adds a history event for each job that an {@link Exit} suspends. For a {@link Decision}, the
+   * caller writes the event.
+   */
   private static CommonTableExpression<?> recordSuspension(TransitionRowSql job) {
     return name("suspension_event")
         .as(

@@ -1,7 +1,9 @@
 package dev.handofffence.internal.handoff;
 
+import dev.handofffence.HandoffCleanupException;
 import dev.handofffence.internal.jdbc.CallersTransaction;
 import dev.handofffence.internal.sql.SqlSession;
+import java.lang.module.ModuleDescriptor.Version;
 import java.sql.Connection;
 import java.sql.SQLException;
 import org.jooq.Configuration;
@@ -9,12 +11,17 @@ import org.jspecify.annotations.Nullable;
 import org.postgresql.PGConnection;
 import org.postgresql.core.BaseConnection;
 import org.postgresql.core.TransactionState;
+import org.postgresql.jdbc.AutoSave;
 
 /**
- * The caller's connection for the duration of one fence call. It is never closed; one acquired from
- * a {@link Configuration} is released to its provider.
+ * The connection of the transaction in which a fence call runs. The caller passes either a JDBC
+ * connection or a jOOQ {@link Configuration}. Closing this object returns the connection to the
+ * configuration's {@code ConnectionProvider}; a connection that was passed directly is left open.
  */
 final class BorrowedConnection implements AutoCloseable {
+
+  /** In older drivers, the autosave option breaks savepoints that were set with SQL. */
+  private static final Version MIN_AUTOSAVE_DRIVER = Version.parse("42.7.10");
 
   private final @Nullable Configuration configuration;
   private final Connection connection;
@@ -46,11 +53,7 @@ final class BorrowedConnection implements AutoCloseable {
     return session;
   }
 
-  Connection connection() {
-    return connection;
-  }
-
-  /** Unwraps pool and framework proxies. */
+  /** Returns the driver's connection, without the proxies of pools and frameworks. */
   PGConnection driverConnection() throws SQLException {
     return connection.unwrap(PGConnection.class);
   }
@@ -68,8 +71,62 @@ final class BorrowedConnection implements AutoCloseable {
    * Returns whether the configuration always provides this connection. A plain pool provides a
    * different one each time, so the callback's writes would bypass the fence.
    */
-  boolean isPinned() throws SQLException {
+  private boolean isPinned() throws SQLException {
     return configuration == null || CallersTransaction.isPinned(configuration, connection);
+  }
+
+  /**
+   * Validates the connection before a fence call, without a round trip. The isolation level is
+   * checked later, on the server.
+   *
+   * @throws dev.handofffence.FenceException DUR101 if there is no usable transaction, or DUR115 if
+   *     the JDBC URL names another host, port or database
+   */
+  void requireUsable(Endpoints allowed) {
+    try {
+      CallersTransaction.require(connection);
+      rejectIf(
+          !connection.isWrapperFor(BaseConnection.class),
+          "the connection does not unwrap to a pgjdbc connection");
+      rejectIf(
+          driverConnection().getAutosave() != AutoSave.NEVER
+              && !supportsAutosave(connection.getMetaData().getDriverVersion()),
+          "autosave requires pgjdbc 42.7.10 or later");
+      rejectIf(
+          connection.unwrap(BaseConnection.class).getTransactionState() == TransactionState.FAILED,
+          "an earlier error has aborted the transaction");
+      rejectIf(!isPinned(), "the Configuration yields another connection each time");
+      allowed.require(connection);
+    } catch (SQLException e) {
+      throw FenceErrors.statementFailed(e);
+    }
+  }
+
+  /** Validates the connection after the handoff callback, without a round trip. */
+  void requireUnchanged() {
+    try {
+      if (!connection.isClosed() && !connection.getAutoCommit() && isPinned()) {
+        return;
+      }
+    } catch (SQLException | RuntimeException e) {
+      throw new HandoffCleanupException("The callback left a connection that cannot be used", e);
+    }
+    throw new HandoffCleanupException(
+        "The callback closed or replaced the connection, or turned autocommit on", null);
+  }
+
+  private static boolean supportsAutosave(String driverVersion) {
+    try {
+      return Version.parse(driverVersion).compareTo(MIN_AUTOSAVE_DRIVER) >= 0;
+    } catch (IllegalArgumentException unparsable) {
+      return false;
+    }
+  }
+
+  private static void rejectIf(boolean unusable, String detail) {
+    if (unusable) {
+      throw CallersTransaction.required(detail);
+    }
   }
 
   @Override

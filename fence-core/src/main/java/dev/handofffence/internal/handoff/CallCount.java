@@ -1,20 +1,27 @@
 package dev.handofffence.internal.handoff;
 
-/** Counts fence calls per transaction. Needs no synchronization because calls never overlap. */
+/**
+ * Counts the calls of one fence in the current transaction, so that {@link FenceWarnings} can warn
+ * about too many. It needs no synchronization, because the calls of a fence never overlap.
+ */
 final class CallCount {
 
-  /** Each call uses two savepoints, and PostgreSQL caches 64 subtransactions per transaction. */
+  /**
+   * The number of calls that cause no warning. Each call creates two subtransactions, and
+   * PostgreSQL slows down when a transaction has more than 64.
+   */
   static final int MAX_PER_TRANSACTION = 30;
 
   private long transactionId;
   private int calls;
 
-  /** Records a call and returns whether the maximum is exceeded. */
-  boolean exceeds(long transaction) {
-    if (transactionId != transaction) {
-      transactionId = transaction;
-      calls = 0;
-    }
-    return ++calls > MAX_PER_TRANSACTION;
+  /** Counts a call. The count restarts if the previous call used another transaction. */
+  void increment(long currentTransactionId) {
+    calls = transactionId == currentTransactionId ? calls + 1 : 1;
+    transactionId = currentTransactionId;
+  }
+
+  boolean isOverLimit() {
+    return calls > MAX_PER_TRANSACTION;
   }
 }

@@ -1,115 +1,90 @@
 package dev.handofffence.internal.handoff;
 
-import static java.util.concurrent.TimeUnit.NANOSECONDS;
-import static java.util.concurrent.TimeUnit.SECONDS;
-
 import dev.handofffence.HandoffCleanupException;
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Results;
+import dev.handofffence.internal.sql.RoundTrip;
+import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SqlSession;
-import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.concurrent.CancellationException;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Restores the caller's transaction to a known state or throws {@link HandoffCleanupException}.
+ * Executes the scripts of {@link HandoffExitSql} that end a fence call and leave its transaction in
+ * a known state. If a rollback fails, the state is unknown, which is reported as a {@link
+ * HandoffCleanupException}.
  *
- * <p>All statements share a five-second timeout, after which the driver closes the connection.
- * Cancellation and interrupts are ignored.
+ * <p>Cleanup must also run for a canceled call, so it ignores the cancellation token. A {@link
+ * NetworkTimeout} limits its duration instead.
  */
 final class Cleanup {
 
-  private static final long TIMEOUT_NANOS = SECONDS.toNanos(5);
-
   private final SqlSession session;
   private final TransactionOwner owner;
-  private long startedAt;
-  private boolean started;
+  private final Binds binds;
+  private final NetworkTimeout timeout = new NetworkTimeout();
 
-  Cleanup(SqlSession session, TransactionOwner owner) {
-    this.owner = owner;
+  Cleanup(SqlSession session, TransactionOwner owner, Binds binds) {
     this.session = session;
+    this.owner = owner;
+    this.binds = binds;
   }
 
-  @FunctionalInterface
-  interface Step {
-    void send(SqlSession session) throws SQLException;
+  /** Executes a frequently used script as a server-side prepared statement. */
+  void executePrepared(Script script) throws SQLException {
+    RoundTrip roundTrip = new RoundTrip().add(script, binds);
+    timeout.execute(session.connection(), c -> roundTrip.executePrepared(session, null));
   }
 
-  @FunctionalInterface
-  interface Query<T> {
-    T send(SqlSession session) throws SQLException;
+  /** Executes a script, and leaves error handling to the caller. */
+  Results tryExecute(Script script) throws SQLException {
+    RoundTrip roundTrip = new RoundTrip().add(script, binds);
+    return timeout.execute(session.connection(), c -> roundTrip.send(session, null));
   }
 
-  /** Executes statements within the remaining timeout. */
-  <T> T send(Query<T> statements) throws SQLException {
-    Connection connection = session.connection();
-    int originalTimeout = connection.getNetworkTimeout();
-    connection.setNetworkTimeout(Runnable::run, remainingMillis());
+  /** Executes a script, and throws {@link HandoffCleanupException} if it fails. */
+  Results execute(Script script) {
     try {
-      return Uninterrupted.send(() -> statements.send(session));
-    } finally {
-      if (!connection.isClosed()) {
-        connection.setNetworkTimeout(Runnable::run, originalTimeout);
-      }
-    }
-  }
-
-  private int remainingMillis() {
-    long now = System.nanoTime();
-    if (!started) {
-      started = true;
-      startedAt = now;
-    }
-    long remainingNanos = TIMEOUT_NANOS - (now - startedAt);
-    return Math.max(
-        1, Math.toIntExact(NANOSECONDS.toMillis(remainingNanos))); // 0 disables the timeout
-  }
-
-  <T> T query(Query<T> statements) {
-    try {
-      return send(statements);
+      return tryExecute(script);
     } catch (SQLException | RuntimeException e) {
       throw FenceErrors.notRestored(e);
     }
   }
 
   /**
-   * Rolls back to a savepoint. Does nothing if the whole transaction is about to be rolled back.
+   * Executes a script that rolls back to a savepoint. Does nothing in a transaction without
+   * savepoints, because its owner rolls back the whole transaction.
    */
-  void run(Step statements) {
-    if (!owner.needsSavepoints()) {
-      return;
+  void rollBack(Script rollback) {
+    if (owner.needsSavepoints()) {
+      execute(rollback);
     }
-    query(
-        c -> {
-          statements.send(c);
-          return true;
-        });
   }
 
-  /** Cleans up and returns the failure. A cleanup error is added to it as suppressed. */
-  <E extends Throwable> E afterFailure(E failure, Step statements) {
+  /**
+   * Rolls back, and returns {@code failure} for the caller to throw. If the rollback fails too, its
+   * exception is added to {@code failure} as suppressed.
+   */
+  <E extends Throwable> E afterFailure(E failure, Script rollback) {
     try {
-      run(statements);
+      rollBack(rollback);
     } catch (HandoffCleanupException e) {
       failure.addSuppressed(e);
     }
     return failure;
   }
 
-  /** Cleans up and returns the reason. A cleanup error is thrown with the reason suppressed. */
-  <E extends RuntimeException> E beforeThrowing(E reason, Step statements) {
+  /**
+   * Like {@link #afterFailure}, for an exception that promises a usable transaction. If the
+   * rollback fails, this method throws {@link HandoffCleanupException} instead of returning {@code
+   * reason}.
+   */
+  <E extends RuntimeException> E beforeThrowing(E reason, Script rollback) {
     try {
-      run(statements);
+      rollBack(rollback);
       return reason;
     } catch (HandoffCleanupException e) {
       e.addSuppressed(reason);
       throw e;
     }
-  }
-
-  /** Rolls back a canceled call and returns the exception to throw. */
-  CancellationException canceled(@Nullable Throwable suppressed, Step rollback) {
-    return beforeThrowing(FenceErrors.canceled(suppressed), rollback);
   }
 }

@@ -9,7 +9,6 @@ import dev.handofffence.internal.dispatch.Claim;
 import dev.handofffence.internal.jdbc.AutocommitConnection;
 import dev.handofffence.internal.jdbc.SqlFunction;
 import dev.handofffence.internal.sql.RoundTrip;
-import dev.handofffence.internal.sql.SqlSession;
 import dev.handofffence.internal.store.StoreCheck;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.internal.store.StoreSql;
@@ -22,10 +21,12 @@ import org.jooq.exception.DataAccessException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Verifies commits on a fresh connection to the primary (protocol section 6). Thread-safe.
+ * Verifies that a handoff has committed, by reading its handoff record on another connection to the
+ * primary (protocol section 6). Thread-safe.
  *
- * <p>{@code Connection.commit()} is not enough: it returns normally if PostgreSQL rolled back after
- * a swallowed error, and it throws if only the response to a successful commit was lost.
+ * <p>The result of {@code Connection.commit()} can mislead in both directions. The method returns
+ * normally if PostgreSQL rolls back because of an earlier error that the application caught. It
+ * throws if the commit succeeds but the response is lost.
  */
 public final class CommitVerifier {
 
@@ -53,7 +54,7 @@ public final class CommitVerifier {
     }
   }
 
-  /** Returns false if the claim has no committed handoff. */
+  /** Returns true if the claim has a handoff record, or if the lookup fails. */
   boolean mayHaveCommitted(Claim claim) {
     try {
       return query(connection -> TransactionOutcomeSql.hasRecord(connection, claim));
@@ -66,9 +67,7 @@ public final class CommitVerifier {
     return AutocommitConnection.withAnyIsolation(
         runtime,
         "Verifying the commit of a handoff",
-        connection ->
-            new Cleanup(SqlSession.of(connection), TransactionOwner.LIBRARY)
-                .send(session -> statements.apply(connection)));
+        connection -> new NetworkTimeout().execute(connection, statements));
   }
 
   private TransactionOutcome outcome(Connection connection, Claim claim, HandoffDecision handoff)
@@ -83,7 +82,9 @@ public final class CommitVerifier {
       throw new FenceException(problem.get());
     }
     return switch (String.valueOf(status(connection, handoff))) {
-      // It committed just now, was rolled back to a savepoint, or its id was reused after a crash.
+      // The transaction may have committed after the first lookup, so look again. If the record
+      // is still missing, it was rolled back to a savepoint, or a crash let another transaction
+      // reuse the ID.
       case "committed" ->
           recordedOutcome(connection, claim, handoff).orElse(TransactionOutcome.ABORTED);
       case "aborted" -> TransactionOutcome.ABORTED;
@@ -92,7 +93,11 @@ public final class CommitVerifier {
     };
   }
 
-  /** A settled permit means that the claim has ended, so the handoff no longer allows a send. */
+  /**
+   * Looks up the handoff record, and returns empty if it is missing. If the record exists but the
+   * permit is already settled, the claim has ended. The result is then {@code UNKNOWN}, which
+   * prevents the send.
+   */
   private Optional<TransactionOutcome> recordedOutcome(
       Connection connection, Claim claim, HandoffDecision handoff) throws SQLException {
     try {

@@ -2,18 +2,13 @@ package dev.handofffence.internal.handoff;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Properties;
 import java.util.Set;
 import org.postgresql.Driver;
 import org.postgresql.PGProperty;
 
-/** The host, port and database of a JDBC URL. */
+/** The address of a database: the host, port and database name in a JDBC URL. */
 public record Endpoint(String host, int port, String database) {
-  public Endpoint {
-    Objects.requireNonNull(host, "host");
-    Objects.requireNonNull(database, "database");
-  }
 
   /**
    * Parses a PostgreSQL JDBC URL. A multi-host URL has several endpoints.

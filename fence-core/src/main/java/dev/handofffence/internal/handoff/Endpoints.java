@@ -11,9 +11,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import javax.sql.DataSource;
 
 /**
- * The endpoints on which a fence accepts transactions: those of the queue's data source and those
- * that the application allows explicitly. A copy of the database has the same store id and epoch,
- * so only its endpoint distinguishes it. Thread-safe.
+ * Checks that a handoff's connection leads to the queue's database and not to a copy of it. A copy
+ * has the same store ID and epoch, so the check compares endpoints. An endpoint is the host, port
+ * and database name in a JDBC URL.
+ *
+ * <p>The endpoints of the queue's data source are allowed, and the application can add others.
+ * Thread-safe.
  */
 final class Endpoints {
 
@@ -31,9 +34,9 @@ final class Endpoints {
   }
 
   /**
-   * Opens a connection to discover the data source's endpoints, on first use and after a mismatch.
-   * This runs before the executor starts, because requesting a second connection during a handoff
-   * could exhaust the pool.
+   * Opens a connection to read the data source's endpoints, unless they are already known. The
+   * worker calls this method before the executor starts, because requesting a second connection
+   * during a handoff could exhaust the pool.
    *
    * @throws FenceException DUR103 if no connection is available
    */
@@ -69,7 +72,10 @@ final class Endpoints {
     knownUrls.add(url);
   }
 
-  /** A mismatch triggers rediscovery, because the data source may have failed over. */
+  /**
+   * Returns whether all endpoints of the URL are allowed. If not, the next call of {@link
+   * #discover} reads the data source's URL again, because a failover may have changed it.
+   */
   private synchronized boolean isAllowed(String url) {
     boolean isAllowed = allowed.containsAll(Endpoint.of(url));
     discovered &= isAllowed;

@@ -1,16 +1,23 @@
 package dev.handofffence.internal.handoff;
 
+import dev.handofffence.internal.sql.Row;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state read before the callback.
+ * What the fence read from the database before it ran the handoff callback.
  *
- * @param session the session before the call
- * @param hasScope whether the store matches and contains the scope; rows are locked only then
- * @param refusal the first failed row check, or null
+ * @param session the {@link HandoffSessionSql#COLUMNS}, with their values from before the fence
+ *     call
+ * @param hasScope whether this is the expected store and it contains the job's scope. If false, no
+ *     row was locked.
+ * @param refusal the first check that failed on the job's rows, or null if none failed
+ * @param hasUnboundedTimeout whether the lock, statement or idle timeout of an application's
+ *     transaction is disabled
  */
 record EntryState(
-    HandoffSession session,
-    boolean hasScope,
-    @Nullable RowRefusal refusal,
-    boolean hasUnboundedTimeout) {}
+    Row session, boolean hasScope, @Nullable RowRefusal refusal, boolean hasUnboundedTimeout) {
+
+  long transactionId() {
+    return session.get(HandoffSessionSql.TRANSACTION_ID);
+  }
+}

@@ -7,11 +7,19 @@ import java.util.concurrent.CancellationException;
 import org.jooq.exception.DataAccessException;
 import org.jspecify.annotations.Nullable;
 
-/** Creates the fence's exceptions. Server messages appear only in their causes. */
+/**
+ * Creates the exceptions that the fence throws. Their messages never quote PostgreSQL's error text,
+ * which may contain application data. That text is available from the cause.
+ */
 final class FenceErrors {
 
-  private static final String NO_SUCH_SAVEPOINT = "3B001";
-  private static final String DIVISION_BY_ZERO = "22012";
+  static final String NO_SUCH_SAVEPOINT = "3B001";
+
+  /**
+   * The SQLSTATE for division by zero, which {@link HandoffSessionSql#require} raises on purpose
+   * when a check fails.
+   */
+  static final String CHECK_FAILED = "22012";
 
   private FenceErrors() {}
 
@@ -28,9 +36,12 @@ final class FenceErrors {
     return e;
   }
 
-  /** The usual cause is a nested jOOQ transaction that commits, so the message mentions it. */
+  /**
+   * Reports that the handoff callback committed or rolled back. The message mentions the usual
+   * cause, a nested jOOQ transaction.
+   */
   static HandoffCleanupException endedByCallback(@Nullable Throwable cause) {
-    return unknownState(
+    return new HandoffCleanupException(
         "The callback ended the transaction or one of the fence's savepoints. Do not commit or"
             + " roll back in a callback. Note that dsl.transaction(...) commits unless jOOQ"
             + " began the outer transaction",
@@ -42,14 +53,12 @@ final class FenceErrors {
     String state = cause instanceof SQLException sql ? String.valueOf(sql.getSQLState()) : "";
     return switch (state) {
       case NO_SUCH_SAVEPOINT -> endedByCallback(cause);
-      case DIVISION_BY_ZERO ->
-          unknownState("The callback replaced a savepoint of the fence", cause);
-      case "" -> unknownState("The transaction could not be restored", cause);
-      default -> unknownState("The transaction could not be restored, SQLSTATE " + state, cause);
+      case CHECK_FAILED ->
+          new HandoffCleanupException("The callback replaced a savepoint of the fence", cause);
+      case "" -> new HandoffCleanupException("The transaction could not be restored", cause);
+      default ->
+          new HandoffCleanupException(
+              "The transaction could not be restored, SQLSTATE " + state, cause);
     };
-  }
-
-  static HandoffCleanupException unknownState(String detail, @Nullable Throwable cause) {
-    return new HandoffCleanupException(detail, cause);
   }
 }

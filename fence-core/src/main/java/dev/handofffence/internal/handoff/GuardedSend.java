@@ -22,24 +22,35 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jooq.DSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Implements {@code handOff(...).thenSend(...)}: runs the fence in a new transaction, commits,
- * releases the connection, verifies the commit, checks the token and calls the provider. Not
- * thread-safe.
+ * Implements {@code handOff(...).thenSend(...)}. It runs the fence in a new transaction, commits
+ * and releases the connection. It then verifies the commit, checks for cancellation and calls the
+ * provider. Not thread-safe.
+ *
+ * @param <T> the type of the value that the handoff callback passes to the send
+ * @param <R> the job's result type
  */
 public final class GuardedSend<T, R> implements Handoff<T, R> {
 
-  /** These types can be thrown both before and after an effect. */
+  /**
+   * The exception types that {@link #ifThrown} rejects. They can be thrown both before and after an
+   * effect, so they say nothing about the outcome.
+   */
   private static final Set<Class<?>> TOO_BROAD =
       Set.of(Throwable.class, Exception.class, RuntimeException.class, IOException.class);
 
   private final Attempt attempt;
-  private final Callback<T> action;
+  private final WorkContext.Callback action;
+
+  /** The value that the handoff callback passes to the send. */
+  private final AtomicReference<@Nullable T> value;
+
   private final Map<Class<?>, Function<Exception, ? extends WorkExit<R>>> exceptionMappings =
       new LinkedHashMap<>();
   private WorkExit<R> denied = WorkExit.failedWithoutEffect("denied");
@@ -66,44 +77,29 @@ public final class GuardedSend<T, R> implements Handoff<T, R> {
     void decided(String code, long durationNanos);
   }
 
-  private GuardedSend(Attempt attempt, Callback<T> action) {
+  private GuardedSend(
+      Attempt attempt, WorkContext.Callback action, AtomicReference<@Nullable T> value) {
     this.attempt = attempt;
     this.action = action;
+    this.value = value;
   }
 
   /** Creates a handoff whose callback approves or denies the effect. */
   public static <R> GuardedSend<Void, R> of(Attempt attempt, WorkContext.Callback action) {
-    return new GuardedSend<>(
-        attempt,
-        tx ->
-            action.authorizeAndRecord(tx)
-                ? new CallbackResult<>(true, null)
-                : CallbackResult.denied());
+    return new GuardedSend<>(attempt, action, new AtomicReference<>());
   }
 
   /** Creates a handoff whose callback passes a value to the send. */
   public static <T, R> GuardedSend<T, R> with(
       Attempt attempt, Function<DSLContext, Optional<T>> action) {
     Objects.requireNonNull(action, "action");
-    return new GuardedSend<>(
-        attempt,
-        tx ->
-            action
-                .apply(tx)
-                .map(value -> new CallbackResult<>(true, value))
-                .orElseGet(CallbackResult::denied));
-  }
-
-  private interface Callback<T> {
-    CallbackResult<T> run(DSLContext transaction);
-  }
-
-  /** The callback's decision and the value that it passes to the send. */
-  private record CallbackResult<T>(boolean approved, @Nullable T value) {
-
-    static <T> CallbackResult<T> denied() {
-      return new CallbackResult<>(false, null);
-    }
+    AtomicReference<@Nullable T> value = new AtomicReference<>();
+    WorkContext.Callback approveIfPresent =
+        tx -> {
+          value.set(action.apply(tx).orElse(null));
+          return value.get() != null;
+        };
+    return new GuardedSend<>(attempt, approveIfPresent, value);
   }
 
   @Override
@@ -129,10 +125,13 @@ public final class GuardedSend<T, R> implements Handoff<T, R> {
   @Override
   public WorkExit<R> thenSubmit(SendWith<T, WorkExit<R>> send) {
     Objects.requireNonNull(send, "send");
-    requireNoTransaction();
+    if (attempt.transactions.current().isPresent()) {
+      throw new FenceException(
+          Problem.HANDOFF_MISUSED, "thenSend() cannot be called inside a transaction");
+    }
     attempt.invocation.beginHandoff();
     long startedAt = System.nanoTime();
-    Decision<T, R> decision;
+    Decision<R> decision;
     try {
       decision = decide();
       if (decision.exit == null) {
@@ -142,40 +141,32 @@ public final class GuardedSend<T, R> implements Handoff<T, R> {
       attempt.invocation.endHandoff();
     }
     attempt.listener.decided(decision.code, System.nanoTime() - startedAt);
-    WorkExit<R> exit = decision.exit == null ? send(send, decision.value) : decision.exit;
+    WorkExit<R> exit = decision.exit == null ? send(send) : decision.exit;
     attempt.invocation.observe(exit);
     return exit;
   }
 
-  /** Carries the callback's result out of the transaction. */
-  private static final class ResultHolder<T> {
-    CallbackResult<T> result = CallbackResult.denied();
-  }
+  /**
+   * The result of the handoff transaction.
+   *
+   * @param code the result code for the {@link DecisionListener}
+   * @param exit the exit to return without sending, or null if the send is allowed
+   */
+  private record Decision<R>(String code, @Nullable WorkExit<R> exit) {
 
-  /** Either the value to send or, if nothing may be sent, the exit to return. */
-  private record Decision<T, R>(String code, @Nullable T value, @Nullable WorkExit<R> exit) {
-
-    static <T, R> Decision<T, R> retry(String code) {
-      return new Decision<>(code, null, WorkExit.retryBeforeEffect(code));
+    static <R> Decision<R> retry(String code) {
+      return new Decision<>(code, WorkExit.retryBeforeEffect(code));
     }
   }
 
-  private void requireNoTransaction() {
-    if (attempt.transactions.current().isPresent()) {
-      throw new FenceException(
-          Problem.HANDOFF_MISUSED, "thenSend() cannot be called inside a transaction");
-    }
-  }
-
-  private Decision<T, R> decide() {
+  private Decision<R> decide() {
     try {
-      ResultHolder<T> holder = new ResultHolder<>();
-      HandoffResult result = handOff(holder);
+      HandoffResult result = handOff();
       attempt.invocation.fence().requireCommitted(result); // after the connection was released
-      return new Decision<>("prepared", holder.result.value, null);
+      return new Decision<>("prepared", null);
     } catch (NotPreparedException e) {
       return e.refusal == null
-          ? new Decision<>("denied", null, denied)
+          ? new Decision<>("denied", denied)
           : Decision.retry(e.refusal.code());
     } catch (CancellationException e) {
       return Decision.retry("canceled");
@@ -188,13 +179,17 @@ public final class GuardedSend<T, R> implements Handoff<T, R> {
     }
   }
 
-  /** A framework must commit its own transaction so that its synchronizations run. */
-  private HandoffResult handOff(ResultHolder<T> holder) {
+  /**
+   * Runs the fence in a new transaction and commits it. If a framework such as Spring manages
+   * transactions, the fence leaves the commit to the framework, so that its commit listeners run.
+   */
+  private HandoffResult handOff() {
     HandoffCallback<RuntimeException> callback =
         (configuration, token) -> {
-          holder.result = action.run(configuration.dsl());
-          attempt.transactions.flush(configuration); // before the final checks
-          return holder.result.approved;
+          boolean approved = action.authorizeAndRecord(configuration.dsl());
+          // Writes that an ORM has buffered must run before the fence's final checks.
+          attempt.transactions.flush(configuration);
+          return approved;
         };
     InvocationFence fence = attempt.invocation.internalFence();
     TransactionOwner owner =
@@ -205,8 +200,9 @@ public final class GuardedSend<T, R> implements Handoff<T, R> {
         tx -> requirePrepared(fence.executeIn(owner, tx, callback, attempt.cancellation)));
   }
 
+  /** Calls the provider, and interrupts the call if the attempt times out. */
   @SuppressWarnings("NullAway") // the value is null only if T is Void
-  private WorkExit<R> send(SendWith<T, WorkExit<R>> send, @Nullable T value) {
+  private WorkExit<R> send(SendWith<T, WorkExit<R>> send) {
     Thread sender = Thread.currentThread();
     AtomicBoolean interrupted = new AtomicBoolean();
     CancellationToken.Registration interruption =
@@ -216,11 +212,12 @@ public final class GuardedSend<T, R> implements Handoff<T, R> {
               sender.interrupt();
             });
     try {
-      if (isStopped()) { // a process pause or slow listener may have followed the commit
+      // Check again, because a GC pause or a slow listener may have delayed this thread.
+      if (!attempt.invocation.maySend()) {
         return WorkExit.retryBeforeEffect("canceled");
       }
       return Objects.requireNonNullElse(
-          send.send(attempt.providerKey, value), WorkExit.ambiguous("no_exit"));
+          send.send(attempt.providerKey, value.get()), WorkExit.ambiguous("no_exit"));
     } catch (Exception e) {
       attempt.errors.accept(e);
       return interrupted.get() ? WorkExit.ambiguous("timeout") : exitOf(e);
@@ -230,11 +227,6 @@ public final class GuardedSend<T, R> implements Handoff<T, R> {
         Thread.interrupted(); // clear the interrupt that the timeout caused
       }
     }
-  }
-
-  /** Returns whether local state already rules out sending. */
-  private boolean isStopped() {
-    return !attempt.invocation.maySend();
   }
 
   private WorkExit<R> exitOf(Exception thrown) {

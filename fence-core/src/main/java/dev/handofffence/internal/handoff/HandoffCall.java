@@ -1,91 +1,290 @@
 package dev.handofffence.internal.handoff;
 
+import static dev.handofffence.internal.handoff.HandoffExitSql.ROLLBACK_CALL;
+import static dev.handofffence.internal.handoff.HandoffExitSql.ROLLBACK_CALLBACK;
+import static dev.handofffence.internal.handoff.HandoffExitSql.ROLLBACK_CALL_AFTER_CALLBACK;
+
 import dev.handofffence.CancellationToken;
+import dev.handofffence.HandoffCleanupException;
 import dev.handofffence.HandoffResult;
+import dev.handofffence.HandoffViolationException;
 import dev.handofffence.OperationResult;
 import dev.handofffence.Problem;
+import dev.handofffence.internal.jdbc.CallersTransaction;
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Results;
+import dev.handofffence.internal.sql.RoundTrip;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.Rows;
+import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.sql.SqlSession;
+import dev.handofffence.internal.sql.StatementGuard;
+import dev.handofffence.internal.store.StoreCheck;
+import dev.handofffence.internal.store.StoreSql;
+import dev.handofffence.internal.thread.Threads;
 import java.sql.SQLException;
-import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.ThreadLocalRandom;
+import org.jspecify.annotations.Nullable;
 
 /**
- * One fence call: entry checks, callback and final checks (protocol section 6).
+ * One call of the fence (protocol section 6). A successful call has three steps:
  *
- * @param <X> the callback's checked exception
+ * <ol>
+ *   <li>The entry checks lock the job and validate the claim, in one round trip ({@link
+ *       HandoffEntrySql}).
+ *   <li>The application's handoff callback runs in the same transaction.
+ *   <li>The final checks verify, in a second round trip, that the lease is still valid and that the
+ *       callback left the session unchanged ({@link HandoffExitSql}).
+ * </ol>
+ *
+ * <p>If a step fails, further round trips find the reason and roll back.
  */
-final class HandoffCall<X extends Exception> {
+final class HandoffCall {
 
-  /** The application's callback with its arguments bound. */
+  /** The application's handoff callback, with its arguments bound. Returns true to approve. */
   @FunctionalInterface
   interface Callback<X extends Exception> {
     boolean run() throws X;
   }
 
-  private final HandoffContext context;
-  private final Callback<X> callback;
+  /**
+   * The SQLSTATEs of an unsupported transaction mode. 25001 means that it is too late to change the
+   * isolation level, and 25006 that the transaction is read-only.
+   */
+  private static final Set<String> UNSUPPORTED_MODE =
+      Set.of(FenceErrors.CHECK_FAILED, "25001", "25006");
 
-  HandoffCall(HandoffContext context, Callback<X> callback) {
-    this.context = context;
-    this.callback = callback;
+  private static final Set<String> UNDEFINED_TABLE_OR_SCHEMA = Set.of("42P01", "3F000");
+  private static final String TRANSACTION_ABORTED = "25P02";
+
+  private final Invocation invocation;
+  private final BorrowedConnection transaction;
+  private final TransactionOwner owner;
+  private final CancellationToken token;
+  private final Binds binds;
+  private final Cleanup cleanup;
+  private final StatementGuard guard = new StatementGuard(Threads.QUERY_CANCELER);
+
+  /** Identifies this call's handoff record. It is random, so that a callback cannot predict it. */
+  private final long handoffId = ThreadLocalRandom.current().nextLong();
+
+  HandoffCall(
+      Invocation invocation,
+      BorrowedConnection transaction,
+      TransactionOwner owner,
+      CancellationToken token) {
+    this.invocation = invocation;
+    this.transaction = transaction;
+    this.owner = owner;
+    this.token = token;
+    this.binds = HandoffEntrySql.bind(invocation, handoffId);
+    this.cleanup = new Cleanup(transaction.session(), owner, binds);
   }
 
-  OperationResult<HandoffResult> run() throws X {
-    CancellationToken.Registration registration = context.token().onCancel(context.guard()::cancel);
+  <X extends Exception> OperationResult<HandoffResult> run(Callback<X> callback, CallCount calls)
+      throws X {
+    CancellationToken.Registration registration = token.onCancel(guard::cancel);
     try {
-      return decide();
+      OperationResult<EntryState> entered = runEntryChecks();
+      if (entered instanceof OperationResult.Failure<EntryState> refused) {
+        return OperationResult.failure(refused.problem());
+      }
+      EntryState entry = entered.orElseThrow();
+      calls.increment(entry.transactionId());
+      invocation.settings().warnings().check(entry, calls);
+      HandoffExitSql.bindPriorSession(binds, entry.session());
+
+      boolean approved = runCallback(callback);
+      Problem refusal = runFinalChecks(entry, approved);
+      if (refusal != null) {
+        return OperationResult.failure(refusal);
+      }
+      return OperationResult.success(
+          new HandoffDecision(approved, handoffId, entry.transactionId(), commits(approved)));
     } finally {
       registration.close();
     }
   }
 
-  private OperationResult<HandoffResult> decide() throws X {
-    OperationResult<EntryState> entry = new HandoffEntry(context).enter();
-    if (entry instanceof OperationResult.Failure<EntryState> refusal) {
-      return OperationResult.failure(refusal.problem());
+  /** Acquires the locks and validates the claim. Returns the state that was read, or a refusal. */
+  private OperationResult<EntryState> runEntryChecks() {
+    EntryState entry;
+    try {
+      entry = HandoffEntrySql.read(owner, executeCancelably(HandoffEntrySql.script(owner)));
+    } catch (SQLException e) {
+      return OperationResult.failure(handleEntryError(e));
+    } catch (CancellationException neverSent) {
+      throw FenceErrors.canceled(null);
+    } catch (RuntimeException e) {
+      throw cleanup.afterFailure(e, ROLLBACK_CALL);
     }
-    EntryState entryState = entry.orElseThrow();
-    context.warn(entryState);
-    HandoffExit exit = new HandoffExit(context, entryState.session());
-    boolean prepared = runCallback(exit);
-    Optional<Problem> lateRefusal = exit.decide(prepared);
-    return lateRefusal
-        .map(OperationResult::<HandoffResult>failure)
-        .orElseGet(() -> OperationResult.success(result(prepared, entryState)));
+    throwIfCanceled(null, ROLLBACK_CALL);
+    Problem refusal = refusalOf(entry);
+    if (refusal == null) {
+      return OperationResult.success(entry);
+    }
+    cleanup.rollBack(ROLLBACK_CALL);
+    return OperationResult.failure(refusal);
   }
 
-  private boolean runCallback(HandoffExit exit) throws X {
-    enterCallback();
+  /** Returns why the entry checks refuse the handoff, or null if they passed. */
+  private @Nullable Problem refusalOf(EntryState entry) {
+    if (!entry.hasScope()) {
+      Rows store = cleanup.execute(Script.of(StoreSql.READ)).of(StoreSql.READ);
+      return StoreCheck.problem(StoreSql.store(store), invocation.store())
+          .orElse(Problem.SCOPE_NOT_FOUND);
+    }
+    RowRefusal refusal = entry.refusal();
+    if (refusal == null) {
+      return null;
+    }
+    return HandoffExitSql.isMissingRowReadable(cleanup, refusal)
+        ? Problem.SCHEMA_INCONSISTENT
+        : refusal.problem();
+  }
+
+  /**
+   * Rolls back after an SQL error in the entry checks. Returns a refusal if the schema is missing,
+   * and throws otherwise.
+   */
+  private Problem handleEntryError(SQLException e) {
+    String state = String.valueOf(e.getSQLState());
+    if (UNSUPPORTED_MODE.contains(state)) {
+      if (!owner.needsSavepoints()) {
+        throw CallersTransaction.required("the transaction is read-only or not READ COMMITTED");
+      }
+      throw CallersTransaction.required(
+          HandoffExitSql.rollbackAndCheckReadOnly(cleanup)
+              ? "the server or the transaction is read-only: connect to the primary"
+              : "the transaction is not READ COMMITTED");
+    }
+    throwIfCanceled(e, ROLLBACK_CALL);
+    if (!UNDEFINED_TABLE_OR_SCHEMA.contains(state)) {
+      throw cleanup.afterFailure(FenceErrors.statementFailed(e), ROLLBACK_CALL);
+    }
+    if (!owner.needsSavepoints() || HandoffExitSql.rollbackAndCheckSchemaMissing(cleanup)) {
+      return Problem.SCHEMA_MISSING;
+    }
+    throw FenceErrors.statementFailed(e);
+  }
+
+  /** Runs the callback. Meanwhile, canceling the token also cancels the callback's statements. */
+  private <X extends Exception> boolean runCallback(Callback<X> callback) throws X {
+    try {
+      if (!guard.enter(transaction.driverConnection())) {
+        throw cleanup.beforeThrowing(FenceErrors.canceled(null), ROLLBACK_CALL);
+      }
+    } catch (SQLException e) {
+      throw cleanup.afterFailure(FenceErrors.statementFailed(e), ROLLBACK_CALL);
+    }
     try {
       return callback.run();
     } catch (Throwable thrown) {
-      context.guard().exit();
-      exit.restoreAfter(thrown);
+      guard.exit(); // the rollback must not be canceled
+      throwIfCanceled(thrown, ROLLBACK_CALL_AFTER_CALLBACK);
+      cleanup.afterFailure(thrown, ROLLBACK_CALLBACK);
       throw thrown;
     } finally {
-      context.guard().exit();
+      guard.exit();
     }
   }
 
-  /** Lets the token cancel the callback's statements too. */
-  private void enterCallback() {
-    boolean entered;
+  /**
+   * Runs the final checks. Returns a refusal, or null if the callback's decision stands.
+   *
+   * <p>All conditions must hold at one instant, which is the start of the round trip. The
+   * invocation and the token are checked at that instant. The server checks the lease and the
+   * deadline slightly later. That is sufficient, because neither can become valid again after it
+   * has expired.
+   */
+  private @Nullable Problem runFinalChecks(EntryState entry, boolean approved) {
+    transaction.requireUnchanged();
+    if (!invocation.isLive()) {
+      cleanup.rollBack(ROLLBACK_CALLBACK);
+      return Problem.NO_LIVE_INVOCATION;
+    }
+    throwIfCanceled(null, ROLLBACK_CALL_AFTER_CALLBACK);
     try {
-      entered = context.guard().enter(context.transaction().driverConnection());
+      if (commits(approved)) {
+        // A commit may have to wait for a synchronous standby, so it has no fixed timeout.
+        executeCancelably(HandoffExitSql.CHECK_AND_COMMIT);
+      } else {
+        cleanup.executePrepared(HandoffExitSql.finalChecks(owner, approved));
+      }
+      return null;
     } catch (SQLException e) {
-      throw context
-          .cleanup()
-          .afterFailure(FenceErrors.statementFailed(e), HandoffExitSql::rollbackCall);
-    }
-    if (!entered) {
-      throw context.cleanup().canceled(null, HandoffExitSql::rollbackCall);
+      return handleFinalError(entry, e);
+    } catch (RuntimeException e) {
+      throw cleanup.afterFailure(e, ROLLBACK_CALLBACK);
     }
   }
 
-  private HandoffResult result(boolean prepared, EntryState entryState) {
+  /** Returns whether the round trip of the final checks also commits the transaction. */
+  private boolean commits(boolean approved) {
+    return approved && owner == TransactionOwner.LIBRARY;
+  }
 
-    return new HandoffDecision(
-        prepared,
-        context.handoffId(),
-        entryState.session().transactionId(),
-        prepared && context.isLibraryManaged());
+  /**
+   * Rolls back after an SQL error in the final checks. Returns a refusal if the lease or the
+   * deadline has expired, and throws otherwise.
+   */
+  private Problem handleFinalError(EntryState entry, SQLException e) {
+    if (owner == TransactionOwner.LIBRARY && transaction.isIdle()) {
+      throw FenceErrors.statementFailed(e); // COMMIT failed, e.g. on a deferred constraint
+    }
+    throwIfCanceled(e, ROLLBACK_CALL_AFTER_CALLBACK);
+    String state = String.valueOf(e.getSQLState());
+    if (state.equals(FenceErrors.NO_SUCH_SAVEPOINT)) {
+      throw FenceErrors.endedByCallback(e); // the transaction stays aborted
+    }
+    if (state.equals(TRANSACTION_ABORTED)) {
+      throw rollBackViolation("swallowed an SQL error", e);
+    }
+    requireUnchangedSession(entry, e);
+    if (state.equals(FenceErrors.CHECK_FAILED)) {
+      return HandoffExitSql.rollbackAndReadExpiry(cleanup, owner);
+    }
+    throw cleanup.afterFailure(FenceErrors.statementFailed(e), ROLLBACK_CALLBACK);
+  }
+
+  /** Throws if the callback ended the transaction or changed a setting that the fence relies on. */
+  private void requireUnchangedSession(EntryState entry, SQLException failure) {
+    Row after;
+    try {
+      after = HandoffExitSql.readSession(cleanup);
+    } catch (SQLException | RuntimeException e) {
+      HandoffCleanupException cleanupFailure = FenceErrors.notRestored(failure);
+      cleanupFailure.addSuppressed(e);
+      throw cleanupFailure;
+    }
+    if (after.get(HandoffSessionSql.TRANSACTION_ID) != entry.transactionId()) {
+      throw cleanup.afterFailure(FenceErrors.endedByCallback(null), ROLLBACK_CALLBACK);
+    }
+    String change =
+        HandoffSessionSql.describeChange(entry.session(), after, invocation.claim(), handoffId);
+    if (change != null) {
+      throw rollBackViolation(change, null);
+    }
+  }
+
+  private HandoffViolationException rollBackViolation(String action, @Nullable Throwable cause) {
+    return cleanup.beforeThrowing(
+        new HandoffViolationException("the callback " + action, cause), ROLLBACK_CALLBACK);
+  }
+
+  private void throwIfCanceled(@Nullable Throwable suppressed, Script rollback) {
+    if (token.isCancelled()) {
+      throw cleanup.beforeThrowing(FenceErrors.canceled(suppressed), rollback);
+    }
+  }
+
+  /** Executes a round trip that the token can cancel. */
+  private Results executeCancelably(Script script) throws SQLException {
+    RoundTrip roundTrip = new RoundTrip().add(script, binds);
+    SqlSession session = transaction.session();
+    return NetworkTimeout.ignoringInterrupt(
+        session.connection(), c -> roundTrip.executePrepared(session, guard));
   }
 }

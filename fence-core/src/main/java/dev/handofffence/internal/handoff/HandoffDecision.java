@@ -3,11 +3,13 @@ package dev.handofffence.internal.handoff;
 import dev.handofffence.HandoffResult;
 
 /**
- * A fence decision and the transaction that must commit for it to take effect.
+ * The result of a fence call, with the data that {@link CommitVerifier} needs to verify its commit.
  *
  * @param handoffId identifies the handoff record
- * @param transactionId the 64-bit transaction id, used only to explain a missing record
- * @param isCommitted whether the final round trip already confirmed the commit
+ * @param transactionId PostgreSQL's 64-bit transaction ID. If the handoff record is missing, the
+ *     status of this transaction shows why.
+ * @param isCommitted whether the fence itself committed the transaction, which makes verification
+ *     unnecessary
  */
 public record HandoffDecision(
     boolean handoffPrepared, long handoffId, long transactionId, boolean isCommitted)

@@ -1,56 +1,56 @@
 package dev.handofffence.internal.handoff;
 
 import static dev.handofffence.generated.Tables.STORE;
+import static dev.handofffence.internal.handoff.HandoffSessionSql.CALLBACK_MARKER;
+import static dev.handofffence.internal.handoff.HandoffSessionSql.CALLBACK_SAVEPOINT;
+import static dev.handofffence.internal.handoff.HandoffSessionSql.JOB_SCOPES;
 import static dev.handofffence.internal.handoff.HandoffSessionSql.MARKER_SETTING;
+import static dev.handofffence.internal.handoff.HandoffSessionSql.OPERATION_SAVEPOINT;
 import static dev.handofffence.internal.handoff.HandoffSessionSql.require;
 import static dev.handofffence.internal.sql.SessionSettings.setLocally;
 import static dev.handofffence.internal.sql.SessionSettings.setting;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
-import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.when;
 import static org.jooq.impl.DSL.with;
 
-import dev.handofffence.internal.dispatch.Claim;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.PlannerSql;
 import dev.handofffence.internal.sql.Results;
-import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
-import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.Statement;
-import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.internal.store.StoreSql;
-import java.sql.SQLException;
 import java.util.List;
+import java.util.Optional;
 import org.jooq.Condition;
 import org.jooq.Field;
-import org.jooq.Param;
 import org.jooq.impl.SQLDataType;
-import org.jspecify.annotations.Nullable;
 
 /**
- * The round trip before the callback: acquires the locks in order, reads the job's state and
- * inserts the handoff record (protocol section 6, steps 2 to 8).
+ * The fence's round trip before the handoff callback (protocol section 6, steps 2 to 8). It locks
+ * the epoch, the scope and the job's rows, in that order, and inserts the handoff record.
+ *
+ * <p>Each of the three locking steps is a separate statement. Every statement takes a new snapshot,
+ * so it sees the changes that committed while the previous one waited for its lock.
  */
 final class HandoffEntrySql {
-
-  private static final Param<String> SCOPES = param("scopes", SQLDataType.VARCHAR);
-  private static final Param<String> MARK = param("mark", SQLDataType.VARCHAR);
 
   private static final Condition IS_READ_COMMITTED_READ_WRITE =
       setting("transaction_isolation")
           .eq(inline("read committed"))
-          .and(HandoffSessionSql.READ_ONLY.eq(inline("off")));
+          .and(HandoffSessionSql.CURRENT_READ_ONLY.eq(inline("off")));
 
   private static final List<Field<String>> SET_SCOPE_AND_CLEAR_MARKER =
       List.of(
-          setLocally(StoreSql.SCOPES, SCOPES).as("work_scopes"),
+          setLocally(StoreSql.SCOPES, JOB_SCOPES).as("work_scopes"),
           setLocally(MARKER_SETTING, inline("")).as("no_marker"));
 
-  /** Fails with SQLSTATE 22012, before locking, if the transaction mode is unsupported. */
+  /**
+   * Reads the session settings and locks the epoch in an application's transaction. If the
+   * transaction is read-only or not READ COMMITTED, the statement fails without locking.
+   */
   private static final Statement CHECK_SESSION_AND_LOCK_EPOCH =
       Statement.ofRows(
           select(HandoffSessionSql.COLUMNS)
@@ -60,13 +60,21 @@ final class HandoffEntrySql {
                       .as("epoch_lock"))
               .select(SET_SCOPE_AND_CLEAR_MARKER));
 
+  /**
+   * Reads the session settings and locks the epoch in a transaction whose isolation level the fence
+   * has just set.
+   */
   private static final Statement READ_SESSION_AND_LOCK_EPOCH =
       Statement.ofRows(
           select(HandoffSessionSql.COLUMNS)
               .select(field(StoreSql.EPOCH_LOCK.isNotNull()).as("epoch_lock"))
               .select(SET_SCOPE_AND_CLEAR_MARKER));
 
-  private static final Statement LOCK_SCOPE_OF_OUR_STORE =
+  /**
+   * Locks the scope if the store ID, epoch and schema version match. In that case it also passes
+   * the epoch number to the next statement, in {@link HandoffSessionSql#MARKER_SETTING}.
+   */
+  private static final Statement LOCK_SCOPE_IF_STORE_MATCHES =
       Statement.of(
           select(
                   HandoffRowsSql.SCOPE_LOCK,
@@ -75,81 +83,71 @@ final class HandoffEntrySql {
               .from(STORE)
               .where(StoreSql.IS_USABLE));
 
-  private static final Field<String> MARK_CALLBACK = setLocally(MARKER_SETTING, MARK).as("mark");
+  private static final Field<String> SET_CALLBACK_MARKER =
+      setLocally(MARKER_SETTING, CALLBACK_MARKER).as("mark");
 
+  /** Locks the job's rows and returns the first refusal, if any. */
   private static final Statement LOCK_ROWS =
       Statement.ofRows(
           select(HandoffRowsSql.REFUSAL, PlannerSql.RESTORE_SEQSCAN)
               .from(HandoffRowsSql.LOCKED_ROWS));
 
-  /** PostgreSQL executes an unreferenced INSERT after the main query, so the locks come first. */
+  /**
+   * Like {@link #LOCK_ROWS}, but also inserts the handoff record. The locks are still acquired
+   * first, because PostgreSQL executes an unreferenced CTE after the main query.
+   */
   private static final Statement LOCK_ROWS_AND_RECORD =
       Statement.ofRows(
           with(HandoffRowsSql.RECORD)
-              .select(HandoffRowsSql.REFUSAL, MARK_CALLBACK, PlannerSql.RESTORE_SEQSCAN)
+              .select(HandoffRowsSql.REFUSAL, SET_CALLBACK_MARKER, PlannerSql.RESTORE_SEQSCAN)
               .from(HandoffRowsSql.LOCKED_ROWS));
 
-  /** The driver skips autosave for SQL that starts with SAVEPOINT or SET TRANSACTION. */
+  /**
+   * The script for an application's transaction. It must start with SAVEPOINT, which keeps the
+   * driver's autosave option from adding a savepoint of its own.
+   */
   private static final Script CALLER_ENTRY =
       Script.of(
-          HandoffSessionSql.OPERATION_SAVEPOINT.set(),
+          OPERATION_SAVEPOINT.set(),
           CHECK_SESSION_AND_LOCK_EPOCH,
-          LOCK_SCOPE_OF_OUR_STORE,
+          LOCK_SCOPE_IF_STORE_MATCHES,
           LOCK_ROWS,
-          HandoffSessionSql.CALLBACK_SAVEPOINT.set(),
-          Statement.of(with(HandoffRowsSql.RECORD).select(MARK_CALLBACK)));
+          CALLBACK_SAVEPOINT.set(),
+          Statement.of(with(HandoffRowsSql.RECORD).select(SET_CALLBACK_MARKER)));
 
+  /** The script for a transaction that was begun for this handoff. It needs no savepoints. */
   private static final Script NEW_TRANSACTION_ENTRY =
       Script.of(
           StoreSql.SET_READ_COMMITTED,
           Statement.of(select(HandoffTimeoutsSql.SET)),
           READ_SESSION_AND_LOCK_EPOCH,
-          LOCK_SCOPE_OF_OUR_STORE,
+          LOCK_SCOPE_IF_STORE_MATCHES,
           LOCK_ROWS_AND_RECORD);
 
   private HandoffEntrySql() {}
 
-  /**
-   * Executes the round trip. Locks are held until the transaction ends or {@link
-   * HandoffExitSql#rollbackCall} is called.
-   */
-  static EntryState enter(HandoffContext context, Claim claim, StoreIdentity store)
-      throws SQLException {
-    Binds binds =
-        StoreSql.bind(HandoffRowsSql.bind(claim), store)
-            .set(SCOPES, scopes(claim))
-            .set(HandoffRowsSql.HANDOFF_ID, context.handoffId())
-            .set(MARK, context.mark());
-    Script entry = context.owner().needsSavepoints() ? CALLER_ENTRY : NEW_TRANSACTION_ENTRY;
-    return entryState(
-        context.owner(),
-        new RoundTrip()
-            .add(entry, HandoffTimeoutsSql.bind(binds, context.invocation().settings().timeouts()))
-            .executePrepared(context.transaction().session(), context.guard()));
+  static Script script(TransactionOwner owner) {
+    return owner.needsSavepoints() ? CALLER_ENTRY : NEW_TRANSACTION_ENTRY;
   }
 
-  /** Returns the value of {@code durable.scopes} for the claim's scope. */
-  static String scopes(Claim claim) {
-    return "{" + claim.scopeKey() + "}";
+  static Binds bind(Invocation invocation, long handoffId) {
+    Binds binds = StoreSql.bind(HandoffRowsSql.bind(invocation.claim()), invocation.store());
+    return HandoffTimeoutsSql.bind(binds, invocation.settings().timeouts())
+        .set(HandoffRowsSql.HANDOFF_ID, handoffId)
+        .set(CALLBACK_MARKER, HandoffSessionSql.callbackMarker(handoffId));
   }
 
-  private static EntryState entryState(TransactionOwner owner, Results results) {
-    Row session =
-        results
-            .of(
-                owner.needsSavepoints()
-                    ? CHECK_SESSION_AND_LOCK_EPOCH
-                    : READ_SESSION_AND_LOCK_EPOCH)
-            .single();
-    Rows locked = results.of(owner.needsSavepoints() ? LOCK_ROWS : LOCK_ROWS_AND_RECORD);
+  /** Converts the results of {@link #script}. */
+  static EntryState read(TransactionOwner owner, Results results) {
+    boolean callerOwned = owner.needsSavepoints();
+    Statement readSession =
+        callerOwned ? CHECK_SESSION_AND_LOCK_EPOCH : READ_SESSION_AND_LOCK_EPOCH;
+    Row session = results.of(readSession).single();
+    Optional<Row> locked = results.of(callerOwned ? LOCK_ROWS : LOCK_ROWS_AND_RECORD).optional();
     return new EntryState(
-        HandoffSessionSql.session(session),
-        !locked.isEmpty(),
-        locked.isEmpty() ? null : refusal(locked.single().get(HandoffRowsSql.REFUSAL)),
-        owner.needsSavepoints() && session.get(HandoffTimeoutsSql.ANY_UNBOUNDED));
-  }
-
-  private static @Nullable RowRefusal refusal(@Nullable String name) {
-    return name == null ? null : RowRefusal.valueOf(name);
+        session,
+        locked.isPresent(),
+        locked.map(row -> row.get(HandoffRowsSql.REFUSAL)).map(RowRefusal::valueOf).orElse(null),
+        callerOwned && session.get(HandoffTimeoutsSql.ANY_UNBOUNDED));
   }
 }

@@ -21,12 +21,15 @@ import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.trueCondition;
 import static org.jooq.impl.DSL.when;
 
+import dev.handofffence.generated.Routines;
 import dev.handofffence.generated.enums.DispatchState;
 import dev.handofffence.generated.enums.PermitState;
 import dev.handofffence.generated.enums.ProviderSafety;
 import dev.handofffence.internal.dispatch.Claim;
+import dev.handofffence.internal.dispatch.ContractSql;
 import dev.handofffence.internal.dispatch.HandoffRecordSql;
 import dev.handofffence.internal.sql.Binds;
+import java.time.Instant;
 import java.util.UUID;
 import org.jooq.CommonTableExpression;
 import org.jooq.Condition;
@@ -34,12 +37,12 @@ import org.jooq.Field;
 import org.jooq.Param;
 import org.jooq.Record;
 import org.jooq.Table;
-import org.jooq.impl.DSL;
 import org.jooq.impl.SQLDataType;
 
 /**
- * The fence's lock query. Each row is locked only if the earlier checks passed, in the weakest mode
- * that keeps its check valid until the caller commits (protocol section 3).
+ * The parts of the query with which the fence locks and validates a job. The query reads the scope,
+ * and then locks the job's rows in {@code work}, {@code dispatch} and {@code permit}. Each lock has
+ * the weakest mode that keeps its check valid until the transaction ends (protocol section 3).
  */
 final class HandoffRowsSql {
 
@@ -56,9 +59,8 @@ final class HandoffRowsSql {
   static final Condition DISPATCH_KEY =
       DISPATCH.SCOPE_KEY.eq(SCOPE_KEY).and(DISPATCH.WORK_ID.eq(WORK_ID));
 
-  /** Whether neither the lease nor the deadline has expired. */
-  static final Field<Boolean> HAS_TIME_LEFT =
-      DSL.function(name("durable", "has_time_left"), SQLDataType.BOOLEAN, SCOPE_KEY, WORK_ID);
+  /** Whether the lease is still valid and the deadline, if any, is still in the future. */
+  static final Field<Boolean> HAS_TIME_LEFT = Routines.hasTimeLeft(SCOPE_KEY, WORK_ID);
 
   static final Condition PERMIT_KEY =
       PERMIT
@@ -85,7 +87,7 @@ final class HandoffRowsSql {
                   .select(select(SCOPE_KEY, WORK_ID, LEASE_GENERATION, HANDOFF_ID))
                   .returning(inline(1)));
 
-  /** The previous statement stored the epoch number in the marker setting. */
+  /** Whether the dispatch row is still leased to this claim in the active epoch. */
   private static final Field<Boolean> MATCHES_CLAIM =
       field(
               DISPATCH
@@ -94,45 +96,24 @@ final class HandoffRowsSql {
                   .and(DISPATCH.LEASE_GENERATION.eq(LEASE_GENERATION))
                   .and(DISPATCH.LEASE_OWNER.isNotDistinctFrom(LEASE_OWNER))
                   .and(DISPATCH.EPOCH_NO.cast(SQLDataType.VARCHAR).eq(marker())))
-          .as("is_ours");
+          .as("matches_claim");
 
   private static final Field<Boolean> WAS_ACCEPTED = field(wasAccepted()).as("was_accepted");
 
   private static final Table<?> SCOPE_ROW = scope();
   private static final Table<?> WORK_ROW = work();
   private static final Table<?> DISPATCH_ROW = dispatch();
-  private static final Field<Boolean> CLAIM_MATCHES = column(DISPATCH_ROW, MATCHES_CLAIM);
+  private static final Field<Boolean> LOCKED_ROW_MATCHES_CLAIM =
+      column(DISPATCH_ROW, MATCHES_CLAIM);
   private static final Table<?> PERMIT_ROW = permit();
 
-  /** The first refusal that applies, or null. Evaluated after all locks are acquired. */
-  static final Field<String> REFUSAL =
-      when(column(SCOPE_ROW, SCOPE.DISABLED_AT).isNotNull(), refuse(RowRefusal.SCOPE_DISABLED))
-          .when(column(WORK_ROW, WORK.WORK_ID).isNull(), refuse(RowRefusal.WORK_NOT_FOUND))
-          .when(
-              column(WORK_ROW, WORK.FINAL_STATE).isNotNull(),
-              refuse(RowRefusal.WORK_FAILED_OR_CANCELED))
-          .when(CLAIM_MATCHES.isNull(), refuse(RowRefusal.DISPATCH_ABSENT))
-          .when(CLAIM_MATCHES.eq(inline(false)), refuse(RowRefusal.CLAIM_LOST))
-          .when(column(PERMIT_ROW, PERMIT.STATE).isNull(), refuse(RowRefusal.PERMIT_ABSENT))
-          .when(
-              column(PERMIT_ROW, PERMIT.STATE).ne(inline(PermitState.admitted)),
-              refuse(RowRefusal.PERMIT_SETTLED))
-          .when(condition(column(DISPATCH_ROW, WAS_ACCEPTED)), refuse(RowRefusal.EFFECT_CONFIRMED))
-          .when(
-              column(DISPATCH_ROW, DISPATCH.CANCEL_REQUESTED_AT).isNotNull(),
-              refuse(RowRefusal.CANCELLATION_REQUESTED))
-          .when(
-              column(DISPATCH_ROW, DISPATCH.LEASE_EXPIRES_AT).le(clock()),
-              refuse(RowRefusal.LEASE_EXPIRED))
-          .when(
-              column(DISPATCH_ROW, DISPATCH.DEADLINE_AT).le(clock()),
-              refuse(RowRefusal.DEADLINE_PASSED))
-          .as("refusal");
+  static final Field<String> REFUSAL = firstRefusal().as("refusal");
 
   /**
-   * Each locking subquery returns the latest row version, even after a wait. If a check fails, the
-   * next subquery gets a null key and does not wait. Returns no row if the scope is missing or the
-   * store does not match.
+   * The join that locks the rows. Each subquery returns the latest version of its row, even after
+   * waiting for the lock. If a row fails its check, the next subquery searches for a null key, so
+   * it locks nothing. The join is empty if the scope is missing or the store is not the expected
+   * one.
    */
   static final Table<?> LOCKED_ROWS =
       SCOPE_ROW
@@ -145,16 +126,37 @@ final class HandoffRowsSql {
 
   private HandoffRowsSql() {}
 
+  private static Field<String> firstRefusal() {
+    Field<Instant> disabledAt = column(SCOPE_ROW, SCOPE.DISABLED_AT);
+    Condition hasFinalState = column(WORK_ROW, WORK.FINAL_STATE).isNotNull();
+    Field<PermitState> permitState = column(PERMIT_ROW, PERMIT.STATE);
+    Field<Instant> cancelRequestedAt = column(DISPATCH_ROW, DISPATCH.CANCEL_REQUESTED_AT);
+    Field<Instant> leaseExpiresAt = column(DISPATCH_ROW, DISPATCH.LEASE_EXPIRES_AT);
+    Field<Instant> deadline = column(DISPATCH_ROW, DISPATCH.DEADLINE_AT);
+    return when(disabledAt.isNotNull(), refuse(RowRefusal.SCOPE_DISABLED))
+        .when(column(WORK_ROW, WORK.WORK_ID).isNull(), refuse(RowRefusal.WORK_NOT_FOUND))
+        .when(hasFinalState, refuse(RowRefusal.WORK_FAILED_OR_CANCELED))
+        .when(LOCKED_ROW_MATCHES_CLAIM.isNull(), refuse(RowRefusal.DISPATCH_ABSENT))
+        .when(LOCKED_ROW_MATCHES_CLAIM.eq(inline(false)), refuse(RowRefusal.CLAIM_LOST))
+        .when(permitState.isNull(), refuse(RowRefusal.PERMIT_ABSENT))
+        .when(permitState.ne(inline(PermitState.admitted)), refuse(RowRefusal.PERMIT_SETTLED))
+        .when(condition(column(DISPATCH_ROW, WAS_ACCEPTED)), refuse(RowRefusal.EFFECT_CONFIRMED))
+        .when(cancelRequestedAt.isNotNull(), refuse(RowRefusal.CANCELLATION_REQUESTED))
+        .when(leaseExpiresAt.le(clock()), refuse(RowRefusal.LEASE_EXPIRED))
+        .when(deadline.le(clock()), refuse(RowRefusal.DEADLINE_PASSED));
+  }
+
   /**
-   * Whether evidence shows a success, or a pending operation that the provider would not
-   * deduplicate. A job that is unsafe to repeat is never ambiguous when it is claimed.
+   * Matches if the provider has accepted the request of an earlier attempt, so that this attempt
+   * must not send. There are two cases: evidence has confirmed the effect, or an operation is
+   * pending and the job is unsafe to repeat.
+   *
+   * <p>The flag {@code ambiguous} reveals the second case. It is always false when such a job is
+   * claimed, so it must have been set afterward.
    */
   private static Condition wasAccepted() {
     Condition isUnsafeToRepeat =
-        field(
-                select(CONTRACT.PROVIDER_SAFETY)
-                    .from(CONTRACT)
-                    .where(CONTRACT.CONTRACT_KEY.eq(DISPATCH.CONTRACT_KEY)))
+        ContractSql.lookup(CONTRACT.PROVIDER_SAFETY, DISPATCH.CONTRACT_KEY)
             .in(
                 inline(ProviderSafety.reconcile_before_retry),
                 inline(ProviderSafety.manual_resolution));
@@ -162,6 +164,10 @@ final class HandoffRowsSql {
         .or(condition(DISPATCH.HAS_OUTCOME).and(DISPATCH.AMBIGUOUS).and(isUnsafeToRepeat));
   }
 
+  /**
+   * Returns the active epoch number, which the previous statement stored in a setting. The value is
+   * empty if the store is not the expected one.
+   */
   private static Field<String> marker() {
     return setting(HandoffSessionSql.MARKER_SETTING);
   }
@@ -178,7 +184,10 @@ final class HandoffRowsSql {
         .asTable("s");
   }
 
-  /** FOR UPDATE would block the application's foreign key checks. */
+  /**
+   * Locks the {@code work} row. The stronger FOR UPDATE would block inserts into application tables
+   * that have a foreign key to this row.
+   */
   private static Table<? extends Record> work() {
     return select(WORK.WORK_ID, WORK.FINAL_STATE)
         .from(WORK)
@@ -188,7 +197,10 @@ final class HandoffRowsSql {
         .asTable("w");
   }
 
-  /** FOR KEY SHARE lets the worker renew the lease during the handoff. */
+  /**
+   * Locks the dispatch row. FOR KEY SHARE blocks cancellation and lease recovery, but lets the
+   * worker renew the lease during the handoff.
+   */
   private static Table<? extends Record> dispatch() {
     Field<UUID> key =
         when(column(WORK_ROW, WORK.FINAL_STATE).isNull(), column(WORK_ROW, WORK.WORK_ID));
@@ -209,20 +221,18 @@ final class HandoffRowsSql {
     return select(PERMIT.STATE)
         .from(PERMIT)
         .where(PERMIT.SCOPE_KEY.eq(SCOPE_KEY))
-        .and(PERMIT.WORK_ID.eq(when(condition(CLAIM_MATCHES), WORK_ID)))
+        .and(PERMIT.WORK_ID.eq(when(condition(LOCKED_ROW_MATCHES_CLAIM), WORK_ID)))
         .and(PERMIT.LEASE_GENERATION.eq(LEASE_GENERATION))
         .forNoKeyUpdate()
         .asTable("p");
   }
 
-  static Binds keys(Claim claim) {
+  static Binds bind(Claim claim) {
     return new Binds()
         .set(SCOPE_KEY, claim.scopeKey())
         .set(WORK_ID, claim.workId())
-        .set(LEASE_GENERATION, claim.leaseGeneration());
-  }
-
-  static Binds bind(Claim claim) {
-    return keys(claim).set(LEASE_OWNER, claim.leaseOwner());
+        .set(LEASE_GENERATION, claim.leaseGeneration())
+        .set(LEASE_OWNER, claim.leaseOwner())
+        .set(HandoffSessionSql.JOB_SCOPES, HandoffSessionSql.scopesOf(claim));
   }
 }

@@ -4,8 +4,10 @@ import static dev.handofffence.internal.sql.SessionSettings.ownSetting;
 import static dev.handofffence.internal.sql.SessionSettings.setting;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
+import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.when;
 
+import dev.handofffence.internal.dispatch.Claim;
 import dev.handofffence.internal.sql.NamedSavepoint;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.TransactionIdSql;
@@ -13,56 +15,101 @@ import dev.handofffence.internal.store.StoreSql;
 import java.util.List;
 import org.jooq.Condition;
 import org.jooq.Field;
+import org.jooq.Param;
 import org.jooq.impl.SQLDataType;
+import org.jspecify.annotations.Nullable;
 
-/** Settings of the caller's session that a handoff reads. */
+/**
+ * The savepoints and session settings of a fence call. The fence shares its connection with the
+ * application's handoff callback. It reads the settings before the callback, so that it can detect
+ * changes and restore the original values afterward.
+ */
 final class HandoffSessionSql {
 
+  /** The savepoint at the start of a call. Rolling back to it releases the fence's locks. */
   static final NamedSavepoint OPERATION_SAVEPOINT = NamedSavepoint.of("durable_op");
+
+  /**
+   * The savepoint before the callback. Rolling back to it undoes the callback's writes and the
+   * handoff record, but keeps the fence's locks.
+   */
   static final NamedSavepoint CALLBACK_SAVEPOINT = NamedSavepoint.of("durable_cb");
+
+  /**
+   * The savepoint before the final checks. If they fail, rolling back to it lets the fence query
+   * the reason.
+   */
   static final NamedSavepoint CHECK_SAVEPOINT = NamedSavepoint.of("durable_check");
 
   /**
-   * Tracks the progress of a call: empty until the store is verified, then the epoch number, then a
-   * random value during the callback. Rolling back to either savepoint therefore changes it.
+   * A transaction-local setting that marks the progress of a call. It is empty at first, holds the
+   * epoch number once the store is verified, and holds a random value during the callback.
+   * PostgreSQL reverts settings on rollback, so the value reveals a rollback to a savepoint from
+   * before the callback.
    */
   static final String MARKER_SETTING = "durable.handoff";
 
+  /** The parameter for {@link #scopesOf}. */
+  static final Param<String> JOB_SCOPES = param("scopes", SQLDataType.VARCHAR);
+
+  /** The parameter for {@link #callbackMarker}. */
+  static final Param<String> CALLBACK_MARKER = param("mark", SQLDataType.VARCHAR);
+
   static final Field<String> SCOPES = ownSetting(StoreSql.SCOPES).as("scopes");
   static final Field<String> MARKER = ownSetting(MARKER_SETTING).as("marker");
-  static final Field<String> USER = field("current_user", SQLDataType.VARCHAR);
-  static final Field<String> SEARCH_PATH = setting("search_path");
-  static final Field<String> READ_ONLY = setting("transaction_read_only");
-  static final Field<Long> TRANSACTION_ID = TransactionIdSql.assigned();
+  static final Field<String> CURRENT_USER = field("current_user", SQLDataType.VARCHAR);
+  static final Field<String> CURRENT_SEARCH_PATH = setting("search_path");
+  static final Field<String> CURRENT_READ_ONLY = setting("transaction_read_only");
+  static final Field<Long> CURRENT_TRANSACTION_ID = TransactionIdSql.assigned();
 
-  private static final Field<String> USER_COLUMN = USER.as("role_name");
-  private static final Field<String> SEARCH_PATH_COLUMN = SEARCH_PATH.as("path");
-  private static final Field<String> READ_ONLY_COLUMN = READ_ONLY.as("read_only");
+  static final Field<String> USER = CURRENT_USER.as("role_name");
+  static final Field<String> SEARCH_PATH = CURRENT_SEARCH_PATH.as("path");
+  static final Field<String> READ_ONLY = CURRENT_READ_ONLY.as("read_only");
 
-  private static final Field<Long> TRANSACTION_ID_COLUMN = TRANSACTION_ID.as("transaction_id");
+  static final Field<Long> TRANSACTION_ID = CURRENT_TRANSACTION_ID.as("transaction_id");
 
-  /** The columns of a {@link HandoffSession}. */
+  /** The select list that reads the state of the session. */
   static final List<Field<?>> COLUMNS =
-      List.of(
-          SCOPES, MARKER, USER_COLUMN, SEARCH_PATH_COLUMN, READ_ONLY_COLUMN, TRANSACTION_ID_COLUMN);
+      List.of(SCOPES, MARKER, USER, SEARCH_PATH, READ_ONLY, TRANSACTION_ID);
 
   private HandoffSessionSql() {}
 
   /**
-   * Fails with SQLSTATE 22012 unless the condition is true, skipping the rest of the round trip.
+   * Returns an assertion in SQL: an expression that divides by zero unless the condition is true.
+   * The error (SQLSTATE 22012) makes PostgreSQL skip the rest of the round trip.
    */
   static Field<Integer> require(Condition condition) {
     return inline(1).div(when(condition, inline(1)).otherwise(inline(0)));
   }
 
-  /** Reads a row that includes {@link #COLUMNS}. */
-  static HandoffSession session(Row row) {
-    return new HandoffSession(
-        row.get(SCOPES),
-        row.get(MARKER),
-        row.get(USER_COLUMN),
-        row.get(SEARCH_PATH_COLUMN),
-        row.get(READ_ONLY_COLUMN),
-        row.get(TRANSACTION_ID_COLUMN));
+  /** Returns the value of {@code durable.scopes} that makes only the claim's scope visible. */
+  static String scopesOf(Claim claim) {
+    return "{" + claim.scopeKey() + "}";
+  }
+
+  /** Returns the value of {@link #MARKER_SETTING} while the callback runs. */
+  static String callbackMarker(long handoffId) {
+    return Long.toHexString(handoffId);
+  }
+
+  /**
+   * Describes the first forbidden change that the callback made, or returns null if it made none.
+   *
+   * @param before the {@link #COLUMNS} before the fence call
+   * @param after the same columns after the callback
+   */
+  static @Nullable String describeChange(Row before, Row after, Claim claim, long handoffId) {
+    if (!after.get(SCOPES).equals(scopesOf(claim))) {
+      return "changed the setting durable.scopes";
+    } else if (!after.get(USER).equals(before.get(USER))) {
+      return "changed the session's role";
+    } else if (!after.get(SEARCH_PATH).equals(before.get(SEARCH_PATH))) {
+      return "changed the session's search_path";
+    } else if (after.get(READ_ONLY).equals("on")) {
+      return "changed the transaction's access mode";
+    } else if (!after.get(MARKER).equals(callbackMarker(handoffId))) {
+      return "rolled back to a savepoint of the fence";
+    }
+    return null;
   }
 }

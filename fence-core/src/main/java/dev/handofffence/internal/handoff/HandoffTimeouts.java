@@ -5,8 +5,12 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Timeouts of the handoff transactions that the library begins. Null means the session's value, or
- * the default if the session has no limit.
+ * The PostgreSQL timeouts for handoff transactions that the library begins. If a component is null,
+ * the session's own timeout applies. If that timeout is disabled, the default below applies.
+ *
+ * @param lock the value for {@code lock_timeout}
+ * @param statement the value for {@code statement_timeout}
+ * @param idle the value for {@code idle_in_transaction_session_timeout}
  */
 public record HandoffTimeouts(
     @Nullable Duration lock, @Nullable Duration statement, @Nullable Duration idle) {

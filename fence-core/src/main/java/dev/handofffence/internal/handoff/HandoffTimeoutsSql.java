@@ -24,15 +24,18 @@ final class HandoffTimeoutsSql {
   private static final Param<String> STATEMENT = param("statement_timeout", SQLDataType.VARCHAR);
   private static final Param<String> IDLE =
       param("idle_in_transaction_session_timeout", SQLDataType.VARCHAR);
+
+  /** In a setting, this value disables the timeout. In a parameter, it means "not configured". */
   private static final String NONE = "0";
 
+  /** Whether any of the three timeouts is disabled in the session. */
   static final Field<Boolean> ANY_UNBOUNDED =
       field(
               inline(NONE)
                   .in(setting(nameOf(LOCK)), setting(nameOf(STATEMENT)), setting(nameOf(IDLE))))
           .as("unbounded");
 
-  /** Takes effect with the next statement and lasts until the transaction ends. */
+  /** Sets the three timeouts, from the next statement until the transaction ends. */
   static final List<Field<String>> SET =
       List.of(
           set(LOCK, HandoffTimeouts.DEFAULT_LOCK),
@@ -48,6 +51,10 @@ final class HandoffTimeoutsSql {
         .set(IDLE, millis(timeouts.idle()));
   }
 
+  /**
+   * Sets a timeout to the first nonzero value among the configured value, the session's value and
+   * the fallback.
+   */
   private static Field<String> set(Param<String> configured, Duration fallback) {
     String name = nameOf(configured);
     return setLocally(
@@ -58,7 +65,7 @@ final class HandoffTimeoutsSql {
             inline(millis(fallback))));
   }
 
-  /** Each parameter is named after its PostgreSQL setting. */
+  /** Returns the name of the PostgreSQL setting, which is also the name of its parameter. */
   private static String nameOf(Param<String> timeout) {
     return Objects.requireNonNull(timeout.getParamName());
   }

@@ -15,36 +15,47 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One call of an executor. Its fence is valid only while {@link #run} executes (protocol section
- * 6).
+ * One call of an executor. The invocation owns the executor's fence, which is valid only while
+ * {@link #run} executes (protocol section 6). It also records whether the executor handed off and
+ * sent, so that the worker can validate the returned exit.
  *
  * <p>Only {@link InvocationBinder} creates instances, so application code cannot activate a fence.
  */
 public final class Invocation {
 
   /**
-   * The invocation whose executor runs on this thread. Distinguishes another executor, which must
-   * not use this fence, from a helper thread, which may.
+   * The invocation whose executor is running on the current thread. An executor may pass its fence
+   * to a helper thread, where this value is null. The fence refuses calls from a thread that runs
+   * another invocation.
    */
   private static final ThreadLocal<@Nullable Invocation> RUNNING = new ThreadLocal<>();
 
-  private final AtomicReference<Phase> phase = new AtomicReference<>(Phase.PREPARED);
+  private final AtomicReference<Phase> phase = new AtomicReference<>(Phase.NEW);
   private final Claim claim;
   private final StoreIdentity store;
   private final FenceSettings settings;
   private final CommitVerifier verifier;
+
+  /** Returns false once the attempt is canceled, has timed out or has lost its lease. */
   private final BooleanSupplier isCurrent;
+
   private final InvocationFence fence;
   private final AtomicBoolean inHandoff = new AtomicBoolean();
 
+  /** Whether a fence call has returned a prepared handoff. */
   private volatile boolean prepared;
+
+  /** Whether the commit of a handoff has been verified. */
   private volatile boolean committed;
+
+  /** Whether {@code thenSend} has passed its handoff and proceeded to the provider call. */
   private volatile boolean sent;
-  private volatile boolean usedHandoff;
+
+  private volatile boolean usedThenSend;
   private volatile @Nullable WorkExit<?> observed;
 
   private enum Phase {
-    PREPARED,
+    NEW,
     LIVE,
     ENDED
   }
@@ -78,7 +89,7 @@ public final class Invocation {
    * @throws IllegalStateException if this invocation has already run or ended
    */
   public <T> T run(Callable<T> execution) throws Exception {
-    if (!phase.compareAndSet(Phase.PREPARED, Phase.LIVE)) {
+    if (!phase.compareAndSet(Phase.NEW, Phase.LIVE)) {
       throw new IllegalStateException("An invocation runs once");
     }
     Invocation outer = RUNNING.get();
@@ -102,14 +113,18 @@ public final class Invocation {
     return phase.get() == Phase.LIVE && (running == null || running == this);
   }
 
-  /** Returns false if local state already rules out sending. */
+  /**
+   * Returns whether the attempt may still call the provider, as far as the worker knows without a
+   * query.
+   */
   boolean maySend() {
     return isLive() && isCurrent.getAsBoolean();
   }
 
   /**
-   * Returns whether a handoff committed, which a non-idempotent success requires. Queries the store
-   * only if the executor did not verify the commit.
+   * Returns whether a handoff has committed. The worker requires this before it accepts the success
+   * of a job that is not idempotent. If the executor did not verify the commit, this method queries
+   * the store.
    */
   public boolean hasCommittedHandoff() {
     return committed || (prepared && verifier.mayHaveCommitted(claim));
@@ -122,13 +137,16 @@ public final class Invocation {
   void markPrepared() {
     prepared = true;
     if (!sent) {
-      observed = null; // a new handoff supersedes a refused one
+      observed = null; // discard the exit of an earlier handoff that sent nothing
     }
   }
 
-  /** Rejects a nested handoff and a handoff after a send. */
+  /**
+   * Marks the start of the handoff in {@code thenSend}. Throws if another handoff is in progress or
+   * the attempt has already sent.
+   */
   void beginHandoff() {
-    usedHandoff = true;
+    usedThenSend = true;
     if (!inHandoff.compareAndSet(false, true)) {
       throw new FenceException(Problem.HANDOFF_MISUSED, "handoffs cannot be nested");
     } else if (sent) {
@@ -138,9 +156,13 @@ public final class Invocation {
     }
   }
 
-  /** Whether the executor may have called the provider. An idempotent job needs no handoff. */
+  /**
+   * Returns whether the executor may have called the provider. With {@code thenSend}, the library
+   * makes that call itself. Otherwise the executor may send after any prepared handoff, or at any
+   * time if the job is idempotent.
+   */
   public boolean mayHaveSent(ProviderSafety safety) {
-    return usedHandoff ? sent : (prepared || safety == ProviderSafety.IDEMPOTENT);
+    return usedThenSend ? sent : (prepared || safety == ProviderSafety.IDEMPOTENT);
   }
 
   void endHandoff() {

@@ -7,13 +7,15 @@ import java.util.Objects;
 import java.util.function.BooleanSupplier;
 
 /**
- * Creates invocations for the worker only (protocol section 6). The module system hides this class
- * from applications. On the class path, the worker authenticates with a full-privilege {@link
- * Lookup}, which other code can obtain only through reflection.
+ * The factory for invocations. Only the worker may use it, so that application code cannot create a
+ * valid fence (protocol section 6).
+ *
+ * <p>On the module path, this package is not exported. On the class path, the worker proves its
+ * identity by passing its own {@link Lookup}, which other code can obtain only through reflection.
  */
 public final class InvocationBinder {
 
-  /** Referenced by name to avoid a package cycle. */
+  /** The only class that may create a binder. A class literal would cause a package cycle. */
   private static final String INVOKER = "dev.handofffence.internal.worker.Invoker";
 
   private final StoreIdentity store;
@@ -47,10 +49,11 @@ public final class InvocationBinder {
   }
 
   /**
-   * Creates an inactive invocation. The first call opens a connection to read the hosts, ports and
-   * database name from its JDBC URL.
+   * Creates an invocation whose fence is not active yet. The first call opens a connection to read
+   * the database's address from its JDBC URL.
    *
-   * @param isCurrent whether the attempt is neither canceled nor, by the local clock, expired
+   * @param isCurrent returns false once the attempt is canceled, has timed out or has lost its
+   *     lease
    * @throws dev.handofffence.FenceException DUR103 if no connection is available
    */
   public Invocation prepare(Claim claim, BooleanSupplier isCurrent) {

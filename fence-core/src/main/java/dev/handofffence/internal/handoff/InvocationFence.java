@@ -9,17 +9,16 @@ import dev.handofffence.HandoffFence;
 import dev.handofffence.HandoffResult;
 import dev.handofffence.OperationResult;
 import dev.handofffence.Problem;
-import dev.handofffence.internal.sql.StatementGuard;
-import dev.handofffence.internal.thread.Threads;
 import java.sql.Connection;
-import java.sql.SQLException;
 import java.util.concurrent.CancellationException;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.jooq.Configuration;
 
-/** The fence of one invocation. Allows one call at a time while the invocation is live. */
+/**
+ * The {@link HandoffFence} that an executor receives. It accepts one call at a time, and only while
+ * the executor is running. It validates the connection and delegates to {@link HandoffCall}.
+ */
 final class InvocationFence implements HandoffFence {
 
   private final Invocation invocation;
@@ -39,18 +38,15 @@ final class InvocationFence implements HandoffFence {
     requireNonNull(transaction, "transaction");
     requireNonNull(authorizeAndRecordHandoff, "authorizeAndRecordHandoff");
     requireNonNull(cancellation, "cancellation");
-    return callExclusively(
-        () -> BorrowedConnection.of(transaction),
-        TransactionOwner.CALLER,
-        () -> authorizeAndRecordHandoff.authorizeAndRecord(transaction, cancellation),
-        cancellation);
+    return executeIn(TransactionOwner.CALLER, transaction, authorizeAndRecordHandoff, cancellation);
   }
 
   /**
-   * Runs in a transaction that was begun for this call, and sets its isolation level. If the
-   * library owns the transaction and the callback returns true, the last round trip commits it. A
-   * library transaction that has already executed a statement is treated as caller-owned. The
-   * transaction must be rolled back unless the result is a prepared handoff.
+   * Runs the fence in a transaction of the given owner. For {@link TransactionOwner#LIBRARY}, a
+   * prepared handoff is also committed.
+   *
+   * <p>The fence uses savepoints only for {@link TransactionOwner#CALLER}. The other owners must
+   * roll back the whole transaction if the handoff is denied or refused.
    */
   <X extends Exception> OperationResult<HandoffResult> executeIn(
       TransactionOwner owner,
@@ -97,7 +93,7 @@ final class InvocationFence implements HandoffFence {
   }
 
   private <X extends Exception> OperationResult<HandoffResult> callExclusively(
-      Supplier<BorrowedConnection> transaction,
+      Supplier<BorrowedConnection> connection,
       TransactionOwner owner,
       HandoffCall.Callback<X> callback,
       CancellationToken token)
@@ -111,47 +107,20 @@ final class InvocationFence implements HandoffFence {
         return OperationResult.failure(Problem.NO_LIVE_INVOCATION);
       }
       token.throwIfCancelled();
-      return call(transaction, owner, callback, token);
+      try (BorrowedConnection transaction = connection.get()) {
+        transaction.requireUsable(invocation.settings().endpoints());
+        // A library transaction that has already run a statement is treated like an application's.
+        boolean alreadyStarted = owner == TransactionOwner.LIBRARY && !transaction.isIdle();
+        TransactionOwner actualOwner = alreadyStarted ? TransactionOwner.CALLER : owner;
+        OperationResult<HandoffResult> result =
+            new HandoffCall(invocation, transaction, actualOwner, token).run(callback, callCount);
+        if (result.isSuccess() && result.orElseThrow().handoffPrepared()) {
+          invocation.markPrepared();
+        }
+        return result;
+      }
     } finally {
       busy.set(false);
-    }
-  }
-
-  private <X extends Exception> OperationResult<HandoffResult> call(
-      Supplier<BorrowedConnection> borrowed,
-      TransactionOwner owner,
-      HandoffCall.Callback<X> callback,
-      CancellationToken token)
-      throws X {
-    try (BorrowedConnection transaction = borrowed.get()) {
-      check(transaction);
-      TransactionOwner actualOwner =
-          owner == TransactionOwner.LIBRARY && !transaction.isIdle()
-              ? TransactionOwner.CALLER
-              : owner;
-      HandoffContext context =
-          new HandoffContext(
-              invocation,
-              transaction,
-              actualOwner,
-              token,
-              new StatementGuard(Threads.QUERY_CANCELER),
-              new Cleanup(transaction.session(), actualOwner),
-              callCount,
-              ThreadLocalRandom.current().nextLong());
-      OperationResult<HandoffResult> result = new HandoffCall<>(context, callback).run();
-      if (result.isSuccess() && result.orElseThrow().handoffPrepared()) {
-        invocation.markPrepared();
-      }
-      return result;
-    }
-  }
-
-  private void check(BorrowedConnection transaction) {
-    try {
-      TransactionCheck.check(transaction, invocation.settings());
-    } catch (SQLException e) {
-      throw FenceErrors.statementFailed(e);
     }
   }
 }

@@ -6,7 +6,10 @@ import dev.handofffence.Problem;
 import java.io.Serial;
 import org.jspecify.annotations.Nullable;
 
-/** Rolls back the transaction of a denied or refused handoff, so that no commit listener runs. */
+/**
+ * Signals a denied or refused handoff. {@link GuardedSend} throws it inside the transaction to
+ * force a rollback, and catches it outside. It has no stack trace.
+ */
 final class NotPreparedException extends RuntimeException {
   @Serial private static final long serialVersionUID = 1L;
 

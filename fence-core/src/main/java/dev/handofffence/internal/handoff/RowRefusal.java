@@ -2,7 +2,11 @@ package dev.handofffence.internal.handoff;
 
 import dev.handofffence.Problem;
 
-/** Refusals determined by the locked rows, in the order of protocol section 6. */
+/**
+ * The reasons for which the fence can refuse a handoff after reading the scope and the job's rows.
+ * They are checked in this order (protocol section 6). Each maps to the {@link Problem} that the
+ * application sees.
+ */
 enum RowRefusal {
   SCOPE_DISABLED(Problem.SCOPE_DISABLED),
   WORK_NOT_FOUND(Problem.WORK_NOT_FOUND),
@@ -25,10 +29,5 @@ enum RowRefusal {
 
   Problem problem() {
     return problem;
-  }
-
-  /** Returns whether the lock query found no row. */
-  boolean isMissingRow() {
-    return this == WORK_NOT_FOUND || this == DISPATCH_ABSENT || this == PERMIT_ABSENT;
   }
 }

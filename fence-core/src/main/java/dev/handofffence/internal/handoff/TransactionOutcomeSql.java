@@ -3,6 +3,7 @@ package dev.handofffence.internal.handoff;
 import static dev.handofffence.generated.Tables.HANDOFF;
 import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.generated.Tables.WORK;
+import static dev.handofffence.internal.handoff.HandoffSessionSql.JOB_SCOPES;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.param;
@@ -14,6 +15,7 @@ import dev.handofffence.generated.enums.PermitState;
 import dev.handofffence.internal.dispatch.Claim;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.PlannerSql;
+import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
@@ -28,9 +30,12 @@ import org.jooq.Param;
 import org.jooq.impl.SQLDataType;
 import org.jspecify.annotations.Nullable;
 
-/** Looks up a handoff record, and explains a missing one. */
+/**
+ * The queries with which {@link CommitVerifier} finds out whether a handoff committed. They read
+ * the handoff record or, if it is missing, the status of the handoff's transaction.
+ */
 final class TransactionOutcomeSql {
-  private static final Param<String> SCOPES = param("scopes", SQLDataType.VARCHAR);
+
   private static final Param<String> TRANSACTION_ID = param("transaction_id", SQLDataType.VARCHAR);
 
   private static final Field<String> STATUS =
@@ -38,8 +43,12 @@ final class TransactionOutcomeSql {
           .as("status");
 
   /**
-   * An unreplicated commit becomes visible if the wait for the standby is canceled or the primary
-   * restarts. A row lock writes WAL, so this transaction waits until the standby has all earlier
+   * Makes the verification wait until the synchronous standby, if there is one, has the handoff.
+   * Seeing the record is not enough: after a canceled wait or a restart, the primary shows commits
+   * that the standby lacks.
+   *
+   * <p>The expression locks a row, which writes to the write-ahead log. The commit of the
+   * verification then waits until the standby has received that write, and with it all earlier
    * commits.
    */
   private static final Field<Integer> AWAIT_STANDBY =
@@ -50,7 +59,7 @@ final class TransactionOutcomeSql {
 
   private static final Statement PREAMBLE =
       Statement.of(
-          select(SessionSettings.setLocally(StoreSql.SCOPES, SCOPES), StoreSql.durableCommit())
+          select(SessionSettings.setLocally(StoreSql.SCOPES, JOB_SCOPES), StoreSql.durableCommit())
               .select(PlannerSql.DISABLE_SEQSCAN));
 
   private static final Statement READ_PERMIT =
@@ -81,35 +90,21 @@ final class TransactionOutcomeSql {
    */
   static Optional<PermitState> verify(
       Connection connection, StoreIdentity store, Claim claim, long handoffId) throws SQLException {
-    Binds binds = StoreSql.bind(bind(claim), store).set(HandoffRowsSql.HANDOFF_ID, handoffId);
-    return new RoundTrip()
-        .add(VERIFY, binds)
-        .executePrepared(connection)
-        .of(READ_PERMIT)
-        .optional()
-        .map(row -> row.get(PERMIT.STATE));
+    Binds binds =
+        StoreSql.bind(HandoffRowsSql.bind(claim), store).set(HandoffRowsSql.HANDOFF_ID, handoffId);
+    Results results = new RoundTrip().add(VERIFY, binds).executePrepared(connection);
+    return results.of(READ_PERMIT).optional().map(row -> row.get(PERMIT.STATE));
   }
 
   static boolean hasRecord(Connection connection, Claim claim) throws SQLException {
-    return !new RoundTrip()
-        .add(Script.of(PREAMBLE, READ_RECORDS), bind(claim))
-        .send(connection, null)
-        .of(READ_RECORDS)
-        .isEmpty();
+    Script script = Script.of(PREAMBLE, READ_RECORDS);
+    Results results = RoundTrip.execute(connection, script, HandoffRowsSql.bind(claim));
+    return !results.of(READ_RECORDS).isEmpty();
   }
 
   /** Returns {@code pg_xact_status}. Fails with SQLSTATE 22023 if the id was never assigned. */
   static @Nullable String status(Connection connection, long transactionId) throws SQLException {
     Binds binds = new Binds().set(TRANSACTION_ID, Long.toUnsignedString(transactionId));
-    return new RoundTrip()
-        .add(Script.of(READ_STATUS), binds)
-        .send(connection, null)
-        .of(READ_STATUS)
-        .single()
-        .get(STATUS);
-  }
-
-  private static Binds bind(Claim claim) {
-    return HandoffRowsSql.keys(claim).set(SCOPES, HandoffEntrySql.scopes(claim));
+    return RoundTrip.query(connection, READ_STATUS, binds).single().get(STATUS);
   }
 }

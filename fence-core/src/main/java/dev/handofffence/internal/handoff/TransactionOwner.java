@@ -2,16 +2,23 @@ package dev.handofffence.internal.handoff;
 
 /** The party that begins and commits the transaction of a handoff. */
 enum TransactionOwner {
-  /** The application. The fence does not change the transaction's timeouts. */
+  /** The application, which passes its own transaction. The fence does not change its timeouts. */
   CALLER,
-  /** A framework, at the library's request. The handoff timeouts apply. */
+  /**
+   * A framework such as Spring, which begins a transaction at the library's request. The {@link
+   * HandoffTimeouts} apply.
+   */
   FRAMEWORK,
-  /** The fence itself, within its two round trips. The handoff timeouts apply. */
+  /**
+   * The library, which sends BEGIN and COMMIT with the fence's own statements. The {@link
+   * HandoffTimeouts} apply.
+   */
   LIBRARY;
 
   /**
-   * Whether the transaction has earlier state to protect. Otherwise it is rolled back as a whole
-   * unless the handoff is prepared.
+   * Returns whether the fence must use savepoints to undo a failed handoff. An application's
+   * transaction may contain earlier writes that must survive. The other transactions contain only
+   * the handoff, so they are rolled back as a whole.
    */
   boolean needsSavepoints() {
     return this == CALLER;

@@ -1,4 +1,8 @@
-/** The handoff fence and the invocation to which it is bound. */
+/**
+ * The implementation of the fence. Start reading at {@code HandoffCall}, which performs one
+ * handoff. {@code GuardedSend} adds the transaction and the provider call, and {@code Invocation}
+ * limits a fence to one call of an executor.
+ */
 @NullMarked
 package dev.handofffence.internal.handoff;
 

@@ -11,15 +11,18 @@ class CallCountTest {
   @Test
   void thirtyFirstCallInATransaction_exceedsTheLimit() {
     for (int call = 1; call <= 30; call++) {
-      assertThat(count.exceeds(7)).as("call %s", call).isFalse();
+      count.increment(7);
+      assertThat(count.isOverLimit()).as("call %s", call).isFalse();
     }
-    assertThat(count.exceeds(7)).isTrue();
+    count.increment(7);
+    assertThat(count.isOverLimit()).isTrue();
   }
 
   @Test
   void anotherTransaction_resetsTheCount() {
     for (int call = 1; call <= 60; call++) {
-      assertThat(count.exceeds(call <= 30 ? 7 : 8)).as("call %s", call).isFalse();
+      count.increment(call <= 30 ? 7 : 8);
+      assertThat(count.isOverLimit()).as("call %s", call).isFalse();
     }
   }
 }

@@ -1,0 +1,59 @@
+package dev.handofffence.internal.handoff;
+
+import dev.handofffence.internal.jdbc.SqlFunction;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A five-second timeout that several round trips share. It starts with the first round trip. If it
+ * expires, the driver closes the connection. Not thread-safe.
+ */
+final class NetworkTimeout {
+
+  private static final Duration TIMEOUT = Duration.ofSeconds(5);
+
+  /** The {@link System#nanoTime} at which the timeout expires, or null before the first use. */
+  private @Nullable Long expiresAt;
+
+  /** Executes statements within the remaining time. */
+  <T> T execute(Connection connection, SqlFunction<T> statements) throws SQLException {
+    int originalTimeout = connection.getNetworkTimeout();
+    connection.setNetworkTimeout(Runnable::run, remainingMillis());
+    try {
+      return ignoringInterrupt(connection, statements);
+    } finally {
+      if (!connection.isClosed()) {
+        connection.setNetworkTimeout(Runnable::run, originalTimeout);
+      }
+    }
+  }
+
+  /** Returns the remaining time. The minimum is 1, because 0 means "no timeout" in JDBC. */
+  private int remainingMillis() {
+    long now = System.nanoTime();
+    if (expiresAt == null) {
+      expiresAt = now + TIMEOUT.toNanos();
+    }
+    return Math.max(1, Math.toIntExact(TimeUnit.NANOSECONDS.toMillis(expiresAt - now)));
+  }
+
+  /**
+   * Clears the thread's interrupt flag, executes statements and restores the flag. On an
+   * interrupted virtual thread, any I/O would close the socket and lose the open transaction. This
+   * method sets no timeout.
+   */
+  static <T> T ignoringInterrupt(Connection connection, SqlFunction<T> statements)
+      throws SQLException {
+    boolean interrupted = Thread.interrupted();
+    try {
+      return statements.apply(connection);
+    } finally {
+      if (interrupted) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+}
