@@ -43,7 +43,6 @@
     <module>modules/fence-test</module>
     <module>modules/fence-telemetry</module>
     <module>modules/fence-spring-boot-starter</module>
-    <module>internal/spring-boot-4-tests</module>
     <module>examples/spring-shop</module>
     <module>modules/fence-console</module>
     <module>modules/fence-cli</module>
@@ -116,8 +115,10 @@
     <fence.browser/>
     <!-- Each test JVM starts its own PostgreSQL server. Modules build in parallel instead: see .mvn/maven.config. -->
     <forkCount>1</forkCount>
-    <!-- Test JVMs are too short-lived to benefit from the optimizing compiler. JaCoCo prepends its agent to this property. -->
-    <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</argLine>
+    <!-- Test JVMs are too short-lived to benefit from the optimizing compiler. Disabling it also shrinks the code cache,
+         so the usual size is restored. MetaspaceSize avoids full garbage collections while classes load.
+         JaCoCo prepends its agent to this property. -->
+    <argLine>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:MetaspaceSize=256m -XX:+UseSerialGC</argLine>
 
     <nullaway.jspecify>false</nullaway.jspecify><!-- true in the profile jdk25 -->
     <errorprone.args>-XepExcludedPaths:.*/target/generated-sources/.*</errorprone.args>
@@ -612,10 +613,13 @@
   </build>
 
   <profiles>
-    <!-- mvn verify -Pfull: adds the slow tests and static analysis of test sources. Profiles with the same id add the
-         coverage gate (fence-core) and the Spring Boot 4 run (spring-boot-4-tests). -->
+    <!-- mvn verify -Pfull: adds the slow tests, the Spring Boot 4 run and static analysis of test sources.
+         A profile with the same id in fence-core adds the coverage gate. -->
     <profile>
       <id>full</id>
+      <modules>
+        <module>internal/spring-boot-4-tests</module>
+      </modules>
       <properties>
         <fence.test.excludedGroups>scale</fence.test.excludedGroups>
         <forkCount>2</forkCount>

@@ -15,7 +15,6 @@
   <description>Runs the starter's tests against its unchanged jar on Spring Boot 4; not published.</description>
 
   <properties>
-    <maven.test.skip>true</maven.test.skip>
     <!-- Overrides versions from the parent POM, which would take precedence over the Spring Boot BOM. -->
     <flyway.version>12.11.0</flyway.version>
     <spring.version>7.1.0</spring.version>
@@ -137,13 +136,4 @@
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <profile>
-      <id>full</id>
-      <properties>
-        <maven.test.skip>false</maven.test.skip>
-      </properties>
-    </profile>
-  </profiles>
 </project>

@@ -30,6 +30,7 @@ import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -37,6 +38,7 @@ import org.junit.jupiter.api.Test;
  * value object that passes validation becomes an input for the methods that use the database.
  */
 @SuppressWarnings("NullAway") // passes null on purpose
+@Tag("slow")
 class ApiFuzzTest {
 
   private static final long SEED = Long.getLong("fuzz.seed", 1);

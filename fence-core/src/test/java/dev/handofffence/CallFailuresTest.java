@@ -37,6 +37,7 @@ import org.awaitility.Awaitility;
 import org.jooq.DSLContext;
 import org.jooq.exception.DataAccessException;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -322,6 +323,7 @@ class CallFailuresTest {
   }
 
   @Test
+  @Tag("slow")
   void hungReconcilers_timeOutAndDoNotBlockAnotherContract() throws Exception {
     WorkContract<String, String> hanging =
         Application.contract(ProviderSafety.RECONCILE_BEFORE_RETRY);

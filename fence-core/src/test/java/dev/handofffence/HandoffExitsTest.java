@@ -24,6 +24,7 @@ import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -303,6 +304,7 @@ class HandoffExitsTest {
 
   /** The provider call is interrupted even if an earlier cancellation action throws. */
   @Test
+  @Tag("slow")
   void blockedSend_isInterruptedWhenLeaseExpires() throws Exception {
     WorkContract<String, String> contract =
         Application.contract(ProviderSafety.MANUAL_RESOLUTION)

@@ -15,11 +15,13 @@ import org.jooq.DSLContext;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Idle workers do not compete for a new job. */
 @Timeout(300)
+@Tag("slow")
 class ManyWorkersTest {
 
   private static final int WORKERS = 20;

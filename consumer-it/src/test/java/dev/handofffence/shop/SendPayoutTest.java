@@ -118,6 +118,7 @@ class SendPayoutTest {
 
   @ParameterizedTest
   @EnumSource
+  @Tag("slow")
   void canceledAfterCommit_sendsNothing(Api api) {
     database.runOnce(new InterceptedExecutor(executor(api), BEFORE_SEND, this::cancelAndAwait));
 

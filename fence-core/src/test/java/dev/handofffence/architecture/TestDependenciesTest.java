@@ -7,11 +7,13 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
+import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 
 /** Keeps behavior tests and their fixtures on the API that applications use. */
 @AnalyzeClasses(packages = "dev.handofffence", importOptions = ImportOption.OnlyIncludeTests.class)
+@ArchTag("slow")
 class TestDependenciesTest {
 
   private static final String INTERNAL = "dev.handofffence.internal..";

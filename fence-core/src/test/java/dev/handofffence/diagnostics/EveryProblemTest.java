@@ -4,12 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.Problem;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Every documented problem code can be triggered through the public API on a real database. */
 @Timeout(300)
+@Tag("slow")
 class EveryProblemTest {
 
   @AutoClose private final ProblemFixture fixture = new ProblemFixture();

@@ -446,7 +446,7 @@ final class ProblemFixture implements AutoCloseable {
   }
 
   private WorkOperator operator() {
-    return WorkOperator.of(database.operator());
+    return WorkOperator.of(database.pool(DurableDatabase.OPERATOR));
   }
 
   private void runOnce(Body<String, String> body) {
@@ -458,12 +458,18 @@ final class ProblemFixture implements AutoCloseable {
   }
 
   private WorkQueue queue() {
-    return WorkQueue.builder(database.runtime()).epoch(database.epoch()).build().scope(SCOPE);
+    return WorkQueue.builder(database.pool(DurableDatabase.RUNTIME))
+        .epoch(database.epoch())
+        .build()
+        .scope(SCOPE);
   }
 
   private Worker.Builder worker(WorkExecutor<?, ?> executor) {
-    return Worker.builder(WorkQueue.builder(database.runtime()).epoch(database.epoch()).build())
-        .dispatcher(database.dispatcher())
+    return Worker.builder(
+            WorkQueue.builder(database.pool(DurableDatabase.RUNTIME))
+                .epoch(database.epoch())
+                .build())
+        .dispatcher(database.pool(DurableDatabase.DISPATCHER))
         .register(executor);
   }
 

@@ -36,7 +36,10 @@ class FailoverRecoveryTest {
   @AutoClose private final DurableDatabase database = DurableDatabase.create();
   private final Merchant merchant =
       new Merchant(
-          database.owner(), database.runtime(), database.dispatcher(), database.operator());
+          database.owner(),
+          database.pool(DurableDatabase.RUNTIME),
+          database.pool(DurableDatabase.DISPATCHER),
+          database.pool(DurableDatabase.OPERATOR));
   private final WorkOperator operator = merchant.operator;
 
   @Test

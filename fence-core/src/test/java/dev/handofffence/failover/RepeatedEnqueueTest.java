@@ -32,7 +32,10 @@ class RepeatedEnqueueTest {
   private final DatabaseClock clock = DatabaseClock.stop(database);
   private final Merchant merchant =
       new Merchant(
-          database.owner(), database.runtime(), database.dispatcher(), database.operator());
+          database.owner(),
+          database.pool(DurableDatabase.RUNTIME),
+          database.pool(DurableDatabase.DISPATCHER),
+          database.pool(DurableDatabase.OPERATOR));
   private final WorkOperator operator = merchant.operator;
 
   /** Polling uses the real time, so the simulated time must stay behind it. */

@@ -27,6 +27,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -198,6 +199,7 @@ class CancellationPointsTest extends HandoffFixture {
 
   /** The call is atomic, and its cancel request never reaches a later statement. */
   @Test
+  @Tag("slow")
   void cancelAtAnyMoment_neverHitsALaterStatement() throws Exception {
     long seed = System.nanoTime();
     Random random = new Random(seed);

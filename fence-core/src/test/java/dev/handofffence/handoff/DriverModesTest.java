@@ -36,6 +36,7 @@ class DriverModesTest extends HandoffFixture {
         "defaultRowFetchSize=1",
         "binaryTransfer=false"
       })
+  @Tag("slow")
   void everyOutcome_isTheSameInEveryMode(String options) throws Exception {
     assertEveryOutcome(options);
   }
@@ -50,6 +51,7 @@ class DriverModesTest extends HandoffFixture {
         "autosave=always prepareThreshold=1",
         "autosave=always cleanupSavepoints=true"
       })
+  @Tag("slow")
   void everyOutcome_isTheSameUnderAutosave(String options) throws Exception {
     assertEveryOutcome(options);
   }

@@ -13,6 +13,7 @@ import dev.handofffence.fixture.RunningJob.Row;
 import java.util.EnumSet;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -43,6 +44,7 @@ class RefusalOrderTest extends HandoffFixture {
 
   @ParameterizedTest
   @EnumSource
+  @Tag("slow")
   void cause_takesPrecedenceOverLaterCauses(RefusalCause first) throws Exception {
     EnumSet<RefusalCause> later = EnumSet.range(first, RefusalCause.DEADLINE_PASSED);
     later.remove(first);

@@ -37,7 +37,7 @@ class WorkOperatorTest {
   private static final Body<String, String> TIMES_OUT = work -> ambiguous("timeout");
 
   private final Store store = new Store();
-  private final WorkOperator operator = WorkOperator.of(store.database.operator());
+  private final WorkOperator operator = store.operator();
 
   @AfterEach
   void close() {

@@ -49,6 +49,7 @@ class CronTest {
         "Antarctica/Troll",
         "Pacific/Apia"
       })
+  @Tag("slow")
   void transitions_matchTheOracle(String zone) {
     assertThat(checkTransitions(zone, 2011, 2012)).isPositive();
   }

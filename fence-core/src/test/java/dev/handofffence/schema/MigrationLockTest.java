@@ -18,14 +18,19 @@ import javax.sql.DataSource;
 import org.awaitility.Awaitility;
 import org.flywaydb.core.Flyway;
 import org.flywaydb.core.api.MigrationInfo;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestInstance.Lifecycle;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Every migration first acquires the exclusive epoch lock, so no runtime transaction overlaps it.
+ *
+ * <p>The tests share one database. Each case of the lock test migrates it by one more script.
  */
+@TestInstance(Lifecycle.PER_CLASS)
 class MigrationLockTest {
 
   private static final String EPOCH_KEY = "7521414230330205697";
@@ -34,7 +39,7 @@ class MigrationLockTest {
   private final String name = server.createDatabase();
   private final DataSource superuser = server.superuser(name);
 
-  @BeforeEach
+  @BeforeAll
   void createRoles() throws SQLException {
     try (var connection = superuser.getConnection();
         var statement = connection.createStatement()) {
@@ -42,28 +47,16 @@ class MigrationLockTest {
     }
   }
 
-  @AfterEach
+  @AfterAll
   void close() {
     server.dropDatabase(name);
   }
 
-  /** Returns the file name of each migration script. */
-  static Stream<String> scripts() {
-    PostgresServer server = PostgresServer.shared();
-    String empty = server.createDatabase();
-    try {
-      DataSource superuser = server.superuser(empty);
-      try (var connection = superuser.getConnection();
-          var statement = connection.createStatement()) {
-        statement.execute(DurableDatabase.script("create-example-roles.sql"));
-      }
-      return Stream.of(DurableDatabase.flyway(superuser).info().pending())
-          .map(MigrationInfo::getScript);
-    } catch (SQLException e) {
-      throw new IllegalStateException(e);
-    } finally {
-      server.dropDatabase(empty);
-    }
+  /** Returns the file name of each migration script, oldest first. */
+  Stream<String> scripts() {
+    return Stream.of(DurableDatabase.flyway(superuser).info().all())
+        .filter(MigrationInfo::isVersioned)
+        .map(MigrationInfo::getScript);
   }
 
   /** Citus cannot copy the functions to its data nodes unless the owner is a superuser. */

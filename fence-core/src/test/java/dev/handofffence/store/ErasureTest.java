@@ -29,9 +29,10 @@ class ErasureTest {
   private static final AuditInfo AUDIT = AuditInfo.reason("anna@example.com asked");
 
   @AutoClose private final DurableDatabase database = DurableDatabase.create();
-  private final WorkStore store = WorkStore.of(database.retention());
-  private final WorkQueue queue = WorkQueue.of(database.runtime()).scope("acme");
-  private final WorkOperator operator = WorkOperator.of(database.operator());
+  private final WorkStore store = WorkStore.of(database.pool(DurableDatabase.RETENTION));
+  private final WorkQueue queue =
+      WorkQueue.of(database.pool(DurableDatabase.RUNTIME)).scope("acme");
+  private final WorkOperator operator = WorkOperator.of(database.pool(DurableDatabase.OPERATOR));
 
   @Test
   void erasedJob_keepsNoDigestAndIsStillADuplicate() {

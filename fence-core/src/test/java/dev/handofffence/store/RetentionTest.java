@@ -16,6 +16,7 @@ import dev.handofffence.WorkState;
 import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.DatabaseClock;
+import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.SqlProbe;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.Waits;
@@ -48,7 +49,8 @@ class RetentionTest {
 
   @AutoClose private final OperatorFixture fixture = new OperatorFixture();
   private final String scope = Store.newScope();
-  private final WorkStore retention = WorkStore.of(fixture.store.database.retention());
+  private final WorkStore retention =
+      WorkStore.of(fixture.store.database.pool(DurableDatabase.RETENTION));
   private final DatabaseClock clock = DatabaseClock.stop(fixture.store.database);
 
   @ParameterizedTest

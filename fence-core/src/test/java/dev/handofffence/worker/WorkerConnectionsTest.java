@@ -24,6 +24,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -64,6 +65,7 @@ class WorkerConnectionsTest {
   }
 
   @Test
+  @Tag("slow")
   void exhaustedPool_losesNoLeaseOrOutcome() throws Exception {
     WorkerFixture.BlockingExecutors blocking = new WorkerFixture.BlockingExecutors();
     WorkContract<String, String> shortLease =

@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -60,6 +61,7 @@ class WorkerHealthTest {
   }
 
   @Test
+  @Tag("slow")
   void lockWait_isReportedBeforeTheStallThreshold() throws Exception {
     try (CallerSession other = CallerSession.open(store.database.superuser());
         Worker worker = WorkerFixture.fastPolling(newWorker()).start()) {

@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -47,6 +48,7 @@ class PlansTest {
       Store.definition(ProviderSafety.IDEMPOTENT);
 
   @Test
+  @Tag("slow")
   void pageReads_doNotGrowWithStoreSize() throws SQLException {
     try (Store store = Store.unpooled();
         PageCounter counter = new PageCounter(store)) {

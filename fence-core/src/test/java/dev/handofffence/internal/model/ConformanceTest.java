@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Queue;
 import java.util.Random;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -30,6 +31,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * Checks that the library and the model produce the same rows and results after each step. Set
  * {@code -Dmodel.steps=5} for longer histories and {@code -Dmodel.seed=N} to reproduce one.
  */
+@Tag("slow")
 class ConformanceTest {
 
   private static final int STEPS = Integer.getInteger("model.steps", 3);

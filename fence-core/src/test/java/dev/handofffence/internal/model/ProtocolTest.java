@@ -21,6 +21,7 @@ import dev.handofffence.internal.model.Search.Result;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -64,6 +65,7 @@ class ProtocolTest {
 
   @ParameterizedTest
   @EnumSource(Rule.class)
+  @Tag("slow")
   void everyRule_isNeeded(Rule rule) {
     assertThat(without(rule).violated()).as(rule.text).isNotNull();
   }

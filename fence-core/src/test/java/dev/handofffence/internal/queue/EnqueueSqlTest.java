@@ -28,6 +28,7 @@ import java.util.UUID;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class EnqueueSqlTest {
@@ -118,6 +119,7 @@ class EnqueueSqlTest {
 
   /** The session caches its plans while the tables are still small. */
   @Test
+  @Tag("slow")
   void pageReads_doNotGrowWithStoreSize() throws SQLException {
     try (Connection connection = database.runtime().getConnection()) {
       IntStream.range(0, 12).forEach(i -> pages(connection, "warm" + i));

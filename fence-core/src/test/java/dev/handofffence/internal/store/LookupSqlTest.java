@@ -10,6 +10,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.UUID;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class LookupSqlTest {
@@ -22,6 +23,7 @@ class LookupSqlTest {
 
   /** Lookups must stay efficient with stale statistics. */
   @Test
+  @Tag("slow")
   void lookup_doesNotScanScopeThatHasGrown() throws SQLException {
     WorkRows rows = WorkRows.of(database, SEND).in(TENANT);
     UUID firstJob = rows.write();

@@ -12,10 +12,12 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The cost of a completion callback does not depend on the backlog or on statistics. */
+@Tag("slow")
 class CompletionPlansTest {
 
   private static final int BATCH = 10;

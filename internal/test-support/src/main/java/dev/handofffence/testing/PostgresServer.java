@@ -47,6 +47,7 @@ public final class PostgresServer implements AutoCloseable {
   private final Thread closeAtExit = new Thread(this::stop, "postgres-server-stop");
   private final String prefix = "fence_" + UUID.randomUUID().toString().substring(0, 8) + '_';
   private @Nullable Pooler pooler;
+  private @Nullable String copyStrategy;
   private int databaseCount;
   private boolean closed;
 
@@ -198,9 +199,21 @@ public final class PostgresServer implements AutoCloseable {
 
   private String create(String template) {
     String name = prefix + ++databaseCount;
-    executeWhenUnused("CREATE DATABASE " + name + " TEMPLATE " + template);
+    executeWhenUnused(
+        "CREATE DATABASE " + name + " TEMPLATE " + template + " STRATEGY " + copyStrategy());
     databases.add(name);
     return name;
+  }
+
+  /**
+   * Returns the faster way to copy a template. Copying the files is faster than writing every page
+   * to the WAL, unless the server has to sync each file to disk.
+   */
+  private String copyStrategy() {
+    if (copyStrategy == null) {
+      copyStrategy = queryString("SHOW fsync").equals("off") ? "FILE_COPY" : "WAL_LOG";
+    }
+    return copyStrategy;
   }
 
   /**

@@ -1,5 +1,6 @@
 package dev.handofffence.cli;
 
+import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -51,6 +52,9 @@ final class FakePooler implements AutoCloseable {
     while (true) {
       Socket client = listener.accept();
       Socket server = new Socket(host, port);
+      // Without TCP_NODELAY, each round trip would wait for a delayed acknowledgment.
+      client.setTcpNoDelay(true);
+      server.setTcpNoDelay(true);
       start(
           () -> {
             client.getInputStream().transferTo(server.getOutputStream());
@@ -61,7 +65,7 @@ final class FakePooler implements AutoCloseable {
   }
 
   private static void relayResponses(Socket server, Socket client) throws IOException {
-    DataInputStream in = new DataInputStream(server.getInputStream());
+    DataInputStream in = new DataInputStream(new BufferedInputStream(server.getInputStream()));
     DataOutputStream out = new DataOutputStream(client.getOutputStream());
     while (true) {
       int type = in.readUnsignedByte();

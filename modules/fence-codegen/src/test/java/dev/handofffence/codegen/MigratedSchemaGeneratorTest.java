@@ -17,6 +17,7 @@ import org.jooq.meta.jaxb.OnError;
 import org.jooq.meta.jaxb.Property;
 import org.jooq.meta.jaxb.Target;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -53,6 +54,7 @@ class MigratedSchemaGeneratorTest {
   }
 
   @Test
+  @Tag("slow")
   void types_areRegeneratedOnlyAfterAChange() throws Exception {
     generate();
     Path orders = generated.resolve("tables/Orders.java");

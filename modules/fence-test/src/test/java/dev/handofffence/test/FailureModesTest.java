@@ -32,6 +32,7 @@ import java.util.concurrent.CancellationException;
 import java.util.function.Function;
 import org.jooq.DSLContext;
 import org.jooq.exception.DataAccessException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Verifies correct executors and one faulty executor per detectable mistake. */
@@ -114,6 +115,7 @@ final class FailureModesTest {
   }
 
   @Test
+  @Tag("slow")
   void executorWithItsOwnTransactions_passes() {
     assertSafe(
         work ->
@@ -205,6 +207,7 @@ final class FailureModesTest {
   }
 
   @Test
+  @Tag("slow")
   void retryBeforeEffectAfterSend_isDetected() {
     assertMistake(
         Mistake.UNREPORTED_EFFECT,
@@ -230,6 +233,7 @@ final class FailureModesTest {
   }
 
   @Test
+  @Tag("slow")
   void clientTimeoutTreatedAsFailure_isDetected() {
     final class BankTimeout extends RuntimeException {
       private static final long serialVersionUID = 1L;
@@ -253,6 +257,7 @@ final class FailureModesTest {
   }
 
   @Test
+  @Tag("slow")
   void swallowedException_isDetected() {
     assertMistake(
         Mistake.FALSE_SUCCESS,
@@ -270,6 +275,7 @@ final class FailureModesTest {
   }
 
   @Test
+  @Tag("slow")
   void ledgerRowTreatedAsDenial_isDetected() {
     assertMistake(
         Mistake.RETRY_DENIED,
@@ -286,6 +292,7 @@ final class FailureModesTest {
   }
 
   @Test
+  @Tag("slow")
   void executorWithoutKey_isSafeWithManualResolution() {
     check(
         new Executor(
@@ -294,6 +301,7 @@ final class FailureModesTest {
   }
 
   @Test
+  @Tag("slow")
   void pendingOutcome_isSafe() {
     assertSafe(
         work ->
@@ -302,6 +310,7 @@ final class FailureModesTest {
   }
 
   @Test
+  @Tag("slow")
   void changedParametersAndShortKeyLifetime_areDetected() {
     bank.keyLifetime(Duration.ofHours(6));
     Executor executor =
@@ -377,6 +386,7 @@ final class FailureModesTest {
   }
 
   @Test
+  @Tag("slow")
   void ignoredToken_isDetected() {
     assertMistake(
         Mistake.IGNORED_TOKEN,
@@ -388,6 +398,7 @@ final class FailureModesTest {
   }
 
   @Test
+  @Tag("slow")
   void stateInAField_isDetected() {
     UUID[] field = new UUID[1];
     assertMistake(
@@ -403,6 +414,7 @@ final class FailureModesTest {
   }
 
   @Test
+  @Tag("slow")
   void providerWithoutDeduplication_isDetected() {
     FakeProvider<String> unkeyed = FakeProvider.unkeyed(() -> "ch_1");
     worker.register(
