@@ -7,10 +7,10 @@ CREATE TABLE payment (
   status text NOT NULL DEFAULT 'UNPAID'
 );
 
--- The hand-written ledger of DbSchedulerTasks.
+-- The ledger in which DbSchedulerTasks records an attempt before it calls the provider.
 CREATE TABLE charge_attempt (payment integer PRIMARY KEY REFERENCES payment, started_at timestamptz NOT NULL DEFAULT clock_timestamp());
 
--- The columns that db-scheduler requires.
+-- The table in which db-scheduler stores its jobs.
 CREATE TABLE scheduled_tasks (
   task_name text, task_instance text, task_data bytea, execution_time timestamptz, priority smallint, state text,
   picked boolean NOT NULL, picked_by text, last_heartbeat timestamptz, version bigint NOT NULL,

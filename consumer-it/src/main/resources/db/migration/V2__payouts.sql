@@ -16,7 +16,7 @@ CREATE TABLE payout_ledger
 
 COMMENT ON TABLE payout_ledger IS 'Payouts with a committed handoff. A row does not prove that the provider was called.';
 
--- The fence sets durable.scopes to the job's scope while the callback runs.
+-- Returns whether a row belongs to the current scope. During a handoff callback, the fence sets durable.scopes to the job's scope key.
 -- PL/pgSQL resolves names at run time, so this migration can run before the library's.
 CREATE FUNCTION is_current_scope(scope_id text) RETURNS boolean LANGUAGE plpgsql STABLE AS $$
 BEGIN

@@ -13,8 +13,8 @@ import org.springframework.transaction.annotation.Transactional;
 import org.springframework.web.server.ResponseStatusException;
 
 /**
- * Changes orders and their jobs atomically. Calls from an executor's callbacks join their
- * transaction.
+ * Changes orders and their jobs atomically. When a handoff callback or completion callback calls
+ * one of these methods, the method joins the callback's transaction.
  */
 @Service
 @Transactional
@@ -47,7 +47,10 @@ class Orders {
     load(Customer.class, customerId, LockModeType.PESSIMISTIC_WRITE).mayCharge = mayCharge;
   }
 
-  /** The row lock blocks a concurrent revocation until the handoff commits. */
+  /**
+   * Returns whether the customer authorizes charges. The row lock blocks a concurrent revocation
+   * until the handoff commits.
+   */
   boolean mayCharge(int customerId) {
     return load(Customer.class, customerId, LockModeType.PESSIMISTIC_READ).mayCharge;
   }
@@ -87,7 +90,8 @@ class Orders {
   }
 
   private void refund(ShopOrder order) {
-    if (order.reference == null) { // an operator resolved the charge without its result
+    if (order.reference == null) {
+      // An operator resolved the charge without entering the payment ID, which a refund requires.
       order.payment = "refund_failed";
     } else {
       order.payment = "refunding";

@@ -14,7 +14,10 @@ import org.springframework.mail.MailSender;
 import org.springframework.mail.SimpleMailMessage;
 import org.springframework.stereotype.Component;
 
-/** Emails a receipt at most once. The job's key is the order ID, and its payload the address. */
+/**
+ * Emails a receipt at most once. The job's key is the order ID, and its payload is the email
+ * address.
+ */
 @Component
 record SendReceipt(MailSender mail, Orders orders) implements WorkExecutor<String, Void> {
 

@@ -3,7 +3,7 @@ package shop;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 
-/** The entry point. The starter configures the queue and the worker. */
+/** The entry point. The Handoff Fence starter configures the queue and the worker. */
 @SpringBootApplication
 class ShopApplication {
 

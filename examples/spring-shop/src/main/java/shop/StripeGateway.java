@@ -33,7 +33,8 @@ class StripeGateway {
   }
 
   /**
-   * Search is eventually consistent, so an empty result does not prove that there is no payment.
+   * Finds a job's payment by its reference or, if the job has none, by searching for the order ID.
+   * Stripe's search is eventually consistent, so a payment may exist even if the result is empty.
    */
   Optional<PaymentIntent> findPayment(Work<Charge, String> work) throws StripeException {
     if (work.reference().isPresent()) {

@@ -10,7 +10,10 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 
-/** Maps Stripe's responses to exits and evidence. See docs/stripe.md for the reasons. */
+/**
+ * Maps Stripe's responses to a {@link WorkExit} for executors, or to {@link Evidence} for webhooks
+ * and reconcilers. The mapping is explained in docs/stripe.md.
+ */
 final class StripeOutcomes {
 
   private StripeOutcomes() {}
@@ -45,7 +48,7 @@ final class StripeOutcomes {
     return switch (payment.getStatus()) {
       case "succeeded" -> Evidence.applied(payment.getId());
       case "canceled" -> Evidence.rejected("canceled");
-      // Without an error, this is the initial status, as in a payment_intent.created event.
+      // Both new and failed payments have this status. Only a failed payment has an error.
       case "requires_payment_method" ->
           error == null
               ? Evidence.unknown()
@@ -54,6 +57,9 @@ final class StripeOutcomes {
     };
   }
 
+  /**
+   * Returns whether Stripe repeated a stored response. If so, every retry would get the same error.
+   */
   private static boolean isReplay(StripeException e) {
     return header(e, "Idempotent-Replayed").equals("true");
   }

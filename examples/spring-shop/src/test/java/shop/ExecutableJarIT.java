@@ -19,7 +19,10 @@ class ExecutableJarIT {
   private static final int ORDERS = 20;
   private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
-  /** Simulates a large machine, and prevents timeouts from freeing blocked connections. */
+  /**
+   * JVM options that simulate a machine with 16 cores. The long timeouts make blocked handoffs keep
+   * their connections for the whole test.
+   */
   private static final String[] OPTIONS = {
     "-XX:ActiveProcessorCount=16",
     "-Dfence.handoff.lock-timeout=10m",
@@ -38,6 +41,7 @@ class ExecutableJarIT {
       ShopClient client = shop.client();
       DSLContext db = DSL.using(postgres.getDatabase("shop", "shop"), SQLDialect.POSTGRES);
       blocker.setAutoCommit(false);
+      // This uncommitted update locks the customer's row, which blocks every handoff.
       DSL.using(blocker).execute("update customer set may_charge = true where id = 1");
 
       for (int i = 0; i < ORDERS; i++) {

@@ -39,7 +39,7 @@ final class FakeStripe implements AutoCloseable {
   private final HttpServer server;
   private final Map<String, StoredResponse> responses = new HashMap<>();
   private final Map<String, Map<String, Object>> objects = new HashMap<>();
-  private final Deque<Response> refusals = new ArrayDeque<>();
+  private final Deque<Response> queuedErrors = new ArrayDeque<>();
   private int calls;
   private boolean isDown;
   private boolean dropsResponse;
@@ -64,18 +64,18 @@ final class FakeStripe implements AutoCloseable {
   synchronized void reset() {
     responses.clear();
     objects.clear();
-    refusals.clear();
+    queuedErrors.clear();
     calls = 0;
     dropsResponse = false;
     refundStatus = "succeeded";
   }
 
-  /** Refuses the next POST without processing it or storing the response. */
-  synchronized void refuseNext(int status, String type) {
-    refusals.add(error(status, Map.of("type", type)));
+  /** Makes the next POST fail. The request is not processed, and the response is not stored. */
+  synchronized void failNextPost(int status, String type) {
+    queuedErrors.add(error(status, Map.of("type", type)));
   }
 
-  /** Processes the next POST, then closes the connection. */
+  /** Makes the server process the next POST but close the connection without responding. */
   synchronized void dropNextResponse() {
     dropsResponse = true;
   }
@@ -103,7 +103,7 @@ final class FakeStripe implements AutoCloseable {
         .count();
   }
 
-  /** Changes an object's status and returns the event for it. */
+  /** Changes an object's status and returns the JSON of the resulting webhook event. */
   synchronized String update(String id, String status) {
     Map<String, Object> object = Objects.requireNonNull(objects.get(id));
     object.put("status", status);
@@ -157,8 +157,8 @@ final class FakeStripe implements AutoCloseable {
     Map<String, String> params = parse(new String(exchange.getRequestBody().readAllBytes(), UTF_8));
     if (isDown) {
       return error(503, Map.of("type", "api_error"));
-    } else if (!refusals.isEmpty()) {
-      return refusals.remove();
+    } else if (!queuedErrors.isEmpty()) {
+      return queuedErrors.remove();
     }
     String key = Objects.requireNonNull(exchange.getRequestHeaders().getFirst("Idempotency-Key"));
     StoredResponse stored = responses.get(key);

@@ -9,7 +9,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The guides show the code that this module tests. */
+/** Checks that the code excerpts in the guides match this module's source. */
 class GuideExcerptsTest {
 
   private static final Pattern BLOCK = Pattern.compile("```java (\\S+)\\R(.*?)```", Pattern.DOTALL);

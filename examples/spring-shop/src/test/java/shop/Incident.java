@@ -20,7 +20,12 @@ import java.util.Random;
 import javax.sql.DataSource;
 import org.jooq.DSLContext;
 
-/** Runs the jobs of a busy shop against simulated providers that start to fail. */
+/**
+ * Generates demo data for the console by running a shop's jobs against simulated providers. Toward
+ * the end of the simulated period, the shipping provider's API key expires and the payment provider
+ * has an outage. The order number determines which jobs an order gets and which other failures
+ * occur.
+ */
 final class Incident {
 
   private static final int OUTAGE_MINUTES = 11;
@@ -48,7 +53,10 @@ final class Incident {
     this.queue = queue;
   }
 
-  /** Creates a store and replays the given number of minutes up to now. Needs a superuser. */
+  /**
+   * Creates a store and simulates the given number of minutes, ending now. The data source must
+   * connect as a superuser.
+   */
   static Incident replay(DataSource database, int minutes) {
     WorkStore.of(database).deploy();
     Incident incident = new Incident(WorkQueue.of(database));
@@ -56,7 +64,7 @@ final class Incident {
     for (int remaining = minutes - 1; remaining >= 0; remaining--) {
       clock.startMinute();
       incident.minutesAgo = remaining;
-      incident.placeOrders();
+      incident.createOrders();
       incident.worker().runOnce(1_000, Duration.ofMinutes(5));
       clock.sampleBacklog();
     }
@@ -79,7 +87,7 @@ final class Incident {
         .register(new SimulatedExecutor(PAYOUT, (key, order) -> payOut(order)));
   }
 
-  private void placeOrders() {
+  private void createOrders() {
     for (int remaining = 6 + random.nextInt(5); remaining > 0; remaining--) {
       int order = nextOrder++;
       String key = "order-" + order;

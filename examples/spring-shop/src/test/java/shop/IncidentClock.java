@@ -6,16 +6,19 @@ import org.jooq.DSLContext;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 
-/** Simulates time by moving stored timestamps into the past. Only for a disposable database. */
+/**
+ * Simulates the passage of time by moving the store's timestamps into the past. It also moves the
+ * time buckets in which statistics are aggregated. Use it only on a disposable database.
+ */
 final class IncidentClock {
 
   private final DSLContext sql;
-  private final List<String> shifts;
+  private final List<String> timestampUpdates;
   private long minuteStartedAt = System.nanoTime();
 
   IncidentClock(DataSource superuser) {
     this.sql = DSL.using(superuser, SQLDialect.POSTGRES);
-    this.shifts =
+    this.timestampUpdates =
         sql.fetch(
                 """
         select format('update durable.%I set %s from (select make_interval(secs => ?)) as shift (passed)',
@@ -27,14 +30,16 @@ final class IncidentClock {
             .getValues(0, String.class);
   }
 
+  /** Skips the rest of the current simulated minute. */
   void startMinute() {
     long now = System.nanoTime();
     double seconds = Math.max(0, 60 - (now - minuteStartedAt) / 1e9);
     minuteStartedAt = now;
     sql.transaction(
         tx -> {
-          tx.dsl().execute("set local session_replication_role = replica"); // history is immutable
-          shifts.forEach(shift -> tx.dsl().execute(shift, seconds));
+          // Disable the triggers that reject changes to a job's history.
+          tx.dsl().execute("set local session_replication_role = replica");
+          timestampUpdates.forEach(update -> tx.dsl().execute(update, seconds));
         });
     renumberBuckets(1);
   }
@@ -43,7 +48,7 @@ final class IncidentClock {
     sql.execute("select durable.sample_backlog()");
   }
 
-  /** Derives the 30-minute buckets from the replayed minutes. */
+  /** Derives the 30-minute buckets from the one-minute buckets. */
   void finish() {
     renumberBuckets(0);
     sql.execute(

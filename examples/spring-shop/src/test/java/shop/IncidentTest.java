@@ -11,6 +11,7 @@ import java.io.IOException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+/** Checks that the simulated incident produces the statistics that the console demo should show. */
 @Tag("slow")
 class IncidentTest {
 

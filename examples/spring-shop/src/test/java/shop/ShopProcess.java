@@ -76,7 +76,7 @@ record ShopProcess(ShopClient client, Process process) implements AutoCloseable 
     System.out.printf("Shop on port %d has the process ID %d%n", client.port(), process.pid());
   }
 
-  /** Kills the process if necessary, because a frozen process does not handle SIGTERM. */
+  /** Stops the process with SIGTERM, and kills it if it is still running after 15 seconds. */
   @Override
   public void close() {
     process.destroy();

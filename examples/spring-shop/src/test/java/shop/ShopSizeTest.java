@@ -27,12 +27,12 @@ class ShopSizeTest {
   }
 
   @Test
-  void glueAndConfiguration_haveAtMostTenLines() throws IOException {
+  void mainClassAndConfiguration_haveAtMostTenLines() throws IOException {
     assertThat(lines("java/shop/ShopApplication.java", "resources/application.yml"))
         .isBetween(5L, 10L);
   }
 
-  /** Excludes the SDK calls and the status mapping, which all Stripe jobs share. */
+  /** The count excludes the SDK calls and the status mapping, which all Stripe jobs share. */
   @Test
   void executorAndWebhook_haveAtMostSixtyLines() throws IOException {
     assertThat(lines("java/shop/ChargeCard.java", "java/shop/StripeWebhook.java"))

@@ -112,7 +112,7 @@ class ShopTest {
   @ParameterizedTest
   @ValueSource(ints = {401, 403, 409, 424, 500, 502, 503, 504})
   void temporaryError_isRetriedByTheWorkerAndNotTheSdk(int status) {
-    stripe.refuseNext(status, status == 409 ? "idempotency_error" : "api_error");
+    stripe.failNextPost(status, status == 409 ? "idempotency_error" : "api_error");
     pay("pm_card_visa");
     assertThat(job().attempt()).isEqualTo(2);
     assertLedger(2, 1);
@@ -121,8 +121,8 @@ class ShopTest {
   @ParameterizedTest
   @CsvSource({"401, FAILED", "403, FAILED", "409, SUSPENDED", "503, SUSPENDED"})
   void invalidRequest_doesNotClearEarlierAmbiguity(int firstStatus, WorkState state) {
-    stripe.refuseNext(firstStatus, "api_error");
-    stripe.refuseNext(400, "invalid_request_error");
+    stripe.failNextPost(firstStatus, "api_error");
+    stripe.failNextPost(400, "invalid_request_error");
     pay("pm_card_visa");
     assertThat(job().state()).isEqualTo(state);
   }
@@ -134,7 +134,7 @@ class ShopTest {
     "400, idempotency_error, SUSPENDED"
   })
   void permanentError_isNotRetried(int status, String type, WorkState state) {
-    stripe.refuseNext(status, type);
+    stripe.failNextPost(status, type);
     pay("pm_card_visa");
     assertThat(job().state()).isEqualTo(state);
     assertLedger(1, 0);
@@ -142,7 +142,7 @@ class ShopTest {
 
   @Test
   void rateLimit_holdsAllChargesUntilRetryAfter() {
-    stripe.refuseNext(429, "invalid_request_error");
+    stripe.failNextPost(429, "invalid_request_error");
     pay("pm_card_visa");
     pay("pm_card_visa");
     assertLedger(1, 0);
@@ -298,7 +298,7 @@ class ShopTest {
   }
 
   @Test
-  void noFailureMode_chargesTwice(DSLContext db) {
+  void everyFailureMode_chargesAtMostOnce(DSLContext db) {
     PaymentIntent paid = new PaymentIntent();
     paid.setId("pi_1");
     paid.setStatus("succeeded");
@@ -322,6 +322,10 @@ class ShopTest {
         provider);
   }
 
+  /**
+   * Creates an order with the given payment method and runs its jobs. The payment method selects
+   * the response of {@link FakeStripe}.
+   */
   private void pay(String method) {
     order = orders.create(1, method, 1999);
     runJobs();

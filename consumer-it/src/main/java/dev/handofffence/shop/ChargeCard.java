@@ -35,8 +35,11 @@ record ChargeCard(PaymentProvider provider)
   }
 
   /**
-   * The row lock blocks a revocation until the handoff commits. A missing row throws, so the job is
-   * retried: on Citus, the row may not be visible yet.
+   * Returns whether the customer authorizes charges. The row lock blocks a concurrent revocation
+   * until the handoff commits.
+   *
+   * <p>If the row is missing, this method throws so that the job is retried. On Citus, a job can
+   * start before the other rows of its transaction are visible.
    */
   private static boolean mayCharge(DSLContext tx, int customer) {
     return tx.select(CUSTOMER.MAY_CHARGE)
@@ -55,6 +58,6 @@ record ChargeCard(PaymentProvider provider)
         .where(ORDERS.ID.eq(work.payload().orderId()))
         .and(ORDERS.CUSTOMER_ID.eq(work.payload().customerId()))
         .returning(ORDERS.ID)
-        .fetchSingle(); // throws if the order is not visible yet
+        .fetchSingle(); // throws if the order is not visible yet, which causes a retry
   }
 }

@@ -1,4 +1,4 @@
 package dev.handofffence.shop;
 
-/** A payout to a seller. The ID identifies the logical operation within a scope. */
+/** The payload of a job that pays a seller. The ID is unique within a scope. */
 record Payout(String id, int sellerId, long cents) {}

@@ -22,8 +22,8 @@ import java.util.concurrent.CancellationException;
 import org.jooq.DSLContext;
 
 /**
- * Pays a seller, calling the fence in a transaction that the application owns. Explained in
- * docs/fence-execute.md.
+ * Pays a seller. This executor opens the handoff transaction itself and calls the fence in it. See
+ * docs/fence-execute.md for a walkthrough.
  */
 record SendPayout(DSLContext dsl, PayoutProvider provider) implements WorkExecutor<Payout, String> {
 
@@ -68,7 +68,11 @@ record SendPayout(DSLContext dsl, PayoutProvider provider) implements WorkExecut
     return succeeded(provider.send(work.providerKey(), work.payload()));
   }
 
-  /** The fence's callback: locks the authority row, then writes the ledger conditionally. */
+  /**
+   * The handoff callback. Locks and checks the seller's authorization, then records the payout in
+   * the ledger. Returns false if the seller is not authorized or another job has recorded the same
+   * payout.
+   */
   static boolean authorizeAndRecord(DSLContext tx, Work<Payout, String> work) {
     Payout payout = work.payload();
     var authority =

@@ -6,7 +6,7 @@ import dev.handofffence.worker.Worker;
 import javax.sql.DataSource;
 import org.flywaydb.core.Flyway;
 
-/** Sets up the shop's database. */
+/** Sets up the shop's database and starts its worker. */
 final class Shop {
 
   private Shop() {}

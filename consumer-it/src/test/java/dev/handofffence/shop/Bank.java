@@ -3,7 +3,10 @@ package dev.handofffence.shop;
 import java.util.UUID;
 import org.jooq.DSLContext;
 
-/** A payment provider that charges once for each key, and remembers all calls. */
+/**
+ * A fake payment provider that records every call in a table. Calls with the same idempotency key
+ * count as one charge.
+ */
 record Bank(DSLContext db) implements PaymentProvider {
 
   Bank {

@@ -21,7 +21,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Crashes a server while a transaction commits on the coordinator and one data node. */
+/**
+ * Tests that the library's writes on the Citus coordinator commit atomically with the application's
+ * writes on a data node, even if one of the servers crashes during the commit.
+ */
 @Timeout(600)
 class CitusCommitIT {
 
@@ -108,9 +111,12 @@ class CitusCommitIT {
     assertThat(shop.count("audit")).isOne();
   }
 
-  /** The data node would keep its part of a commit that the coordinator has not flushed. */
+  /**
+   * With an asynchronous commit, a crash could lose the coordinator's writes while the data node
+   * keeps its own. The library therefore turns {@code synchronous_commit} on.
+   */
   @Test
-  void asynchronousCommit_isFlushed() {
+  void enqueue_turnsSynchronousCommitOn() {
     shop.db.transaction(
         tx -> {
           tx.dsl().execute("SET LOCAL synchronous_commit = off");
@@ -168,7 +174,12 @@ class CitusCommitIT {
     assertThat(shop.payments()).containsExactly("SUCCEEDED");
   }
 
-  /** Runs an operation after an application write: first with a crash, then without. */
+  /**
+   * Asserts that a queue operation commits atomically with an application write. The transaction
+   * runs twice: a crash must roll back both writes, and a normal run must commit both.
+   *
+   * @param expectedRows a FROM clause that yields one row once the operation has committed
+   */
   private void assertAtomic(Consumer<WorkQueue> operation, String expectedRows) {
     shop.admin.execute("DELETE FROM audit");
     Runnable transaction =
@@ -186,7 +197,10 @@ class CitusCommitIT {
     assertThat(shop.count("audit")).isEqualTo(shop.count(expectedRows)).isOne();
   }
 
-  /** Crashes the coordinator after the data node has flushed its part. */
+  /**
+   * Runs a transaction and crashes the coordinator during the commit, after the data node has
+   * flushed its writes to disk.
+   */
   private void crashCoordinatorDuring(Runnable transaction) {
     CitusNode node = shop.nodeOf(1);
     node.holdCommits();
@@ -198,11 +212,14 @@ class CitusCommitIT {
     await("the transaction to end", commit::isDone);
   }
 
-  /** Crashes the data node between PREPARE TRANSACTION and COMMIT PREPARED. */
+  /**
+   * Creates an order and crashes the data node between PREPARE TRANSACTION and COMMIT PREPARED. The
+   * job is then visible, but the order stays invisible until {@link CitusShop#recover} is called.
+   */
   private void commitOrderOnlyOnTheCoordinator(String... earlierStatements) {
     CitusNode node = shop.nodeOf(1);
     WorkQueue queue = shop.queue();
-    shop.coordinator.set("citus.recover_2pc_interval", "-1");
+    shop.coordinator.set("citus.recover_2pc_interval", "-1"); // disables automatic recovery
     var commit =
         inBackground(
             () ->

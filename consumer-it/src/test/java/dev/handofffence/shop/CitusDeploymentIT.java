@@ -14,7 +14,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Deploys on Citus as an owner that is not a superuser. */
+/** Tests the deployment of the store on Citus by a role that is not a superuser. */
 @Timeout(600)
 class CitusDeploymentIT {
 
@@ -32,20 +32,20 @@ class CitusDeploymentIT {
     shop.installCitus(1);
 
     Flyway.configure()
-        .dataSource(shop.login("owner"))
+        .dataSource(shop.dataSource("owner"))
         .locations("classpath:durable/migration")
         .schemas("durable")
         .load()
         .migrate();
 
-    assertThat(WorkStore.of(shop.login("owner")).check()).isEmpty();
+    assertThat(WorkStore.of(shop.dataSource("owner")).check()).isEmpty();
     shop.store.deploy();
     shop.addNode(shop.cluster.dataNodes().get(1));
     shop.createTables();
     UUID order = shop.order();
     assertOrderIsPaid();
     assertThat(
-            WorkStore.of(shop.login("retention"))
+            WorkStore.of(shop.dataSource("retention"))
                 .eraseWork("default", "charge-card", "order-" + order, "test", "test"))
         .isTrue();
   }
@@ -63,10 +63,12 @@ class CitusDeploymentIT {
     shop.createTables();
     try (Worker worker =
         Worker.builder(shop.queue())
-            .dispatcher(shop.login("dispatcher"))
+            .dispatcher(shop.dataSource("dispatcher"))
             .register(shop.chargeCard)
             .start()) {
-      await("the worker's check", () -> worker.health().state() == WorkerHealth.State.INCOMPATIBLE);
+      await(
+          "the worker to detect the incomplete setup",
+          () -> worker.health().state() == WorkerHealth.State.INCOMPATIBLE);
       assertThat(worker.health().detail().orElseThrow()).contains("Citus");
     }
 
@@ -76,7 +78,7 @@ class CitusDeploymentIT {
   }
 
   @Test
-  void missingPrerequisites_areNamed() {
+  void missingPrerequisites_areReported() {
     shop.grantCreate();
     shop.store.deploy();
     shop.installCitus(2);
@@ -122,7 +124,7 @@ class CitusDeploymentIT {
   }
 
   private String diagnosis() {
-    return WorkStore.of(shop.login("operator")).diagnose(Duration.ofHours(1)).toString();
+    return WorkStore.of(shop.dataSource("operator")).diagnose(Duration.ofHours(1)).toString();
   }
 
   private void assertOrderIsPaid() {

@@ -31,19 +31,23 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Crashes every node and moves shards while two workers run, then checks the providers' ledgers.
+ * Crashes every Citus node and moves shards while two workers process orders. The providers'
+ * ledgers must show that no job was lost and no effect was repeated.
  */
 @Timeout(1200)
 class CitusLoadIT {
 
   private static final int CHARGES_BETWEEN_FAULTS = 25;
 
-  /** Enqueued by a charge's completion callback. Its provider does not deduplicate. */
+  /**
+   * The job that sends a receipt. The completion callback of a charge enqueues it. The receipt
+   * provider does not deduplicate requests.
+   */
   private static final WorkContract<Charge, String> RECEIPT =
       WorkContract.of("send-receipt", Charge.class, String.class, ProviderSafety.MANUAL_RESOLUTION);
 
   private final CitusShop shop = new CitusShop().deploy();
-  private final Set<UUID> acknowledged = ConcurrentHashMap.newKeySet();
+  private final Set<UUID> confirmedOrders = ConcurrentHashMap.newKeySet();
   private final Queue<UUID> receipts = new ConcurrentLinkedQueue<>();
   private final AtomicBoolean isStopped = new AtomicBoolean();
 
@@ -53,11 +57,11 @@ class CitusLoadIT {
   }
 
   @Test
-  void crashesAndShardMoves_loseAndRepeatNothing() {
+  void crashesAndShardMoves_causeNoLostJobsOrDuplicateEffects() {
     shop.coordinator.set("citus.recover_2pc_interval", "'2s'");
     shop.db.execute("UPDATE customer SET may_charge = false WHERE id = ?", CitusShop.CUSTOMERS);
     try (var pool = new HikariDataSource()) {
-      pool.setDataSource(shop.login("runtime"));
+      pool.setDataSource(shop.dataSource("runtime"));
       pool.setMaximumPoolSize(20);
       WorkQueue queue = WorkQueue.of(pool);
       Orders orders = new Orders(DSL.using(pool, SQLDialect.POSTGRES), queue);
@@ -98,12 +102,12 @@ class CitusLoadIT {
     }
     awaitProgress();
     shop.coordinator.crash();
-    for (CitusNode victim : List.of(shop.coordinator, shop.nodeOf(1))) {
+    for (CitusNode nodeToCrash : List.of(shop.coordinator, shop.nodeOf(1))) {
       awaitProgress();
       CitusNode node = shop.nodeOf(1);
       node.holdCommits();
       node.awaitHeld("COMMIT|PREPARE");
-      victim.crash();
+      nodeToCrash.crash();
       node.releaseCommits();
     }
     awaitProgress();
@@ -113,7 +117,7 @@ class CitusLoadIT {
     List<UUID> orders = ids("id FROM orders");
     List<UUID> paid = ids("id FROM orders WHERE payment = 'SUCCEEDED'");
     assertThat(orders)
-        .containsAll(acknowledged)
+        .containsAll(confirmedOrders)
         .containsExactlyInAnyOrderElementsOf(
             ids(
                 "substr(idempotency_key, 7)::uuid FROM durable.work WHERE contract_name = 'charge-card'"))
@@ -145,13 +149,18 @@ class CitusLoadIT {
     await(target + " charges", () -> shop.charges.size() >= target);
   }
 
+  /**
+   * Creates orders until the test stops, pausing while about 150 receipts are outstanding. The
+   * estimate expects a receipt for only 90% of the orders, because some charges are denied and some
+   * receipt jobs are suspended.
+   */
   private void createOrders(Orders orders) {
     for (int i = 0; !isStopped.get(); i++) {
       await(
           "room in the backlog",
-          () -> isStopped.get() || acknowledged.size() * 0.9 - receipts.size() < 150);
+          () -> isStopped.get() || confirmedOrders.size() * 0.9 - receipts.size() < 150);
       try {
-        acknowledged.add(orders.create(1 + i % CitusShop.CUSTOMERS, 1999));
+        confirmedOrders.add(orders.create(1 + i % CitusShop.CUSTOMERS, 1999));
       } catch (DataAccessException | FenceException expected) {
         // The order may still have committed. If so, it must have its job.
       }
@@ -170,7 +179,7 @@ class CitusLoadIT {
               }
             });
     return Worker.builder(queue)
-        .dispatcher(shop.login("dispatcher"))
+        .dispatcher(shop.dataSource("dispatcher"))
         .concurrency(4)
         .register(charge, new SendReceipt(receipts))
         .start();

@@ -16,7 +16,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** A callback that only locks a distributed row must not commit after it has lost that lock. */
+/**
+ * On Citus, a transaction loses its row locks when a shard is moved or split, or when a data node
+ * crashes. These tests verify that a callback cannot commit after it has lost a lock.
+ */
 @Timeout(600)
 class CitusLocksIT {
 
@@ -81,7 +84,10 @@ class CitusLocksIT {
     assertThat(shop.count("durable.handoff")).isZero();
   }
 
-  /** The new placement is already visible, but open sessions still route to the old one. */
+  /**
+   * While a shard move commits, Citus's metadata already shows the shard on its new node, but open
+   * sessions still send their queries to the old node.
+   */
   @Test
   void handoffThatStartsWhileAMoveCommits_doesNotSend() {
     CitusNode source = shop.nodeOf(1);
@@ -92,7 +98,8 @@ class CitusLocksIT {
             work -> {
               shop.db.transaction(
                   tx -> {
-                    tx.dsl().fetch("SELECT id FROM customer WHERE id = 1"); // caches the route
+                    tx.dsl()
+                        .fetch("SELECT id FROM customer WHERE id = 1"); // caches the shard location
                     var move = holdMoveInItsSecondPhase(source);
                     try {
                       work.fence()
@@ -143,6 +150,7 @@ class CitusLocksIT {
     assertThat(shop.charges).hasSize(1);
   }
 
+  /** Starts a shard move and blocks it in the second phase of its two-phase commit. */
   private CompletableFuture<Void> holdMoveInItsSecondPhase(CitusNode source) {
     var move =
         inBackground(
@@ -159,7 +167,9 @@ class CitusLocksIT {
     return move;
   }
 
-  /** Returns an action that removes the lock on customer 1. */
+  /**
+   * Returns an action that injects the fault, which causes the row lock on customer 1 to be lost.
+   */
   private Runnable prepare(Fault fault) {
     return switch (fault) {
       case ONLINE_MOVE -> startOnlineMove();
@@ -172,7 +182,10 @@ class CitusLocksIT {
     };
   }
 
-  /** An online move first waits for open transactions, so it must start before the handoff. */
+  /**
+   * Starts a shard move that uses logical replication, and returns an action that commits the move.
+   * Call this method before the handoff, because such a move first waits for all open transactions.
+   */
   private Runnable startOnlineMove() {
     var copied = new CompletableFuture<Boolean>();
     var mayCommit = new CompletableFuture<Boolean>().orTimeout(5, TimeUnit.MINUTES);

@@ -28,7 +28,10 @@ import org.jooq.DSLContext;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 
-/** The shop on Citus, distributed by customer and running with restricted roles. */
+/**
+ * A test fixture that runs the shop on a Citus cluster with restricted roles. The shop's tables are
+ * distributed by customer.
+ */
 final class CitusShop implements AutoCloseable {
 
   static final int CUSTOMERS = 20;
@@ -39,14 +42,16 @@ final class CitusShop implements AutoCloseable {
   final CitusNode coordinator = cluster.coordinator();
   final String name = cluster.createDatabase();
   final DSLContext admin = DSL.using(coordinator.superuser(name), SQLDialect.POSTGRES);
-  final DSLContext db = DSL.using(login("runtime"), SQLDialect.POSTGRES);
+  final DSLContext db = DSL.using(dataSource("runtime"), SQLDialect.POSTGRES);
   final WorkStore store =
-      WorkStore.of(login("owner"))
+      WorkStore.of(dataSource("owner"))
           .roles(
               DatabaseRoles.of(role("runtime"), role("dispatcher"), role("operator"))
                   .retention(role("retention")));
 
-  /** The provider's ledger: the key of every call, by order. */
+  /**
+   * The provider's ledger. Maps each order ID to the idempotency keys of the calls for that order.
+   */
   final Map<UUID, Queue<UUID>> charges = new ConcurrentHashMap<>();
 
   final ChargeCard chargeCard =
@@ -58,7 +63,7 @@ final class CitusShop implements AutoCloseable {
             return "ch_" + key;
           });
 
-  /** Creates the roles and an empty database without the extension. */
+  /** Creates the roles and an empty database without the Citus extension. */
   CitusShop() {
     ROLES.forEach(service -> cluster.executeOnEachNode("CREATE ROLE " + role(service) + " LOGIN"));
   }
@@ -110,15 +115,15 @@ final class CitusShop implements AutoCloseable {
     return name + '_' + service;
   }
 
-  DataSource login(String service) {
+  DataSource dataSource(String service) {
     return coordinator.login(name, role(service));
   }
 
   WorkQueue queue() {
-    return WorkQueue.of(login("runtime"));
+    return WorkQueue.of(dataSource("runtime"));
   }
 
-  /** Creates an order of customer 1. */
+  /** Creates an order for customer 1. */
   UUID order() {
     return new Orders(db, queue()).create(1, 1999);
   }
@@ -127,7 +132,7 @@ final class CitusShop implements AutoCloseable {
   void runOnce(WorkExecutor<?, ?> executor) {
     skipBackoff();
     Worker.builder(queue())
-        .dispatcher(login("dispatcher"))
+        .dispatcher(dataSource("dispatcher"))
         .register(executor)
         .runOnce(100, Duration.ofMinutes(5));
   }
@@ -147,13 +152,13 @@ final class CitusShop implements AutoCloseable {
         });
   }
 
-  /** Returns an executor that replaces the shop's attempt. */
+  /** Returns an executor that runs the given function instead of {@link ChargeCard#execute}. */
   WorkExecutor<Charge, String> onAttempt(
       Function<WorkContext<Charge, String>, WorkExit<String>> attempt) {
     return new Executor(attempt, chargeCard);
   }
 
-  /** Returns an executor that replaces the shop's handoff callback. */
+  /** Returns an executor that uses the given handoff callback instead of the shop's. */
   WorkExecutor<Charge, String> onHandoff(WorkContext.Callback callback) {
     return onAttempt(
         work ->
@@ -182,7 +187,10 @@ final class CitusShop implements AutoCloseable {
     }
   }
 
-  /** Appends a row on the customer's data node, so that a repeated transaction is visible. */
+  /**
+   * Inserts an audit row on the customer's data node and returns true. Tests count these rows to
+   * find out how often a transaction has committed.
+   */
   static boolean audit(DSLContext tx, Charge charge, String event) {
     return tx.execute(
             "INSERT INTO audit (customer_id, order_id, event) VALUES (?, ?, ?)",

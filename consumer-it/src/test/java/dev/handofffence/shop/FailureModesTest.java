@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 class FailureModesTest {
 
   @Test
-  void noFailureMode_chargesTwice(TestWorker worker, DSLContext db) {
+  void everyFailureMode_chargesAtMostOnce(TestWorker worker, DSLContext db) {
     db.execute("insert into customer values (?, true)", CUSTOMER_1);
     FakeProvider<String> bank = FakeProvider.returning(() -> "ch_1");
     worker.register(new ChargeCard((key, charge) -> bank.call(key)));

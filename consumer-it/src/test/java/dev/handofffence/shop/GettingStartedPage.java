@@ -71,7 +71,7 @@ final class GettingStartedPage {
   }
 
   /** Writes and returns the tutorial's files. */
-  List<Path> write() throws IOException {
+  List<Path> writeFiles() throws IOException {
     List<Path> files = new ArrayList<>();
     for (Block block : blocks) {
       if (!block.file().isEmpty()) {

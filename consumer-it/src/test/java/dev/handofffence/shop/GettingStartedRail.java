@@ -24,7 +24,8 @@ import org.junit.jupiter.api.io.TempDir;
  * Runs docs/getting-started.md and docs/spring.md with real Maven, psql and curl against an empty
  * server. Only the ports differ from the text. Run with {@code mvn -T1 -Pgetting-started install}.
  *
- * <p>{@code fence.rail.version} and {@code fence.rail.repository} locate the installed library.
+ * <p>The system properties {@code fence.rail.version} and {@code fence.rail.repository} locate the
+ * installed library.
  */
 @Timeout(value = 1, unit = TimeUnit.HOURS)
 class GettingStartedRail {
@@ -64,7 +65,7 @@ class GettingStartedRail {
                   text.replace("0.1.0-SNAPSHOT", System.getProperty("fence.rail.version"))
                       .replace("localhost/shop", "localhost:" + port(server) + "/shop")
                       .replace("localhost:8080", "localhost:" + httpPort));
-      assertThat(page.write()).hasSize(3);
+      assertThat(page.writeFiles()).hasSize(3);
 
       Path output = folder.resolve("output.txt");
       Process shop =
@@ -72,7 +73,8 @@ class GettingStartedRail {
               .redirectOutput(output.toFile())
               .start();
       try {
-        String orderCommand = page.commands().get(1) + " || true"; // wait for the shop to start
+        // The command fails until the shop has started, so ignore its exit code and repeat it.
+        String orderCommand = page.commands().get(1) + " || true";
         awaitWhileRunning(shop, output, () -> run(orderCommand, Map.of()).endsWith("accepted"));
         awaitWhileRunning(
             shop, output, () -> Files.readString(output).contains("Charged 1999 cents"));

@@ -115,7 +115,10 @@ class GettingStartedTest {
     return folder.resolve("classes").toString();
   }
 
-  /** Excludes this module's classes, which contain unrelated migrations. */
+  /**
+   * Returns the class path without this module's classes. Otherwise Flyway would find this module's
+   * migrations in addition to the tutorial's.
+   */
   private static String libraries() {
     return Stream.of(WorkerProcess.classPath().split(File.pathSeparator))
         .filter(entry -> !Files.exists(Path.of(entry, "db")))

@@ -12,9 +12,10 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 
 /**
- * Runs an unmodified executor against the real fence and injects an action at one point.
+ * Wraps an executor so that a test can run an action at a chosen point of the handoff.
  *
- * @param action receives the source of the executor's token, which also follows the worker's token
+ * @param action the action to run. It can use its argument to cancel the token that the executor
+ *     sees. That token is also canceled when the worker cancels the attempt.
  */
 record InterceptedExecutor(
     WorkExecutor<Payout, String> executor, Point point, Consumer<CancellationSource> action)
@@ -68,6 +69,10 @@ record InterceptedExecutor(
     }
   }
 
+  /**
+   * Returns a proxy for the target. After each call, {@code afterCall} receives the method name and
+   * the result, and supplies the value that the proxy returns.
+   */
   @SuppressWarnings("unchecked") // the proxy implements the target's interface
   private static <T> T intercept(
       Class<?> type, T target, BiFunction<String, Object, Object> afterCall) {

@@ -21,7 +21,10 @@ import java.util.concurrent.CancellationException;
 import javax.sql.DataSource;
 import org.jooq.impl.DSL;
 
-/** {@link SendPayout} with a JDBC transaction: the recipe in docs/executors.md. */
+/**
+ * A variant of {@link SendPayout} that uses a plain JDBC transaction, as shown in
+ * docs/executors.md.
+ */
 record JdbcSendPayout(DataSource dataSource, PayoutProvider provider)
     implements WorkExecutor<Payout, String> {
 

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Kills or suspends a worker process while another worker takes over its job. */
+/** Tests that another worker takes over the job of a worker process that was killed or frozen. */
 @Tag("slow")
 @Timeout(300)
 class LostWorkerTest {
@@ -40,9 +40,12 @@ class LostWorkerTest {
     assertThat(shop.completions(order)).containsExactly("SUCCEEDED");
   }
 
-  /** The provider receives one call, so the result does not depend on deduplication. */
+  /**
+   * The provider must receive only one call. This shows that the fence, rather than the idempotency
+   * key, prevents the second charge.
+   */
   @Test
-  void workerFrozenBeforeItsCheck_doesNotChargeAgain() throws Exception {
+  void workerFrozenBeforeTheHandoff_doesNotChargeAgain() throws Exception {
     UUID order = shop.orders.create(CUSTOMER_1, 1999);
     try (WorkerProcess worker = WorkerProcess.startAndPauseAt(Point.CLAIMED, shop.name())) {
       worker.freeze();

@@ -27,7 +27,9 @@ final class ObservedPool implements DataSource, AutoCloseable {
     this.pool = new HikariDataSource(config);
   }
 
-  /** Marks the current thread as an executor thread. Other threads are not checked. */
+  /**
+   * Marks the current thread as an executor thread, so that {@link #nestedAcquisition()} covers it.
+   */
   void watchThisThread() {
     executorThreads.add(Thread.currentThread());
   }

@@ -18,8 +18,8 @@ import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 
 /**
- * A shop database with one restricted role per service. The runtime role owns nothing. The seller
- * is authorized in {@link #SCOPE} and not in {@link #OTHER_SCOPE}.
+ * A test database for payouts, with separate owner, runtime, dispatcher and operator roles. The
+ * seller is authorized in {@link #SCOPE} but not in {@link #OTHER_SCOPE}.
  */
 record PayoutDatabase(String name) implements AutoCloseable {
 

@@ -28,11 +28,11 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The setups of docs/flyway.md, on an empty database and without a superuser. */
+/** Tests the configurations in docs/flyway.md, on an empty database and without a superuser. */
 class PlainFlywayTest {
 
-  private static final String LIBRARY = "classpath:durable/migration";
-  private static final Map<String, String> RECOMMENDED =
+  private static final String LIBRARY_MIGRATIONS = "classpath:durable/migration";
+  private static final Map<String, String> RECOMMENDED_SETTINGS =
       Map.of("flyway.schemas", "durable", "flyway.table", "durable_schema_history");
 
   private final PostgresServer server = PostgresServer.shared();
@@ -47,7 +47,7 @@ class PlainFlywayTest {
         Map.of("flyway.schemas", "durable"),
         Map.of("flyway.table", "Queue History"),
         Map.of("flyway.schemas", "migrations", "flyway.placeholderReplacement", "false"),
-        RECOMMENDED);
+        RECOMMENDED_SETTINGS);
   }
 
   @AfterEach
@@ -91,7 +91,10 @@ class PlainFlywayTest {
     Files.writeString(
         newMigrations.resolve("V999__next.sql"), "CREATE TABLE durable.next (id integer)");
 
-    Flyway upgrade = library(RECOMMENDED).locations(LIBRARY, "filesystem:" + newMigrations).load();
+    Flyway upgrade =
+        library(RECOMMENDED_SETTINGS)
+            .locations(LIBRARY_MIGRATIONS, "filesystem:" + newMigrations)
+            .load();
 
     assertThat(upgrade.migrate().migrationsExecuted).isOne();
     assertThat(store.deploy().check()).isEmpty();
@@ -109,7 +112,7 @@ class PlainFlywayTest {
   @Test
   void applicationMigrations_keepTheirDefaultSettings() {
     application().load().migrate();
-    library(RECOMMENDED).load().migrate();
+    library(RECOMMENDED_SETTINGS).load().migrate();
 
     assertJobSucceeds();
     store.deploy();
@@ -129,7 +132,8 @@ class PlainFlywayTest {
         .migrate();
 
     assertThat(store.deploy().check()).isEmpty();
-    Flyway shared = application().locations(LIBRARY, "filesystem:" + appMigrations).load();
+    Flyway shared =
+        application().locations(LIBRARY_MIGRATIONS, "filesystem:" + appMigrations).load();
     assertThat(shared.migrate().migrationsExecuted).isZero();
   }
 
@@ -149,7 +153,7 @@ class PlainFlywayTest {
     DSL.using(server.superuser(name), SQLDialect.POSTGRES)
         .execute("REVOKE CREATE ON DATABASE " + name + " FROM " + db.fetchValue(DSL.currentUser()));
 
-    library(RECOMMENDED).load().migrate();
+    library(RECOMMENDED_SETTINGS).load().migrate();
 
     assertThat(store.check()).isEmpty();
   }
@@ -159,7 +163,10 @@ class PlainFlywayTest {
   }
 
   private FluentConfiguration library(Map<String, String> settings) {
-    return Flyway.configure().configuration(settings).dataSource(dataSource).locations(LIBRARY);
+    return Flyway.configure()
+        .configuration(settings)
+        .dataSource(dataSource)
+        .locations(LIBRARY_MIGRATIONS);
   }
 
   private void assertJobSucceeds() {

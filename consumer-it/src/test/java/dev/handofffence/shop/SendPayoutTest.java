@@ -41,8 +41,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * {@code fence.execute} in the application's transaction, as a restricted role under row-level
- * security.
+ * Tests executors that call {@code fence.execute} in their own transaction. They run as a
+ * restricted role that is subject to row-level security.
  */
 @Timeout(600)
 class SendPayoutTest {
@@ -50,6 +50,7 @@ class SendPayoutTest {
   private static final String KEY = "payout-1";
   private static final Payout PAYOUT = new Payout(KEY, SELLER, 25_000);
   private static final int CRASH_EXIT_CODE = 42;
+  private static final String INSUFFICIENT_PRIVILEGE = "42501";
 
   private final PayoutDatabase database = PayoutDatabase.create();
   private final WorkQueue queue = database.queue();
@@ -217,7 +218,9 @@ class SendPayoutTest {
             });
   }
 
-  /** Cancels the job through the queue and waits until the worker has observed it. */
+  /**
+   * Cancels the job through the queue and waits until the worker has canceled the attempt's token.
+   */
   private void cancelAndAwait(CancellationSource source) {
     CompletableFuture<Boolean> observed = new CompletableFuture<>();
     source.token().onCancel(() -> observed.complete(true));
@@ -240,7 +243,8 @@ class SendPayoutTest {
   private static void assertForbidden(Runnable statement) {
     assertThatThrownBy(statement::run)
         .isInstanceOfSatisfying(
-            DataAccessException.class, e -> assertThat(e.sqlState()).isEqualTo("42501"));
+            DataAccessException.class,
+            e -> assertThat(e.sqlState()).isEqualTo(INSUFFICIENT_PRIVILEGE));
   }
 
   /** A worker whose JVM halts after the handoff has committed, before the request is sent. */

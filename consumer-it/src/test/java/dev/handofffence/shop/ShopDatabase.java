@@ -15,29 +15,29 @@ import org.jooq.DSLContext;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 
-/** A fresh database of the shop. Customer 1 may be charged, customer 2 may not. */
+/** A new shop database for one test. Customer 1 may be charged; customer 2 may not. */
 final class ShopDatabase implements AutoCloseable {
 
   static final int CUSTOMER_1 = 1;
   static final int CUSTOMER_2 = 2;
 
-  private static final String LOGIN = "fence_shop";
+  private static final String ROLE = "fence_shop";
   private static final String PASSWORD = "only-for-tests";
 
   private final PostgresServer server = PostgresServer.shared();
   private final String name = server.createDatabase("shop", ShopDatabase::deploy);
-  final DataSource login = login(name);
-  final DSLContext db = DSL.using(login, SQLDialect.POSTGRES);
-  final WorkQueue queue = WorkQueue.of(login);
+  final DataSource dataSource = dataSource(name);
+  final DSLContext db = DSL.using(dataSource, SQLDialect.POSTGRES);
+  final WorkQueue queue = WorkQueue.of(dataSource);
   final Orders orders = new Orders(db, queue);
 
   ShopDatabase() {
-    server.recordSession(login);
+    server.recordSession(dataSource);
   }
 
   /** Connects as the shop's only role, which is not a superuser. */
-  static DataSource login(String database) {
-    return PostgresServer.shared().dataSource(database, LOGIN, PASSWORD);
+  static DataSource dataSource(String database) {
+    return PostgresServer.shared().dataSource(database, ROLE, PASSWORD);
   }
 
   /** Creates the role of the shop and lets it run migrations. */
@@ -54,17 +54,17 @@ final class ShopDatabase implements AutoCloseable {
           END
         $$
         """
-            .formatted(LOGIN, PASSWORD));
-    admin.execute("GRANT CREATE ON SCHEMA public TO " + LOGIN);
+            .formatted(ROLE, PASSWORD));
+    admin.execute("GRANT CREATE ON SCHEMA public TO " + ROLE);
     String database = admin.fetchSingle("SELECT current_database()").get(0, String.class);
-    admin.execute("GRANT CREATE ON DATABASE " + database + " TO " + LOGIN);
-    return login(database);
+    admin.execute("GRANT CREATE ON DATABASE " + database + " TO " + ROLE);
+    return dataSource(database);
   }
 
   private static void deploy(DataSource superuser) throws SQLException {
-    DataSource login = createRole(superuser);
-    Shop.deploy(login);
-    DSLContext shop = DSL.using(login, SQLDialect.POSTGRES);
+    DataSource dataSource = createRole(superuser);
+    Shop.deploy(dataSource);
+    DSLContext shop = DSL.using(dataSource, SQLDialect.POSTGRES);
     shop.insertInto(CUSTOMER).values(CUSTOMER_1, true).values(CUSTOMER_2, false).execute();
     // Records one row per committed completion callback.
     shop.execute("CREATE TABLE completions (order_id uuid, payment text)");
@@ -81,7 +81,7 @@ final class ShopDatabase implements AutoCloseable {
     Worker.builder(queue).register(new ChargeCard(provider)).runOnce(100, Duration.ofMinutes(5));
   }
 
-  /** Recovers the job of a killed or suspended worker and runs it until the order is updated. */
+  /** Recovers the job of a killed or frozen worker and runs it until the order is updated. */
   void takeOver(UUID order, PaymentProvider provider) {
     for (int round = 0; round < 10 && payment(order) == null; round++) {
       expireLeasesAndDelays();

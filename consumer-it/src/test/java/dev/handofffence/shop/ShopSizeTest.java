@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** Keeps the minimal integration short. */
+/** Limits the amount of code that a plain Java application needs to use the library. */
 class ShopSizeTest {
 
   private static final Path SOURCES = Path.of("src/main/java/dev/handofffence/shop");

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
+/** Tests the example shop from the creation of an order to its completion callback. */
 class ShopTest {
 
   private final ShopDatabase shop = new ShopDatabase();
@@ -33,8 +34,8 @@ class ShopTest {
   }
 
   /**
-   * The release check for the packaged artifacts also builds the shop without its module
-   * descriptor.
+   * The shop normally runs as a named module. One release check also builds it without a module
+   * descriptor, and sets {@code fence.modular} to false.
    */
   @Test
   void shop_isAModuleUnlessOnTheClassPath() {
@@ -66,7 +67,7 @@ class ShopTest {
           return reference;
         };
 
-    try (Worker worker = Shop.start(shop.login, provider)) {
+    try (Worker worker = Shop.start(shop.dataSource, provider)) {
       List.of(1, 2, 3).forEach(cents -> shop.orders.create(CUSTOMER_1, cents));
       assertThat(charged.await(5, TimeUnit.MINUTES)).isTrue();
       while (!worker.health().isHealthy()) {
@@ -129,7 +130,10 @@ class ShopTest {
     assertThat(bank.calls()).isZero();
   }
 
-  /** The view's jOOQ types are generated together with the shop's. */
+  /**
+   * Uses the library's {@code work_status} view, whose jOOQ types are generated together with those
+   * of the shop's tables.
+   */
   @Test
   void orders_canBeJoinedWithTheStateOfTheirPayments() {
     UUID paid = shop.orders.create(CUSTOMER_1, 1999);

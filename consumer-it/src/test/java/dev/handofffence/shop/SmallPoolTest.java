@@ -10,7 +10,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** The worker, eight executors and the application share ten connections. */
+/** Runs a worker with eight slots on a pool of ten connections. */
 class SmallPoolTest {
 
   private static final int ORDERS = 40;
@@ -18,7 +18,7 @@ class SmallPoolTest {
   @Test
   void executors_neverHoldTwoConnections() throws InterruptedException {
     try (ShopDatabase shop = new ShopDatabase();
-        ObservedPool pool = new ObservedPool(shop.login, 10)) {
+        ObservedPool pool = new ObservedPool(shop.dataSource, 10)) {
       CountDownLatch charged = new CountDownLatch(ORDERS);
       AtomicInteger connectionsHeldDuringCharge = new AtomicInteger();
       PaymentProvider provider =

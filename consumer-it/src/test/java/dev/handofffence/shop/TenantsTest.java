@@ -11,7 +11,7 @@ import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Two tenants share a database, with one scope each. */
+/** Tests the isolation of two tenants that share a database and have one scope each. */
 class TenantsTest {
 
   private final ShopDatabase shop = new ShopDatabase();
@@ -25,7 +25,7 @@ class TenantsTest {
   }
 
   @Test
-  void sameKey_isAPaymentForEachTenant() {
+  void sameKeyInTwoScopes_createsTwoPayments() {
     Bank bank = new Bank(shop.db);
     books.enqueueAndCommit(ChargeCard.CONTRACT.request("order-1", charge));
     toys.enqueueAndCommit(ChargeCard.CONTRACT.request("order-1", charge));
@@ -44,7 +44,7 @@ class TenantsTest {
   }
 
   @Test
-  void publishedView_showsOnlyTheCurrentScope() {
+  void workStatusView_showsOnlyTheCurrentScope() {
     books.enqueueAndCommit(ChargeCard.CONTRACT.request("order-1", charge));
     toys.enqueueAndCommit(ChargeCard.CONTRACT.request("order-2", charge));
 

@@ -70,7 +70,10 @@ final class WorkerProcess implements AutoCloseable {
     return builder;
   }
 
-  /** A modular test run spreads its classes over several paths. */
+  /**
+   * Returns a class path for a child JVM. It includes this JVM's module path, because the tests may
+   * run as a module.
+   */
   static String classPath() {
     return Stream.of(
             folderOf("/" + WorkerProcess.class.getName().replace('.', '/') + ".class"),
@@ -81,6 +84,7 @@ final class WorkerProcess implements AutoCloseable {
         .collect(Collectors.joining(File.pathSeparator));
   }
 
+  /** Returns the class path directory that contains the resource. */
   private static String folderOf(String resource) {
     try {
       Path file =
@@ -107,7 +111,7 @@ final class WorkerProcess implements AutoCloseable {
     signal("-STOP");
   }
 
-  /** Resumes the process and waits for it to exit. */
+  /** Resumes the process and waits until its worker has finished. */
   void resume() throws IOException, InterruptedException {
     signal("-CONT");
     process.outputWriter(StandardCharsets.UTF_8).append("resume\n").flush();
@@ -134,7 +138,7 @@ final class WorkerProcess implements AutoCloseable {
    */
   public static void main(String[] args) {
     Point pausePoint = Point.valueOf(args[0]);
-    DataSource dataSource = ShopDatabase.login(args[1]);
+    DataSource dataSource = ShopDatabase.dataSource(args[1]);
     DSLContext db = DSL.using(dataSource, SQLDialect.POSTGRES);
     Bank bank = new Bank(db);
     PaymentProvider provider =
@@ -166,7 +170,10 @@ final class WorkerProcess implements AutoCloseable {
     }
   }
 
-  /** The first transaction is the handoff; the second is the completion callback. */
+  /**
+   * Runs the worker's callback transactions and can pause before their commit. It assumes that the
+   * first transaction is the handoff and the second is the completion callback.
+   */
   private static final class PausingRunner implements TransactionRunner {
 
     private final DSLContext db;

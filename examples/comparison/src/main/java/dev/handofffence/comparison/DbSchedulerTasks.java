@@ -38,29 +38,35 @@ record DbSchedulerTasks(DSLContext db, ProviderClient provider) {
     return scheduler;
   }
 
-  /** Checks "authorized and unpaid" under a row lock, then charges. */
+  /** Checks under a row lock that the payment is authorized and unpaid, then charges the card. */
   private void plain(int id) {
     if (db.transactionResult(tx -> lockUnpaid(tx.dsl(), id) && isAuthorized(tx.dsl(), id))) {
-      provider.reach(id, Point.AFTER_CHECK);
+      provider.reportPoint(id, Point.AFTER_CHECK);
       charge(id);
     }
   }
 
-  /** Also records the attempt. A later attempt leaves the payment to an operator. */
+  /**
+   * Like {@link #plain}, but also records the attempt in a ledger. A later attempt that finds this
+   * record leaves the payment to an operator.
+   */
   private void ledger(int id) {
     if (db.transactionResult(tx -> checkLedger(tx.dsl(), id))) {
-      provider.reach(id, Point.AFTER_CHECK);
+      provider.reportPoint(id, Point.AFTER_CHECK);
       charge(id);
     }
   }
 
-  /** Also queries the provider about an earlier attempt, and does not send after a long pause. */
+  /**
+   * Like {@link #ledger}, but a later attempt queries the provider for the outcome of the earlier
+   * one. In addition, an attempt does not send once half of its lease has elapsed.
+   */
   private void lookup(int id) {
     long startedAt = System.nanoTime();
     if (db.transactionResult(tx -> checkProvider(tx.dsl(), id))) {
-      provider.reach(id, Point.AFTER_CHECK);
+      provider.reportPoint(id, Point.AFTER_CHECK);
       if (System.nanoTime() - startedAt > WorkerMain.LEASE.toNanos() / 2) {
-        throw new IllegalStateException("The check is too old; retry");
+        throw new IllegalStateException("The authorization check is too old; retry");
       }
       charge(id);
     }
@@ -133,10 +139,10 @@ record DbSchedulerTasks(DSLContext db, ProviderClient provider) {
             (instance, context) -> {
               int id = Integer.parseInt(instance.getId());
               try {
-                provider.reach(id, Point.BEFORE_CHECK);
+                provider.reportPoint(id, Point.BEFORE_CHECK);
                 body.accept(id);
               } finally {
-                provider.finished(id);
+                provider.reportAttemptFinished(id);
               }
             });
   }

@@ -4,11 +4,17 @@ import dev.handofffence.comparison.Scenario.Fault;
 import dev.handofffence.comparison.Scenario.Point;
 import java.util.concurrent.CompletableFuture;
 
-/** Applies a scenario to one payment. It does not know which library runs the job. Thread-safe. */
+/**
+ * Injects the fault of a {@link Scenario} into one payment, in the same way for both libraries.
+ * Thread-safe.
+ */
 final class FaultInjector {
 
   private final Scenario scenario;
+
+  /** Applies the scenario's change, such as revoking the customer's authorization. */
   private final Runnable change;
+
   private final CompletableFuture<Boolean> reached = new CompletableFuture<>();
   private final CompletableFuture<Boolean> released = new CompletableFuture<>();
   private volatile boolean takenOver;
@@ -43,10 +49,15 @@ final class FaultInjector {
     return reached.isDone();
   }
 
+  /**
+   * Returns whether another attempt has started. Only meaningful while the first attempt is
+   * blocked.
+   */
   boolean isTakenOver() {
     return takenOver;
   }
 
+  /** Lets the attempt that is blocked in {@link #reach} continue. */
   void release() {
     released.complete(true);
   }

@@ -45,7 +45,10 @@ final class FaultMatrix {
 
   private FaultMatrix() {}
 
-  /** Runs all cells, replaces the generated part of the page, and returns that part. */
+  /**
+   * Runs every scenario with every strategy, replaces the generated part of the page, and returns
+   * that part.
+   */
   static String update(Path page, Harness harness) throws IOException {
     String tables = measure(harness);
     String text = Files.readString(page);
@@ -71,6 +74,7 @@ final class FaultMatrix {
       cells.addAll(harness.run(scenarios, COLUMNS, 1));
     }
 
+    // In the page's legend, H marks payments that need a human operator.
     return table(cells, false)
         + line(
             "the quickstart's " + Quickstart.PAYMENTS + " payments: charged twice / H",
@@ -81,7 +85,11 @@ final class FaultMatrix {
         + "\n";
   }
 
-  /** Groups rows that can share a run. The failover comes last because it affects later jobs. */
+  /**
+   * Returns a key that is equal for scenarios that can share one {@link Harness#run}. The groups
+   * run in the order of {@link #ROWS}. Failovers are listed last there, because a failover also
+   * affects jobs that are enqueued after it.
+   */
   private static Enum<?> runGroup(Scenario row) {
     if (row.change().isGlobal()) {
       return row.change();

@@ -18,7 +18,10 @@ import java.util.Objects;
 import javax.sql.DataSource;
 import org.jooq.DSLContext;
 
-/** The payment job on Handoff Fence. The strategies differ only in contract and reconciler. */
+/**
+ * Implements the payment job on Handoff Fence. Each {@link Strategy} for this library uses this
+ * executor with a different contract, and one adds a reconciler.
+ */
 class FencedCharge implements WorkExecutor<Integer, String> {
 
   private static final String PAYMENT_HEADER = "payment";
@@ -40,11 +43,11 @@ class FencedCharge implements WorkExecutor<Integer, String> {
   public WorkExit<String> execute(WorkContext<Integer, String> job) {
     int id = job.payload();
     try {
-      provider.reach(id, Point.BEFORE_CHECK);
+      provider.reportPoint(id, Point.BEFORE_CHECK);
       return job.handOff(tx -> isAuthorized(tx, id))
           .thenSend(key -> provider.charge(id, key.toString()));
     } finally {
-      provider.finished(id);
+      provider.reportAttemptFinished(id);
     }
   }
 
@@ -92,8 +95,8 @@ class FencedCharge implements WorkExecutor<Integer, String> {
     }
 
     /**
-     * Treats an empty lookup as proof of no effect. The matrix shows that this is unsafe if the
-     * sending process is frozen.
+     * Reports the effect as not applied if the provider has no charge. As docs/comparison.md shows,
+     * this is unsafe if a frozen worker later resumes and sends its request.
      */
     @Override
     public Evidence<String> reconcile(Work<Integer, String> job, CancellationToken cancellation) {
@@ -101,16 +104,19 @@ class FencedCharge implements WorkExecutor<Integer, String> {
     }
   }
 
-  /** A listener runs on the attempt's thread between the handoff's commit and the send. */
+  /**
+   * Reports the fence's decision to the harness. The listener runs on the attempt's thread between
+   * the handoff's commit and the send, so the harness can also inject a fault there.
+   */
   private record HandoffListener(ProviderClient provider) implements WorkListener {
 
     @Override
     public void onHandoff(WorkListener.Event event) {
       int id = Integer.parseInt(Objects.requireNonNull(event.headers().get(PAYMENT_HEADER)));
       String decision = event.code().orElseThrow();
-      provider.decided(id, decision);
+      provider.reportDecision(id, decision);
       if (decision.equals("prepared")) {
-        provider.reach(id, Point.AFTER_CHECK);
+        provider.reportPoint(id, Point.AFTER_CHECK);
       }
     }
   }

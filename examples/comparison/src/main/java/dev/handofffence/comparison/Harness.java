@@ -1,6 +1,6 @@
 package dev.handofffence.comparison;
 
-import dev.handofffence.comparison.ProviderServer.Account;
+import dev.handofffence.comparison.ProviderServer.TrackedPayment;
 import dev.handofffence.comparison.Result.Status;
 import dev.handofffence.comparison.Scenario.Change;
 import dev.handofffence.comparison.Scenario.Fault;
@@ -14,8 +14,9 @@ import javax.sql.DataSource;
 import org.awaitility.Awaitility;
 
 /**
- * Runs payments under faults. Each attempt blocks at its scenario's fault point. Once all are
- * blocked, one signal interrupts them together.
+ * Runs payments in worker processes and injects faults. If a scenario kills or freezes the worker,
+ * its attempt first blocks at the point that the scenario specifies. Once all these attempts are
+ * blocked, the harness sends SIGKILL or SIGSTOP to the workers.
  */
 final class Harness implements AutoCloseable {
 
@@ -44,12 +45,12 @@ final class Harness implements AutoCloseable {
     if (faults.size() > 1) {
       throw new IllegalArgumentException("Use a separate run for each of " + faults);
     }
-    List<Account> all =
+    List<TrackedPayment> all =
         scenarios.stream()
-            .flatMap(scenario -> strategies.stream().map(s -> openAccount(s, scenario)))
+            .flatMap(scenario -> strategies.stream().map(s -> newPayment(s, scenario)))
             .toList();
-    List<Account> blocked =
-        all.stream().filter(a -> a.payment.scenario().fault().stopsProcess()).toList();
+    List<TrackedPayment> blocked =
+        all.stream().filter(tracked -> tracked.payment.scenario().fault().stopsProcess()).toList();
     int threads = blocked.size() + SPARE_THREADS;
     try (var workers = new WorkerProcesses(database.url, provider.url(), threads);
         var replacement = new WorkerProcesses(database.url, provider.url(), SPARE_THREADS)) {
@@ -57,19 +58,20 @@ final class Harness implements AutoCloseable {
           "starting " + processes + (processes == 1 ? " worker process" : " worker processes"));
       boolean failsOver = scenarios.get(0).change() == Change.FAILOVER;
       if (failsOver) {
-        blocked.forEach(a -> database.enqueue(a.payment));
+        blocked.forEach(tracked -> database.enqueue(tracked.payment));
         database.copyToStandby();
       }
       workers.start(processes);
       progress.accept("running " + all.size() + " payments");
-      List<Account> others = all.stream().filter(a -> !blocked.contains(a)).toList();
-      others.forEach(a -> database.enqueue(a.payment));
-      awaitEach(others, "first attempt", a -> a.injector.isResumedAttemptFinished());
+      List<TrackedPayment> others =
+          all.stream().filter(tracked -> !blocked.contains(tracked)).toList();
+      others.forEach(tracked -> database.enqueue(tracked.payment));
+      awaitEach(others, "first attempt", tracked -> tracked.injector.isResumedAttemptFinished());
       awaitEach(others, "final status", this::hasFinalStatus);
       if (!failsOver) {
-        blocked.forEach(a -> database.enqueue(a.payment));
+        blocked.forEach(tracked -> database.enqueue(tracked.payment));
       }
-      awaitEach(blocked, "fault point", a -> a.injector.isReached());
+      awaitEach(blocked, "fault point", tracked -> tracked.injector.isReached());
       if (blocked.isEmpty()) {
         workers.shutDown();
       } else {
@@ -80,7 +82,10 @@ final class Harness implements AutoCloseable {
   }
 
   private void inject(
-      Fault fault, List<Account> blocked, WorkerProcesses workers, WorkerProcesses replacement)
+      Fault fault,
+      List<TrackedPayment> blocked,
+      WorkerProcesses workers,
+      WorkerProcesses replacement)
       throws IOException {
     if (fault == Fault.KILL) {
       workers.kill();
@@ -93,7 +98,10 @@ final class Harness implements AutoCloseable {
             + blocked.size()
             + " payments in flight");
     if (blocked.stream()
-        .anyMatch(a -> a.payment.scenario().change() != Change.NONE && a.injector.isTakenOver())) {
+        .anyMatch(
+            tracked ->
+                tracked.payment.scenario().change() != Change.NONE
+                    && tracked.injector.isTakenOver())) {
       throw new IllegalStateException(
           "A lease expired before the fault was injected. Repeat the run with less load.");
     }
@@ -101,50 +109,51 @@ final class Harness implements AutoCloseable {
       case FAILOVER -> database.failOver();
       case KEY_EXPIRES -> {
         database.advanceTime(Duration.ofHours(25));
-        blocked.forEach(Account::forgetKeys);
+        blocked.forEach(TrackedPayment::forgetKeys);
       }
-      default -> blocked.forEach(a -> database.applyChange(a.payment));
+      default -> blocked.forEach(tracked -> database.applyChange(tracked.payment));
     }
     progress.accept(
         "a new worker takes over when the " + WorkerMain.LEASE.toSeconds() + " s leases expire");
     replacement.start(1);
     awaitEach(blocked, "takeover", this::hasFinalStatus);
-    blocked.forEach(a -> a.injector.release());
+    blocked.forEach(tracked -> tracked.injector.release());
     if (fault == Fault.FREEZE) {
       progress.accept("SIGCONT");
       workers.signal("CONT");
       // Shutting down earlier would cancel the attempts and hide late sends.
-      awaitEach(blocked, "resumed attempt", a -> a.injector.isResumedAttemptFinished());
+      awaitEach(blocked, "resumed attempt", tracked -> tracked.injector.isResumedAttemptFinished());
       workers.shutDown();
       awaitEach(blocked, "final status", this::hasFinalStatus);
     }
     replacement.shutDown();
   }
 
-  private Account openAccount(Strategy strategy, Scenario scenario) {
+  private TrackedPayment newPayment(Strategy strategy, Scenario scenario) {
     Payment payment = new Payment(++lastId, strategy, scenario);
-    return provider.open(payment, new FaultInjector(scenario, () -> database.applyChange(payment)));
+    return provider.track(
+        payment, new FaultInjector(scenario, () -> database.applyChange(payment)));
   }
 
-  private boolean hasFinalStatus(Account account) {
-    return database.finalStatus(account.payment).isPresent();
+  private boolean hasFinalStatus(TrackedPayment tracked) {
+    return database.finalStatus(tracked.payment).isPresent();
   }
 
-  private Result result(Account account) {
-    Status status = database.finalStatus(account.payment).orElseThrow();
-    return new Result(account.payment, account.charges(), status, account.decision);
+  private Result result(TrackedPayment tracked) {
+    Status status = database.finalStatus(tracked.payment).orElseThrow();
+    return new Result(tracked.payment, tracked.charges(), status, tracked.decision);
   }
 
   private static void awaitEach(
-      List<Account> accounts, String description, Predicate<Account> condition) {
-    for (Account account : accounts) {
+      List<TrackedPayment> payments, String description, Predicate<TrackedPayment> condition) {
+    for (TrackedPayment tracked : payments) {
       Awaitility.await(
-              description + " of " + account.payment + " (WORKER_LOG=warn shows worker logs)")
+              description + " of " + tracked.payment + " (WORKER_LOG=warn shows worker logs)")
           .pollInSameThread()
           .dontCatchUncaughtExceptions()
           .pollDelay(Duration.ZERO)
           .atMost(Duration.ofMinutes(5))
-          .until(() -> condition.test(account));
+          .until(() -> condition.test(tracked));
     }
   }
 

@@ -33,7 +33,7 @@ public final class Main {
                 () -> {
                   // Ctrl-C stops the workers and the database; the resulting failures are expected.
                   main.setUncaughtExceptionHandler((thread, failure) -> {});
-                  // A server that is still starting can be stopped only once it is up.
+                  // Wait for PostgreSQL to finish starting, so that it can be stopped.
                   started.completeOnTimeout(false, 30, TimeUnit.SECONDS).join();
                 }));
     System.out.println("Starting a temporary PostgreSQL database ...");

@@ -23,7 +23,10 @@ import org.jooq.DSLContext;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 
-/** A fresh database with the application's tables and both queues, owned by a non-superuser. */
+/**
+ * A new database with the tables of the application, Handoff Fence and db-scheduler. Its owner is
+ * not a superuser.
+ */
 final class PaymentDatabase implements AutoCloseable {
 
   private static final String ROLE = "fence_comparison";
@@ -102,7 +105,7 @@ final class PaymentDatabase implements AutoCloseable {
   void advanceTime(Duration time) {
     superuser.transaction(
         tx -> {
-          tx.dsl().execute("SET LOCAL session_replication_role = replica");
+          tx.dsl().execute("SET LOCAL session_replication_role = replica"); // disables triggers
           String updates =
               """
               SELECT format('UPDATE %I.%I SET %3$I = %3$I - %4$L::interval', table_schema, table_name, column_name, ?)

@@ -7,11 +7,14 @@ import java.net.HttpURLConnection;
 import java.net.URI;
 import java.util.Optional;
 
-/** The client of {@link ProviderServer} that all strategies share. It never repeats a request. */
+/**
+ * The HTTP client that worker processes use to call {@link ProviderServer}. It makes charges and
+ * reports the progress of each attempt. It never retries a request.
+ */
 record ProviderClient(String url) {
 
   String charge(int payment, String key) {
-    reach(payment, Point.IN_SEND);
+    reportPoint(payment, Point.IN_SEND);
     post(payment, "charge/" + key);
     return reference(payment);
   }
@@ -20,15 +23,18 @@ record ProviderClient(String url) {
     return post(payment, "lookup") ? Optional.of(reference(payment)) : Optional.empty();
   }
 
-  void reach(int payment, Point point) {
+  /**
+   * Reports that an attempt has reached a point. The server may inject a fault before it responds.
+   */
+  void reportPoint(int payment, Point point) {
     post(payment, "reach/" + point);
   }
 
-  void decided(int payment, String decision) {
+  void reportDecision(int payment, String decision) {
     post(payment, "decided/" + decision);
   }
 
-  void finished(int payment) {
+  void reportAttemptFinished(int payment) {
     post(payment, "finished");
   }
 
@@ -36,7 +42,10 @@ record ProviderClient(String url) {
     return "ch_" + payment;
   }
 
-  /** Returns false for HTTP 404. */
+  /**
+   * Sends a POST request. Returns true for HTTP 200 and false for 404, and throws for any other
+   * status.
+   */
   private boolean post(int payment, String path) {
     try {
       var request =

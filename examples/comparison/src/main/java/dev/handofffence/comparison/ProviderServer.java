@@ -14,17 +14,21 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
-/** The payment provider and the fault points, served over loopback HTTP to the worker processes. */
+/**
+ * A local HTTP server that acts as the payment provider. Workers also report the progress of each
+ * attempt to this server, so that a {@link FaultInjector} can block or fail the attempt at a chosen
+ * point.
+ */
 final class ProviderServer implements AutoCloseable {
 
-  /** The provider's ledger for one payment, and what the harness observes about it. */
-  static final class Account {
+  /** A payment with its charges, its fault injector and the fence's last decision. */
+  static final class TrackedPayment {
     final Payment payment;
     final FaultInjector injector;
     volatile String decision = "";
     private final List<String> chargedKeys = new ArrayList<>();
 
-    private Account(Payment payment, FaultInjector injector) {
+    private TrackedPayment(Payment payment, FaultInjector injector) {
       this.payment = payment;
       this.injector = injector;
     }
@@ -35,6 +39,7 @@ final class ProviderServer implements AutoCloseable {
       }
     }
 
+    /** Simulates the expiry of the idempotency keys. The number of charges stays the same. */
     synchronized void forgetKeys() {
       chargedKeys.replaceAll(key -> "expired");
     }
@@ -44,14 +49,16 @@ final class ProviderServer implements AutoCloseable {
     }
   }
 
-  private static final int BACKLOG = 1_000;
+  private static final int CONNECTION_BACKLOG = 1_000;
 
-  private final Map<Integer, Account> accounts = new ConcurrentHashMap<>();
+  private final Map<Integer, TrackedPayment> payments = new ConcurrentHashMap<>();
   private final ExecutorService threads = Executors.newCachedThreadPool();
   private final HttpServer server;
 
   ProviderServer() throws IOException {
-    server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), BACKLOG);
+    server =
+        HttpServer.create(
+            new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), CONNECTION_BACKLOG);
     server.setExecutor(threads);
     server.createContext("/", this::handle);
     server.start();
@@ -61,27 +68,27 @@ final class ProviderServer implements AutoCloseable {
     return "http://localhost:" + server.getAddress().getPort();
   }
 
-  Account open(Payment payment, FaultInjector injector) {
-    Account account = new Account(payment, injector);
-    accounts.put(payment.id(), account);
-    return account;
+  TrackedPayment track(Payment payment, FaultInjector injector) {
+    TrackedPayment tracked = new TrackedPayment(payment, injector);
+    payments.put(payment.id(), tracked);
+    return tracked;
   }
 
-  /** Serves {@code /payment/operation/argument}. */
+  /** Handles a request for {@code /PAYMENT_ID/OPERATION[/ARGUMENT]}. */
   private void handle(HttpExchange exchange) throws IOException {
     try (exchange) {
       String[] path = exchange.getRequestURI().getPath().split("/", -1);
-      Account account = Objects.requireNonNull(accounts.get(Integer.valueOf(path[1])));
+      TrackedPayment tracked = Objects.requireNonNull(payments.get(Integer.valueOf(path[1])));
       int status = 200;
       switch (path[2]) {
         case "charge" -> {
-          account.charge(path[3]);
-          status = account.injector.reach(Point.AFTER_SEND) ? 200 : 504;
+          tracked.charge(path[3]);
+          status = tracked.injector.reach(Point.AFTER_SEND) ? 200 : 504;
         }
-        case "lookup" -> status = account.charges() > 0 ? 200 : 404;
-        case "reach" -> status = account.injector.reach(Point.valueOf(path[3])) ? 200 : 504;
-        case "decided" -> account.decision = path[3];
-        case "finished" -> account.injector.attemptFinished();
+        case "lookup" -> status = tracked.charges() > 0 ? 200 : 404;
+        case "reach" -> status = tracked.injector.reach(Point.valueOf(path[3])) ? 200 : 504;
+        case "decided" -> tracked.decision = path[3];
+        case "finished" -> tracked.injector.attemptFinished();
         default -> status = 400;
       }
       // A stale keep-alive connection would cause an unintended fault.
@@ -92,7 +99,7 @@ final class ProviderServer implements AutoCloseable {
 
   @Override
   public void close() {
-    accounts.values().forEach(account -> account.injector.release());
+    payments.values().forEach(tracked -> tracked.injector.release());
     server.stop(0);
     threads.shutdown();
   }

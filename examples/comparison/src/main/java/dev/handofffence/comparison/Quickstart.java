@@ -11,12 +11,16 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/** Shows the three fence outcomes, then kills workers in the middle of 200 payments. */
+/**
+ * The demo that {@code mvn -Pquickstart} runs. It first shows a prepared, a denied and a refused
+ * handoff. It then kills workers during 200 payments and counts the duplicate charges of Handoff
+ * Fence and db-scheduler.
+ */
 record Quickstart(Harness harness, Consumer<String> out) {
 
   static final int PAYMENTS = 200;
   private static final int KILLED_PER_POINT = 10;
-  private static final String ROW = "   %-27s%14s%15s%13s%18s";
+  private static final String ROW_FORMAT = "   %-27s%14s%15s%13s%18s";
 
   List<Result> showOutcomes() throws IOException {
     out.accept("\n1. Right before the charge, the fence makes one decision in the database.");
@@ -49,7 +53,7 @@ record Quickstart(Harness harness, Consumer<String> out) {
     List<Result> results = runKills(harness, strategies);
     out.accept("");
     out.accept(
-        ROW.formatted(
+        ROW_FORMAT.formatted(
             "The provider's ledger",
             "charged once",
             "charged twice",
@@ -58,7 +62,7 @@ record Quickstart(Harness harness, Consumer<String> out) {
     for (Strategy strategy : strategies) {
       Totals totals = Totals.of(strategy, results);
       out.accept(
-          ROW.formatted(
+          ROW_FORMAT.formatted(
               strategy.label,
               totals.chargedOnce(),
               totals.chargedTwice(),
@@ -66,7 +70,8 @@ record Quickstart(Harness harness, Consumer<String> out) {
               totals.needOperator()));
     }
     out.accept("\nA hand-written ledger with provider lookup also prevents these double charges.");
-    out.accept("docs/comparison.md has all faults, including the ties and the losses.");
+    out.accept(
+        "docs/comparison.md covers all faults, including those that db-scheduler handles as well or better.");
     return results;
   }
 

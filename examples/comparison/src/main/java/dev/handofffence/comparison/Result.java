@@ -6,7 +6,7 @@ import dev.handofffence.comparison.Scenario.Point;
 /**
  * The final outcome of a payment.
  *
- * @param charges entries in the provider's ledger
+ * @param charges the number of charges in the provider's ledger
  * @param status what the application has recorded
  * @param decision the fence's last decision; empty for db-scheduler
  */
@@ -18,16 +18,20 @@ record Result(Payment payment, int charges, Status status, String decision) {
     NEEDS_OPERATOR
   }
 
-  /** Formats a cell of the matrix; docs/comparison.md has the legend. */
+  /**
+   * Formats this result for a table in docs/comparison.md. The number of charges is followed by H
+   * if a human has to resolve the payment, or by R if the recorded status is wrong. Incorrect
+   * outcomes are bold.
+   */
   String cell() {
     Scenario scenario = payment.scenario();
-    boolean forbidden =
+    boolean revokedBeforeSend =
         scenario.change() != Change.NONE
             && !scenario.change().isGlobal()
             && scenario.point() != Point.AFTER_SEND;
     boolean misrecorded = status == (charges > 0 ? Status.UNPAID : Status.PAID);
     String text =
         charges + (status == Status.NEEDS_OPERATOR ? " H" : "") + (misrecorded ? " R" : "");
-    return misrecorded || charges > (forbidden ? 0 : 1) ? "**" + text + "**" : text;
+    return misrecorded || charges > (revokedBeforeSend ? 0 : 1) ? "**" + text + "**" : text;
   }
 }

@@ -4,7 +4,7 @@ import java.util.Locale;
 
 /**
  * A fault that is injected into a payment's first attempt, and an optional change that occurs
- * during the fault.
+ * during the fault, such as a revoked authorization.
  *
  * @param honorsKeys whether the provider honors idempotency keys
  */
@@ -17,9 +17,11 @@ record Scenario(Fault fault, Point point, Change change, boolean honorsKeys) {
     STALL,
     /** The request fails with HTTP 504. */
     TIMEOUT,
-    /** SIGSTOP until another worker has finished the job, then SIGCONT. */
+    /**
+     * The process is stopped with SIGSTOP and resumed after another worker has processed the job.
+     */
     FREEZE,
-    /** SIGKILL. */
+    /** The process is killed with SIGKILL. */
     KILL;
 
     boolean stopsProcess() {
@@ -27,10 +29,14 @@ record Scenario(Fault fault, Point point, Change change, boolean honorsKeys) {
     }
   }
 
-  /** The points that every strategy passes, in this order. */
+  /** The points of an attempt at which a fault can be injected, in execution order. */
   enum Point {
+    /** Before the transaction that checks the payment's authorization. */
     BEFORE_CHECK,
-    /** The check has committed; a local clock check may still follow. */
+    /**
+     * After that transaction has committed. The worker may still check by its own clock whether its
+     * lease has expired.
+     */
     AFTER_CHECK,
     /** Inside the provider's client, before the request is sent. */
     IN_SEND,
@@ -40,11 +46,14 @@ record Scenario(Fault fault, Point point, Change change, boolean honorsKeys) {
 
   enum Change {
     NONE,
+    /** The customer revokes the authorization for the payment. */
     CUSTOMER_WITHDRAWS,
     TENANT_DISABLED,
     /** No worker runs for 25 hours, and the provider forgets its idempotency keys. */
     KEY_EXPIRES,
-    /** A standby that has the job but not its first attempt is promoted. */
+    /**
+     * The database fails over to a standby that has replicated the job but not its first attempt.
+     */
     FAILOVER;
 
     /** Whether the change affects every payment and therefore needs a run of its own. */

@@ -1,6 +1,9 @@
 package dev.handofffence.comparison;
 
-/** An implementation of the payment job, and a column of the matrix. */
+/**
+ * The implementations of the payment job that docs/comparison.md compares. Their code is in {@link
+ * DbSchedulerTasks} and {@link FencedCharge}.
+ */
 enum Strategy {
   PLAIN("db-scheduler, plain check"),
   LEDGER("db-scheduler, ledger"),

@@ -5,7 +5,10 @@ import dev.handofffence.worker.Worker;
 import java.io.IOException;
 import java.time.Duration;
 
-/** A worker process. It runs both libraries, so one signal affects both at the same instant. */
+/**
+ * A worker process that runs both Handoff Fence and db-scheduler. Killing or freezing the process
+ * therefore affects both libraries at the same instant.
+ */
 public final class WorkerMain {
 
   /**
@@ -19,7 +22,8 @@ public final class WorkerMain {
   private WorkerMain() {}
 
   /**
-   * Shuts down gracefully on any input, and immediately when the parent process is gone.
+   * Starts both libraries, and shuts them down gracefully when a byte arrives on standard input. If
+   * the parent process exits, this process halts immediately.
    *
    * @param args the JDBC URL, the provider's URL, and the number of threads per library
    */

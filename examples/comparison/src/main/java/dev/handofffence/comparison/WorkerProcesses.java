@@ -21,7 +21,7 @@ final class WorkerProcesses implements AutoCloseable {
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:TieredStopAtLevel=1",
                 "-XX:+UseSerialGC",
-                // Both libraries log the injected faults.
+                // Logging is off by default, because the injected faults cause many warnings.
                 "-Dorg.slf4j.simpleLogger.defaultLogLevel="
                     + System.getenv().getOrDefault("WORKER_LOG", "off"),
                 WorkerMain.class.getName(),
@@ -53,7 +53,10 @@ final class WorkerProcesses implements AutoCloseable {
     }
   }
 
-  /** Returns after the workers have reported their attempts and exited. */
+  /**
+   * Shuts the workers down gracefully, and waits until they have recorded their outcomes and
+   * exited.
+   */
   void shutDown() throws IOException {
     for (Process process : processes) {
       process.outputWriter(UTF_8).append('\n').flush();

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
+/** Runs the quickstart demo and checks its results and output. */
 @Tag("slow")
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 class QuickstartTest {

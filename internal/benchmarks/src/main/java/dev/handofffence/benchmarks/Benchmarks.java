@@ -31,13 +31,14 @@ public final class Benchmarks {
 
   private Benchmarks(List<String> selection) {
     this.selection = selection;
-    List<String> known =
+    List<String> validNames =
         Stream.concat(
                 Stream.of("all", "throughput", "workers", "heap"),
                 Stream.of(Workload.values()).map(Workload::key))
             .toList();
-    if (!known.containsAll(selection)) {
-      throw new IllegalArgumentException("Unknown workload in " + selection + "; use " + known);
+    if (!validNames.containsAll(selection)) {
+      throw new IllegalArgumentException(
+          "Unknown workload in " + selection + "; use " + validNames);
     } else if (rounds < 1 || scale <= 0) {
       throw new IllegalArgumentException("bench.rounds and bench.scale must be positive");
     } else if (shortMode && !page.isEmpty()) {
@@ -106,7 +107,10 @@ public final class Benchmarks {
     }
   }
 
-  /** Runs one round. Round 0 is the warm-up. */
+  /**
+   * Measures a workload once on each library, rotating their order from round to round. Round 0 is
+   * the warm-up and is left out of the report.
+   */
   private void compare(Database database, DataSource pool, Workload workload, int round)
       throws Exception {
     List<Library> order = new ArrayList<>(workload.libraries());

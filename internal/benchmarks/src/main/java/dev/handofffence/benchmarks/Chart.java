@@ -1,6 +1,6 @@
 package dev.handofffence.benchmarks;
 
-/** Draws throughput as bars that start at zero, with a separate scale for each workload. */
+/** Draws the measured throughput as an SVG bar chart, with a separate scale for each workload. */
 final class Chart {
 
   private static final int ROW_HEIGHT = 20;

@@ -52,7 +52,10 @@ final class Database implements AutoCloseable {
     DSL.using(owner(), SQLDialect.POSTGRES).execute(SCHEMA);
   }
 
-  /** Removes all jobs and orders. Unlike a new database, this keeps the connections warm. */
+  /**
+   * Removes all jobs and orders. Reusing the database lets the pool's connections stay open between
+   * measurements.
+   */
   void reset() {
     DSL.using(superuser(name), SQLDialect.POSTGRES)
         .execute(

@@ -16,7 +16,10 @@ import org.jooq.impl.DSL;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 
-/** db-scheduler with lock-and-fetch polling, its strategy for high throughput. */
+/**
+ * Runs the benchmark's jobs on db-scheduler. It uses lock-and-fetch polling, which is
+ * db-scheduler's strategy for high throughput.
+ */
 final class DbSchedulerQueue implements JobQueue {
 
   private static final ThreadLocal<Connection> TRANSACTION = new ThreadLocal<>();
@@ -69,6 +72,7 @@ final class DbSchedulerQueue implements JobQueue {
     Scheduler scheduler =
         Scheduler.create(shop.pool, task)
             .threads(shop.workload.concurrency())
+            // The lower and upper limits for fetched jobs, as multiples of the thread count.
             .pollUsingLockAndFetch(1, 4)
             .pollingInterval(Duration.ofMillis(100))
             .build();

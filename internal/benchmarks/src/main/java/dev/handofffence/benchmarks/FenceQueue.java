@@ -17,7 +17,7 @@ import org.jooq.impl.DSL;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 
-/** This library, with default settings except for the concurrency. */
+/** Runs the benchmark's jobs on Handoff Fence, with default settings except for the concurrency. */
 final class FenceQueue implements JobQueue {
 
   private final Shop shop;
@@ -88,11 +88,11 @@ final class FenceQueue implements JobQueue {
     @Override
     public WorkExit<String> execute(WorkContext<String, String> work) {
       int order = Integer.parseInt(work.payload());
-      if (!shop.workload.sends()) {
+      if (!shop.workload.callsProvider()) {
         shop.run(order);
         return WorkExit.succeeded("done");
       }
-      shop.begin(order);
+      shop.startTimer(order);
       return work.handOff(
               tx -> {
                 tx.connection(connection -> shop.authorize(connection, order));

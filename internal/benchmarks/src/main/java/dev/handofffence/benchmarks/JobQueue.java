@@ -10,7 +10,7 @@ interface JobQueue {
   /** Enqueues one job in the caller's transaction. */
   void enqueue(Connection transaction, int order) throws SQLException;
 
-  /** Creates a backlog. This is not measured. */
+  /** Enqueues one job for each order, to create a backlog before the measurement starts. */
   void enqueueAll(List<Integer> orders);
 
   /** Counts the stored jobs. Call it before a worker starts. */

@@ -5,7 +5,9 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/** Counts the claim statements of many mostly idle workers. */
+/**
+ * Measures how many claim statements are executed per job when many workers compete for few jobs.
+ */
 final class ManyWorkers {
 
   private static final int WORKERS = 20;
@@ -14,14 +16,14 @@ final class ManyWorkers {
 
   private ManyWorkers() {}
 
-  /** Returns the result as a sentence. */
+  /** Runs the benchmark and returns a sentence for the report. */
   static String run(Database database, int jobs) throws Exception {
     database.reset();
     try (var pool = Database.pool(database.url(), 3 * WORKERS);
         var monitor = new Monitor(database)) {
       Shop shop = new Shop(pool, Workload.PAYMENT, jobs);
       shop.createOrders(jobs);
-      shop.release();
+      shop.startMeasurement();
       List<Worker> workers =
           Stream.generate(() -> new FenceQueue(shop).startWorker(CONCURRENCY))
               .limit(WORKERS)
@@ -42,7 +44,7 @@ final class ManyWorkers {
             WORKERS,
             jobs,
             JOBS_PER_SECOND,
-            monitor.statements("%insert into durable.permit %") / jobs);
+            monitor.countStatements("%insert into durable.permit %") / jobs);
       } finally {
         workers.forEach(Worker::close);
       }

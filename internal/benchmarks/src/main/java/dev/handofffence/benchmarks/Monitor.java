@@ -8,11 +8,18 @@ import org.jooq.DSLContext;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 
-/** Reads server statistics as the superuser, whose own statements are not counted. */
+/**
+ * Reads PostgreSQL's statistics during a benchmark. It connects as the superuser, so that its own
+ * queries are not counted as the application's.
+ */
 final class Monitor implements AutoCloseable {
 
-  /** Excludes utility statements, which pg_stat_statements undercounts once they are prepared. */
-  private static final String STATEMENTS =
+  /**
+   * The FROM and WHERE clauses that select the statements of the application's role, which has the
+   * same name as the database. Utility statements such as COMMIT are excluded, because
+   * pg_stat_statements undercounts them when they run as prepared statements.
+   */
+  private static final String FROM_APPLICATION_STATEMENTS =
       " FROM pg_stat_statements WHERE toplevel AND userid = current_database()::text::regrole"
           + " AND query !~* '^ *(begin|commit|rollback|savepoint|release|set|show)'";
 
@@ -29,10 +36,10 @@ final class Monitor implements AutoCloseable {
   }
 
   /** Counts the executions of statements that match an ILIKE pattern. */
-  double statements(String pattern) {
+  double countStatements(String pattern) {
     return db.fetchSingle(
             "SELECT coalesce(sum(calls), 0)"
-                + STATEMENTS
+                + FROM_APPLICATION_STATEMENTS
                 + " AND replace(query, chr(34), '') ILIKE ?",
             pattern)
         .get(0, double.class);
@@ -46,7 +53,9 @@ final class Monitor implements AutoCloseable {
           round((shared_blks_hit + shared_blks_read)::numeric / {0}, 1) AS buffers,
           round(wal_bytes / {0}) AS wal_bytes, regexp_replace(query, '\\s+', ' ', 'g') AS query
         """;
-    return db.fetch(columns + STATEMENTS + " ORDER BY total_exec_time DESC", DSL.inline(jobs))
+    return db.fetch(
+            columns + FROM_APPLICATION_STATEMENTS + " ORDER BY total_exec_time DESC",
+            DSL.inline(jobs))
         .formatCSV();
   }
 

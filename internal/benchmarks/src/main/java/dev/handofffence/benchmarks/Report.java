@@ -53,7 +53,10 @@ final class Report {
     return tables + String.join("\n\n", notes) + "\n";
   }
 
-  /** Replaces the marked section of a page, or creates the page, and writes the chart. */
+  /**
+   * Writes the chart, and replaces the text between the page's start and end markers with the
+   * results. Creates the page if it does not exist.
+   */
   void write(Path page) throws IOException {
     String text = Files.exists(page) ? Files.readString(page) : START + END + "\n";
     int start = text.indexOf(START);
@@ -73,9 +76,12 @@ final class Report {
     table.append("| --- | ---: | ---: | ---: |\n");
     for (Workload workload : workloads()) {
       double[] fence = values(workload, Library.FENCE, Sample::jobsPerSecond);
-      double[] peer = values(workload, Library.DB_SCHEDULER, Sample::jobsPerSecond);
+      double[] dbScheduler = values(workload, Library.DB_SCHEDULER, Sample::jobsPerSecond);
       double[] ratios =
-          IntStream.range(0, fence.length).mapToDouble(i -> fence[i] / peer[i]).sorted().toArray();
+          IntStream.range(0, fence.length)
+              .mapToDouble(i -> fence[i] / dbScheduler[i])
+              .sorted()
+              .toArray();
       table.append(
           format(
               "| %s | %.2f | %.2f-%.2f | %d |\n",

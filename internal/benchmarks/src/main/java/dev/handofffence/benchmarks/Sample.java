@@ -1,6 +1,11 @@
 package dev.handofffence.benchmarks;
 
-/** The result of one trial. CPU time and statements are per job. */
+/**
+ * The result of measuring one workload on one library. The CPU times and the number of statements
+ * are per job.
+ *
+ * @param profile the cost of each SQL statement, as CSV
+ */
 record Sample(
     double jobsPerSecond,
     double p99Millis,

@@ -17,15 +17,18 @@ import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** The application under measurement: its SQL, its provider and its timings. Thread-safe. */
+/**
+ * The application that the benchmarks run on each library. It executes the SQL of a payment,
+ * simulates the provider and records each job's latency. Thread-safe.
+ */
 final class Shop {
 
   final DataSource pool;
   final Workload workload;
   private final DSLContext db;
-  private final TransactionTemplate spring;
+  private final TransactionTemplate springTransactions;
   private final CountDownLatch firstJob = new CountDownLatch(1);
-  private final CountDownLatch released = new CountDownLatch(1);
+  private final CountDownLatch measurementStarted = new CountDownLatch(1);
   private final CountDownLatch remaining;
   private final Map<Integer, Long> startNanos = new ConcurrentHashMap<>();
   private final Queue<Long> latencyNanos = new ConcurrentLinkedQueue<>();
@@ -35,7 +38,7 @@ final class Shop {
     this.pool = pool;
     this.workload = workload;
     this.db = DSL.using(pool, SQLDialect.POSTGRES);
-    this.spring = new TransactionTemplate(new DataSourceTransactionManager(pool));
+    this.springTransactions = new TransactionTemplate(new DataSourceTransactionManager(pool));
     this.remaining = new CountDownLatch(jobs);
   }
 
@@ -44,21 +47,21 @@ final class Shop {
     db.execute("ANALYZE orders");
   }
 
-  void placeOrder(JobQueue queue, int order) {
-    begin(order);
+  void createOrderAndEnqueue(JobQueue queue, int order) {
+    startTimer(order);
     inTransaction(
         connection -> {
           execute(connection, "INSERT INTO orders VALUES (?)", order);
           queue.enqueue(connection, order);
         });
-    end(order);
+    stopTimer(order);
   }
 
   /** Runs a job without the fence. */
   void run(int order) {
-    begin(order);
-    if (!workload.sends()) {
-      end(order);
+    startTimer(order);
+    if (!workload.callsProvider()) {
+      stopTimer(order);
       return;
     }
     inTransaction(connection -> authorize(connection, order));
@@ -82,24 +85,29 @@ final class Shop {
     }
     charges.add(order);
     if (!workload.marksPaid()) {
-      end(order);
+      stopTimer(order);
     }
     return "charged";
   }
 
   void markPaid(Connection connection, int order) throws SQLException {
-    end(order); // Excludes the update, because only some libraries commit it here.
+    // The latency excludes this update. Handoff Fence commits it after this method returns, while
+    // the other libraries commit it immediately, so the times would not be comparable.
+    stopTimer(order);
     execute(connection, "UPDATE orders SET paid = true WHERE id = ?", order);
   }
 
-  /** Blocks until {@link #release}, which keeps worker startup out of the measurement. */
-  void begin(int order) {
+  /**
+   * Starts measuring a job's latency. It first waits for {@link #startMeasurement}, so that the
+   * worker's startup time is not measured.
+   */
+  void startTimer(int order) {
     firstJob.countDown();
-    await(released);
+    await(measurementStarted);
     startNanos.putIfAbsent(order, System.nanoTime());
   }
 
-  void end(int order) {
+  void stopTimer(int order) {
     Long start = startNanos.remove(order);
     if (start != null) {
       latencyNanos.add(System.nanoTime() - start);
@@ -111,8 +119,8 @@ final class Shop {
     await(firstJob);
   }
 
-  void release() {
-    released.countDown();
+  void startMeasurement() {
+    measurementStarted.countDown();
   }
 
   void awaitLastJob() {
@@ -126,7 +134,7 @@ final class Shop {
 
   /** Fails if a library skipped or repeated any work. */
   void verify(int jobs) {
-    int sent = workload.sends() ? jobs : 0;
+    int sent = workload.callsProvider() ? jobs : 0;
     require("charges", sent, charges.size());
     require("charged orders", sent, charges.stream().distinct().count());
     require("ledger rows", sent, db.fetchCount(DSL.table("ledger")));
@@ -146,7 +154,7 @@ final class Shop {
 
   private void inTransaction(ConnectionRunnable body) {
     if (workload.usesSpring()) {
-      spring.executeWithoutResult(
+      springTransactions.executeWithoutResult(
           status ->
               DSL.using(DataSourceUtils.getConnection(pool), SQLDialect.POSTGRES).connection(body));
     } else {

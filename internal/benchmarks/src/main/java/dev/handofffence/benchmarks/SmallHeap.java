@@ -10,7 +10,7 @@ final class SmallHeap {
 
   private SmallHeap() {}
 
-  /** Returns the result as a sentence, or throws if the worker fails. */
+  /** Runs 1% of the backlog and returns a sentence for the report. Throws if the worker fails. */
   static String run(Database database, int backlog) throws Exception {
     int jobs = Math.max(1, backlog / 100);
     database.reset();
@@ -46,7 +46,7 @@ final class SmallHeap {
         Database.pool(
             Objects.requireNonNull(System.getenv(Benchmarks.URL_VARIABLE)), Database.POOL_SIZE)) {
       Shop shop = new Shop(pool, Workload.PAYMENT, Integer.parseInt(arguments[0]));
-      shop.release();
+      shop.startMeasurement();
       AutoCloseable worker = new FenceQueue(shop).startWorker();
       try (worker) {
         shop.awaitLastJob();

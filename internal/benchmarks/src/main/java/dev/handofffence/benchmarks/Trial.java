@@ -17,8 +17,11 @@ final class Trial {
   private static final int PRODUCERS = 8;
   private static final int BATCH_SIZE = 500;
 
-  /** Excludes eden, whose peak only reflects its configured size. */
-  private static final List<MemoryPoolMXBean> HEAP =
+  /**
+   * The memory pools that count toward peak heap usage. The eden space is excluded, because it
+   * always fills up to its configured size.
+   */
+  private static final List<MemoryPoolMXBean> HEAP_POOLS =
       ManagementFactory.getMemoryPoolMXBeans().stream()
           .filter(pool -> pool.getType() == MemoryType.HEAP && !pool.getName().contains("Eden"))
           .toList();
@@ -38,7 +41,8 @@ final class Trial {
       System.gc();
       AutoCloseable threads =
           workload == Workload.ENQUEUE
-              ? inParallel(PRODUCERS, orders(0, jobs), order -> shop.placeOrder(queue, order))
+              ? inParallel(
+                  PRODUCERS, orders(0, jobs), order -> shop.createOrderAndEnqueue(queue, order))
               : queue.startWorker();
       Sample sample;
       try (threads) {
@@ -55,12 +59,12 @@ final class Trial {
   private static Sample measure(Shop shop, Monitor monitor, int jobs) throws InterruptedException {
     shop.awaitFirstJob();
     awaitIdleJvm();
-    HEAP.forEach(MemoryPoolMXBean::resetPeakUsage);
+    HEAP_POOLS.forEach(MemoryPoolMXBean::resetPeakUsage);
     monitor.resetStatements();
     double serverCpu = monitor.serverCpuMillis();
     double jvmCpu = Monitor.cpuMillis(ProcessHandle.current());
     long start = System.nanoTime();
-    shop.release();
+    shop.startMeasurement();
     shop.awaitLastJob();
     if (shop.workload != Workload.ENQUEUE) {
       monitor.awaitEmptyQueues();
@@ -73,12 +77,15 @@ final class Trial {
         shop.p99Millis(),
         jvmCpu / jobs,
         serverCpu / jobs,
-        monitor.statements("%") / jobs,
-        HEAP.stream().mapToLong(pool -> pool.getPeakUsage().getUsed()).sum() / 1e6,
+        monitor.countStatements("%") / jobs,
+        HEAP_POOLS.stream().mapToLong(pool -> pool.getPeakUsage().getUsed()).sum() / 1e6,
         monitor.profile(jobs));
   }
 
-  /** Waits up to two seconds for the JIT compiler to finish with the startup code. */
+  /**
+   * Waits up to two seconds for the JVM's CPU usage to drop to 20% of a core, so that JIT
+   * compilation of the startup code is not measured.
+   */
   private static void awaitIdleJvm() throws InterruptedException {
     for (int i = 0; i < 20; i++) {
       double before = Monitor.cpuMillis(ProcessHandle.current());

@@ -3,7 +3,10 @@ package dev.handofffence.benchmarks;
 import java.util.List;
 import java.util.Locale;
 
-/** A workload that all libraries run with the same application SQL. */
+/**
+ * The workloads that the benchmarks measure. Every library runs them with the same application SQL.
+ * A whole payment authorizes the charge, calls the provider and marks the order as paid.
+ */
 enum Workload {
   PAYMENT("Whole payment", 6_000),
   SPRING_PAYMENT("Whole payment, Spring", 6_000),
@@ -26,7 +29,7 @@ enum Workload {
     return name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
 
-  boolean sends() {
+  boolean callsProvider() {
     return this != ENQUEUE && this != EMPTY;
   }
 

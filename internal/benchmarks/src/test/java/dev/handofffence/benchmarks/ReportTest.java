@@ -10,12 +10,13 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+/** Tests how the benchmark report computes its figures and updates a Markdown page. */
 class ReportTest {
 
   private final Report report = new Report();
 
   @Test
-  void ratio_isTheMedianOfRatiosWithinRounds() {
+  void relativeThroughput_isTheMedianOfPerRoundRatios() {
     addRound(100, 400);
     addRound(200, 100);
     addRound(300, 600);
@@ -54,9 +55,10 @@ class ReportTest {
     assertThat(page).hasContent("text");
   }
 
-  private void addRound(double fence, double peer) {
+  private void addRound(double fence, double dbScheduler) {
     report.addRound(
-        Workload.HANDOFF, Map.of(Library.FENCE, sample(fence), Library.DB_SCHEDULER, sample(peer)));
+        Workload.HANDOFF,
+        Map.of(Library.FENCE, sample(fence), Library.DB_SCHEDULER, sample(dbScheduler)));
   }
 
   private static Sample sample(double rate) {
