@@ -15,7 +15,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Every write must match all components of the claim (protocol section 4). */
+/**
+ * Checks that a worker can renew a lease or record an outcome only if the store, epoch, lease owner
+ * and lease generation all match its claim (protocol section 4).
+ */
 class ClaimIdentityTest {
 
   private static Store store;
@@ -30,7 +33,7 @@ class ClaimIdentityTest {
     store.close();
   }
 
-  /** Updates that make the row belong to another claim, each with its inverse. */
+  /** Each case has an SQL assignment that makes the claim stale, and another that undoes it. */
   @ParameterizedTest
   @CsvSource({
     "lease_generation = lease_generation + 1, lease_generation = lease_generation - 1",

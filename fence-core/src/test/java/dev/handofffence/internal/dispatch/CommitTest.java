@@ -29,7 +29,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.postgresql.PGConnection;
 
-/** Locking and durability, observed from a second transaction (protocol section 3). */
+/**
+ * Tests the locking and durability of a worker's transactions (protocol section 3). Most tests hold
+ * a lock in a second transaction and check how the worker behaves.
+ */
 class CommitTest {
 
   private Store store;
@@ -51,23 +54,26 @@ class CommitTest {
   void claim_skipsLockedRow() throws SQLException {
     var definition = Store.definition(ProviderSafety.IDEMPOTENT);
     UUID locked = store.write(definition);
-    UUID free = store.write(definition);
+    UUID unlocked = store.write(definition);
 
     try (CallerSession other = CallerSession.open(store.database)) {
       lockDispatch(other, locked);
-      assertThat(worker.claimPartitionOf(free))
+      assertThat(worker.claimPartitionOf(unlocked))
           .extracting(claimed -> claimed.claim().workId())
-          .containsExactly(free);
+          .containsExactly(unlocked);
     }
     assertThat(worker.claim(locked)).isNotNull();
   }
 
-  /** The renewal changes the row's ctid while the outcome waits. */
+  /**
+   * A renewal updates the dispatch row while the worker waits to record an outcome. The update
+   * changes the row's physical location (ctid), and the worker must still find the row.
+   */
   @ParameterizedTest
   @CsvSource({"SUCCEEDED, SUCCEEDED, succeeded", "NO_EFFECT, FAILED, failed"})
   void outcomeBlockedByRenewal_isRecorded(Exit exit, NextState next, String state)
       throws Exception {
-    UUID work = write();
+    UUID work = insertJob();
     Claim claim = worker.claim(work);
 
     try (CallerSession renewal = CallerSession.open(store.database)) {
@@ -90,7 +96,7 @@ class CommitTest {
   /** Locking the dispatch row first could deadlock with a handoff. */
   @Test
   void outcomeBlockedOnWorkRow_hasNotLockedDispatchRow() throws Exception {
-    UUID work = write();
+    UUID work = insertJob();
     Claim claim = worker.claim(work);
 
     try (CallerSession other = CallerSession.open(store.database)) {
@@ -108,10 +114,10 @@ class CommitTest {
     }
   }
 
-  /** The store row must be read after the epoch lock is acquired. */
+  /** A claim reads the store row after it acquires the epoch lock, so it sees the new epoch. */
   @Test
   void claimBlockedByRotation_claimsNothing() throws Exception {
-    UUID work = write();
+    UUID work = insertJob();
     var partitions = Partitions.of(store.database);
 
     try (CallerSession rotation = CallerSession.open(store.database.superuser())) {
@@ -127,10 +133,13 @@ class CommitTest {
     assertThat(store.permits(work)).isEqualTo("null");
   }
 
-  /** The new permit is not in the snapshot of the blocked statement. */
+  /**
+   * Disabling a scope waits for an uncommitted claim. It must then settle the claim's permit,
+   * although that permit is missing from the snapshot of the statement that waited.
+   */
   @Test
   void scopeDisableBlockedByClaim_settlesItsPermit() throws Exception {
-    UUID work = write();
+    UUID work = insertJob();
     worker.connection.setAutoCommit(false);
     worker.claim(work);
 
@@ -147,7 +156,7 @@ class CommitTest {
   /** The claim becomes stale while the outcome waits for the lock. */
   @Test
   void blockedOutcome_isEvaluatedAgainstLockedRow() throws Exception {
-    UUID work = write();
+    UUID work = insertJob();
     Claim claim = worker.claim(work);
 
     try (CallerSession successor = CallerSession.open(store.database)) {
@@ -164,14 +173,18 @@ class CommitTest {
       assertThat(outcome.result()).isEqualTo(NextState.LATE);
     }
     assertThat(store.dispatch(work, "lease_generation")).isEqualTo("2");
+    // Make the rows consistent again, because closing the store checks them.
     store.change("permit", work, "state = 'no_effect'");
     store.change("dispatch", work, "state = 'ready', lease_owner = NULL");
   }
 
-  /** The deadline passes while the outcome waits for the lock. */
+  /**
+   * The transaction that holds the lock expires the job's deadline. The waiting worker must see the
+   * new deadline and fail the job instead of scheduling a retry.
+   */
   @Test
-  void blockedSuccess_usesTimeAfterLock() throws Exception {
-    UUID work = write();
+  void blockedRetry_seesDeadlineOfLockedRow() throws Exception {
+    UUID work = insertJob();
     Claim claim = worker.claim(work);
 
     try (CallerSession handoff = CallerSession.open(store.database)) {
@@ -192,9 +205,9 @@ class CommitTest {
 
   @Test
   void waitingRotation_doesNotBlockRenewals() throws Exception {
-    Claim claim = worker.claim(write());
+    Claim claim = worker.claim(insertJob());
 
-    assertRenewalsPassDuring(
+    assertRenewalsSucceedDuring(
         () -> {
           store.rotateEpoch();
           return true;
@@ -206,7 +219,7 @@ class CommitTest {
 
   @Test
   void waitingMigration_doesNotBlockRenewals(@TempDir Path scripts) throws Exception {
-    Claim claim = worker.claim(write());
+    Claim claim = worker.claim(insertJob());
     Files.writeString(
         scripts.resolve("V9999__one_more.sql"),
         """
@@ -219,16 +232,16 @@ class CommitTest {
             .locations(DurableDatabase.MIGRATIONS, "filesystem:" + scripts)
             .load();
 
-    assertRenewalsPassDuring(flyway::migrate, claim);
+    assertRenewalsSucceedDuring(flyway::migrate, claim);
 
     assertThat(worker.renew(claim)).isNotNull();
     assertThat(store.database.queryValue("SELECT to_regclass('durable.one_more')"))
         .isEqualTo("durable.one_more");
   }
 
-  /** Asserts that renewals complete while a change waits for an open handoff. */
-  private void assertRenewalsPassDuring(Callable<?> change, Claim claim) throws Exception {
-    UUID work = write();
+  /** Asserts that the claim can be renewed while {@code change} waits for another job's handoff. */
+  private void assertRenewalsSucceedDuring(Callable<?> change, Claim claim) throws Exception {
+    UUID work = insertJob();
     worker.claim(work);
 
     try (CallerSession handoff = CallerSession.open(store.database)) {
@@ -240,7 +253,7 @@ class CommitTest {
             claim.workId(),
             "lease_expires_at = clock_timestamp() + interval '20 minutes'");
         worker.awaitBlockedBy(handoff);
-        assertThat(Duration.ofNanos(worker.renewed(claim).remainingNanos()))
+        assertThat(Duration.ofNanos(worker.renewOrFail(claim).remainingNanos()))
             .isGreaterThan(Duration.ofMinutes(50));
       }
       assertThat(waiting.isDone()).isFalse();
@@ -257,18 +270,18 @@ class CommitTest {
         ALTER DATABASE %s SET synchronous_commit = off;
         CREATE TABLE public.commits (step text, flushed text);
         GRANT INSERT ON public.commits TO PUBLIC;
-        CREATE FUNCTION public.note() RETURNS trigger LANGUAGE plpgsql AS $$
+        CREATE FUNCTION public.log_commit() RETURNS trigger LANGUAGE plpgsql AS $$
         BEGIN
           INSERT INTO public.commits VALUES (TG_ARGV[0], current_setting('synchronous_commit'));
           RETURN NULL;
         END $$;
-        CREATE TRIGGER note_acceptance AFTER INSERT ON durable.work EXECUTE FUNCTION public.note('accept');
-        CREATE TRIGGER note_decision AFTER INSERT ON durable.operator_command EXECUTE FUNCTION public.note('decide');
-        CREATE TRIGGER note_rotation AFTER UPDATE ON durable.store EXECUTE FUNCTION public.note('rotate');
-        CREATE TRIGGER note_take AFTER INSERT ON durable.permit EXECUTE FUNCTION public.note('take');
-        CREATE TRIGGER note_renewal AFTER UPDATE OF lease_expires_at ON durable.dispatch
-          FOR EACH ROW WHEN (OLD.state = 'leased' AND NEW.state = 'leased') EXECUTE FUNCTION public.note('renew');
-        CREATE TRIGGER note_end AFTER UPDATE ON durable.permit EXECUTE FUNCTION public.note('end');
+        CREATE TRIGGER log_enqueue AFTER INSERT ON durable.work EXECUTE FUNCTION public.log_commit('enqueue');
+        CREATE TRIGGER log_command AFTER INSERT ON durable.operator_command EXECUTE FUNCTION public.log_commit('command');
+        CREATE TRIGGER log_rotation AFTER UPDATE ON durable.store EXECUTE FUNCTION public.log_commit('rotate');
+        CREATE TRIGGER log_claim AFTER INSERT ON durable.permit EXECUTE FUNCTION public.log_commit('claim');
+        CREATE TRIGGER log_renewal AFTER UPDATE OF lease_expires_at ON durable.dispatch
+          FOR EACH ROW WHEN (OLD.state = 'leased' AND NEW.state = 'leased') EXECUTE FUNCTION public.log_commit('renew');
+        CREATE TRIGGER log_settlement AFTER UPDATE ON durable.permit EXECUTE FUNCTION public.log_commit('settle');
         """
             .formatted(store.database.name()));
     UUID work = store.enqueue(definition());
@@ -292,7 +305,7 @@ class CommitTest {
     assertThat(
             store.database.queryValue(
                 "SELECT string_agg(DISTINCT step || ' ' || flushed, ', ') FROM public.commits"))
-        .isEqualTo("accept on, decide on, end on, renew off, rotate on, take on");
+        .isEqualTo("claim on, command on, enqueue on, renew off, rotate on, settle on");
   }
 
   private static void lockDispatch(CallerSession session, UUID work) throws SQLException {
@@ -300,7 +313,7 @@ class CommitTest {
     session.execute("SELECT 1 FROM durable.dispatch WHERE work_id = '" + work + "' FOR UPDATE");
   }
 
-  private UUID write() {
+  private UUID insertJob() {
     return store.write(definition());
   }
 

@@ -5,7 +5,10 @@ import dev.handofffence.fixture.Store;
 import java.sql.SQLException;
 import java.util.UUID;
 
-/** Acquires the row locks of a handoff for a job in {@link Store#SCOPE}. */
+/**
+ * Simulates an open handoff by acquiring its epoch lock and row locks for a job in {@link
+ * Store#SCOPE}.
+ */
 final class HandoffLocks {
 
   private HandoffLocks() {}
@@ -19,7 +22,7 @@ final class HandoffLocks {
     handoff.execute("SELECT 1 FROM durable.permit" + key + "FOR NO KEY UPDATE");
   }
 
-  /** Makes the scope visible to row-level security. */
+  /** Lets the session's transaction access the scope's rows under row-level security. */
   static void setScope(CallerSession session) throws SQLException {
     session.execute(
         "SELECT set_config('durable.scopes', '{' || durable.scope_key('%s') || '}', true)"

@@ -20,7 +20,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Duplicate, late and blocked outcomes (protocol section 4). */
+/**
+ * Tests outcomes that a worker reports twice, after losing its claim, or while the job is locked
+ * (protocol section 4).
+ */
 class LateOutcomeTest {
 
   private static Store store;
@@ -64,7 +67,7 @@ class LateOutcomeTest {
     String before = store.snapshotOf(work);
 
     assertThat(worker.finish(claim, exit)).isNull();
-    assertThat(worker.finishOne(claim, exit)).isEqualTo(next);
+    assertThat(worker.finishBlocking(claim, exit)).isEqualTo(next);
 
     assertThat(store.snapshotOf(work)).isEqualTo(before);
   }
@@ -73,35 +76,35 @@ class LateOutcomeTest {
   @CsvSource({"RETRY, CANCELED", "UNKNOWN, SUSPENDED"})
   void duplicateOutcomeOfCanceledJob_returnsOriginalState(Exit exit, NextState next)
       throws SQLException {
-    UUID work = write();
+    UUID work = insertJob();
     Claim claim = worker.claim(work);
     store.requestCancellation(work);
     assertThat(worker.finish(claim, exit)).isEqualTo(next);
 
-    assertThat(worker.finishOne(claim, exit)).isEqualTo(next);
+    assertThat(worker.finishBlocking(claim, exit)).isEqualTo(next);
   }
 
   @Test
   void duplicateSuccessAfterDeadline_returnsOriginalState() throws SQLException {
-    UUID work = write();
+    UUID work = insertJob();
     Claim claim = worker.claim(work);
     store.passDeadline(work);
-    assertThat(worker.finishOne(claim, Exit.SUCCEEDED)).isEqualTo(NextState.SUCCEEDED);
+    assertThat(worker.finishBlocking(claim, Exit.SUCCEEDED)).isEqualTo(NextState.SUCCEEDED);
     String before = store.snapshotOf(work);
 
-    assertThat(worker.finishOne(claim, Exit.SUCCEEDED)).isEqualTo(NextState.SUCCEEDED);
+    assertThat(worker.finishBlocking(claim, Exit.SUCCEEDED)).isEqualTo(NextState.SUCCEEDED);
 
     assertThat(store.snapshotOf(work)).isEqualTo(before);
   }
 
   @ParameterizedTest
   @EnumSource(names = {"RETRY", "NO_EFFECT", "UNKNOWN"})
-  void conflictingOutcome_isQuarantined(Exit exit) throws SQLException {
-    UUID work = write();
+  void differentOutcomeAfterSuccess_isOnlyRecordedInHistory(Exit exit) throws SQLException {
+    UUID work = insertJob();
     Claim claim = worker.claim(work);
     worker.finish(claim, Exit.SUCCEEDED);
 
-    assertThat(worker.finishOne(claim, exit)).isEqualTo(NextState.LATE);
+    assertThat(worker.finishBlocking(claim, exit)).isEqualTo(NextState.LATE);
 
     assertThat(store.state(work)).isEqualTo("succeeded");
     assertThat(store.permits(work)).isEqualTo("applied");
@@ -110,10 +113,10 @@ class LateOutcomeTest {
 
   @Test
   void lateSuccess_keepsTheCurrentLease() throws SQLException {
-    UUID work = write();
-    Claim claim = takenOver(work);
+    UUID work = insertJob();
+    Claim claim = staleClaim(work);
 
-    assertThat(worker.finishOne(claim, Exit.SUCCEEDED)).isEqualTo(NextState.LATE);
+    assertThat(worker.finishBlocking(claim, Exit.SUCCEEDED)).isEqualTo(NextState.LATE);
 
     assertThat(store.state(work)).isEqualTo("leased");
     assertThat(store.permits(work)).isEqualTo("unresolved admitted");
@@ -123,14 +126,14 @@ class LateOutcomeTest {
 
   @Test
   void lateSuccess_doesNotOverwriteResult() throws SQLException {
-    UUID work = write();
+    UUID work = insertJob();
     Claim late = worker.claim(work);
     loseLease(late);
     try (SteppedWorker next = new SteppedWorker(store)) {
       next.finish(next.claim(work), Exit.SUCCEEDED);
     }
 
-    assertThat(worker.finishOne(late, Exit.SUCCEEDED)).isEqualTo(NextState.LATE);
+    assertThat(worker.finishBlocking(late, Exit.SUCCEEDED)).isEqualTo(NextState.LATE);
 
     assertThat(store.state(work)).isEqualTo("succeeded");
     assertThat(store.permits(work)).isEqualTo("unresolved applied");
@@ -141,7 +144,10 @@ class LateOutcomeTest {
     assertThat(store.history(work)).endsWith("succeeded late_outcome:succeeded");
   }
 
-  /** The state is already ambiguous, but the code is useful to operators. */
+  /**
+   * The job is already ambiguous, so its state stays the same. The outcome's code is still
+   * recorded, because it helps operators to investigate.
+   */
   @Test
   void lateAmbiguousOutcome_isRecordedInHistory() throws SQLException {
     UUID work = store.write(Store.definition(ProviderSafety.RECONCILE_BEFORE_RETRY));
@@ -149,20 +155,20 @@ class LateOutcomeTest {
     loseLease(claim);
     assertThat(store.state(work)).isEqualTo("suspended/reconciliation_required");
 
-    assertThat(worker.finishOne(claim, Exit.UNKNOWN)).isEqualTo(NextState.LATE);
+    assertThat(worker.finishBlocking(claim, Exit.UNKNOWN)).isEqualTo(NextState.LATE);
 
     assertThat(store.state(work)).isEqualTo("suspended/reconciliation_required");
     assertThat(store.permits(work)).isEqualTo("unresolved");
     assertThat(store.history(work)).endsWith("suspended:lease_expired late_outcome:code");
   }
 
-  /** Other attempts may still have had an effect. */
+  /** The job stays ambiguous because other attempts may have had an effect. */
   @Test
   void lateNoEffect_settlesOwnPermit_andJobStaysAmbiguous() throws SQLException {
-    UUID work = write();
-    Claim claim = takenOver(work);
+    UUID work = insertJob();
+    Claim claim = staleClaim(work);
 
-    assertThat(worker.finishOne(claim, Exit.NO_EFFECT)).isEqualTo(NextState.LATE);
+    assertThat(worker.finishBlocking(claim, Exit.NO_EFFECT)).isEqualTo(NextState.LATE);
 
     assertThat(store.permits(work)).isEqualTo("no_effect admitted");
     assertThat(store.dispatch(work, "ambiguous")).isEqualTo("t");
@@ -171,13 +177,14 @@ class LateOutcomeTest {
 
   @Test
   void lateNoEffect_doesNotChangeSettledPermit() throws SQLException {
-    UUID work = write();
-    Claim claim = takenOver(work);
+    UUID work = insertJob();
+    Claim claim = staleClaim(work);
     store.change("permit", work, "state = 'applied'");
 
-    worker.finishOne(claim, Exit.NO_EFFECT);
+    worker.finishBlocking(claim, Exit.NO_EFFECT);
 
     assertThat(store.permits(work)).startsWith("applied");
+    // Make the rows consistent again, because closing the store checks them.
     store.change("permit", work, "state = 'no_effect'");
     store.change("dispatch", work, "state = 'ready', lease_owner = NULL");
   }
@@ -185,10 +192,10 @@ class LateOutcomeTest {
   @Test
   void outcomeDuringOpenHandoff_isSkippedInBatchAndBlocksWhenRecordedIndividually()
       throws Exception {
-    UUID work = write();
+    UUID work = insertJob();
     Claim claim = worker.claim(work);
-    UUID free = write();
-    Claim other = worker.claim(free);
+    UUID unlocked = insertJob();
+    Claim other = worker.claim(unlocked);
 
     try (CallerSession handoff = CallerSession.open(store.database)) {
       HandoffLocks.acquire(handoff, work);
@@ -215,7 +222,7 @@ class LateOutcomeTest {
       String before = rotated.snapshotOf(work);
 
       assertThat(old.finish(claim, Exit.SUCCEEDED)).isNull();
-      assertThatThrownBy(() -> old.finishOne(claim, Exit.RETRY))
+      assertThatThrownBy(() -> old.finishBlocking(claim, Exit.RETRY))
           .isInstanceOfSatisfying(
               UnusableStoreException.class,
               refused -> assertThat(refused.problem()).isEqualTo(Problem.EPOCH_MISMATCH));
@@ -224,8 +231,8 @@ class LateOutcomeTest {
     }
   }
 
-  /** Expires the lease and lets another worker claim the job. */
-  private Claim takenOver(UUID work) throws SQLException {
+  /** Claims the job, loses the lease and lets another worker claim it. Returns the stale claim. */
+  private Claim staleClaim(UUID work) throws SQLException {
     Claim claim = worker.claim(work);
     loseLease(claim);
     try (SteppedWorker next = new SteppedWorker(store)) {
@@ -234,15 +241,15 @@ class LateOutcomeTest {
     return claim;
   }
 
-  /** Expires the lease without an outcome. */
+  /** Records a handoff, expires and recovers the lease, and makes the job due again. */
   private void loseLease(Claim claim) throws SQLException {
     store.recordHandoff(claim.workId());
     store.expireLease(claim.workId());
-    worker.settleLost(List.of(claim));
+    worker.recoverLeases(List.of(claim));
     store.makeDue(claim.workId());
   }
 
-  private static UUID write() {
+  private static UUID insertJob() {
     return store.write(Store.definition(ProviderSafety.PROVIDER_KEYED));
   }
 }

@@ -24,8 +24,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Lease renewal and expiry (protocol section 4). */
 class LeaseTest {
 
-  /** Long enough never to expire during a test. */
-  private static final Duration HOUR = Duration.ofHours(1);
+  /** The lease duration, which is long enough that no lease expires by itself during a test. */
+  private static final Duration LEASE_DURATION = Duration.ofHours(1);
 
   private static Store store;
   private SteppedWorker worker;
@@ -52,18 +52,18 @@ class LeaseTest {
 
   @Test
   void lease_hasConfiguredDuration() throws SQLException {
-    UUID work = write();
+    UUID work = insertJob();
 
     long nanos = worker.claimPartitionOf(work).get(0).leaseNanos();
 
     assertThat(queryDispatch("round(extract(epoch FROM lease_expires_at - leased_at) / 60)", work))
         .isEqualTo("60");
-    assertThat(Duration.ofNanos(nanos)).isCloseTo(HOUR, Duration.ofMinutes(1));
+    assertThat(Duration.ofNanos(nanos)).isCloseTo(LEASE_DURATION, Duration.ofMinutes(1));
   }
 
   @Test
   void lease_isRenewed_whenAThirdOfItHasPassed() throws SQLException {
-    UUID work = write();
+    UUID work = insertJob();
     Claim claim = worker.claim(work);
     String first = queryDispatch("lease_expires_at", work);
 
@@ -71,68 +71,71 @@ class LeaseTest {
     assertThat(queryDispatch("lease_expires_at", work)).isEqualTo(first);
 
     setRemainingLease("39 minutes", work);
-    assertIsRenewed(worker.renewed(claim));
+    assertIsRenewed(worker.renewOrFail(claim));
   }
 
   @Test
   void lease_isRenewed_whileAHandoffTransactionIsOpen() throws SQLException {
-    UUID work = write();
+    UUID work = insertJob();
     Claim claim = worker.claim(work);
     setRemainingLease("20 minutes", work);
 
     try (CallerSession handoff = CallerSession.open(store.database)) {
       HandoffLocks.acquire(handoff, work);
 
-      assertIsRenewed(worker.renewed(claim));
+      assertIsRenewed(worker.renewOrFail(claim));
     }
   }
 
   @Test
   void expiredLease_isNotSettled_whileAHandoffTransactionIsOpen() throws SQLException {
-    UUID work = write();
+    UUID work = insertJob();
     Claim claim = worker.claim(work);
 
     try (CallerSession handoff = CallerSession.open(store.database)) {
       HandoffLocks.acquire(handoff, work);
       store.expireLease(work);
 
-      assertThat(worker.settleLost(List.of(claim))).containsOnlyNulls();
+      assertThat(worker.recoverLeases(List.of(claim))).containsOnlyNulls();
       handoff.commit();
     }
-    assertThat(worker.settleLost(List.of(claim))).doesNotContainNull();
+    assertThat(worker.recoverLeases(List.of(claim))).doesNotContainNull();
   }
 
   @Test
   void renewal_skipsLockedRowWithoutLosingLease() throws SQLException {
-    UUID work = write();
-    UUID free = write();
+    UUID work = insertJob();
+    UUID unlocked = insertJob();
     Claim claim = worker.claim(work);
-    Claim freeClaim = worker.claim(free);
+    Claim unlockedClaim = worker.claim(unlocked);
     setRemainingLease("20 minutes", work);
-    setRemainingLease("20 minutes", free);
+    setRemainingLease("20 minutes", unlocked);
 
     try (CallerSession other = CallerSession.open(store.database)) {
       HandoffLocks.setScope(other);
       other.execute("SELECT 1 FROM durable.dispatch WHERE work_id = '" + work + "' FOR UPDATE");
 
-      List<@Nullable Lease> leases = worker.renew(List.of(claim, freeClaim));
+      List<@Nullable Lease> leases = worker.renew(List.of(claim, unlockedClaim));
       assertThat(remaining(leases.get(0))).isLessThanOrEqualTo(Duration.ofMinutes(20));
       assertIsRenewed(leases.get(1));
     }
-    assertIsRenewed(worker.renewed(claim));
+    assertIsRenewed(worker.renewOrFail(claim));
   }
 
-  /** Renewal starts early enough to outlast a transaction that is open for half a lease. */
+  /**
+   * An uncommitted cancellation locks the dispatch row, so the renewal skips it. Renewals start
+   * when two thirds of the lease remain, which leaves time to renew after the transaction ends.
+   */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void lease_survivesACancellationThatIsNotCommittedYet(boolean isCommitted) throws SQLException {
-    UUID work = write();
+    UUID work = insertJob();
     Claim claim = worker.claim(work);
     setRemainingLease("39 minutes", work);
 
     try (CallerSession application = CallerSession.open(store.database)) {
       cancel(application.connection(), work);
-      Lease lease = worker.renewed(claim);
+      Lease lease = worker.renewOrFail(claim);
       assertThat(remaining(lease)).isBetween(Duration.ofMinutes(30), Duration.ofMinutes(39));
       assertThat(lease.cancelRequested()).isFalse();
       if (isCommitted) {
@@ -140,14 +143,14 @@ class LeaseTest {
       }
     }
 
-    Lease lease = worker.renewed(claim);
+    Lease lease = worker.renewOrFail(claim);
     assertIsRenewed(lease);
     assertThat(lease.cancelRequested()).isEqualTo(isCommitted);
   }
 
   @Test
   void renewal_isNotBlockedByScopeLock() throws SQLException {
-    Claim claim = worker.claim(write());
+    Claim claim = worker.claim(insertJob());
 
     try (CallerSession disabling = CallerSession.open(store.database)) {
       disabling.execute("SELECT pg_advisory_xact_lock(" + claim.scopeKey() + ")");
@@ -158,7 +161,7 @@ class LeaseTest {
 
   @Test
   void renewal_isCappedByAttemptTimeout() throws SQLException {
-    UUID work = write();
+    UUID work = insertJob();
     Claim claim = worker.claim(work);
     setRemainingLease("20 minutes", work);
     store.change("dispatch", work, "leased_at = leased_at - interval '9 hours 30 minutes'");
@@ -170,7 +173,7 @@ class LeaseTest {
 
   @Test
   void renewal_isCappedByDeadline() throws SQLException {
-    UUID work = write();
+    UUID work = insertJob();
     Claim claim = worker.claim(work);
     setRemainingLease("20 minutes", work);
     store.change("dispatch", work, "deadline_at = clock_timestamp() + interval '30 minutes'");
@@ -182,7 +185,7 @@ class LeaseTest {
 
   @Test
   void initialLease_isCappedByDeadline() throws SQLException {
-    UUID work = write();
+    UUID work = insertJob();
     store.change("dispatch", work, "deadline_at = clock_timestamp() + interval '20 minutes'");
 
     worker.claim(work);
@@ -191,8 +194,8 @@ class LeaseTest {
   }
 
   @Test
-  void expiredLease_isNotRevived() throws SQLException {
-    UUID work = write();
+  void expiredLease_isNotRenewed() throws SQLException {
+    UUID work = insertJob();
     Claim claim = worker.claim(work);
     store.expireLease(work);
 
@@ -202,10 +205,10 @@ class LeaseTest {
 
   @Test
   void leaseThatAnotherWorkerTookOver_isLost() throws SQLException {
-    UUID work = write();
+    UUID work = insertJob();
     Claim claim = worker.claim(work);
     store.expireLease(work);
-    worker.settleLost(List.of(claim));
+    worker.recoverLeases(List.of(claim));
     store.makeDue(work);
     try (SteppedWorker next = new SteppedWorker(store)) {
       next.claim(work);
@@ -216,19 +219,22 @@ class LeaseTest {
 
   @Test
   void renewal_reportsCancellationRequest() throws SQLException {
-    UUID work = write();
+    UUID work = insertJob();
     Claim claim = worker.claim(work);
-    assertThat(worker.renewed(claim).cancelRequested()).isFalse();
+    assertThat(worker.renewOrFail(claim).cancelRequested()).isFalse();
 
     store.requestCancellation(work);
 
-    assertThat(worker.renewed(claim).cancelRequested()).isTrue();
+    assertThat(worker.renewOrFail(claim).cancelRequested()).isTrue();
   }
 
-  /** The lease generation proves that no other worker has claimed the job. */
+  /**
+   * Accepting the outcome is safe: the unchanged lease generation proves that no other worker has
+   * claimed the job.
+   */
   @Test
   void outcomeAfterLeaseExpiry_isAcceptedUntilRecovery() throws SQLException {
-    UUID work = write();
+    UUID work = insertJob();
     Claim claim = worker.claim(work);
     store.expireLease(work);
 
@@ -266,10 +272,10 @@ class LeaseTest {
     return store.dispatch(work, expression);
   }
 
-  private static UUID write() {
+  private static UUID insertJob() {
     return store.write(
         Store.definition(ProviderSafety.IDEMPOTENT, Store.SHORT_BACKOFF)
-            .timeout(HOUR.multipliedBy(10))
-            .leaseDuration(HOUR));
+            .timeout(LEASE_DURATION.multipliedBy(10))
+            .leaseDuration(LEASE_DURATION));
   }
 }

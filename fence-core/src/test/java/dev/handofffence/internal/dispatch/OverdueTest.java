@@ -20,7 +20,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Recovery of expired leases and of ready jobs that missed a deadline. */
+/**
+ * Tests the recovery of overdue jobs. A job is overdue if its lease has expired, or if its deadline
+ * or idempotency window passed while it waited to be claimed.
+ */
 class OverdueTest {
 
   private Store store;
@@ -55,22 +58,22 @@ class OverdueTest {
       killed.claim(work);
       store.recordHandoff(work);
     }
-    assertThat(settleOverdue()).isEmpty();
+    assertThat(recoverOverdue()).isEmpty();
     store.expireLease(work);
 
-    assertThat(settleOverdue()).hasSize(1).doesNotContainNull();
+    assertThat(recoverOverdue()).hasSize(1).doesNotContainNull();
 
     assertThat(store.state(work)).isEqualTo(state);
     assertThat(store.permits(work)).isEqualTo("unresolved");
     assertThat(store.history(work)).startsWith("enqueued claimed unresolved:lease_expired");
     assertThat(store.dispatch(work, "attempt")).isEqualTo("0");
-    assertThat(settleOverdue()).isEmpty();
+    assertThat(recoverOverdue()).isEmpty();
   }
 
   /** A job that crashes every worker must eventually stop being retried. */
   @Test
   void lostLeases_countAsAttemptsAfterTheFirstHundred() throws SQLException {
-    UUID work = write();
+    UUID work = insertJob();
     store.change("dispatch", work, "lost_lease_count = 99");
 
     loseLease(work);
@@ -86,11 +89,13 @@ class OverdueTest {
   }
 
   /**
-   * The skipped job's handoff could commit between the second statement's snapshot and its lock.
+   * Recovery uses two statements. The first locks the jobs and skips any with an open handoff. The
+   * second settles them and must skip the same jobs. Otherwise it could miss a handoff that commits
+   * after the statement has taken its snapshot.
    */
   @Test
   void jobThatTheFirstStatementSkipped_isNotRecoveredByTheSecond() throws SQLException {
-    UUID work = write();
+    UUID work = insertJob();
     Claim claim = worker.claim(work);
     store.expireLease(work);
     Binds binds =
@@ -111,12 +116,12 @@ class OverdueTest {
                   .of(SettleSql.OVERDUE))
           .isEmpty();
     }
-    assertThat(settleOverdue()).containsExactly(NextState.READY);
+    assertThat(recoverOverdue()).containsExactly(NextState.READY);
   }
 
   @Test
   void concurrentlyRenewedLease_isNotRecovered() throws SQLException {
-    UUID work = write();
+    UUID work = insertJob();
     Claim claim = worker.claim(work);
     store.expireLease(work);
     List<LostLease> seen = overdue();
@@ -129,7 +134,7 @@ class OverdueTest {
 
   @Test
   void concurrentlyReclaimedJob_isNotRecovered() throws SQLException {
-    UUID work = write();
+    UUID work = insertJob();
     worker.claim(work);
     store.expireLease(work);
     List<LostLease> seen = overdue();
@@ -144,32 +149,32 @@ class OverdueTest {
 
   @Test
   void lockedJob_doesNotBlockRecoveryOfOthers() throws SQLException {
-    UUID locked = write();
-    UUID free = write();
+    UUID locked = insertJob();
+    UUID unlocked = insertJob();
     worker.claim(locked);
-    worker.claim(free);
+    worker.claim(unlocked);
     store.expireLease(locked);
-    store.expireLease(free);
+    store.expireLease(unlocked);
 
     try (CallerSession other = CallerSession.open(store.database)) {
       HandoffLocks.setScope(other);
       other.execute("SELECT 1 FROM durable.work WHERE work_id = '" + locked + "' FOR UPDATE");
-      assertThat(settleOverdue()).hasSize(2).containsOnlyOnce((NextState) null);
+      assertThat(recoverOverdue()).hasSize(2).containsOnlyOnce((NextState) null);
     }
 
-    assertThat(store.state(free)).isEqualTo("ready");
+    assertThat(store.state(unlocked)).isEqualTo("ready");
     assertThat(store.state(locked)).isEqualTo("leased");
-    assertThat(settleOverdue()).containsExactly(NextState.READY);
+    assertThat(recoverOverdue()).containsExactly(NextState.READY);
   }
 
-  /** The job must not remain at the head of its partition. */
+  /** A job past its deadline cannot be claimed, so recovery must remove it from the queue. */
   @Test
   void expiredJob_failsWithoutBeingClaimed() throws SQLException {
-    UUID work = write();
+    UUID work = insertJob();
     store.change("dispatch", work, "deadline_at = clock_timestamp()");
 
     assertThat(worker.claimPartitionOf(work)).isEmpty();
-    assertThat(settleOverdue()).containsExactly(NextState.FAILED);
+    assertThat(recoverOverdue()).containsExactly(NextState.FAILED);
 
     assertThat(store.state(work)).isEqualTo("failed");
     assertThat(store.history(work)).isEqualTo("enqueued failed:deadline_passed");
@@ -179,11 +184,11 @@ class OverdueTest {
   @ParameterizedTest
   @CsvSource({"deadline_at, ambiguous_outcome", "repeat_until, reconciliation_required"})
   void expiredAmbiguousJob_isSuspended(String column, String reason) throws SQLException {
-    UUID work = write();
+    UUID work = insertJob();
     worker.finish(worker.claim(work), Exit.UNKNOWN);
     store.change("dispatch", work, column + " = clock_timestamp()");
 
-    assertThat(settleOverdue()).containsExactly(NextState.SUSPENDED);
+    assertThat(recoverOverdue()).containsExactly(NextState.SUSPENDED);
 
     assertThat(store.state(work)).isEqualTo("suspended/" + reason);
     assertThat(store.permits(work)).isEqualTo("unresolved");
@@ -191,16 +196,16 @@ class OverdueTest {
 
   @Test
   void leasesOfOlderEpoch_areNotRecovered() throws SQLException {
-    UUID work = write();
+    UUID work = insertJob();
     worker.claim(work);
     store.expireLease(work);
     store.rotateEpoch();
 
-    assertThat(settleOverdue()).isEmpty();
+    assertThat(recoverOverdue()).isEmpty();
     assertThat(store.state(work)).isEqualTo("suspended/epoch_changed");
   }
 
-  /** A request in flight needs time to reach the provider. */
+  /** Reconciliation is delayed because a request in flight needs time to reach the provider. */
   @ParameterizedTest
   @CsvSource({"RECONCILE_BEFORE_RETRY, 00:00:30", "MANUAL_RESOLUTION, null"})
   void ambiguousJob_isReconciledAfterOneLeaseDuration(ProviderSafety safety, String delay)
@@ -217,7 +222,7 @@ class OverdueTest {
     worker.claim(work);
     store.recordHandoff(work);
     store.expireLease(work);
-    settleOverdue();
+    recoverOverdue();
   }
 
   private List<LostLease> overdue() throws SQLException {
@@ -225,7 +230,7 @@ class OverdueTest {
         .overdue(dispatcher, 100);
   }
 
-  private List<@Nullable NextState> settleOverdue() throws SQLException {
+  private List<@Nullable NextState> recoverOverdue() throws SQLException {
     return settle(overdue());
   }
 
@@ -233,7 +238,7 @@ class OverdueTest {
     return new LostLeases(store.identity()).settle(worker.connection, leases);
   }
 
-  private UUID write() {
+  private UUID insertJob() {
     return store.write(Store.definition(ProviderSafety.PROVIDER_KEYED));
   }
 }

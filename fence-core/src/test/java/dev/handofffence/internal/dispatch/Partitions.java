@@ -14,7 +14,7 @@ final class Partitions {
     return of(database, "true");
   }
 
-  /** Returns the partitions that have a matching row. */
+  /** Returns cursors for the partitions in which a ready job matches the SQL condition. */
   static List<PartitionCursor> of(DurableDatabase database, String condition) {
     String partitions =
         database.queryValue(

@@ -26,19 +26,28 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Plans cached for an empty store must stay efficient with 100,000 rows in other partitions, rows
- * of other epochs, dead rows and finished jobs. Use {@code -Dfence.test.finished=10000000} for ten
- * million finished jobs.
+ * Checks that a worker's query plans stay efficient as the store grows. PostgreSQL may cache a plan
+ * while the tables are almost empty and keep using it when they are large. The tests count page and
+ * index reads instead of measuring time.
+ *
+ * <p>Use {@code -Dfence.test.finished=10000000} to test with ten million finished jobs.
  */
 class PlansTest {
 
   private static final int OTHER_JOBS = Integer.getInteger("fence.test.pending", 100_000);
-  private static final int FINISHED = Integer.getInteger("fence.test.finished", 50_000);
+  private static final int FINISHED_JOBS = Integer.getInteger("fence.test.finished", 50_000);
   private static final int INSERT_BATCH_SIZE = 500_000;
   private static final int BATCH = 8;
-  private static final long FIXED_TIME =
+
+  /**
+   * The cursor position from which jobs are claimed, in microseconds since 1970. It lies just after
+   * the dead rows, as if the worker had already processed those jobs.
+   */
+  private static final long CURSOR_AFTER_DEAD_ROWS =
       Instant.parse("2026-01-01T01:00:00Z").getEpochSecond() * 1_000_000;
-  private static final String LONG_AGO = "timestamptz '2026-01-01 00:00:00Z'";
+
+  /** The due time of the jobs that {@link #leaveDeadRows} inserts and deletes. */
+  private static final String DEAD_ROWS_DUE_AT = "timestamptz '2026-01-01 00:00:00Z'";
 
   private final WorkContract<String, String> supportedContract =
       Store.definition(ProviderSafety.IDEMPOTENT);
@@ -47,13 +56,17 @@ class PlansTest {
   private final WorkContract<String, String> enqueueContract =
       Store.definition(ProviderSafety.IDEMPOTENT);
 
+  /**
+   * An operation may read twice as many pages in the large store, plus 50. This margin allows for
+   * deeper indexes, but not for a table scan.
+   */
   @Test
   @Tag("slow")
   void pageReads_doNotGrowWithStoreSize() throws SQLException {
     try (Store store = Store.unpooled();
         PageCounter counter = new PageCounter(store)) {
       WorkRows.of(store.database, supportedContract).in(Store.SCOPE).write(15 * BATCH);
-      counter.run();
+      counter.run(); // caches the plans while the store is small
       Map<String, Integer> smallStorePages = counter.run();
 
       fill(store);
@@ -68,7 +81,10 @@ class PlansTest {
     }
   }
 
-  /** A worker may have thousands of leases, and had none when its statements were planned. */
+  /**
+   * Renewals and outcomes must find each lease by its primary key. Scanning all leases looks cheap
+   * to the planner while there are few, but a worker may later hold thousands.
+   */
   @Test
   void everyOperation_findsLeaseByKey() throws SQLException {
     try (Store store = Store.unpooled();
@@ -88,7 +104,11 @@ class PlansTest {
     }
   }
 
-  /** A long transaction prevents truncation of the empty table, which then looks cheap to scan. */
+  /**
+   * A long transaction can prevent VACUUM from truncating an emptied dispatch table. The statistics
+   * then show many pages and no rows, so a full index scan looks cheap to the planner. The worker
+   * must still avoid such scans when the table fills up again.
+   */
   @Test
   void emptiedQueue_isNotScannedPerLease() throws SQLException {
     try (Store store = Store.unpooled();
@@ -116,10 +136,14 @@ class PlansTest {
     }
   }
 
-  /** Measures single-job claims, the worst case, against the pages of a job without a handoff. */
+  /**
+   * Flow control may add at most 5% to the page reads of a job that has no limit or pause. The test
+   * measures the worst case: jobs are claimed one at a time and perform no handoff, so the overhead
+   * is the largest share of the total.
+   */
   @ParameterizedTest
   @ValueSource(ints = {1, BATCH})
-  void flowControl_costsAnOrdinaryJobAtMostFivePercent(int partitions) throws SQLException {
+  void flowControl_addsAtMostFivePercentToUnrestrictedJob(int partitions) throws SQLException {
     try (Store store = Store.unpooled();
         PageCounter counter = new PageCounter(store)) {
       for (int i = 0; i < partitions; i++) {
@@ -129,7 +153,7 @@ class PlansTest {
       }
       List<PartitionCursor> backlog = Partitions.of(store.database);
       Map<String, Integer> pages = new TreeMap<>();
-      pages.put("unused", counter.pagesPerJob(backlog));
+      pages.put("no providers or pauses", counter.pagesPerJob(backlog));
       store
           .worker(
               otherContract.provider(Provider.named("other").limit(Limit.concurrency(1))),
@@ -139,6 +163,7 @@ class PlansTest {
       store.operator().pause(FlowTarget.ofProvider("other"), AuditInfo.reason("outage"));
       store.operator().pause(FlowTarget.ofScope(Store.SCOPE), AuditInfo.reason("review"));
       pages.put("unrelated provider and pauses", counter.pagesPerJob(backlog));
+      // For the baseline, make the flow control function return immediately.
       String functionDefinition =
           store.database.queryValue("SELECT pg_get_functiondef('durable.allot_claims'::regproc)");
       store.database.execute(functionDefinition.replaceFirst("BEGIN", "BEGIN RETURN;"));
@@ -163,8 +188,12 @@ class PlansTest {
             "SELECT idx_tup_read FROM pg_stat_user_indexes WHERE indexrelname = 'dispatch_pk'"));
   }
 
+  /**
+   * Adds rows that the worker must not scan: finished jobs, jobs of another contract or an older
+   * epoch, jobs that are due tomorrow, and dead rows.
+   */
   private void fill(Store store) {
-    for (int remaining = FINISHED; remaining > 0; remaining -= INSERT_BATCH_SIZE) {
+    for (int remaining = FINISHED_JOBS; remaining > 0; remaining -= INSERT_BATCH_SIZE) {
       WorkRows.of(store.database, supportedContract)
           .in(Store.SCOPE)
           .writeSucceeded(Math.min(remaining, INSERT_BATCH_SIZE));
@@ -183,15 +212,19 @@ class PlansTest {
     leaveDeadRows(store);
   }
 
+  /** Inserts and deletes 10,000 jobs. Their dead rows remain until the next VACUUM. */
   private void leaveDeadRows(Store store) {
-    WorkRows.of(store.database, supportedContract).in(Store.SCOPE).due(LONG_AGO).write(10_000);
+    WorkRows.of(store.database, supportedContract)
+        .in(Store.SCOPE)
+        .due(DEAD_ROWS_DUE_AT)
+        .write(10_000);
     store.database.executeWithoutTriggers(
         """
         WITH gone AS (DELETE FROM durable.dispatch WHERE due_at = %s RETURNING scope_key, work_id)
         DELETE FROM durable.work w USING gone
         WHERE w.scope_key = gone.scope_key AND w.work_id = gone.work_id
         """
-            .formatted(LONG_AGO));
+            .formatted(DEAD_ROWS_DUE_AT));
   }
 
   /** Claims, renews, finishes and polls as one worker, counting page reads per operation. */
@@ -215,6 +248,7 @@ class PlansTest {
       this.lostLeases = new LostLeases(store.identity());
     }
 
+    /** Performs each operation once and returns its page reads by operation name. */
     Map<String, Integer> run() throws SQLException {
       Map<String, Integer> pages = new TreeMap<>();
       Partition partition =
@@ -225,35 +259,39 @@ class PlansTest {
                           .formatted(supportedContract.name()))
               .get(0)
               .partition();
-      List<PartitionCursor> partitions = List.of(new PartitionCursor(partition, FIXED_TIME));
+      List<PartitionCursor> partitions =
+          List.of(new PartitionCursor(partition, CURSOR_AFTER_DEAD_ROWS));
       List<Claim> claims = new ArrayList<>();
-      pages.put("enqueue", count(worker.connection, this::enqueue));
-      pages.put("poll", count(dispatcher, () -> poller.poll(dispatcher)));
+      pages.put("enqueue", countPages(worker.connection, this::enqueue));
+      pages.put("poll", countPages(dispatcher, () -> poller.poll(dispatcher)));
       pages.put(
-          "take",
-          count(
+          "claim",
+          countPages(
               worker.connection,
               () ->
                   worker.claim(partitions, 4 * BATCH, 4 * BATCH).stream()
                       .map(ClaimedWork::claim)
                       .forEach(claims::add)));
       assertThat(claims).hasSize(4 * BATCH);
-      pages.put("renew", count(worker.connection, () -> worker.renew(claims.get(0))));
+      pages.put("renew", countPages(worker.connection, () -> worker.renew(claims.get(0))));
       pages.put("succeed", countFinish(claims.subList(0, BATCH), Exit.SUCCEEDED));
-      pages.put("retry", countFinish(claims.subList(BATCH, 2 * BATCH), Exit.CLAIM_RELEASED));
+      pages.put("release", countFinish(claims.subList(BATCH, 2 * BATCH), Exit.CLAIM_RELEASED));
       pages.put("fail", countFinish(claims.subList(2 * BATCH, 3 * BATCH), Exit.NO_EFFECT));
       List<Claim> expired = claims.subList(3 * BATCH, 4 * BATCH);
       expired.forEach(claim -> store.expireLease(claim.workId()));
-      pages.put("overdue", count(dispatcher, () -> poller.overdue(dispatcher, 100)));
+      pages.put("overdue", countPages(dispatcher, () -> poller.overdue(dispatcher, 100)));
       pages.put(
-          "settle",
-          count(
+          "recover",
+          countPages(
               worker.connection,
               () -> lostLeases.settle(worker.connection, poller.overdue(dispatcher, 100))));
       return pages;
     }
 
-    /** Returns the pages for enqueueing, claiming and finishing one job, with cached plans. */
+    /**
+     * Returns the page reads for enqueueing, claiming and finishing one job. The result is the
+     * minimum of eight runs, which excludes one-time costs such as planning.
+     */
     int pagesPerJob(List<PartitionCursor> partitions) throws SQLException {
       WorkQueue queue = store.queue().scope(Store.SCOPE);
       int pages = Integer.MAX_VALUE;
@@ -261,7 +299,7 @@ class PlansTest {
         pages =
             Math.min(
                 pages,
-                count(
+                countPages(
                     worker.connection,
                     () -> {
                       worker.connection.setAutoCommit(false);
@@ -285,16 +323,19 @@ class PlansTest {
     }
 
     private int countFinish(List<Claim> claims, Exit exit) throws SQLException {
-      return count(worker.connection, () -> finish(worker, claims, exit));
+      return countPages(worker.connection, () -> finish(worker, claims, exit));
     }
 
-    private int count(Connection session, Step step) throws SQLException {
+    private int countPages(Connection session, Step step) throws SQLException {
       long before = pages(session);
       step.run();
       return (int) (pages(session) - before);
     }
 
-    /** Returns the number of table and index pages that the session has read. */
+    /**
+     * Flushes the session's statistics and returns the total page reads of the store's tables and
+     * indexes.
+     */
     private long pages(Connection session) throws SQLException {
       flushCounters(session);
       return Long.parseLong(

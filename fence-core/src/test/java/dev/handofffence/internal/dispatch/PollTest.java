@@ -22,7 +22,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Polling with the dispatcher role. */
+/**
+ * Tests how {@link DispatchPoller} finds the partitions that have due jobs, using the dispatcher
+ * role.
+ */
 class PollTest {
 
   private final WorkContract<String, String> supportedContract =
@@ -77,7 +80,7 @@ class PollTest {
     assertThat(poll.nextDueIn()).isNull();
   }
 
-  /** Includes a partition whose jobs have different due times. */
+  /** One partition has only future jobs. The other has one due job and four future jobs. */
   @Test
   void poll_reportsNextDueTime() throws SQLException {
     WorkRows.of(store.database, supportedContract)
@@ -85,7 +88,7 @@ class PollTest {
         .due("now() + n * interval '1 hour'")
         .write(5);
     WorkRows.of(store.database, supportedContract)
-        .inScopes("'some'")
+        .inScopes("'partly-due'")
         .due("now() - interval '3 hours' + n * interval '2 hours'")
         .write(5);
 

@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Retry scheduling (protocol section 5). */
+/** Tests when a job becomes due again after an unsuccessful attempt (protocol section 5). */
 class RetryTimeTest {
 
   private static final RetryPolicy EXPONENTIAL_BACKOFF =
@@ -55,16 +55,19 @@ class RetryTimeTest {
     worker.close();
   }
 
-  /** The session time zone has a daylight saving transition within these delays. */
+  /**
+   * The attempt numbers include those at which doubling overflows 32 or 64 bits. The longest delays
+   * must be exact even if they span a daylight saving transition.
+   */
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 3, 10, 31, 32, 33, 40, 63, 64, 65, 1000, 999_999})
   void exponentialBackoff_followsPolicy(int attempt) throws SQLException {
-    UUID work = write(EXPONENTIAL_BACKOFF);
+    UUID work = insertJob(EXPONENTIAL_BACKOFF);
     store.change("dispatch", work, "attempt = " + (attempt - 1));
 
     assertThat(failOnce(work)).isEqualTo(NextState.READY);
 
-    assertThat(sinceOutcome(work)).isEqualTo(delayAfter(attempt));
+    assertThat(dueAfterOutcome(work)).isEqualTo(delayAfter(attempt));
   }
 
   /** Computes min(300 days, 7 ms × 2^(n-1)) independently of the library. */
@@ -80,7 +83,7 @@ class RetryTimeTest {
 
     failOnce(work);
 
-    assertThat(sinceEnqueue(work)).isEqualTo(Duration.ofHours(1));
+    assertThat(dueAfterEnqueue(work)).isEqualTo(Duration.ofHours(1));
   }
 
   @Test
@@ -90,7 +93,7 @@ class RetryTimeTest {
 
     failOnce(work);
 
-    assertThat(sinceEnqueue(work)).isEqualTo(Duration.ofDays(200));
+    assertThat(dueAfterEnqueue(work)).isEqualTo(Duration.ofDays(200));
   }
 
   @Test
@@ -101,7 +104,7 @@ class RetryTimeTest {
 
     failOnce(work);
 
-    assertThat(sinceEnqueue(work)).isEqualTo(Duration.ofHours(2));
+    assertThat(dueAfterEnqueue(work)).isEqualTo(Duration.ofHours(2));
   }
 
   @Test
@@ -119,14 +122,17 @@ class RetryTimeTest {
     Claim lost = worker.claim(work);
     store.expireLease(work);
 
-    assertThat(worker.settleLost(List.of(lost))).containsExactly(NextState.READY);
+    assertThat(worker.recoverLeases(List.of(lost))).containsExactly(NextState.READY);
 
-    assertThat(sinceOutcome(work)).isEqualTo(Duration.ofMinutes(1));
+    assertThat(dueAfterOutcome(work)).isEqualTo(Duration.ofMinutes(1));
     store.makeDue(work);
     assertThat(worker.claim(work).attempt()).isEqualTo(1);
   }
 
-  /** The job fails immediately, because no attempt could start in time. */
+  /**
+   * The backoff is one minute. If less time remains, the job fails immediately, because the retry
+   * could not start in time.
+   */
   @ParameterizedTest
   @CsvSource({
     "deadline_at, 59 seconds, FAILED",
@@ -136,7 +142,7 @@ class RetryTimeTest {
   })
   void retryAfterDeadline_isNotScheduled(String column, String remaining, NextState next)
       throws SQLException {
-    UUID work = write(ONE_MINUTE_BACKOFF);
+    UUID work = insertJob(ONE_MINUTE_BACKOFF);
     Claim claim = worker.claim(work);
     store.change(
         "dispatch",
@@ -148,28 +154,28 @@ class RetryTimeTest {
 
   @Test
   void job_isNotClaimedBeforeItIsDue() throws SQLException {
-    UUID work = write(ONE_MINUTE_BACKOFF);
+    UUID work = insertJob(ONE_MINUTE_BACKOFF);
     store.change("dispatch", work, "due_at = clock_timestamp() + interval '1 hour'");
 
     assertThat(worker.claimPartitionOf(work)).isEmpty();
   }
 
-  /** Another worker may be able to decode the job. */
+  /** The job is retried because another worker may be able to decode it. */
   @ParameterizedTest
   @CsvSource({"0, 1", "1, 2", "2, 4", "5, 32", "6, 60", "8, 60"})
   void undecodableJob_isRetriedWithBackoff(int earlierFailures, int seconds) throws SQLException {
-    UUID work = write(ONE_MINUTE_BACKOFF);
+    UUID work = insertJob(ONE_MINUTE_BACKOFF);
     store.change("dispatch", work, "decode_failure_count = " + earlierFailures);
 
     assertThat(worker.finish(worker.claim(work), Exit.UNAVAILABLE)).isEqualTo(NextState.READY);
 
-    assertThat(sinceOutcome(work)).isEqualTo(Duration.ofSeconds(seconds));
+    assertThat(dueAfterOutcome(work)).isEqualTo(Duration.ofSeconds(seconds));
     assertThat(store.dispatch(work, "attempt")).isEqualTo("0");
   }
 
   @Test
   void tenConsecutiveDecodeFailures_suspendJob() throws SQLException {
-    UUID work = write(ONE_MINUTE_BACKOFF);
+    UUID work = insertJob(ONE_MINUTE_BACKOFF);
 
     for (int i = 1; i < 10; i++) {
       assertThat(worker.finish(worker.claim(work), Exit.UNAVAILABLE)).isEqualTo(NextState.READY);
@@ -184,7 +190,7 @@ class RetryTimeTest {
   @ParameterizedTest
   @EnumSource(names = {"RETRY", "UNKNOWN", "CLAIM_RELEASED", "POSTPONED"})
   void otherOutcome_resetsDecodeFailureCount(Exit exit) throws SQLException {
-    UUID work = write(ONE_MINUTE_BACKOFF);
+    UUID work = insertJob(ONE_MINUTE_BACKOFF);
     store.change("dispatch", work, "decode_failure_count = 9");
 
     worker.finish(worker.claim(work), exit);
@@ -194,11 +200,11 @@ class RetryTimeTest {
 
   @Test
   void postponedJob_isAlwaysDueAfterFiveSeconds() throws SQLException {
-    UUID work = write(ONE_MINUTE_BACKOFF);
+    UUID work = insertJob(ONE_MINUTE_BACKOFF);
 
     for (int i = 0; i < 12; i++) {
       assertThat(worker.finish(worker.claim(work), Exit.POSTPONED)).isEqualTo(NextState.READY);
-      assertThat(sinceOutcome(work)).isEqualTo(Duration.ofSeconds(5));
+      assertThat(dueAfterOutcome(work)).isEqualTo(Duration.ofSeconds(5));
       store.makeDue(work);
     }
 
@@ -207,7 +213,7 @@ class RetryTimeTest {
 
   @Test
   void releasedJob_keepsQueuePositionAndAttempt() throws SQLException {
-    UUID work = write(ONE_MINUTE_BACKOFF);
+    UUID work = insertJob(ONE_MINUTE_BACKOFF);
     String due = store.dispatch(work, "due_at");
 
     Claim claim = worker.claim(work);
@@ -223,10 +229,11 @@ class RetryTimeTest {
     return worker.finish(worker.claim(work), Exit.RETRY);
   }
 
-  private static UUID write(RetryPolicy retry) {
+  private static UUID insertJob(RetryPolicy retry) {
     return store.write(definition(retry));
   }
 
+  /** Inserts a job whose attempts are due the given numbers of minutes after it was enqueued. */
   private static UUID insertWithRetrySchedule(long... minutes) {
     WorkContract<String, String> definition = definition(ONE_MINUTE_BACKOFF);
     UUID work = store.write(definition);
@@ -248,11 +255,11 @@ class RetryTimeTest {
     store.change("work", work, "enqueued_at = enqueued_at - interval '" + interval + "'");
   }
 
-  private static Duration sinceOutcome(UUID work) {
+  private static Duration dueAfterOutcome(UUID work) {
     return difference("d.due_at", "max(p.settled_at)", work);
   }
 
-  private static Duration sinceEnqueue(UUID work) {
+  private static Duration dueAfterEnqueue(UUID work) {
     return difference("d.due_at", "max(w.enqueued_at)", work);
   }
 

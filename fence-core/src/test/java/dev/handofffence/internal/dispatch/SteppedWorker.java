@@ -59,7 +59,7 @@ final class SteppedWorker implements AutoCloseable {
   }
 
   /** Renews a lease and fails if it was lost. */
-  Lease renewed(Claim claim) throws SQLException {
+  Lease renewOrFail(Claim claim) throws SQLException {
     return Objects.requireNonNull(renew(claim));
   }
 
@@ -76,8 +76,8 @@ final class SteppedWorker implements AutoCloseable {
     return leases.finish(connection, outcomes, List.of(), List.of());
   }
 
-  /** Recovers the expired leases of all workers. */
-  List<@Nullable NextState> settleLost(List<Claim> claims) throws SQLException {
+  /** Recovers the expired leases of the claims. The result is null for each skipped claim. */
+  List<@Nullable NextState> recoverLeases(List<Claim> claims) throws SQLException {
     return new LostLeases(store.identity())
         .settle(
             connection,
@@ -86,17 +86,20 @@ final class SteppedWorker implements AutoCloseable {
                 .toList());
   }
 
-  NextState finishOne(Claim claim, Exit exit) throws SQLException {
+  /**
+   * Records an outcome and waits for locks if necessary. Also handles late and duplicate outcomes.
+   */
+  NextState finishBlocking(Claim claim, Exit exit) throws SQLException {
     return OutcomeRecorder.finish(
         leases, connection, outcome(claim, exit), UUID.randomUUID(), TIMEOUT);
   }
 
   /** Records an outcome on another thread, where it may block. */
   Background<NextState> finishInBackground(Claim claim, Exit exit) {
-    return Background.start(() -> finishOne(claim, exit));
+    return Background.start(() -> finishBlocking(claim, exit));
   }
 
-  /** Waits until another session blocks a statement of this worker. */
+  /** Waits until a statement is blocked by a lock that the given session holds. */
   void awaitBlockedBy(CallerSession other) throws SQLException {
     Waits.untilBlockedBy(store.database, other.backend());
   }

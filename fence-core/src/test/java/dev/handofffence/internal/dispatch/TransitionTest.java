@@ -24,8 +24,9 @@ import org.junit.jupiter.params.provider.EnumSource;
 class TransitionTest {
 
   /**
-   * The first matching line gives the permit state and job state. Omitted conditions match any
-   * value.
+   * The expected transitions. Each line has the form {@code exit conditions -> permit-state
+   * job-state}, and the first matching line applies. {@link Case#conditions} defines the
+   * conditions. An omitted condition matches any value.
    */
   private static final String TABLE =
       """
@@ -101,7 +102,7 @@ class TransitionTest {
       names = {"EXPIRED", "LOST"},
       mode = EnumSource.Mode.EXCLUDE)
   void singleOutcome_followsTransitionTable(Exit exit) throws SQLException {
-    check(exit, TransitionTest::finishOne);
+    check(exit, TransitionTest::finishBlocking);
   }
 
   @FunctionalInterface
@@ -143,22 +144,22 @@ class TransitionTest {
     if (exit == Exit.LOST) {
       claims.forEach(claim -> store.recordHandoff(claim.workId()));
       claims.forEach(claim -> store.expireLease(claim.workId()));
-      assertThat(worker.settleLost(claims)).doesNotContainNull();
+      assertThat(worker.recoverLeases(claims)).doesNotContainNull();
       return;
     }
     List<@Nullable NextState> nextStates =
         worker.finish(claims.stream().map(claim -> SteppedWorker.outcome(claim, exit)).toList());
     for (int i = 0; i < nextStates.size(); i++) {
       if (nextStates.get(i) == null) {
-        worker.finishOne(claims.get(i), exit);
+        worker.finishBlocking(claims.get(i), exit);
       }
     }
   }
 
-  private static void finishOne(SteppedWorker worker, Exit exit, List<Claim> claims)
+  private static void finishBlocking(SteppedWorker worker, Exit exit, List<Claim> claims)
       throws SQLException {
     for (Claim claim : claims) {
-      worker.finishOne(claim, exit);
+      worker.finishBlocking(claim, exit);
     }
   }
 

@@ -4,10 +4,13 @@ import dev.handofffence.internal.model.Tables.Dispatch;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** One step in a job's lifecycle, applied to the model without concurrency. */
+/**
+ * One step in a job's lifecycle. {@link ConformanceTest} applies each action to the protocol model
+ * and to the library, without concurrency, and compares the results.
+ */
 enum Action {
   CLAIM,
-  /** The holder of the last claim hands off. */
+  /** The worker that claimed the job last attempts a handoff. */
   HAND_OFF,
   SUCCEED(Exit.SUCCEEDED),
   FAIL_AND_RETRY(Exit.RETRY),
@@ -20,23 +23,25 @@ enum Action {
   REPORT_PENDING(Exit.PENDING),
   /** A webhook reports a success. */
   COMPLETE,
-  /** The holder of the last claim, which is no longer current, reports that nothing was sent. */
+  /** The most recent claim has become stale, and its worker reports that nothing was sent. */
   REPORT_LATE,
-  /** The holder of a lost claim reports a success. */
+  /** A worker reports a success after its lost lease was recovered. */
   SUCCEED_LATE,
-  /** The holder of a lost claim reports a pending outcome. */
+  /** A worker reports a pending outcome after its lost lease was recovered. */
   PENDING_LATE,
-  /** A webhook reports the rejection of the applied operation. */
+  /** A webhook reports that the provider rejected an operation that had already succeeded. */
   REVERSE,
   RESCHEDULE,
   START_TIME_ARRIVES,
+  /** A worker recovers a job whose lease, deadline or idempotency window has expired. */
   RECOVER_OVERDUE,
   CANCEL,
   RESOLVE_APPLIED,
   RESOLVE_NOT_APPLIED,
   OPERATOR_RETRY,
+  /** An operator releases the job after a restore or after decoding failures. */
   RELEASE,
-  /** Releases jobs of older epochs after a rotation without a restore. */
+  /** An operator releases the scope's jobs after an epoch rotation that involved no restore. */
   RELEASE_SCOPE,
   DISABLE_SCOPE,
   ROTATE_EPOCH,
@@ -68,18 +73,21 @@ enum Action {
       case DEADLINE_PASSES -> !tables.isFinished() && !tables.deadlinePassed;
       case ROTATE_EPOCH -> !tables.isOfOlderEpoch();
       case DISABLE_SCOPE -> !tables.scopeDisabled;
-      case COMPLETE -> !tables.hasSucceeded() && !tables.confirmed;
-      case SUCCEED_LATE, PENDING_LATE -> tables.unreported > 0;
+      case COMPLETE -> !tables.hasSucceeded() && !tables.effectConfirmed;
+      case SUCCEED_LATE, PENDING_LATE -> tables.unreportedGeneration > 0;
       case REVERSE -> tables.hasSucceeded() && !tables.conflict;
       case START_TIME_ARRIVES -> tables.isScheduled();
       default -> exit == null || isClaimed;
     };
   }
 
-  /** Applies the action and returns its result. */
+  /**
+   * Applies the action to the model. Returns the text that {@link Library#perform} must also
+   * return, such as the job's new state or the number of changed jobs.
+   */
   String applyTo(Tables tables, Transitions transitions) {
     if (exit != null) {
-      transitions.end(tables, exit);
+      transitions.endClaim(tables, exit);
       return tables.reason == Tables.Reason.AWAITING_OUTCOME ? "pending" : state(tables);
     }
     switch (this) {
@@ -99,13 +107,15 @@ enum Action {
       }
       case REPORT_LATE -> {
         transitions.reportLate(tables, tables.lastPermit(), Exit.RETRY);
-        tables.unreported = 0;
+        tables.unreportedGeneration = 0;
         return "late";
       }
       case SUCCEED_LATE, PENDING_LATE -> {
         transitions.reportLate(
-            tables, tables.unreported, this == SUCCEED_LATE ? Exit.SUCCEEDED : Exit.PENDING);
-        tables.unreported = 0;
+            tables,
+            tables.unreportedGeneration,
+            this == SUCCEED_LATE ? Exit.SUCCEEDED : Exit.PENDING);
+        tables.unreportedGeneration = 0;
         return "late";
       }
       case COMPLETE -> {
@@ -125,9 +135,9 @@ enum Action {
           return NOTHING;
         }
         if (tables.dispatch == Dispatch.LEASED) {
-          tables.unreported = tables.generation;
+          tables.unreportedGeneration = tables.generation;
         }
-        transitions.settleOverdue(tables);
+        transitions.recoverOverdue(tables);
         return state(tables);
       }
       case RELEASE_SCOPE -> {
@@ -143,14 +153,14 @@ enum Action {
         boolean isSuspended =
             tables.dispatch == Dispatch.READY || tables.dispatch == Dispatch.LEASED;
         transitions.disableScope(tables);
-        return isSuspended && !tables.confirmed ? "1" : "0";
+        return isSuspended && !tables.effectConfirmed ? "1" : "0";
       }
       case ROTATE_EPOCH -> tables.epoch++;
       case LEASE_EXPIRES -> tables.leaseExpired = true;
       case DEADLINE_PASSES -> {
         tables.deadlinePassed = true;
-        tables.leaseExpired =
-            tables.dispatch == Dispatch.LEASED; // a lease never outlives the deadline
+        // A lease expires at the deadline at the latest.
+        tables.leaseExpired = tables.dispatch == Dispatch.LEASED;
       }
       default -> {
         return runCommand(tables, transitions);
@@ -159,7 +169,10 @@ enum Action {
     return "";
   }
 
-  /** Returns the refusal that comes first (section 6 of the protocol). */
+  /**
+   * Returns the result of a handoff: {@link #PREPARED}, or the reason for the refusal. The checks
+   * run in the order of protocol section 6.
+   */
   private static String handOff(Tables tables, Transitions transitions) {
     if (tables.scopeDisabled) {
       return "scope_disabled";

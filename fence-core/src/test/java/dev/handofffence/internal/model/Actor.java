@@ -2,7 +2,7 @@ package dev.handofffence.internal.model;
 
 import org.jspecify.annotations.Nullable;
 
-/** A worker, the application or an operator. */
+/** The in-memory state of a worker, the application or an operator in the protocol model. */
 final class Actor {
 
   /** The actor's position in its workflow. */
@@ -10,11 +10,11 @@ final class Actor {
     IDLE,
     /** A worker has a claim that it has not started. */
     CLAIMED,
-    /** Its handoff has locked the rows, and the callback runs. */
+    /** The worker's handoff has locked the rows, and the handoff callback is running. */
     IN_HANDOFF,
     /** The response to the handoff's commit was lost. */
     COMMIT_UNKNOWN,
-    /** Its handoff has committed: it may send. */
+    /** The handoff has committed, so the worker may call the provider. */
     PREPARED,
     /** The executor has returned, but its outcome is not yet recorded. */
     RETURNED,
@@ -32,8 +32,10 @@ final class Actor {
     /** A retry needs no evidence. */
     NONE("reads the job", "retries the job");
 
+    /** How a counterexample describes obtaining the evidence. */
     final String observation;
 
+    /** How a counterexample describes the resulting command. */
     final String decision;
 
     Finding(String observation, String decision) {
@@ -49,7 +51,10 @@ final class Actor {
 
   Step step = Step.IDLE;
 
-  /** A transaction that relies on an unlocked read. Set only if a rule is disabled. */
+  /**
+   * The transaction whose precondition the actor has checked without a lock. Set only if the test
+   * disables that transaction's locking {@link Rule}.
+   */
   @Nullable Transaction unlockedRead;
 
   int epoch;
@@ -59,43 +64,52 @@ final class Actor {
   Exit exit = Exit.SUCCEEDED;
 
   /** The handoff's transaction was lost in a crash, so its id can be reused. */
-  boolean isForgotten;
+  boolean transactionLost;
 
   /** A failover or restore lost the claim. */
-  boolean isLost;
+  boolean claimLost;
 
   /** A failover or restore lost the verified handoff record. */
-  boolean lostRecord;
+  boolean handoffRecordLost;
 
   /** The outcome has committed, although the worker may not know it. */
   boolean hasReported;
 
-  /** Found no handoff record before locking the job. Set only if a rule is disabled. */
-  boolean sawNoRecord;
+  /**
+   * The worker read the handoff table before locking the job and found no record. Set only if the
+   * test disables {@link Rule#RECORD_IS_READ_AFTER_LOCK}.
+   */
+  boolean sawNoHandoffRecord;
 
   // An operator command
   Finding evidence = Finding.NONE;
+
+  /** The job revision that the actor has read, or -1 if it has read none or an outdated one. */
   int revision = -1;
 
-  void visitWorker(Bits bits) {
-    visit(bits);
+  /** Packs or unpacks the fields of a worker. The numbers are field widths in bits. */
+  void packOrUnpackWorker(Bits bits) {
+    packOrUnpack(bits);
     generation = bits.number(generation, 3);
     exit = bits.constant(exit, EXITS, 4);
-    isForgotten = bits.flag(isForgotten);
-    isLost = bits.flag(isLost);
-    lostRecord = bits.flag(lostRecord);
+    transactionLost = bits.flag(transactionLost);
+    claimLost = bits.flag(claimLost);
+    handoffRecordLost = bits.flag(handoffRecordLost);
     hasReported = bits.flag(hasReported);
-    sawNoRecord = bits.flag(sawNoRecord);
+    sawNoHandoffRecord = bits.flag(sawNoHandoffRecord);
   }
 
-  /** Packs only whether the observed revision is current, which reduces the state space. */
-  void visitOperator(Bits bits, int currentRevision) {
-    visit(bits);
+  /**
+   * Packs or unpacks the fields of the application or the operator. To reduce the number of states,
+   * the revision is stored as one bit that says whether it is current.
+   */
+  void packOrUnpackOperator(Bits bits, int currentRevision) {
+    packOrUnpack(bits);
     evidence = bits.constant(evidence, FINDINGS, 2);
     revision = bits.flag(revision == currentRevision) ? currentRevision : -1;
   }
 
-  private void visit(Bits bits) {
+  private void packOrUnpack(Bits bits) {
     step = bits.constant(step, STEPS, 3);
     unlockedRead = bits.optional(unlockedRead, TRANSACTIONS, 4);
     epoch = bits.number(epoch, 1);
@@ -107,11 +121,11 @@ final class Actor {
     unlockedRead = null;
     generation = 0;
     exit = Exit.SUCCEEDED;
-    isForgotten = false;
-    isLost = false;
-    lostRecord = false;
+    transactionLost = false;
+    claimLost = false;
+    handoffRecordLost = false;
     hasReported = false;
-    sawNoRecord = false;
+    sawNoHandoffRecord = false;
     evidence = Finding.NONE;
     revision = -1;
   }

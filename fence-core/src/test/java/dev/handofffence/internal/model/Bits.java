@@ -2,7 +2,13 @@ package dev.handofffence.internal.model;
 
 import org.jspecify.annotations.Nullable;
 
-/** Packs and unpacks small values in a word. One visitor method serves both directions. */
+/**
+ * Packs small values into a {@code long}, or unpacks them, so that the model checker can keep
+ * millions of states in memory.
+ *
+ * <p>Call {@link #pack} or {@link #unpack} to choose the direction. Then process each field in a
+ * fixed order, as in {@code field = bits.flag(field)}. The same code works in both directions.
+ */
 @SuppressWarnings("EnumOrdinal") // ordinals are never persisted
 final class Bits {
 

@@ -28,8 +28,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Checks that the library and the model produce the same rows and results after each step. Set
- * {@code -Dmodel.steps=5} for longer histories and {@code -Dmodel.seed=N} to reproduce one.
+ * Runs the same sequences of actions (histories) against the library and the protocol model, and
+ * checks that both produce the same rows and results after each action.
+ *
+ * <p>Set {@code -Dmodel.steps=5} to explore longer histories exhaustively, and {@code
+ * -Dmodel.seed=N} to reproduce a random history.
  */
 @Tag("slow")
 class ConformanceTest {
@@ -39,7 +42,7 @@ class ConformanceTest {
   private static final long SEED = Long.getLong("model.seed", System.nanoTime());
 
   /** A modeled job and a real job with the same history. */
-  private record Pair(Tables tables, Job work, List<Action> history) {}
+  private record Pair(Tables tables, Job job, List<Action> history) {}
 
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "PROVIDER_KEYED")
@@ -66,7 +69,10 @@ class ConformanceTest {
         STEPS + 1);
   }
 
-  /** Compares every history that continues the prefix with up to the given number of steps. */
+  /**
+   * Performs the actions in {@code prefix}. Then compares the library and the model for every
+   * sequence of up to {@code steps} further actions.
+   */
   private static void explore(Safety safety, List<Action> prefix, Set<Action> actions, int steps)
       throws Exception {
     Contract contract = new Contract(safety, 2);
@@ -83,7 +89,7 @@ class ConformanceTest {
         Pair from = pairs.remove();
         for (Action action : possible(from.tables).stream().filter(actions::contains).toList()) {
           Pair to =
-              new Pair(from.tables.copy(), library.copy(from.work), append(from.history, action));
+              new Pair(from.tables.copy(), library.copy(from.job), append(from.history, action));
           perform(action, to, library, transitions);
           if (to.history.size() < steps && reached.add(to.tables.stateKey())) {
             pairs.add(to);
@@ -104,7 +110,7 @@ class ConformanceTest {
       for (int i = 0; i < LONG_HISTORY_STEPS; i++) {
         List<Action> actions = possible(pair.tables);
         Action action = actions.get(random.nextInt(actions.size()));
-        pair = new Pair(pair.tables, pair.work, append(pair.history, action));
+        pair = new Pair(pair.tables, pair.job, append(pair.history, action));
         try {
           perform(action, pair, library, transitions);
         } catch (AssertionError e) {
@@ -138,9 +144,9 @@ class ConformanceTest {
   private static void perform(Action action, Pair pair, Library library, Transitions transitions)
       throws Exception {
     String before = pair.tables.toString();
-    String actual = library.perform(action, pair.work, pair.tables.copy());
+    String actual = library.perform(action, pair.job, pair.tables.copy());
     String expected = action.applyTo(pair.tables, transitions);
-    assertThat(actual + ": " + library.read(pair.work))
+    assertThat(actual + ": " + library.read(pair.job))
         .as("after %s, from %s", pair.history, before)
         .isEqualTo(expected + ": " + pair.tables);
   }

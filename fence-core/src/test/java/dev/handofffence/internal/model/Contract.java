@@ -13,18 +13,18 @@ record Contract(Safety safety, int attempts) {
     MANUAL_RESOLUTION(false, Reason.MANUAL_RESOLUTION);
 
     /** Whether the effect may be repeated with the same provider key. */
-    final boolean repeats;
+    final boolean isRepeatable;
 
     /** The reason with which an ambiguous job is suspended. */
     final Reason suspendReason;
 
-    Safety(boolean repeats, Reason suspendReason) {
-      this.repeats = repeats;
+    Safety(boolean isRepeatable, Reason suspendReason) {
+      this.isRepeatable = isRepeatable;
       this.suspendReason = suspendReason;
     }
   }
 
-  boolean repeats() {
-    return safety.repeats;
+  boolean isRepeatable() {
+    return safety.isRepeatable;
   }
 }

@@ -24,7 +24,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Checks the model with many features at once. Visits millions of states and takes minutes. */
+/**
+ * Runs the model checker with many features of the protocol model enabled at once. It visits
+ * millions of states and takes minutes.
+ */
 @Tag("scale")
 @Timeout(value = 1, unit = TimeUnit.DAYS)
 class ExhaustiveProtocolTest {
@@ -33,6 +36,7 @@ class ExhaustiveProtocolTest {
     FENCE, DEADLINE, KEY_EXPIRY, COMMANDS, DISABLING, ROTATION, FAILOVER, RESTORE
   };
 
+  /** Returns the configurations to check. The two numbers are the maximum claims and faults. */
   static Stream<Setup> allFeatures() {
     return Stream.of(Safety.IDEMPOTENT, Safety.RECONCILE_BEFORE_RETRY, Safety.MANUAL_RESOLUTION)
         .flatMap(

@@ -2,15 +2,15 @@ package dev.handofffence.internal.model;
 
 import dev.handofffence.internal.model.Tables.Permit;
 
-/** How a claim ended (section 5 of the protocol). */
+/** The ways in which a claim can end in the protocol model (protocol section 5). */
 enum Exit {
   SUCCEEDED("reports a success", Permit.APPLIED, false),
   /** No effect; the job may be retried. */
   RETRY("reports a retryable failure without effect", Permit.NO_EFFECT, false),
   NO_EFFECT("reports a permanent failure without effect", Permit.NO_EFFECT, false),
-  /** Never started because no slot was free. */
+  /** The attempt never started because no slot was free. */
   CLAIM_RELEASED("releases an unstarted claim", Permit.NO_EFFECT, true),
-  /** Never started because an earlier attempt is still running in the same worker. */
+  /** The attempt never started because the same worker is still running an earlier one. */
   POSTPONED("releases a job that it is still running", Permit.NO_EFFECT, true),
   /** The worker cannot read the payload or build the executor. */
   UNAVAILABLE("releases a job that it cannot decode", Permit.NO_EFFECT, true),

@@ -17,8 +17,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Explores all interleavings of three claims, crashes, outcomes and a pause under a limit of one.
- * The main model has a single job, for which flow control only delays a claim.
+ * Checks a small model of flow control: no claim may commit during a pause or exceed a concurrency
+ * limit of one. The test explores every interleaving of three workers, which may crash, and an
+ * operator who pauses and resumes claims.
+ *
+ * <p>{@link ProtocolTest} cannot check limits, because its model has only one job.
  */
 class FlowControlTest {
 
@@ -29,6 +32,7 @@ class FlowControlTest {
     LEASES_ARE_COUNTED_AFTER_LOCK
   }
 
+  /** The steps of a claim transaction, in order. */
   private enum Step {
     IDLE,
     LOCK_CLAIMS,
@@ -38,7 +42,13 @@ class FlowControlTest {
     COMMIT
   }
 
-  /** The index of each worker's last completed step, and the committed rows. */
+  /**
+   * A state of the model.
+   *
+   * @param workers for each worker, the index of its last completed step
+   * @param leases the number of committed leases
+   * @param paused whether a pause has committed
+   */
   private record Cluster(List<Integer> workers, int leases, boolean paused) {
 
     Cluster step(int worker, int step, int newLeases) {
@@ -64,9 +74,9 @@ class FlowControlTest {
   void everySafeguard_isNecessary(Safeguard removed) {
     safeguards.remove(removed);
     if (removed == Safeguard.PAUSE_IS_READ_AFTER_LOCK) {
-      Collections.swap(steps, 1, 2);
+      Collections.swap(steps, steps.indexOf(Step.LOCK_CLAIMS), steps.indexOf(Step.READ_PAUSE));
     } else if (removed == Safeguard.LEASES_ARE_COUNTED_AFTER_LOCK) {
-      Collections.swap(steps, 3, 4);
+      Collections.swap(steps, steps.indexOf(Step.LOCK_PROVIDER), steps.indexOf(Step.COUNT_LEASES));
     }
     search();
     assertThat(violated).isTrue();
@@ -78,8 +88,10 @@ class FlowControlTest {
     while (!pending.isEmpty() && !violated) {
       Cluster cluster = pending.remove();
       if (seen.add(cluster)) {
+        // An attempt ends.
         pending.add(new Cluster(cluster.workers, Math.max(0, cluster.leases - 1), cluster.paused));
         if (!isHeld(cluster, Safeguard.CLAIM_LOCK, Step.LOCK_CLAIMS)) {
+          // The operator pauses or resumes claims.
           pending.add(new Cluster(cluster.workers, cluster.leases, !cluster.paused));
         }
         IntStream.range(0, 3).forEach(worker -> advance(cluster, worker));
@@ -88,7 +100,7 @@ class FlowControlTest {
   }
 
   private void advance(Cluster cluster, int worker) {
-    pending.add(cluster.step(worker, 0, 0)); // crashes or is refused
+    pending.add(cluster.step(worker, 0, 0)); // the claim transaction rolls back
     int next = cluster.workers.get(worker) + 1;
     boolean proceeds =
         switch (steps.get(next)) {

@@ -5,12 +5,15 @@ import dev.handofffence.internal.model.Tables.Permit;
 import dev.handofffence.internal.model.Tables.Work;
 import org.jspecify.annotations.Nullable;
 
-/** Properties that must hold in every history. Each text describes a violation. */
+/**
+ * The properties that must hold in every execution of the protocol model. Each constant is named
+ * after the property, and its description is the message for a violation.
+ */
 enum Invariant {
   PERMIT_BEFORE_EFFECT("an effect without a durable permit"),
   NO_SECOND_EFFECT("a second effect of a job that must not be repeated"),
   NO_EFFECT_IS_ACCURATE("an effect whose permit is settled as no_effect"),
-  HANDOFF_IS_CURRENT("a handoff committed whose claim was no longer current"),
+  HANDOFF_IS_CURRENT("a handoff committed although its claim was stale"),
   EFFECT_HAS_COMMITTED_HANDOFF("an effect whose handoff is not in the ledger"),
   FAILED_OR_CANCELED_HAS_NO_EFFECT("a failed or canceled job has an effect"),
   SUCCEEDED_WITH_EFFECT("a succeeded job does not have exactly one effect and one applied permit"),
@@ -20,7 +23,7 @@ enum Invariant {
   CONFLICT_IS_REAL("a conflict although nobody made a mistake"),
   AMBIGUITY_HAS_A_CAUSE("a claim that cannot have sent made the job ambiguous"),
   CLAIMED_ONLY_WHEN_DUE("a permit before the start time or after the deadline"),
-  CANCELED_IS_NOT_CLAIMED("a permit of a job whose cancellation had been confirmed"),
+  CANCELED_IS_NOT_CLAIMED("a job was claimed after its cancellation was acknowledged"),
   DISABLED_DOES_NOT_RUN("a job that can run in a disabled scope"),
   STALE_CLAIM_CHANGES_NOTHING("a claim that had been taken over or settled changed the job"),
   OLD_EPOCH_WRITES_NOTHING("a runtime of an old epoch changed the job"),
@@ -39,54 +42,57 @@ enum Invariant {
 
   /** Returns the invariant that the state violates, or null. */
   static @Nullable Invariant violatedIn(State state) {
-    Tables now = state.now;
+    Tables tables = state.tables;
+    // A data loss can undo an operator's retry that had an effect. The job then appears failed or
+    // canceled, which is acceptable only if its rows show that data may have been lost.
     boolean lostRetry = state.isRestored && state.wasRetried;
-    boolean isReportedUnknown = lostRetry && (now.isOfOlderEpoch() || now.markedByFailover);
-    if (now.isFailedOrCanceled() && state.effects > 0 && !isReportedUnknown && !state.hasMistake) {
+    boolean showsDataLoss = lostRetry && (tables.isOfOlderEpoch() || tables.markedByFailover);
+    if (tables.isFailedOrCanceled() && state.effects > 0 && !showsDataLoss && !state.hasMistake) {
       return FAILED_OR_CANCELED_HAS_NO_EFFECT;
     }
-    if (now.isFailedOrCanceled() && state.hasEvidence && !now.conflict) {
+    if (tables.isFailedOrCanceled() && state.hasEvidence && !tables.conflict) {
       return CONTRADICTION_IS_REPORTED;
     }
-    if (now.conflict && !state.hasMistake && !lostRetry) {
+    if (tables.conflict && !state.hasMistake && !lostRetry) {
       return CONFLICT_IS_REAL;
     }
     if (!keepsEvidence(state)) {
       return EVIDENCE_IS_KEPT;
     }
 
-    if (now.work == Work.FAILED && !state.hasStarted && !now.deadlinePassed) {
+    if (tables.work == Work.FAILED && !state.hasStarted && !tables.deadlinePassed) {
       return ATTEMPTED_BEFORE_FAILING;
     }
-    if (now.hasSucceeded() && (state.effects == 0 || applied(now) != 1)) {
+    if (tables.hasSucceeded() && (state.effects == 0 || appliedPermits(tables) != 1)) {
       return SUCCEEDED_WITH_EFFECT;
     }
-    if (now.scopeDisabled
-        && (now.dispatch == Dispatch.READY || now.dispatch == Dispatch.LEASED)
-        && !now.confirmed) {
+    if (tables.scopeDisabled
+        && (tables.dispatch == Dispatch.READY || tables.dispatch == Dispatch.LEASED)
+        && !tables.effectConfirmed) {
       return DISABLED_DOES_NOT_RUN;
     }
     boolean acknowledgmentsHold =
-        (!state.ackedEnqueue || now.work != Work.ABSENT)
-            && (!state.ackedOutcome || now.isFinished())
-            && (!state.ackedDisable || now.scopeDisabled)
-            && (!state.ackedRotation || now.epoch > 0);
+        (!state.ackedEnqueue || tables.work != Work.ABSENT)
+            && (!state.ackedOutcome || tables.isFinished())
+            && (!state.ackedDisable || tables.scopeDisabled)
+            && (!state.ackedRotation || tables.epoch > 0);
     return acknowledgmentsHold ? null : ACKNOWLEDGED_IS_DURABLE;
   }
 
+  /** Returns whether the job's rows reflect any success or pending outcome that was reported. */
   private static boolean keepsEvidence(State state) {
     return !state.hasEvidence
-        || state.now.isFinished()
+        || state.tables.isFinished()
         || (state.reportedSuccesses == 0
-            ? state.now.ambiguous
-            : state.now.confirmed && state.now.dispatch == Dispatch.LEASED);
+            ? state.tables.ambiguous
+            : state.tables.effectConfirmed && state.tables.dispatch == Dispatch.LEASED);
   }
 
-  private static int applied(Tables tables) {
-    int applied = 0;
+  private static int appliedPermits(Tables tables) {
+    int appliedPermits = 0;
     for (Permit permit : tables.permits) {
-      applied += permit == Permit.APPLIED ? 1 : 0;
+      appliedPermits += permit == Permit.APPLIED ? 1 : 0;
     }
-    return applied;
+    return appliedPermits;
   }
 }

@@ -39,7 +39,10 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 
-/** Performs each {@link Action} with the library's SQL on a real server. */
+/**
+ * Performs each {@link Action} with the real library on PostgreSQL, so that {@link ConformanceTest}
+ * can compare the result with the protocol model.
+ */
 final class Library implements AutoCloseable {
 
   /** A job in its own scope. */
@@ -56,6 +59,8 @@ final class Library implements AutoCloseable {
 
   /** Long enough that only an explicit action expires a lease or deadline. */
   private static final Duration LEASE_DURATION = Duration.ofHours(1);
+
+  private static final short DEFAULT_RANK = 4;
 
   private final UUID owner = UUID.randomUUID();
   private final Store store = new Store();
@@ -113,13 +118,13 @@ final class Library implements AutoCloseable {
   }
 
   /** Returns the job's rows in the format of {@link Tables#toString}. */
-  String read(Job work) {
+  String read(Job job) {
     return store.database.queryValue(
         """
         SELECT concat_ws(' ',
             CASE WHEN d.work_id IS NOT NULL THEN concat_ws(' ', d.state, d.reason, 'revision', d.revision,
-                    'claim', d.lease_generation, 'attempt', d.attempt, 'lost', d.lost_lease_count, 'declined', d.decode_failure_count,
-                    'old', (d.epoch_no < s.epoch_no)::text, 'canceled', (d.cancel_requested_at IS NOT NULL)::text,
+                    'claim', d.lease_generation, 'attempt', d.attempt, 'lost', d.lost_lease_count, 'decode_failures', d.decode_failure_count,
+                    'older_epoch', (d.epoch_no < s.epoch_no)::text, 'canceled', (d.cancel_requested_at IS NOT NULL)::text,
                     'ambiguous', d.ambiguous::text)
                  WHEN w.final_state IS NOT NULL THEN concat_ws(' ', w.final_state, 'revision', w.revision)
                  ELSE 'succeeded' END,
@@ -131,7 +136,7 @@ final class Library implements AutoCloseable {
                  LEFT JOIN durable.dispatch d ON d.scope_key = w.scope_key AND d.work_id = w.work_id
         WHERE w.scope_key = %d
         """
-            .formatted(work.scopeKey()));
+            .formatted(job.scopeKey()));
   }
 
   /**
@@ -139,98 +144,102 @@ final class Library implements AutoCloseable {
    *
    * @param tables the model's state before the action
    */
-  String perform(Action action, Job work, Tables tables) throws Exception {
+  String perform(Action action, Job job, Tables tables) throws Exception {
     if (action.exit != null) {
-      return recordOutcome(outcome(work, tables.generation, action.exit));
+      return recordOutcome(outcome(job, tables.generation, action.exit));
     }
     switch (action) {
       case CLAIM -> {
-        return claim(work);
+        return claim(job);
       }
       case HAND_OFF -> {
-        return handOff(claim(work, tables.lastPermit()));
+        return handOff(claimOf(job, tables.lastPermit()));
       }
       case REPORT_LATE -> {
-        return reportLate(work, tables.lastPermit(), Exit.RETRY);
+        return reportLate(job, tables.lastPermit(), Exit.RETRY);
       }
       case SUCCEED_LATE -> {
-        return reportLate(work, tables.unreported, Exit.SUCCEEDED);
+        return reportLate(job, tables.unreportedGeneration, Exit.SUCCEEDED);
       }
       case PENDING_LATE -> {
-        return reportLate(work, tables.unreported, Exit.PENDING);
+        return reportLate(job, tables.unreportedGeneration, Exit.PENDING);
       }
       case COMPLETE -> {
-        return complete(work, "webhook", Evidence.applied("a receipt"));
+        return complete(job, "webhook", Evidence.applied("a receipt"));
       }
       case REVERSE -> {
-        return complete(work, appliedReference(work), Evidence.rejected("returned"));
+        return complete(job, appliedReference(job), Evidence.rejected("returned"));
       }
       case START_TIME_ARRIVES -> {
-        store.change("dispatch", work.id, "not_before = now(), due_at = least(due_at, now())");
-        store.change("work", work.id, "not_before = NULL");
+        store.change("dispatch", job.id, "not_before = now(), due_at = least(due_at, now())");
+        store.change("work", job.id, "not_before = NULL");
         return "";
       }
       case RECOVER_OVERDUE -> {
-        LostLease lease = new LostLease(work.scopeKey(), work.id, tables.generation);
+        LostLease lease = new LostLease(job.scopeKey(), job.id, tables.generation);
         return text(lostLeases.settle(runtime, List.of(lease)).get(0));
       }
       case RELEASE_SCOPE -> {
-        CommandResult released = operator.releaseAfterRotation(ofScope(work), TICKET);
+        CommandResult released = operator.releaseAfterRotation(ofScope(job), TICKET);
         return describeResult(released, Long.toString(released.changed()));
       }
       case DISABLE_SCOPE -> {
-        return Long.toString(operator.disableScope(work.scope, TICKET));
+        return Long.toString(operator.disableScope(job.scope, TICKET));
       }
       case ROTATE_EPOCH -> {
-        store.change("dispatch", work.id, "epoch_no = epoch_no - 1");
-        store.change("work", work.id, "finished_at = '2000-01-01'");
+        // Other jobs share the store, so move only this job to the older epoch.
+        store.change("dispatch", job.id, "epoch_no = epoch_no - 1");
+        store.change("work", job.id, "finished_at = '2000-01-01'");
       }
-      case DEADLINE_PASSES -> store.passDeadline(work.id);
-      case LEASE_EXPIRES -> {}
+      case DEADLINE_PASSES -> store.passDeadline(job.id);
+      case LEASE_EXPIRES -> {} // handled after the switch
       default -> {
-        return describeResult(runCommand(action, work, tables), read(work).split(" ", 2)[0]);
+        return describeResult(runCommand(action, job, tables), read(job).split(" ", 2)[0]);
       }
     }
     if (tables.dispatch == Dispatch.LEASED && action != Action.ROTATE_EPOCH) {
-      store.expireLease(work.id);
+      store.expireLease(job.id);
     }
     return "";
   }
 
-  private String reportLate(Job work, int generation, Exit exit) throws SQLException {
+  private String reportLate(Job job, int generation, Exit exit) throws SQLException {
     return text(
         OutcomeRecorder.finish(
-            leases, runtime, outcome(work, generation, exit), UUID.randomUUID(), TIMEOUT));
+            leases, runtime, outcome(job, generation, exit), UUID.randomUUID(), TIMEOUT));
   }
 
-  private String complete(Job work, String reference, Evidence<String> evidence) {
-    String key = operator.list(jobFilter(work.scope, work.id), 1).get(0).key();
+  private String complete(Job job, String reference, Evidence<String> evidence) {
+    String key = operator.list(jobFilter(job.scope, job.id), 1).get(0).key();
     return store
         .queue(new SingleConnectionDataSource(runtime, true))
-        .scope(work.scope)
+        .scope(job.scope)
         .complete(definition, key, reference, evidence)
         .name()
         .toLowerCase(Locale.ROOT);
   }
 
-  private String appliedReference(Job work) {
+  private String appliedReference(Job job) {
     return store.database.queryValue(
         """
         SELECT coalesce((SELECT min(reference) FROM durable.outcome WHERE scope_key = %1$d AND kind = 'applied'),
                         (SELECT reference FROM durable.permit WHERE scope_key = %1$d AND state = 'applied'), 'unknown')
         """
-            .formatted(work.scopeKey()));
+            .formatted(job.scopeKey()));
   }
 
-  /** Skips a retry delay, but not the wait for a start time. */
-  private String claim(Job work) throws SQLException {
+  /**
+   * Tries to claim the job. A job that is due within six hours is made due first. This skips a
+   * retry delay, but keeps a rescheduled start time, which is twelve hours away.
+   */
+  private String claim(Job job) throws SQLException {
     store.change(
         "dispatch",
-        work.id,
+        job.id,
         "due_at = CASE WHEN due_at < now() + interval '6 hours' THEN now() ELSE due_at END");
     long contract =
         Long.parseLong(store.database.queryValue("SELECT contract_key FROM durable.contract"));
-    Partition partition = new Partition(contract, work.scopeKey(), (short) 4);
+    Partition partition = new Partition(contract, job.scopeKey(), DEFAULT_RANK);
     List<ClaimedWork> claimed =
         leases
             .claim(runtime, List.of(new PartitionCursor(partition, PartitionCursor.FIRST)), 5, 5)
@@ -242,8 +251,8 @@ final class Library implements AutoCloseable {
     return "claim %d, attempt %d".formatted(claim.leaseGeneration(), claim.attempt());
   }
 
-  private Claim claim(Job work, int generation) {
-    return new Claim(work.scope, work.scopeKey(), work.id, generation, 1, owner);
+  private Claim claimOf(Job job, int generation) {
+    return new Claim(job.scope, job.scopeKey(), job.id, generation, 1, owner);
   }
 
   /** Calls the fence and commits. */
@@ -266,8 +275,8 @@ final class Library implements AutoCloseable {
     }
   }
 
-  private AttemptOutcome outcome(Job work, int generation, Exit exit) {
-    Claim claim = claim(work, generation);
+  private AttemptOutcome outcome(Job job, int generation, Exit exit) {
+    Claim claim = claimOf(job, generation);
     if (exit == Exit.PENDING) {
       return Outcomes.pending(claim);
     }
@@ -279,7 +288,7 @@ final class Library implements AutoCloseable {
             "report-" + outcomeCount++);
   }
 
-  /** Records the outcome, individually if the batch skips it. */
+  /** Records the outcome as a worker does: in a batch, or on its own if the batch skips it. */
   private String recordOutcome(AttemptOutcome outcome) throws SQLException {
     NextState next = leases.finish(runtime, List.of(outcome), List.of(), List.of()).get(0);
     return text(
@@ -288,8 +297,8 @@ final class Library implements AutoCloseable {
             : next);
   }
 
-  private CommandResult runCommand(Action action, Job work, Tables tables) {
-    WorkFilter filter = jobFilter(work.scope, work.id);
+  private CommandResult runCommand(Action action, Job job, Tables tables) {
+    WorkFilter filter = jobFilter(job.scope, job.id);
     WorkFilter revisionFilter = filter.withRevision(tables.revision);
     return switch (action) {
       case RESCHEDULE ->
@@ -304,8 +313,8 @@ final class Library implements AutoCloseable {
     };
   }
 
-  private static WorkFilter ofScope(Job work) {
-    return WorkFilter.all().withScope(work.scope);
+  private static WorkFilter ofScope(Job job) {
+    return WorkFilter.all().withScope(job.scope);
   }
 
   private static String describeResult(CommandResult commandResult, String successText) {

@@ -1,6 +1,9 @@
 package dev.handofffence.internal.model;
 
-/** The library's PostgreSQL locks, in acquisition order. */
+/**
+ * The library's PostgreSQL locks, in acquisition order. The epoch and scope locks are advisory
+ * locks, and the others are row locks. A suffix names a weaker mode of the same lock.
+ */
 enum Lock {
   EPOCH_SHARED,
   EPOCH,

@@ -10,7 +10,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Determines which transactions block on an open handoff and which can deadlock. */
+/**
+ * Models PostgreSQL's locks for the model checker. Determines which transactions must wait for an
+ * open handoff, and which can deadlock.
+ */
 final class Locking {
 
   private final Set<Rule> rules;
@@ -52,8 +55,9 @@ final class Locking {
   }
 
   /**
-   * Returns the handoff locks that the invariants need. The scope, job and permit locks only make
-   * the refusal code deterministic and are omitted.
+   * Returns the locks that an open handoff holds in the model. A real handoff also locks the scope,
+   * job and permit. The model omits those locks, because they only make the refusal code
+   * deterministic and no invariant depends on them.
    */
   private List<Lock> heldByHandoff() {
     List<Lock> locks = new ArrayList<>();

@@ -4,25 +4,28 @@ import dev.handofffence.internal.model.Tables.Work;
 import java.util.List;
 import java.util.Set;
 
-/** Generates the successors of a state. */
+/**
+ * The protocol model's transition relation. Given a state, it passes every possible step of the
+ * workers, the application, the operator and the environment to a listener.
+ */
 final class Protocol {
 
   private final Locking locking;
   private final List<Steps> generators;
 
-  Protocol(Setup setup, Set<Rule> rules, Steps.Sink sink) {
+  Protocol(Setup setup, Set<Rule> rules, Steps.Listener listener) {
     locking = new Locking(rules);
     generators =
         List.of(
-            new Workers(setup, rules, locking, sink),
-            new Operators(setup, rules, locking, sink),
-            new World(setup, rules, locking, sink));
+            new WorkerSteps(setup, rules, locking, listener),
+            new OperatorSteps(setup, rules, locking, listener),
+            new EnvironmentSteps(setup, rules, locking, listener));
   }
 
-  void from(State state) {
+  void generateSteps(State state) {
     locking.reset();
     for (Steps generator : generators) {
-      generator.from(state);
+      generator.generateSteps(state);
     }
   }
 
@@ -31,7 +34,10 @@ final class Protocol {
     return locking.canDeadlock();
   }
 
-  /** Returns whether the job is finished, was never enqueued or has reached the claim bound. */
+  /**
+   * Returns whether no further progress is expected: the job is finished, was never enqueued, or
+   * has been claimed as often as the {@link Setup} allows.
+   */
   static boolean isTerminal(Tables tables) {
     return tables.work == Work.ABSENT || tables.isFinished() || !tables.hasClaimsLeft();
   }

@@ -26,9 +26,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** A bounded model check that takes seconds. {@link ExhaustiveProtocolTest} runs the full one. */
+/**
+ * Runs the model checker on small configurations of the protocol model, which takes seconds. {@link
+ * ExhaustiveProtocolTest} checks the large ones.
+ */
 class ProtocolTest {
 
+  /** Returns the configurations to check. The two numbers are the maximum claims and faults. */
   static List<Setup> small() {
     return List.of(
         Setup.of(IDEMPOTENT, 2, 1, FENCE),
@@ -70,12 +74,17 @@ class ProtocolTest {
     assertThat(without(rule).violated()).as(rule.text).isNotNull();
   }
 
-  /** Returns a counterexample for the protocol without the given rule. */
+  /**
+   * Disables the rule and searches for a counterexample. Most counterexamples are short, so every
+   * configuration is first tried with a low limit on the number of states.
+   */
   static Result without(Rule rule) {
     Set<Rule> remainingRules = EnumSet.complementOf(EnumSet.of(rule));
     for (int limit : new int[] {3_000, 30_000}) {
       for (Setup setup :
-          small().stream().filter(each -> each.features().containsAll(rule.needs)).toList()) {
+          small().stream()
+              .filter(each -> each.features().containsAll(rule.requiredFeatures))
+              .toList()) {
         Result result = new Search(setup, remainingRules).run(limit);
         if (result.violated() != null) {
           return result;

@@ -11,18 +11,24 @@ import static dev.handofffence.internal.model.Setup.Feature.START_TIME;
 
 import java.util.Set;
 
-/** The rules that the library follows. Disabling one in a search shows why it is needed. */
+/**
+ * The rules of docs/protocol.md that the model checker can disable. {@link ProtocolTest} shows that
+ * each rule is needed: without it, an {@link Invariant} is violated.
+ *
+ * <p>A commit is flushed when it has been written to disk, and acknowledged when the caller has
+ * received the response.
+ */
 enum Rule {
   // Section 3: time, locks and commits
   EPOCH_IS_READ_UNDER_ITS_LOCK(
-      "The store is read in a statement after the one that locks the epoch."),
+      "One statement acquires the epoch lock, and a later statement reads the store row."),
   LOCKS_IN_ONE_ORDER("Recording an outcome locks the job before the dispatch row."),
   ENDING_A_CLAIM_LOCKS_FOR_UPDATE(
       "Everything that ends a claim or cancels a job locks the dispatch row FOR UPDATE."),
   ENQUEUE_READS_LOCKED_SCOPE("Enqueueing reads the scope while it holds its lock."),
   CLAIM_CHECKS_LOCKED_ROW("Claiming checks the dispatch row that it has locked."),
   OUTCOME_CHECKS_LOCKED_ROW("Recording an outcome checks the dispatch row that it has locked."),
-  SETTLING_CHECKS_LOCKED_ROW("Settling a lost lease checks the dispatch row that it has locked."),
+  RECOVERY_CHECKS_LOCKED_ROW("Lease recovery checks the dispatch row that it has locked."),
   CANCEL_CHECKS_LOCKED_ROW("A cancellation checks the dispatch row that it has locked."),
   COMMAND_CHECKS_LOCKED_ROW("A command checks scope and dispatch row while it holds their locks."),
   ENQUEUE_IS_FLUSHED("Enqueueing is flushed before it is acknowledged."),
@@ -37,17 +43,18 @@ enum Rule {
   // Section 4: job lifecycle
   PERMIT_IS_CONFIRMED("An executor runs only after the commit of its permit was confirmed."),
   CLAIM_BEFORE_DEADLINE("A job past its deadline is not claimed."),
-  LATE_SUCCESS_COUNTS("A success that arrives after a takeover finishes the job."),
+  LATE_SUCCESS_COUNTS("A success that arrives after lease recovery finishes the job."),
   OUTCOME_MATCHES_CLAIM("An outcome or release must match the exact claim."),
   RELEASE_IS_FINAL("A released job is not started, even if the release fails to commit."),
-  RELEASE_IS_FREE("Releasing a claim costs no attempt."),
-  LOST_CLAIM_IS_FREE(
+  RELEASE_USES_NO_ATTEMPT("Releasing a claim costs no attempt."),
+  LOST_LEASE_USES_NO_ATTEMPT(
       "A claim that ends without an outcome costs no attempt: it may not have begun."),
-  OVERDUE_IS_SETTLED("Any worker recovers expired leases."),
+  EXPIRED_LEASE_IS_RECOVERED("Any worker recovers expired leases."),
   LATE_OUTCOME_KEEPS_AMBIGUITY(
-      "A late \"nothing was sent\" settles its own permit; the job stays ambiguous."),
+      "A late outcome without an effect settles only its own permit; the job stays ambiguous."),
   FAILOVER_MARKS_DUE_JOBS("After a failover, leased and due jobs are ambiguous."),
-  FAILOVER_SKIPS_GENERATIONS("A claim after a failover differs from a lost one.", FAILOVER),
+  FAILOVER_SKIPS_GENERATIONS(
+      "A claim after a failover never reuses the lease generation of a lost claim.", FAILOVER),
   FAILOVER_MARKS_RETRIED_JOBS(
       "A job that finished before a failover is ambiguous if it is retried.", FAILOVER, COMMANDS),
   REPEATED_ENQUEUE_IS_AMBIGUOUS(
@@ -57,25 +64,28 @@ enum Rule {
       FAILOVER,
       KEY_EXPIRY),
   NO_LOSS_KEEPS_UNRESOLVED(
-      "A job with an unresolved permit stays ambiguous if no data was lost.", LOSSLESS_FAILOVER),
+      "A job with an unresolved permit stays ambiguous even if no data was lost.",
+      LOSSLESS_FAILOVER),
   NO_LOSS_KEEPS_RESTORED(
-      "A job of an older epoch stays ambiguous if no data was lost.", LOSSLESS_FAILOVER, RESTORE),
+      "A job of an older epoch stays ambiguous even if no data was lost.",
+      LOSSLESS_FAILOVER,
+      RESTORE),
   NO_LOSS_KEEPS_EVIDENCE(
-      "A job with evidence stays ambiguous if no data was lost.", FAILOVER, MISTAKES),
+      "A job with evidence stays ambiguous even if no data was lost.", FAILOVER, MISTAKES),
   SUSPENSION_KEEPS_START_TIME(
       "The start time survives suspension, release and resolution.", START_TIME),
   CANCELLATION_KEEPS_START_TIME("The start time survives cancellation.", START_TIME),
   DISABLING_SUSPENDS("Disabling a scope suspends its jobs in the same commit."),
 
   // Section 5: attempt outcomes
-  EXIT_IS_CHECKED("An exit that contradicts the send is ambiguous."),
+  EXIT_IS_CHECKED("If an executor sends but reports that it did not, the outcome is ambiguous."),
   AMBIGUOUS_IS_SUSPENDED("An ambiguous outcome suspends the job where repeating is not safe."),
   REPEAT_WITHIN_WINDOW("An ambiguous job is not repeated after its idempotency window."),
   AMBIGUITY_PERSISTS(
       "A later attempt without an effect does not clear the ambiguity of an earlier one."),
 
   // Section 6: the fence
-  HANDOFF_HOLDS_EPOCH("A handoff holds the lock of the epoch until its commit."),
+  HANDOFF_HOLDS_EPOCH("A handoff holds the epoch lock until its commit."),
   HANDOFF_HOLDS_DISPATCH_ROW("A handoff holds the dispatch row FOR KEY SHARE until its commit."),
   HANDOFF_CHECKS_CLAIM("A handoff checks the exact claim on the locked row."),
   HANDOFF_CHECKS_CANCELLATION("A handoff checks the requested cancellation on the locked row."),
@@ -86,9 +96,10 @@ enum Rule {
   RECORD_IS_READ_AFTER_LOCK("Recovery reads the handoff record after it has locked the job."),
   RECORD_CAN_BE_LOST(
       "A missing handoff record proves nothing after a failover or restore.", FAILOVER),
-  SUCCESS_REFUSES_HANDOFF("A late success refuses further handoffs.", MISTAKES),
+  SUCCESS_REFUSES_HANDOFF("The fence refuses handoffs after a late success.", MISTAKES),
   PENDING_REFUSES_HANDOFF(
-      "A late pending outcome refuses a handoff that is unsafe to repeat.", MISTAKES),
+      "The fence refuses handoffs after a late pending outcome, unless repeating is safe.",
+      MISTAKES),
   IDEMPOTENT_NEEDS_NO_HANDOFF("A missing handoff record proves nothing for an idempotent job."),
 
   // Section 7: operator commands and reconciliation
@@ -116,12 +127,15 @@ enum Rule {
 
   final String text;
 
-  /** The features that a counterexample needs. This only shortens the search. */
+  /**
+   * The model features without which disabling this rule causes no violation. To save time, the
+   * test skips configurations that lack them.
+   */
   @SuppressWarnings("ImmutableEnumChecker") // Set.of is immutable
-  final Set<Setup.Feature> needs;
+  final Set<Setup.Feature> requiredFeatures;
 
-  Rule(String text, Setup.Feature... needs) {
-    this.needs = Set.of(needs);
+  Rule(String text, Setup.Feature... requiredFeatures) {
+    this.requiredFeatures = Set.of(requiredFeatures);
     this.text = text;
   }
 }

@@ -12,21 +12,29 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Explores one planned time with two workers, crashes, deletion, key expiry and restores. The main
- * model covers the job from its enqueue on.
+ * Checks a small model of one run of a schedule. The run must cause at most one effect, and must
+ * not be enqueued after the schedule is deleted.
+ *
+ * <p>Two workers compete to enqueue the run. At any time a worker can crash, the schedule can be
+ * deleted, retention can remove the job's key, or a backup can be restored. {@link ProtocolTest}
+ * covers what happens to a job after it is enqueued.
  */
 class ScheduleModelTest {
   enum Safeguard {
+    /** A worker locks the schedule's row while it fires the schedule. */
     ROW_LOCK,
+    /** One transaction enqueues the job and advances the schedule to its next run. */
     ONE_COMMIT,
+    /** A run that is enqueued after a restore is ambiguous, because it may have run before. */
     LOST_RUN_IS_AMBIGUOUS
   }
 
+  /** A fact about the system. A state of the model is the set of facts that are true. */
   private enum Flag {
-    FIRST_FIRES,
-    SECOND_FIRES,
-    ADVANCED,
-    DELETED,
+    WORKER_A_FIRING,
+    WORKER_B_FIRING,
+    SCHEDULE_ADVANCED,
+    SCHEDULE_DELETED,
     ENQUEUED,
     READY,
     SENT,
@@ -38,7 +46,7 @@ class ScheduleModelTest {
   private final Deque<Set<Flag>> pending = new ArrayDeque<>();
 
   @Test
-  void allSafeguards_giveOneEffect() {
+  void allSafeguards_preventEveryViolation() {
     assertThat(findsViolation()).isFalse();
   }
 
@@ -55,36 +63,38 @@ class ScheduleModelTest {
     while (!pending.isEmpty()) {
       Set<Flag> current = pending.remove();
       if (seen.add(current)) {
-        fire(current, Flag.FIRST_FIRES);
-        fire(current, Flag.SECOND_FIRES);
+        fire(current, Flag.WORKER_A_FIRING);
+        fire(current, Flag.WORKER_B_FIRING);
         environment(current);
       }
     }
     return seen.stream().anyMatch(state -> state.contains(Flag.VIOLATED));
   }
 
+  /** Adds the worker's next steps: it starts to fire the schedule, or else commits or crashes. */
   private void fire(Set<Flag> current, Flag worker) {
     if (current.contains(worker)) {
       Set<Flag> crashed = without(current, worker);
       Set<Flag> enqueued =
-          with(crashed, current.contains(Flag.DELETED) ? Flag.VIOLATED : Flag.ENQUEUED);
+          with(crashed, current.contains(Flag.SCHEDULE_DELETED) ? Flag.VIOLATED : Flag.ENQUEUED);
       boolean ambiguous =
           current.contains(Flag.RESTORED) && safeguards.contains(Safeguard.LOST_RUN_IS_AMBIGUOUS);
       if (!current.contains(Flag.ENQUEUED) && !ambiguous) {
         enqueued.add(Flag.READY);
       }
       pending.add(safeguards.contains(Safeguard.ONE_COMMIT) ? crashed : enqueued);
-      pending.add(with(enqueued, Flag.ADVANCED));
+      pending.add(with(enqueued, Flag.SCHEDULE_ADVANCED));
     } else if (!isLocked(current)
-        && !current.contains(Flag.ADVANCED)
-        && !current.contains(Flag.DELETED)) {
+        && !current.contains(Flag.SCHEDULE_ADVANCED)
+        && !current.contains(Flag.SCHEDULE_DELETED)) {
       pending.add(with(current, worker));
     }
   }
 
+  /** Adds the other steps: deleting the schedule, sending, retention and restoring a backup. */
   private void environment(Set<Flag> current) {
     if (!isLocked(current)) {
-      pending.add(with(current, Flag.DELETED));
+      pending.add(with(current, Flag.SCHEDULE_DELETED));
     }
     if (current.contains(Flag.READY)) {
       pending.add(
@@ -100,7 +110,7 @@ class ScheduleModelTest {
 
   private boolean isLocked(Set<Flag> current) {
     return safeguards.contains(Safeguard.ROW_LOCK)
-        && (current.contains(Flag.FIRST_FIRES) || current.contains(Flag.SECOND_FIRES));
+        && (current.contains(Flag.WORKER_A_FIRING) || current.contains(Flag.WORKER_B_FIRING));
   }
 
   private static Set<Flag> with(Set<Flag> state, Flag flag) {

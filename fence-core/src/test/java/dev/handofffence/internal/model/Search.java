@@ -8,8 +8,11 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** A breadth-first search of all reachable states. It finds a shortest counterexample. */
-final class Search implements Steps.Sink {
+/**
+ * The model checker. It visits every reachable state of the protocol model and checks each {@link
+ * Invariant}. The search is breadth-first, so it finds a shortest counterexample.
+ */
+final class Search implements Steps.Listener {
 
   /**
    * The result of a search.
@@ -27,19 +30,26 @@ final class Search implements Steps.Sink {
     }
   }
 
-  /** One step of a counterexample. */
+  /**
+   * One step of a counterexample.
+   *
+   * @param swapsWorkers whether {@link State#pack} exchanged the two workers after this step. The
+   *     trace undoes the exchange so that each worker keeps its name.
+   */
   private record TraceStep(int actor, String description, boolean swapsWorkers) {
 
     String describe(boolean workersSwapped) {
       boolean isWorker = actor >= 0 && actor < State.WORKERS;
-      return actor == Steps.WORLD
+      return actor == Steps.ENVIRONMENT
           ? description
-          : NAMES[isWorker && workersSwapped ? 1 - actor : actor] + " " + description;
+          : ACTOR_NAMES[isWorker && workersSwapped ? 1 - actor : actor] + " " + description;
     }
   }
 
-  private static final String[] NAMES = {"worker A", "worker B", "the application", "the operator"};
-  private static final int CHUNK = 1 << 16;
+  private static final String[] ACTOR_NAMES = {
+    "worker A", "worker B", "the application", "the operator"
+  };
+  private static final int STATES_PER_CHUNK = 1 << 16;
 
   private final Protocol protocol;
   private final State from;
@@ -56,7 +66,9 @@ final class Search implements Steps.Sink {
   private int[] edges = new int[1 << 14];
   private int edgeCount;
 
+  /** The index of the state whose successors are being generated. */
   private int current;
+
   private @Nullable Invariant violated;
 
   /** The step that violates the invariant, or null if the last state does. */
@@ -73,7 +85,9 @@ final class Search implements Steps.Sink {
     to = new State(setup);
   }
 
-  /** Searches until an invariant is violated, all states are visited or the limit is reached. */
+  /**
+   * Searches until it finds a violation, has visited every state, or exceeds {@code limit} states.
+   */
   Result run(int limit) {
     from.pack(packed);
     add();
@@ -86,7 +100,7 @@ final class Search implements Steps.Sink {
       }
       firstEdge[current] = edgeCount;
       read(current, from);
-      protocol.from(from);
+      protocol.generateSteps(from);
       if (violated == null && protocol.canDeadlock()) {
         violated = Invariant.NO_DEADLOCK;
       }
@@ -106,7 +120,7 @@ final class Search implements Steps.Sink {
       return;
     }
     read(current, to);
-    change.on(to, to.actors[Math.max(actor, 0)]);
+    change.apply(to, to.actors[Math.max(actor, 0)]);
     boolean swapsWorkers = to.pack(packed);
     if (targetState != null) {
       if (Arrays.equals(packed, targetState)) {
@@ -125,12 +139,14 @@ final class Search implements Steps.Sink {
     edges[edgeCount++] = add();
   }
 
-  /** Returns the nearest state from which the job cannot finish, or -1. */
+  /**
+   * Returns the index of the first state from which the job cannot finish, or -1 if none exists.
+   */
   private int findStuckState() {
     boolean[] canFinish = new boolean[count];
     for (int i = 0; i < count; i++) {
       read(i, from);
-      canFinish[i] = Protocol.isTerminal(from.now);
+      canFinish[i] = Protocol.isTerminal(from.tables);
     }
     boolean changed = true;
     while (changed) {
@@ -157,7 +173,7 @@ final class Search implements Steps.Sink {
     for (int next : pathTo(last)) {
       targetState = words(next);
       read(current, from);
-      protocol.from(from);
+      protocol.generateSteps(from);
       if (stepToTarget != null) {
         history.add(stepToTarget.describe(workersSwapped));
         workersSwapped ^= stepToTarget.swapsWorkers;
@@ -170,7 +186,10 @@ final class Search implements Steps.Sink {
     return history;
   }
 
-  /** Returns the path to a state, excluding the initial state, and resets to the initial state. */
+  /**
+   * Returns the state indexes on a shortest path to {@code last}, without the initial state. Also
+   * resets {@link #current} so that the caller can replay the path.
+   */
   private Deque<Integer> pathTo(int last) {
     int[] predecessor = new int[count];
     for (int i = current - 1; i >= 0; i--) {
@@ -187,12 +206,12 @@ final class Search implements Steps.Sink {
   }
 
   private void read(int index, State into) {
-    into.unpack(chunks.get(index / CHUNK), index % CHUNK * State.WORDS);
+    into.unpack(chunks.get(index / STATES_PER_CHUNK), index % STATES_PER_CHUNK * State.WORDS);
   }
 
   private long[] words(int index) {
-    int offset = index % CHUNK * State.WORDS;
-    return Arrays.copyOfRange(chunks.get(index / CHUNK), offset, offset + State.WORDS);
+    int offset = index % STATES_PER_CHUNK * State.WORDS;
+    return Arrays.copyOfRange(chunks.get(index / STATES_PER_CHUNK), offset, offset + State.WORDS);
   }
 
   /** Adds the packed state if it is new, and returns its index. */
@@ -205,11 +224,15 @@ final class Search implements Steps.Sink {
       }
       slot = (slot + 1) & (table.length - 1);
     }
-    if (count % CHUNK == 0) {
-      chunks.add(new long[CHUNK * State.WORDS]);
+    if (count % STATES_PER_CHUNK == 0) {
+      chunks.add(new long[STATES_PER_CHUNK * State.WORDS]);
     }
     System.arraycopy(
-        packed, 0, chunks.get(count / CHUNK), count % CHUNK * State.WORDS, State.WORDS);
+        packed,
+        0,
+        chunks.get(count / STATES_PER_CHUNK),
+        count % STATES_PER_CHUNK * State.WORDS,
+        State.WORDS);
     table[slot] = ++count;
     if (count > table.length / 2) {
       growTable();
@@ -218,8 +241,8 @@ final class Search implements Steps.Sink {
   }
 
   private boolean equalsPacked(int index) {
-    long[] chunk = chunks.get(index / CHUNK);
-    int offset = index % CHUNK * State.WORDS;
+    long[] chunk = chunks.get(index / STATES_PER_CHUNK);
+    int offset = index % STATES_PER_CHUNK * State.WORDS;
     for (int i = 0; i < State.WORDS; i++) {
       if (chunk[offset + i] != packed[i]) {
         return false;
@@ -231,7 +254,9 @@ final class Search implements Steps.Sink {
   private void growTable() {
     table = new int[table.length * 2];
     for (int i = 0; i < count; i++) {
-      int slot = hash(chunks.get(i / CHUNK), i % CHUNK * State.WORDS) & (table.length - 1);
+      int slot =
+          hash(chunks.get(i / STATES_PER_CHUNK), i % STATES_PER_CHUNK * State.WORDS)
+              & (table.length - 1);
       while (table[slot] != 0) {
         slot = (slot + 1) & (table.length - 1);
       }

@@ -4,7 +4,8 @@ import java.util.EnumSet;
 import java.util.Set;
 
 /**
- * The bounds of a search.
+ * The configuration of one model checker run: the job's contract, the enabled features, and the
+ * limits that keep the number of states finite.
  *
  * @param claims the maximum number of claims
  * @param faults the maximum number of lost responses, worker crashes and server crashes
@@ -27,7 +28,9 @@ record Setup(Contract contract, int claims, int faults, Set<Feature> features) {
     ROTATION,
     /** A failover may lose commits without changing the epoch. */
     FAILOVER,
-    /** A failover may lose nothing, which an operator can confirm. */
+    /**
+     * A failover may occur that keeps all data. An operator can then confirm that none was lost.
+     */
     LOSSLESS_FAILOVER,
     /** The job is enqueued with a start time in the future. */
     START_TIME,

@@ -2,19 +2,27 @@ package dev.handofffence.internal.model;
 
 import org.jspecify.annotations.Nullable;
 
-/** The global state: visible rows, flushed rows, actors and external effects. */
+/**
+ * One state of the protocol model: the database, the actors (two workers, the application and an
+ * operator), and the facts about earlier steps that the invariants need.
+ */
 final class State {
 
+  /** The number of {@code long} values in a packed state. */
   static final int WORDS = 4;
 
   static final int ACTORS = 4;
   static final int WORKERS = 2;
+
+  /** The application's index in {@link #actors}. The workers come first, and the operator last. */
   static final int APPLICATION = 2;
+
   static final int OPERATOR = 3;
 
-  final Tables now;
+  /** The committed rows, including changes that have not been flushed to disk. */
+  final Tables tables;
 
-  /** The packed tables that survive a server crash. */
+  /** The rows as of the last flush to disk, in packed form. A server crash reverts to them. */
   long flushed;
 
   final Actor[] actors = {new Actor(), new Actor(), new Actor(), new Actor()};
@@ -47,11 +55,14 @@ final class State {
   /** Whether a success or pending outcome has reached the store since the last data loss. */
   boolean hasEvidence;
 
-  /** The number of those outcomes that are successes, capped at two. */
+  /** The number of successes reported to the store since the last data loss, capped at two. */
   int reportedSuccesses;
 
   boolean hadLosslessFailover;
+
+  /** Whether a restore or a failover has reverted the database to an earlier state. */
   boolean isRestored;
+
   int faultsLeft;
 
   /** The invariant that the last step violated. Not part of the packed state. */
@@ -60,19 +71,19 @@ final class State {
   private final Bits bits = new Bits();
 
   State(Setup setup) {
-    now = new Tables(setup.claims());
+    tables = new Tables(setup.claims());
     faultsLeft = setup.faults();
-    now.beforeStartTime = setup.has(Setup.Feature.START_TIME);
+    tables.beforeStartTime = setup.has(Setup.Feature.START_TIME);
     flush();
   }
 
   long packTables() {
-    now.visit(bits.pack());
+    tables.packOrUnpack(bits.pack());
     return bits.packed();
   }
 
   void unpackTables(long packed) {
-    now.visit(bits.unpack(packed));
+    tables.packOrUnpack(bits.unpack(packed));
   }
 
   void flush() {
@@ -80,7 +91,8 @@ final class State {
   }
 
   /**
-   * Packs the state in canonical form, treating the two workers as interchangeable.
+   * Packs the state into {@code words}. The two workers are interchangeable, so they are stored in
+   * sorted order. This roughly halves the number of states.
    *
    * @return whether the workers were swapped
    */
@@ -91,46 +103,46 @@ final class State {
     long second = packWorker(1);
     boolean swapsWorkers = first > second;
     words[2] = swapsWorkers ? second << 32 | first : first << 32 | second;
-    visitOthers(bits.pack());
+    packOrUnpackOthers(bits.pack());
     words[3] = bits.packed();
     return swapsWorkers;
   }
 
   private long packWorker(int worker) {
-    actors[worker].visitWorker(bits.pack());
+    actors[worker].packOrUnpackWorker(bits.pack());
     return bits.packed();
   }
 
   void unpack(long[] from, int offset) {
-    now.revision = 0;
-    now.lost = 0;
-    now.decodeFailures = 0;
+    tables.revision = 0;
+    tables.lostLeases = 0;
+    tables.decodeFailures = 0;
     unpackTables(from[offset]);
     flushed = from[offset + 1];
-    actors[0].visitWorker(bits.unpack(from[offset + 2] >>> 32));
-    actors[1].visitWorker(bits.unpack(from[offset + 2]));
-    visitOthers(bits.unpack(from[offset + 3]));
+    actors[0].packOrUnpackWorker(bits.unpack(from[offset + 2] >>> 32));
+    actors[1].packOrUnpackWorker(bits.unpack(from[offset + 2]));
+    packOrUnpackOthers(bits.unpack(from[offset + 3]));
     violated = null;
   }
 
-  private void visitOthers(Bits packer) {
-    actors[APPLICATION].visitOperator(packer, now.revision);
-    actors[OPERATOR].visitOperator(packer, now.revision);
-    now.leaseExpired = packer.flag(now.leaseExpired);
-    now.deadlinePassed = packer.flag(now.deadlinePassed);
-    now.windowPassed = packer.flag(now.windowPassed);
+  private void packOrUnpackOthers(Bits packer) {
+    actors[APPLICATION].packOrUnpackOperator(packer, tables.revision);
+    actors[OPERATOR].packOrUnpackOperator(packer, tables.revision);
+    tables.leaseExpired = packer.flag(tables.leaseExpired);
+    tables.deadlinePassed = packer.flag(tables.deadlinePassed);
+    tables.windowPassed = packer.flag(tables.windowPassed);
     effects = packer.number(effects, 2);
     ackedEnqueue = packer.flag(ackedEnqueue);
     ackedOutcome = packer.flag(ackedOutcome);
     ackedCancel = packer.flag(ackedCancel);
     ackedDisable = packer.flag(ackedDisable);
     ackedRotation = packer.flag(ackedRotation);
-    ackedGenerations = packer.number(ackedGenerations, now.permits.length);
+    ackedGenerations = packer.number(ackedGenerations, tables.permits.length);
     hasStarted = packer.flag(hasStarted);
     wasRetried = packer.flag(wasRetried);
     isRestored = packer.flag(isRestored);
     hadLosslessFailover = packer.flag(hadLosslessFailover);
-    now.beforeStartTime = packer.flag(now.beforeStartTime);
+    tables.beforeStartTime = packer.flag(tables.beforeStartTime);
     wasStartedEarly = packer.flag(wasStartedEarly);
     hasMistake = packer.flag(hasMistake);
     hasEvidence = packer.flag(hasEvidence);

@@ -4,21 +4,24 @@ import dev.handofffence.internal.model.Tables.Dispatch;
 import java.util.Set;
 
 /**
- * The steps available to a group of actors. A transaction that locks before it reads is one atomic
- * step.
+ * Base class for generating the steps that a group of actors can perform in a state of the protocol
+ * model. A transaction that locks its rows before reading them is modeled as one atomic step.
  */
 abstract class Steps {
 
-  /** The pseudo-actor for environment events. */
-  static final int WORLD = -1;
+  /** The actor index for events that no actor causes, such as a lease expiring. */
+  static final int ENVIRONMENT = -1;
 
-  /** The effect of a step on the state and its actor. */
+  /**
+   * What a step does. It modifies {@code next}, a copy of the current state, in which {@code self}
+   * is the actor that performs the step.
+   */
   interface Change {
-    void on(State next, Actor self);
+    void apply(State next, Actor self);
   }
 
   /** Receives each step that is possible in a state. */
-  interface Sink {
+  interface Listener {
 
     void onStep(int actor, String description, String suffix, Change change);
   }
@@ -26,24 +29,24 @@ abstract class Steps {
   final Setup setup;
   final Transitions transitions;
 
-  /** The state being expanded. */
-  State s;
+  /** The state whose possible steps are being generated. */
+  State current;
 
   private final Set<Rule> rules;
   private final Locking locking;
-  private final Sink sink;
+  private final Listener listener;
 
-  Steps(Setup setup, Set<Rule> rules, Locking locking, Sink sink) {
+  Steps(Setup setup, Set<Rule> rules, Locking locking, Listener listener) {
     this.setup = setup;
     this.rules = rules;
     this.locking = locking;
-    this.sink = sink;
+    this.listener = listener;
     transitions = new Transitions(setup.contract(), rules);
-    s = new State(setup);
+    current = new State(setup);
   }
 
-  final void from(State state) {
-    s = state;
+  final void generateSteps(State state) {
+    current = state;
     generate();
   }
 
@@ -54,19 +57,23 @@ abstract class Steps {
   }
 
   final void step(int actor, String description, Change change) {
-    sink.onStep(actor, description, "", change);
+    listener.onStep(actor, description, "", change);
   }
 
-  /** Adds a step that counts toward the fault bound. */
+  /**
+   * Adds a step that is a fault, unless the maximum number of faults has been reached.
+   *
+   * @param suffix text that a counterexample appends to the description
+   */
   final void fault(int actor, String description, String suffix, Change change) {
-    if (s.faultsLeft > 0) {
-      sink.onStep(
+    if (current.faultsLeft > 0) {
+      listener.onStep(
           actor,
           description,
           suffix,
           (next, self) -> {
             next.faultsLeft--;
-            change.on(next, self);
+            change.apply(next, self);
           });
     }
   }
@@ -81,9 +88,9 @@ abstract class Steps {
   /**
    * Adds a transaction. If its locking rule is disabled, the read and the write are separate steps.
    *
-   * @param isAllowed the precondition
-   * @param acknowledged applied if the commit is acknowledged
-   * @param unacknowledged applied otherwise
+   * @param isAllowed whether the transaction's precondition holds
+   * @param acknowledged the change if the actor learns that the commit succeeded
+   * @param unacknowledged the change if the commit fails or its response is lost
    */
   final void transact(
       int actor,
@@ -93,7 +100,7 @@ abstract class Steps {
       Change writes,
       Change acknowledged,
       Change unacknowledged) {
-    Transaction unlockedRead = s.actors[actor].unlockedRead;
+    Transaction unlockedRead = current.actors[actor].unlockedRead;
     if (unlockedRead == null
         && isAllowed
         && transaction.lockRule != null
@@ -101,10 +108,10 @@ abstract class Steps {
       step(actor, "reads without locking", (next, self) -> self.unlockedRead = transaction);
     } else if (unlockedRead == transaction
         && transaction != Transaction.ENQUEUE
-        && s.now.dispatch == Dispatch.ABSENT) {
+        && current.tables.dispatch == Dispatch.ABSENT) {
       step(actor, "finds that the row was deleted", (next, self) -> self.resetToIdle());
     } else if (unlockedRead == transaction || (unlockedRead == null && isAllowed)) {
-      if (locking.begin(actor, transaction, s)) {
+      if (locking.begin(actor, transaction, current)) {
         commit(actor, transaction, description, writes, acknowledged, unacknowledged);
       }
     }
@@ -112,9 +119,13 @@ abstract class Steps {
 
   /** Returns whether a transaction that stays open can acquire its locks. */
   final boolean tryLock(int actor, Transaction transaction) {
-    return locking.begin(actor, transaction, s);
+    return locking.begin(actor, transaction, current);
   }
 
+  /**
+   * Adds the three possible results of a commit: it succeeds, it succeeds but the response is lost,
+   * or it fails.
+   */
   final void commit(
       int actor,
       Transaction transaction,
@@ -125,7 +136,7 @@ abstract class Steps {
     boolean isFlushed = transaction.flushRule != null && has(transaction.flushRule);
     Change committed =
         (next, self) -> {
-          writes.on(next, self);
+          writes.apply(next, self);
           self.unlockedRead = null;
           if (isFlushed) {
             next.flush();
@@ -142,8 +153,8 @@ abstract class Steps {
 
   private static Change then(Change first, Change second) {
     return (next, self) -> {
-      first.on(next, self);
-      second.on(next, self);
+      first.apply(next, self);
+      second.apply(next, self);
     };
   }
 }

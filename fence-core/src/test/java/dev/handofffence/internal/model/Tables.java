@@ -4,7 +4,7 @@ import java.util.Arrays;
 import java.util.Locale;
 import java.util.StringJoiner;
 
-/** The rows of the modeled job, its scope and the store. */
+/** The database in the protocol model: the rows of a single job, its scope and the store. */
 final class Tables {
 
   /** The {@code work} row. Success is not stored; a missing dispatch row implies it. */
@@ -62,13 +62,15 @@ final class Tables {
   /** The highest attempt number of any claim. */
   int lastAttempt;
 
-  int lost;
+  /** The number of lost leases that did not count as attempts. */
+  int lostLeases;
+
   int decodeFailures;
   boolean cancelRequested;
   boolean ambiguous;
 
   /** A success arrived during the current lease, or after the job failed or was canceled. */
-  boolean confirmed;
+  boolean effectConfirmed;
 
   /** A stale claim reported a pending operation that has not been ruled out since. */
   boolean latePending;
@@ -78,21 +80,30 @@ final class Tables {
 
   boolean conflict;
 
-  /** A failover is the first cause of the job's ambiguity. */
+  /** A failover made the job ambiguous, or occurred after the job had finished. */
   boolean markedByFailover;
 
-  /** The idempotency window outlasts the key. Set only if a rule is disabled. */
+  /**
+   * The stored idempotency window ends after the provider has forgotten the key. Set only if the
+   * test disables {@link Rule#REPEATED_ENQUEUE_INHERITS_WINDOW}.
+   */
   boolean windowIsTooLong;
 
   boolean hasStartTime;
 
-  /** The last claim that ended without an outcome, or 0. Only {@link Action} uses it. */
-  int unreported;
+  /**
+   * The generation of the last recovered lease whose worker can still report a late outcome, or 0.
+   * Used only by {@link ConformanceTest}.
+   */
+  int unreportedGeneration;
 
-  /** The rejection of its provider key finished the job. Only {@link Action} causes this. */
+  /** The job is keyed and finished with a rejection. Set only in {@link ConformanceTest}. */
   boolean keyRejected;
 
-  /** Expiry depends on time, so it is not stored and survives a crash. */
+  /**
+   * Whether the lease has expired. This flag and the next three represent the clock instead of
+   * stored data, so a server crash does not revert them.
+   */
   boolean leaseExpired;
 
   boolean deadlinePassed;
@@ -108,20 +119,21 @@ final class Tables {
    */
   int ledger;
 
-  private final int claims;
+  private final int maxClaims;
 
   /**
-   * Creates empty tables for the given claim bound, with capacity for the generation that a retry
-   * skips and the permit that evidence adds.
+   * Creates empty tables for a job that is claimed at most {@code maxClaims} times. The permit
+   * array is larger than that, because an operator's retry skips a lease generation and resolving a
+   * job can add a permit.
    */
-  Tables(int claims) {
-    this.claims = claims;
-    permits = new Permit[2 * claims + 2];
+  Tables(int maxClaims) {
+    this.maxClaims = maxClaims;
+    permits = new Permit[2 * maxClaims + 2];
     Arrays.fill(permits, Permit.ABSENT);
   }
 
   Tables copy() {
-    Tables copy = new Tables(claims);
+    Tables copy = new Tables(maxClaims);
     copy.epoch = epoch;
     copy.scopeDisabled = scopeDisabled;
     copy.work = work;
@@ -132,11 +144,11 @@ final class Tables {
     copy.generation = generation;
     copy.attempt = attempt;
     copy.lastAttempt = lastAttempt;
-    copy.lost = lost;
+    copy.lostLeases = lostLeases;
     copy.decodeFailures = decodeFailures;
     copy.cancelRequested = cancelRequested;
     copy.ambiguous = ambiguous;
-    copy.confirmed = confirmed;
+    copy.effectConfirmed = effectConfirmed;
     copy.latePending = latePending;
     copy.attemptSucceeded = attemptSucceeded;
     copy.conflict = conflict;
@@ -144,7 +156,7 @@ final class Tables {
     copy.windowIsTooLong = windowIsTooLong;
     copy.hasStartTime = hasStartTime;
     copy.beforeStartTime = beforeStartTime;
-    copy.unreported = unreported;
+    copy.unreportedGeneration = unreportedGeneration;
     copy.keyRejected = keyRejected;
     copy.leaseExpired = leaseExpired;
     copy.deadlinePassed = deadlinePassed;
@@ -155,10 +167,11 @@ final class Tables {
   }
 
   /**
-   * Packs or unpacks the fields that distinguish states. The others cannot affect a search within
-   * its bounds.
+   * Packs or unpacks the stored data that the model checker needs to distinguish states. Counters
+   * such as {@link #lostLeases} are omitted, because a search is too short to reach their limits.
+   * The numbers are field widths in bits.
    */
-  void visit(Bits bits) {
+  void packOrUnpack(Bits bits) {
     epoch = bits.number(epoch, 1);
     scopeDisabled = bits.flag(scopeDisabled);
     work = bits.constant(work, WORK_STATES, 2);
@@ -173,15 +186,15 @@ final class Tables {
     lastAttempt = bits.number(lastAttempt, 3);
     cancelRequested = bits.flag(cancelRequested);
     ambiguous = bits.flag(ambiguous);
-    confirmed = bits.flag(confirmed);
+    effectConfirmed = bits.flag(effectConfirmed);
     latePending = bits.flag(latePending);
     attemptSucceeded = bits.flag(attemptSucceeded);
     conflict = bits.flag(conflict);
     markedByFailover = bits.flag(markedByFailover);
     windowIsTooLong = bits.flag(windowIsTooLong);
     hasStartTime = bits.flag(hasStartTime);
-    for (int g = 1; g < permits.length; g++) {
-      permits[g] = bits.constant(permits[g], PERMIT_STATES, 3);
+    for (int i = 1; i < permits.length; i++) {
+      permits[i] = bits.constant(permits[i], PERMIT_STATES, 3);
     }
     ledger = bits.number(ledger, permits.length);
   }
@@ -214,7 +227,7 @@ final class Tables {
   /** Whether a handoff of this claim may commit. */
   boolean allowsEffect(Actor worker) {
     return isLeasedTo(worker)
-        && !worker.isLost
+        && !worker.claimLost
         && !cancelRequested
         && !scopeDisabled
         && !leaseExpired
@@ -230,13 +243,13 @@ final class Tables {
     return (ledger >> worker.generation & 1) == 1;
   }
 
-  /** Returns whether the claim bound allows another claim. */
+  /** Returns whether the job has had fewer than the maximum number of claims. */
   boolean hasClaimsLeft() {
     int used = 0;
     for (Permit permit : permits) {
       used += permit == Permit.ABSENT ? 0 : 1;
     }
-    return used < claims;
+    return used < maxClaims;
   }
 
   /** Returns the last lease generation that has a permit. */
@@ -248,7 +261,7 @@ final class Tables {
     return last;
   }
 
-  /** Returns all values that the library stores for the job. */
+  /** Formats the job's rows for comparison with {@link Library#read}. */
   @Override
   public String toString() {
     StringJoiner text = new StringJoiner(" ");
@@ -257,14 +270,15 @@ final class Tables {
     } else {
       text.add(dispatch + (reason == Reason.NONE ? "" : " " + reason));
       text.add("revision %d claim %d".formatted(revision, generation));
-      text.add("attempt %d lost %d declined %d".formatted(attempt, lost, decodeFailures));
       text.add(
-          "old %s canceled %s ambiguous %s"
+          "attempt %d lost %d decode_failures %d".formatted(attempt, lostLeases, decodeFailures));
+      text.add(
+          "older_epoch %s canceled %s ambiguous %s"
               .formatted(isOfOlderEpoch(), cancelRequested, ambiguous));
     }
-    for (int g = 1; g < permits.length; g++) {
-      if (permits[g] != Permit.ABSENT) {
-        text.add(g + ":" + permits[g]);
+    for (int i = 1; i < permits.length; i++) {
+      if (permits[i] != Permit.ABSENT) {
+        text.add(i + ":" + permits[i]);
       }
     }
     text.add("scheduled %s conflict %s".formatted(isScheduled() && !hasSucceeded(), conflict));
@@ -275,12 +289,12 @@ final class Tables {
   String stateKey() {
     String rows = toString().replaceFirst(" revision \\d+", "");
     return rows
-        + unreported
+        + unreportedGeneration
         + keyRejected
         + latePending
         + attemptSucceeded
         + hasHandoff()
-        + confirmed
+        + effectConfirmed
         + leaseExpired
         + deadlinePassed
         + scopeDisabled;

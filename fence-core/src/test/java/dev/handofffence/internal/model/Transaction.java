@@ -12,7 +12,10 @@ import static dev.handofffence.internal.model.Lock.WORK;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The library's transactions and the locks that each acquires, in order. */
+/**
+ * The library's transactions as the protocol model sees them, each with its locks in acquisition
+ * order.
+ */
 enum Transaction {
   ENQUEUE(Rule.ENQUEUE_READS_LOCKED_SCOPE, Rule.ENQUEUE_IS_FLUSHED, EPOCH_SHARED, SCOPE_SHARED),
   CLAIM(Rule.CLAIM_CHECKS_LOCKED_ROW, Rule.CLAIM_IS_FLUSHED, EPOCH_SHARED, DISPATCH, PERMIT),
@@ -27,7 +30,7 @@ enum Transaction {
       DISPATCH,
       PERMIT),
   RECOVER_OVERDUE(
-      Rule.SETTLING_CHECKS_LOCKED_ROW,
+      Rule.RECOVERY_CHECKS_LOCKED_ROW,
       Rule.OUTCOME_IS_FLUSHED,
       EPOCH_SHARED,
       WORK,
@@ -47,10 +50,13 @@ enum Transaction {
       DISPATCH,
       PERMIT);
 
-  /** The rule that requires reading under the lock, or null if the model never disables it. */
+  /**
+   * The rule that makes this transaction lock rows before reading them. Null if the transaction
+   * always does so in the model.
+   */
   final @Nullable Rule lockRule;
 
-  /** The rule that requires a flushed commit, or null if there is none. */
+  /** The rule that makes the commit wait for the flush to disk, or null if it does not wait. */
   final @Nullable Rule flushRule;
 
   @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable

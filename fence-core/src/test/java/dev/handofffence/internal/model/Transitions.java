@@ -14,8 +14,9 @@ import java.util.Arrays;
 import java.util.Set;
 
 /**
- * The preconditions and writes of each transaction (protocol sections 4, 5 and 7). The caller holds
- * the row locks.
+ * The preconditions and writes of each transaction in the protocol model (protocol sections 4, 5
+ * and 7). The methods assume that the rows are locked. A test can disable any {@link Rule} to show
+ * that the protocol fails without it.
  */
 final class Transitions {
 
@@ -61,7 +62,7 @@ final class Transitions {
   }
 
   /** Ends the current claim. */
-  void end(Tables tables, Exit exit) {
+  void endClaim(Tables tables, Exit exit) {
 
     Permit permit = exit.permit;
     if (exit == Exit.LOST) {
@@ -72,16 +73,18 @@ final class Transitions {
       recordSuccess(tables, Rule.CURRENT_DUPLICATE_IS_CONFLICT);
       removeDispatch(tables);
       return;
-    } else if (tables.confirmed) {
+    } else if (tables.effectConfirmed) {
       tables.conflict |= exit == Exit.REJECTED;
       resolveApplied(tables);
       return;
     }
-    boolean isLost =
-        exit == Exit.LOST && tables.lost < MAX_LOST_LEASES && has(Rule.LOST_CLAIM_IS_FREE);
-    boolean isReleased = exit.isRelease && has(Rule.RELEASE_IS_FREE);
-    tables.attempt -= isLost || isReleased ? 1 : 0;
-    tables.lost += isLost ? 1 : 0;
+    boolean isUncountedLoss =
+        exit == Exit.LOST
+            && tables.lostLeases < MAX_LOST_LEASES
+            && has(Rule.LOST_LEASE_USES_NO_ATTEMPT);
+    boolean isReleased = exit.isRelease && has(Rule.RELEASE_USES_NO_ATTEMPT);
+    tables.attempt -= isUncountedLoss || isReleased ? 1 : 0;
+    tables.lostLeases += isUncountedLoss ? 1 : 0;
     tables.decodeFailures = exit == Exit.UNAVAILABLE ? tables.decodeFailures + 1 : 0;
     tables.ambiguous =
         permit == Permit.UNRESOLVED || (tables.ambiguous && has(Rule.AMBIGUITY_PERSISTS));
@@ -96,18 +99,24 @@ final class Transitions {
     tables.keyRejected = exit == Exit.REJECTED && contract.safety() == Safety.PROVIDER_KEYED;
   }
 
-  /** Returns whether stored evidence refuses a handoff (DUR140). */
+  /**
+   * Returns whether the fence refuses a handoff because there is evidence of an effect (DUR140).
+   */
   boolean refusesHandoff(Tables tables) {
-    return (tables.confirmed && has(Rule.SUCCESS_REFUSES_HANDOFF))
-        || (tables.latePending && !contract.repeats() && has(Rule.PENDING_REFUSES_HANDOFF));
+    return (tables.effectConfirmed && has(Rule.SUCCESS_REFUSES_HANDOFF))
+        || (tables.latePending && !contract.isRepeatable() && has(Rule.PENDING_REFUSES_HANDOFF));
   }
 
-  /** Records a success from a webhook, which names no claim. */
+  /** Records a success that a webhook reports. It belongs to no claim, so its generation is 0. */
   void complete(Tables tables) {
     recordEvidence(tables, 0, Exit.SUCCEEDED);
   }
 
-  /** Records the outcome of a stale claim. Its generation is 0 if its permit was lost. */
+  /**
+   * Records the outcome of a stale claim.
+   *
+   * @param generation the claim's lease generation, or 0 if a failover or restore lost its permit
+   */
   void reportLate(Tables tables, int generation, Exit exit) {
     if (exit == Exit.SUCCEEDED) {
       recordSuccess(tables, Rule.LATE_DUPLICATE_IS_CONFLICT);
@@ -124,20 +133,21 @@ final class Transitions {
 
   private void recordSuccess(Tables tables, Rule duplicateIsConflict) {
     tables.conflict |= tables.attemptSucceeded && has(duplicateIsConflict);
-    tables.attemptSucceeded = !contract.repeats();
+    tables.attemptSucceeded = !contract.isRepeatable();
   }
 
   private void recordEvidence(Tables tables, int generation, Exit exit) {
     boolean wasRuledOut =
         tables.isFailedOrCanceled() || tables.permits[generation] == Permit.NO_EFFECT;
     boolean isHarmless =
-        (contract.safety() == Safety.IDEMPOTENT && (tables.hasSucceeded() || tables.confirmed))
+        (contract.safety() == Safety.IDEMPOTENT
+                && (tables.hasSucceeded() || tables.effectConfirmed))
             || (exit == Exit.PENDING && tables.keyRejected);
     tables.conflict |= wasRuledOut && !isHarmless && has(Rule.UNEXPECTED_EFFECT_IS_CONFLICT);
     if (tables.hasSucceeded()) {
       return;
     }
-    tables.confirmed |= exit == Exit.SUCCEEDED;
+    tables.effectConfirmed |= exit == Exit.SUCCEEDED;
     tables.latePending |= exit == Exit.PENDING;
     if (tables.isFinished()) {
       return;
@@ -147,7 +157,7 @@ final class Transitions {
     if (tables.permits[generation] == Permit.NO_EFFECT) {
       tables.permits[generation] = Permit.UNRESOLVED;
     }
-    if (tables.dispatch != LEASED && tables.confirmed) {
+    if (tables.dispatch != LEASED && tables.effectConfirmed) {
       resolveApplied(tables);
     } else if (tables.dispatch != LEASED) {
       moveToActiveEpoch(tables, true);
@@ -157,9 +167,9 @@ final class Transitions {
   }
 
   private static void settleAllAsNoEffect(Tables tables) {
-    for (int g = 1; g <= tables.generation; g++) {
-      if (tables.permits[g] == Permit.UNRESOLVED) {
-        tables.permits[g] = Permit.NO_EFFECT;
+    for (int generation = 1; generation <= tables.generation; generation++) {
+      if (tables.permits[generation] == Permit.UNRESOLVED) {
+        tables.permits[generation] = Permit.NO_EFFECT;
       }
     }
     tables.ambiguous = false;
@@ -185,16 +195,19 @@ final class Transitions {
             || (tables.dispatch == READY && (tables.deadlinePassed || missesWindow(tables))));
   }
 
-  void settleOverdue(Tables tables) {
+  void recoverOverdue(Tables tables) {
     if (tables.dispatch == LEASED) {
-      end(tables, Exit.LOST);
+      endClaim(tables, Exit.LOST);
     } else {
       tables.decodeFailures = 0;
       applyTransition(tables, true);
     }
   }
 
-  /** Marks a job that could have run. */
+  /**
+   * Marks the job as ambiguous if the failover may have lost one of its claims. A finished job
+   * becomes ambiguous only if it is retried later.
+   */
   void recoverFromFailover(Tables tables) {
     if (tables.isFinished()) {
       tables.markedByFailover = true;
@@ -205,7 +218,7 @@ final class Transitions {
     }
   }
 
-  /** Marks a job that is enqueued during the replay period. */
+  /** Marks a job as ambiguous because it was enqueued during the replay period. */
   void markRepeatedEnqueue(Tables tables) {
     tables.windowIsTooLong = !has(Rule.REPEATED_ENQUEUE_INHERITS_WINDOW);
     if (has(Rule.REPEATED_ENQUEUE_IS_AMBIGUOUS)) {
@@ -218,7 +231,7 @@ final class Transitions {
         !tables.ambiguous && !(tables.isOfOlderEpoch() && has(Rule.NO_LOSS_KEEPS_RESTORED));
     tables.ambiguous = true;
     tables.revision++;
-    if (tables.dispatch == READY && !contract.repeats()) {
+    if (tables.dispatch == READY && !contract.isRepeatable()) {
       writeDispatch(tables, SUSPENDED, contract.safety().suspendReason);
     }
   }
@@ -229,7 +242,7 @@ final class Transitions {
     return tables.markedByFailover
         && tables.ambiguous
         && !(isUnresolved && has(Rule.NO_LOSS_KEEPS_UNRESOLVED))
-        && !((tables.confirmed || tables.latePending) && has(Rule.NO_LOSS_KEEPS_EVIDENCE));
+        && !((tables.effectConfirmed || tables.latePending) && has(Rule.NO_LOSS_KEEPS_EVIDENCE));
   }
 
   void confirmNoDataLoss(Tables tables) {
@@ -269,7 +282,7 @@ final class Transitions {
 
   void disableScope(Tables tables) {
     tables.scopeDisabled = true;
-    if (tables.confirmed) {
+    if (tables.effectConfirmed) {
       return;
     }
     if (tables.dispatch == LEASED) {
@@ -309,11 +322,11 @@ final class Transitions {
 
   /** Records the effect on the last unresolved permit, or on a new one. */
   void resolveApplied(Tables tables) {
-    int g = tables.generation;
-    while (g > 0 && tables.permits[g] != Permit.UNRESOLVED) {
-      g--;
+    int generation = tables.generation;
+    while (generation > 0 && tables.permits[generation] != Permit.UNRESOLVED) {
+      generation--;
     }
-    tables.permits[g > 0 ? g : tables.generation + 1] = Permit.APPLIED;
+    tables.permits[generation > 0 ? generation : tables.generation + 1] = Permit.APPLIED;
     removeDispatch(tables);
   }
 
@@ -333,16 +346,16 @@ final class Transitions {
   }
 
   boolean mayRetry(Tables tables) {
-    boolean isOpen =
+    boolean isWaiting =
         tables.dispatch == READY
             || (tables.dispatch == SUSPENDED && tables.reason != Reason.AWAITING_OUTCOME);
-    boolean isRepeatable = contract.repeats() || !has(Rule.RETRY_ONLY_IF_SAFE);
+    boolean isRepeatable = contract.isRepeatable() || !has(Rule.RETRY_ONLY_IF_SAFE);
     return !tables.scopeDisabled
         && !tables.deadlinePassed
         && !missesWindow(tables)
-        && !(tables.confirmed && has(Rule.SUCCESS_REFUSES_RETRY))
+        && !(tables.effectConfirmed && has(Rule.SUCCESS_REFUSES_RETRY))
         && (tables.isFailedOrCanceled()
-            || (isOpen && !tables.cancelRequested && (isRepeatable || !isAmbiguous(tables))));
+            || (isWaiting && !tables.cancelRequested && (isRepeatable || !isAmbiguous(tables))));
   }
 
   /** Grants one additional attempt. */
@@ -372,7 +385,9 @@ final class Transitions {
     tables.dispatchEpoch = tables.epoch;
   }
 
-  /** Returns whether the job may have had an effect with an ambiguous outcome. */
+  /**
+   * Returns whether the job is marked as ambiguous, or counts as such because of its older epoch.
+   */
   private boolean isAmbiguous(Tables tables) {
     return tables.ambiguous || (tables.isOfOlderEpoch() && has(Rule.RESTORED_IS_AMBIGUOUS));
   }
@@ -386,7 +401,8 @@ final class Transitions {
   private void applyTransition(Tables tables, boolean wantsRetry) {
     boolean canRetry =
         tables.attempt < contract.attempts() && !tables.deadlinePassed && !tables.cancelRequested;
-    boolean isSafe = !tables.ambiguous || contract.repeats() || !has(Rule.AMBIGUOUS_IS_SUSPENDED);
+    boolean isSafe =
+        !tables.ambiguous || contract.isRepeatable() || !has(Rule.AMBIGUOUS_IS_SUSPENDED);
     if (tables.scopeDisabled && !tables.cancelRequested) {
       writeDispatch(tables, SUSPENDED, Reason.SCOPE_DISABLED);
     } else if (tables.decodeFailures >= MAX_DECODE_FAILURES && !tables.cancelRequested) {
@@ -415,16 +431,17 @@ final class Transitions {
     writeDispatch(tables, ABSENT, Reason.NONE);
     tables.generation = 0;
     tables.attempt = 0;
-    tables.lost = 0;
+    tables.lostLeases = 0;
     tables.decodeFailures = 0;
     tables.cancelRequested = false;
-    tables.confirmed = false;
+    tables.effectConfirmed = false;
     tables.latePending = false;
     tables.markedByFailover = false;
     tables.hasStartTime &= has(Rule.CANCELLATION_KEEPS_START_TIME);
     tables.ambiguous = false;
   }
 
+  /** Returns whether the job is ambiguous and its idempotency window has passed. */
   private boolean missesWindow(Tables tables) {
     return tables.ambiguous
         && tables.windowPassed

@@ -1,9 +1,10 @@
 /**
  * An executable model of docs/protocol.md with one job, two workers, an application and an
- * operator. A search checks the invariants in every interleaving.
+ * operator. The model checker, {@code Search}, checks the invariants in every interleaving.
  *
  * <p>Start with {@code Rule} and {@code Invariant}, then read {@code Transitions} and {@code
- * Protocol}. Only {@code Library}, the conformance adapter, depends on the implementation.
+ * Protocol}. The model is independent of the implementation. {@code ConformanceTest} compares the
+ * two.
  */
 @NullMarked
 package dev.handofffence.internal.model;

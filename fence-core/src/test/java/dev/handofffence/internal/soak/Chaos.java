@@ -22,13 +22,16 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Injects faults one at a time, in an order determined by the seed. */
+/**
+ * Injects faults and operator commands into {@link WorkSoak}, one at a time. The random seed
+ * determines their order.
+ */
 final class Chaos {
 
   private static final int WORKERS = 3;
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
-  /** Harmless refusals: the scope is busy or does not exist yet. */
+  /** The harmless reasons why disabling a scope can fail: it is busy or does not exist yet. */
   private static final Set<Problem> EXPECTED_REFUSALS =
       Set.of(Problem.COMMAND_IN_PROGRESS, Problem.SCOPE_NOT_FOUND);
 
@@ -48,12 +51,15 @@ final class Chaos {
     this.random = new Random(seed);
   }
 
-  /** The fault types and their frequency per round. */
+  /**
+   * The fault types. Faults are injected in shuffled rounds, in which each type occurs the given
+   * number of times.
+   */
   private enum FaultType {
     CANCEL(14),
     KILL_WORKER(4),
     PAUSE_WORKER(4),
-    CUT_CONNECTION(6),
+    RESET_CONNECTION(6),
     STALL_CONNECTION(4),
     RESOLVE(3),
     RETRY_FAILED(2),
@@ -127,17 +133,17 @@ final class Chaos {
     switch (fault) {
       case CANCEL -> cancel();
       case KILL_WORKER -> {
-        fleet.killOne();
+        fleet.killRandomWorker();
         startWorkers();
       }
-      case PAUSE_WORKER -> fleet.pauseOne(300 + random.nextInt(3_000));
-      case CUT_CONNECTION -> fleet.cutOne();
-      case STALL_CONNECTION -> fleet.stallOne(300 + random.nextInt(6_000));
+      case PAUSE_WORKER -> fleet.pauseRandomWorker(300 + random.nextInt(3_000));
+      case RESET_CONNECTION -> fleet.resetRandomConnection();
+      case STALL_CONNECTION -> fleet.stallRandomConnection(300 + random.nextInt(6_000));
       case RESOLVE -> operators.resolveAll();
-      case RETRY_FAILED -> operators.retryFailed(context.anyScope(random));
+      case RETRY_FAILED -> operators.retryFailed(context.randomScope(random));
       case DEPLOY -> {
         context.deploy();
-        fleet.killOldest(); // the others stay on the old release for now
+        fleet.killOldest(); // the other workers keep running the previous version
         startWorkers();
       }
       case CRASH_SERVER -> server.restart();
@@ -149,20 +155,23 @@ final class Chaos {
     }
   }
 
-  /** Prefers recent jobs, which are likely to be unfinished. */
+  /** Cancels one of the 60 most recent jobs, which are likely to be unfinished. */
   private void cancel() {
     int count = context.enqueuedJobs.size();
     if (count > 0) {
       SoakContext.EnqueuedJob job =
           context.enqueuedJobs.get(count - 1 - random.nextInt(Math.min(count, 60)));
-      AuditInfo audit = AuditInfo.reason("unwanted").actor("chaos").commandId("chaos-" + newId());
+      AuditInfo audit = AuditInfo.reason("soak test").actor("chaos").commandId("chaos-" + newId());
       Retries.retry(() -> context.cancel(jobFilter(job.scope(), job.work()), audit));
     }
   }
 
-  /** A worker paused in a handoff blocks this until its transaction times out. */
+  /**
+   * Disables a random scope and adds a new one. The command can time out, because a worker that is
+   * paused during a handoff holds the scope lock.
+   */
   private void disableScope() {
-    String scope = context.anyScope(random);
+    String scope = context.randomScope(random);
     try {
       Retries.retry(
           () -> {
@@ -170,7 +179,7 @@ final class Chaos {
             return true;
           });
       context.scopes.remove(scope);
-      context.openScope();
+      context.addScope();
     } catch (FenceException e) {
       if (!EXPECTED_REFUSALS.contains(e.problem())) {
         throw e;
@@ -178,7 +187,7 @@ final class Chaos {
     }
   }
 
-  /** Workers of the old epoch keep running until they are replaced. */
+  /** Rotates the epoch and replaces the workers. The old ones keep running for a short time. */
   private void rotateEpoch() {
     if (rotate("soak test")) {
       int outdated = fleet.size();
@@ -197,7 +206,7 @@ final class Chaos {
     return now;
   }
 
-  /** No worker runs between the restore and the epoch rotation. */
+  /** Restores the backup and rotates the epoch. No worker runs between these two steps. */
   private void restore(Instant backupTime) {
     fleet.close();
     server.restore();
@@ -209,7 +218,7 @@ final class Chaos {
     operators.resolveAll();
   }
 
-  /** Returns false on a lock timeout. */
+  /** Tries to rotate the epoch. Returns false if the wait for the epoch lock times out. */
   private boolean rotate(String reason) {
     WorkStore store = context.administration();
     UUID active = Retries.retry(store::epoch).orElseThrow();

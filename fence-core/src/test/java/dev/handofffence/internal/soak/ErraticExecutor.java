@@ -25,8 +25,12 @@ import javax.sql.DataSource;
 import org.jooq.DSLContext;
 
 /**
- * An executor that follows the protocol but randomly stalls, fails, loses responses and throws.
- * Half of its handoffs use {@code thenSend}; the others manage their own transaction.
+ * The executor of the soak test. It follows the protocol but randomly stalls, fails, loses
+ * responses and throws. Half of its handoffs use {@code thenSend}; the others manage their own
+ * transaction.
+ *
+ * <p>Each attempt draws one random number between 0 and 1, {@code failurePoint}. A value below 0.25
+ * selects a failure: the lower the value, the earlier the attempt fails.
  */
 record ErraticExecutor(
     WorkContract<String, String> contract,
@@ -50,34 +54,37 @@ record ErraticExecutor(
   @Override
   public WorkExit<String> execute(WorkContext<String, String> work) throws Exception {
     String startMarker = provider.begin(work);
-    faults.inject(100);
-    faults.hang(1_000);
-    // java.util.Random starts with similar values for similar seeds.
+    faults.failOneIn(100);
+    faults.hangOneIn(1_000);
+    // Unlike java.util.Random, SplittableRandom gives unrelated first values for similar seeds.
     var random =
         new SplittableRandom(seed ^ startMarker.hashCode() * 31L ^ work.payload().hashCode());
-    double roll = random.nextDouble();
+    double failurePoint = random.nextDouble();
     randomDelay(random, 5);
-    if (roll < 0.08) {
-      return WorkExit.retryBeforeEffect("not_yet");
-    } else if (roll < 0.10) {
-      return WorkExit.failedWithoutEffect("unwanted");
+    if (failurePoint < 0.08) {
+      return WorkExit.retryBeforeEffect("temporary_failure");
+    } else if (failurePoint < 0.10) {
+      return WorkExit.failedWithoutEffect("permanent_failure");
     }
-    throwIf(roll < 0.13, "before the handoff");
+    throwIf(failurePoint < 0.13, "before the handoff");
     WorkExit<String> exit =
         random.nextBoolean()
-            ? handOffWithThenSend(work, startMarker, roll, random)
-            : handOffManually(work, startMarker, roll, random);
-    return roll < 0.25 && exit instanceof WorkExit.Succeeded<String>
-        ? WorkExit.ambiguous("no_answer")
+            ? handOffWithThenSend(work, startMarker, failurePoint, random)
+            : handOffManually(work, startMarker, failurePoint, random);
+    return failurePoint < 0.25 && exit instanceof WorkExit.Succeeded<String>
+        ? WorkExit.ambiguous("no_response")
         : exit;
   }
 
   /**
-   * Uses {@code thenSend}. The ledger does not reject repeats, so only the library prevents a
-   * duplicate effect.
+   * Performs the handoff and the send with {@code thenSend}. Passing {@code IDEMPOTENT} makes the
+   * ledger allow repeated handoffs, so only the library prevents a duplicate effect.
    */
   private WorkExit<String> handOffWithThenSend(
-      WorkContext<String, String> work, String startMarker, double roll, SplittableRandom random) {
+      WorkContext<String, String> work,
+      String startMarker,
+      double failurePoint,
+      SplittableRandom random) {
     return work.handOff(
             tx ->
                 tx.connectionResult(
@@ -87,36 +94,45 @@ record ErraticExecutor(
                           connection, work, provider.worker(work), ProviderSafety.IDEMPOTENT);
                     }))
         .ifThrown(NotSentException.class, e -> WorkExit.retryBeforeEffect("not_sent"))
-        .thenSend(key -> send(work, startMarker, roll, random));
+        .thenSend(key -> send(work, startMarker, failurePoint, random));
   }
 
   /** Performs the steps of {@code thenSend} manually. */
   private WorkExit<String> handOffManually(
-      WorkContext<String, String> work, String startMarker, double roll, SplittableRandom random)
+      WorkContext<String, String> work,
+      String startMarker,
+      double failurePoint,
+      SplittableRandom random)
       throws Exception {
     Optional<WorkExit<String>> refused = handOff(work, random);
     if (refused.isPresent()) {
       return refused.get();
     }
     work.cancellation().throwIfCancelled();
-    return WorkExit.succeeded(send(work, startMarker, roll, random));
+    return WorkExit.succeeded(send(work, startMarker, failurePoint, random));
   }
 
   private String send(
-      WorkContext<String, String> work, String startMarker, double roll, SplittableRandom random)
+      WorkContext<String, String> work,
+      String startMarker,
+      double failurePoint,
+      SplittableRandom random)
       throws Exception {
     randomDelay(random, 5);
-    if (roll < 0.17) {
+    if (failurePoint < 0.17) {
       throw new NotSentException();
     }
     work.cancellation().throwIfCancelled();
-    provider.send(work, startMarker, roll > 0.20);
+    provider.send(work, startMarker, failurePoint > 0.20);
     randomDelay(random, 5);
-    throwIf(roll < 0.22, "after the provider");
+    throwIf(failurePoint < 0.22, "after the send");
     return "sent";
   }
 
-  /** Returns empty if the handoff committed. */
+  /**
+   * Performs the handoff in a new transaction. Returns empty if it committed, or else the exit with
+   * which the attempt must end.
+   */
   private Optional<WorkExit<String>> handOff(
       WorkContext<String, String> work, SplittableRandom random) throws Exception {
     HandoffResult handoff;
@@ -131,7 +147,8 @@ record ErraticExecutor(
         if (!handoff.handoffPrepared()) {
           return Optional.of(WorkExit.ambiguous("prepared_earlier"));
         }
-        randomDelay(random, 50); // rarely, because it blocks epoch rotation
+        // Long delays are rare here, because an open handoff blocks epoch rotation.
+        randomDelay(random, 50);
         work.cancellation().throwIfCancelled();
         transaction.commit();
       } catch (CancellationException e) {
@@ -161,10 +178,10 @@ record ErraticExecutor(
   @Override
   public Evidence<String> reconcile(Work<String, String> work, CancellationToken cancellation)
       throws Exception {
-    faults.inject(10);
-    faults.hang(100);
+    faults.failOneIn(10);
+    faults.hangOneIn(100);
     if (provider.hasEffect(work)) {
-      return Evidence.applied("seen");
+      return Evidence.applied("receipt");
     }
     return isHandedOff(work) ? Evidence.unknown() : Evidence.notApplied();
   }
@@ -186,7 +203,7 @@ record ErraticExecutor(
         "INSERT INTO app.completion VALUES (?, ?, clock_timestamp())",
         work.id(),
         work.state().name().toLowerCase(Locale.ROOT));
-    faults.inject(20);
+    faults.failOneIn(20);
   }
 
   private static void throwIf(boolean shouldFail, String where) {
@@ -195,7 +212,10 @@ record ErraticExecutor(
     }
   }
 
-  /** Sleeps, sometimes past the lease duration and rarely past the attempt timeout. */
+  /**
+   * Sleeps for a random time, usually a few milliseconds. With probability {@code 1 / oneIn}, the
+   * delay is longer and can exceed the lease duration. Very rarely it exceeds the attempt timeout.
+   */
   private static void randomDelay(SplittableRandom random, int oneIn) throws InterruptedException {
     int maxMillis = random.nextInt(oneIn) == 0 ? LONG_MILLIS : SHORT_MILLIS;
     Thread.sleep(

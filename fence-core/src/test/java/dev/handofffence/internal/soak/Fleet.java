@@ -11,7 +11,10 @@ import java.util.List;
 import java.util.Random;
 import java.util.UUID;
 
-/** The worker processes, each behind a proxy that can reset or stall its connections. */
+/**
+ * The worker processes of the soak test. Each connects to PostgreSQL through a proxy that can reset
+ * or stall its connections.
+ */
 final class Fleet implements AutoCloseable {
 
   private final SoakContext context;
@@ -34,7 +37,12 @@ final class Fleet implements AutoCloseable {
     }
   }
 
-  /** A paused process or connection and the time to resume it. */
+  /**
+   * A paused process or stalled connection.
+   *
+   * @param end the action that ends the pause
+   * @param until the {@link System#nanoTime} at which the pause ends
+   */
   private record Pause(Worker worker, Runnable end, long until) {}
 
   /** Starts workers without waiting for them. */
@@ -76,24 +84,24 @@ final class Fleet implements AutoCloseable {
   }
 
   /** Kills a random worker. */
-  void killOne() {
+  void killRandomWorker() {
     workers.remove(random.nextInt(workers.size())).kill();
   }
 
   /** Pauses a process until {@link #resumeDue} resumes it. */
-  void pauseOne(int millis) {
+  void pauseRandomWorker(int millis) {
     Worker worker = randomWorker();
     worker.process().pause();
     pause(worker, worker.process()::resume, millis);
   }
 
   /** Resets a connection before or after the server executes a request. */
-  void cutOne() {
+  void resetRandomConnection() {
     randomWorker().proxy().cut(randomPoint());
   }
 
   /** Temporarily stalls a connection in one direction. */
-  void stallOne(int millis) {
+  void stallRandomConnection(int millis) {
     Worker worker = randomWorker();
     WireFault stall = worker.proxy().hold(randomPoint());
     pause(worker, random.nextBoolean() ? stall::release : stall::cut, millis);
@@ -111,6 +119,7 @@ final class Fleet implements AutoCloseable {
     pauses.add(new Pause(worker, end, System.nanoTime() + millis * 1_000_000L));
   }
 
+  /** Ends the pauses and stalls whose duration has elapsed. */
   void resumeDue() {
     long now = System.nanoTime();
     List<Pause> due = pauses.stream().filter(pause -> pause.until() - now <= 0).toList();

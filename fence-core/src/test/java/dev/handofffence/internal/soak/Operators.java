@@ -14,13 +14,14 @@ import java.util.UUID;
 import java.util.function.BiFunction;
 
 /**
- * Simulated operators. They resolve a job as applied if the provider recorded its effect, and as
- * not applied once every worker that handed it off is dead. Otherwise they wait, because a worker
- * may be about to send.
+ * Simulates the operators in the soak test. They resolve a suspended job as applied if the provider
+ * recorded its effect. They resolve it as not applied once every worker that handed it off is dead.
+ * Otherwise a worker may be about to send, so they retry the job if repeating it is safe, and wait
+ * if it is not.
  */
 final class Operators {
 
-  private static final String ACTOR = "desk";
+  private static final String ACTOR = "operator";
 
   private final SoakContext context;
   private final Fleet fleet;
@@ -55,7 +56,7 @@ final class Operators {
   private boolean resolve(WorkOperator operator, WorkView work) {
     if (context.provider.calls(work.workId()) > 0) {
       return applyCommand(
-          work, (filter, audit) -> operator.resolve(filter, Evidence.applied("seen"), audit));
+          work, (filter, audit) -> operator.resolve(filter, Evidence.applied("receipt"), audit));
     } else if (!canBeSent(work)) {
       return applyCommand(
               work, (filter, audit) -> operator.resolve(filter, Evidence.notApplied(), audit))
@@ -66,7 +67,7 @@ final class Operators {
 
   /** Retries or cancels a job that is not ambiguous. */
   private boolean retryOrCancel(WorkOperator operator, WorkView work) {
-    AuditInfo audit = audit("unwanted");
+    AuditInfo audit = audit("cannot be retried");
     return applyCommand(work, operator::retry)
         || Retries.retry(() -> context.cancel(filterFor(work), audit));
   }
@@ -104,7 +105,10 @@ final class Operators {
     return WorkFilter.byId(work.workId()).withScope(work.scope());
   }
 
-  /** The command id makes a repeat after an outage idempotent. */
+  /**
+   * Returns audit information with a new command ID, which makes it safe to repeat the command
+   * after an outage.
+   */
   private static AuditInfo audit(String reason) {
     return AuditInfo.reason(reason).actor(ACTOR).commandId(ACTOR + '-' + UUID.randomUUID());
   }

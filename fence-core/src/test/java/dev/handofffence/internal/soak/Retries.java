@@ -7,7 +7,7 @@ import java.time.Duration;
 import java.util.concurrent.Callable;
 import org.jooq.exception.DataAccessException;
 
-/** Retries operations that a server restart can interrupt. */
+/** Retries the soak test's own database operations, which a server restart can interrupt. */
 final class Retries {
 
   private static final long MAX_NANOS = Duration.ofMinutes(2).toNanos();
@@ -15,7 +15,7 @@ final class Retries {
 
   private Retries() {}
 
-  /** Returns the first result, retrying on connection failures. */
+  /** Runs the operation and returns its result. Retries database failures for up to two minutes. */
   static <T> T retry(Callable<T> operation) {
     long startedAt = System.nanoTime();
     String lastError = "none";
@@ -36,7 +36,9 @@ final class Retries {
     }
   }
 
-  /** Only logs, because the machine may simply be busy. */
+  /**
+   * Logs an operation that was slow. This does not fail the test, because the machine may be busy.
+   */
   private static void reportSlow(long nanos, String lastError) {
     if (nanos > SLOW_NANOS) {
       String caller =

@@ -47,16 +47,16 @@ final class SoakContext implements AutoCloseable {
     this.runtimePool = SoakWorker.pool(database.runtime(), 2);
     Ledger.create(database);
     for (int i = 0; i < SCOPES; i++) {
-      openScope();
+      addScope();
     }
   }
 
-  /** Adds a scope to those that traffic uses. */
-  void openScope() {
+  /** Adds a scope in which {@link Traffic} enqueues jobs. */
+  void addScope() {
     scopes.add("tenant-" + ++scopeCount);
   }
 
-  String anyScope(Random random) {
+  String randomScope(Random random) {
     return scopes.get(random.nextInt(scopes.size()));
   }
 
@@ -69,7 +69,7 @@ final class SoakContext implements AutoCloseable {
     store = next;
   }
 
-  /** Returns the number of the deployment that enqueues jobs. */
+  /** Returns the current version of the simulated application. Each deployment increments it. */
   int deployment() {
     return deployment.get();
   }
@@ -89,11 +89,14 @@ final class SoakContext implements AutoCloseable {
 
   /** Disables a scope unless the lock wait times out. */
   void disable(String scope, Duration timeout) {
-    AuditInfo audit = AuditInfo.reason("gone").actor("chaos").commandId("gone");
+    AuditInfo audit = AuditInfo.reason("tenant closed").actor("chaos").commandId("disable-scope");
     new ScopeDisabler(store, operatorPool).disable(scope, audit, timeout);
   }
 
-  /** Cancels a job and records the acknowledgment. Returns whether it was canceled. */
+  /**
+   * Requests the cancellation of a job, and returns whether the command changed the job. If the job
+   * is now canceled, records that for the history check at the end of the test.
+   */
   boolean cancel(WorkFilter work, AuditInfo audit) {
     boolean isCanceled = operator().cancel(work, audit).changed() > 0;
     operator()

@@ -12,12 +12,13 @@ import java.time.Duration;
 import java.util.Locale;
 
 /**
- * One contract per provider safety, with short leases and retry delays. Each deployment changes the
- * policies and writes payloads that earlier deployments cannot decode.
+ * Defines the soak test's contracts: one per provider safety, with short leases and retry delays.
+ * Each simulated deployment changes the retry policy and lease duration, and writes payloads that
+ * earlier deployments cannot decode.
  */
 final class SoakContracts {
 
-  private static final Provider LIMITED =
+  private static final Provider LIMITED_PROVIDER =
       Provider.named("bank")
           .limit(Limit.concurrency(6).andRate(20, Duration.ofSeconds(1)))
           .limitPerScope(Limit.concurrency(3));
@@ -38,7 +39,7 @@ final class SoakContracts {
             .timeout(Duration.ofSeconds(10))
             .leaseDuration(Duration.ofMillis(800 + 200 * (deployment % 2)))
             .notifyOnCompletion();
-    return safety == ProviderSafety.PROVIDER_KEYED ? contract.provider(LIMITED) : contract;
+    return safety == ProviderSafety.PROVIDER_KEYED ? contract.provider(LIMITED_PROVIDER) : contract;
   }
 
   /** Encodes text with the deployment number as a prefix. */
@@ -46,7 +47,7 @@ final class SoakContracts {
 
     @Override
     public String format() {
-      return "notice";
+      return "versioned-text";
     }
 
     @Override

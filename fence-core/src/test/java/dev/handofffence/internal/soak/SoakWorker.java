@@ -24,10 +24,10 @@ import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 import org.postgresql.ds.PGSimpleDataSource;
 
-/** A worker process that runs until it is killed. */
+/** The main class of a worker process in the soak test. It runs until it is killed. */
 final class SoakWorker {
 
-  private static final int EXECUTORS = 8;
+  private static final int CONCURRENCY = 8;
 
   /** The session timeouts that protocol section 8 requires. */
   private static final String TIMEOUTS =
@@ -68,7 +68,7 @@ final class SoakWorker {
   private Worker.Builder worker() {
     PGSimpleDataSource source = connections(DurableDatabase.RUNTIME);
     source.setOptions(TIMEOUTS);
-    DataSource application = pool(source, EXECUTORS);
+    DataSource application = pool(source, CONCURRENCY);
     exhaustPeriodically(application);
     WorkQueue queue =
         WorkQueue.builder(faults.withFaults(connections(DurableDatabase.RUNTIME)))
@@ -79,7 +79,7 @@ final class SoakWorker {
     return Worker.builder(queue)
         .dispatcher(faults.withFaults(connections(DurableDatabase.DISPATCHER)))
         .threadPool(faults.withFaults(Executors.newCachedThreadPool()))
-        .concurrency(EXECUTORS)
+        .concurrency(CONCURRENCY)
         .register(
             Arrays.stream(ProviderSafety.values())
                 .map(safety -> SoakContracts.definition(safety, deployment))
@@ -87,7 +87,10 @@ final class SoakWorker {
                 .toArray(ErraticExecutor[]::new));
   }
 
-  /** Half of the workers leave the transactions to the library, as most users do. */
+  /**
+   * Returns the library's default transaction runner for half of the seeds, and one that uses
+   * jOOQ's transactions for the others.
+   */
   private TransactionRunner transactions(DataSource application) {
     return seed % 2 == 0
         ? new DefaultTransactionRunner(application)
@@ -102,7 +105,7 @@ final class SoakWorker {
             () -> {
               while (true) {
                 Retries.pause(2_000 + random.nextInt(6_000));
-                hold(pool, EXECUTORS, random.nextInt(1_500));
+                hold(pool, CONCURRENCY, random.nextInt(1_500));
               }
             },
             "pool-exhauster");
@@ -110,6 +113,10 @@ final class SoakWorker {
     poolExhauster.start();
   }
 
+  /**
+   * Borrows up to the given number of connections, one per recursive call, and holds them for
+   * {@code millis}.
+   */
   private static void hold(DataSource pool, int connections, int millis) {
     if (connections == 0) {
       Retries.pause(millis);
@@ -118,7 +125,7 @@ final class SoakWorker {
     try (Connection held = pool.getConnection()) {
       hold(pool, connections - 1, held.isClosed() ? 0 : millis);
     } catch (SQLException e) {
-      Retries.pause(millis); // the rest is in use
+      Retries.pause(millis); // no further connection is available
     }
   }
 

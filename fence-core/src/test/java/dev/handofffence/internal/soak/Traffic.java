@@ -14,12 +14,12 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Stream;
 
-/** Continuously enqueues jobs, retrying each request until it gets a response. */
+/** Continuously enqueues jobs for the soak test, retrying each request until it gets a response. */
 final class Traffic {
 
   private static final List<ProviderSafety> SAFETIES = List.of(ProviderSafety.values());
 
-  private static final int MAX_PENDING = 150;
+  private static final int MAX_UNFINISHED_JOBS = 150;
   private static final int MAX_BATCH_SIZE = 30;
   private static final RetryPolicy RETRY_SCHEDULE =
       RetryPolicy.schedule(
@@ -49,9 +49,9 @@ final class Traffic {
   /** Runs until stopped and returns the number of requests. */
   int run() {
     while (!stopped) {
-      if (pending() < MAX_PENDING) {
+      if (unfinishedJobs() < MAX_UNFINISHED_JOBS) {
         enqueue(
-            context.anyScope(random),
+            context.randomScope(random),
             Stream.generate(this::request).limit(1 + random.nextInt(MAX_BATCH_SIZE)).toList());
       }
       Retries.pause(100);
@@ -59,14 +59,14 @@ final class Traffic {
     return requestCount;
   }
 
-  private int pending() {
+  private int unfinishedJobs() {
     return Retries.retry(
         () ->
             Integer.parseInt(context.database.queryValue("SELECT count(*) FROM durable.dispatch")));
   }
 
   private WorkRequest<String, String> request() {
-    String name = "notice-" + ++requestCount;
+    String name = "job-" + ++requestCount;
     ProviderSafety safety = SAFETIES.get(random.nextInt(SAFETIES.size()));
     WorkRequest<String, String> request =
         SoakContracts.definition(safety, context.deployment())
@@ -80,7 +80,10 @@ final class Traffic {
     };
   }
 
-  /** Repeats some requests so that the checker can compare the results. */
+  /**
+   * Enqueues a batch. One batch in ten is enqueued twice, so that the test can check that a
+   * repeated request returns the same job.
+   */
   private void enqueue(String scope, List<WorkRequest<String, String>> requests) {
     for (int times = random.nextInt(10) == 0 ? 2 : 1; times > 0; times--) {
       List<EnqueueResult> results = send(scope, requests);

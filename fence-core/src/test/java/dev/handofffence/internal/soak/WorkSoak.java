@@ -58,7 +58,9 @@ class WorkSoak {
             HistoryChecker.check(database.superuser(), context.observations);
         violations.stream().limit(20).forEach(violation -> report(violation.toString()));
         assertThat(violations.stream().collect(groupingBy(Violation::rule, counting())))
-            .as("seed %d, such as %s", seed, violations.stream().findFirst().orElse(null))
+            .as(
+                "violations with seed %d; the first is %s",
+                seed, violations.stream().findFirst().orElse(null))
             .isEmpty();
       }
     }
@@ -73,7 +75,7 @@ class WorkSoak {
 
   private static Throwable failureOf(Background<?> task) {
     try {
-      return new IllegalStateException("with " + task.result());
+      return new IllegalStateException("The task returned " + task.result());
     } catch (Exception | AssertionError e) {
       return e;
     }
@@ -102,7 +104,9 @@ class WorkSoak {
     }
   }
 
-  /** Counts unfinished jobs and pending completion events. */
+  /**
+   * Returns the number of dispatch rows that match the SQL condition, plus all completion events.
+   */
   private static int count(DurableDatabase database, String condition) {
     return Integer.parseInt(
         database.queryValue(

@@ -10,14 +10,17 @@ import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
 
-/** Injects random faults where a worker calls third-party code. */
+/**
+ * Injects random errors and hangs into the code that a worker calls during the soak test:
+ * executors, the thread pool and the JDBC driver.
+ */
 final class WorkerFaults {
 
   private static final List<Supplier<Error>> ERRORS =
       List.of(
           () -> new OutOfMemoryError("unable to create native thread"),
-          () -> new StackOverflowError("mishap"),
-          () -> new NoClassDefFoundError("mishap"));
+          () -> new StackOverflowError("injected"),
+          () -> new NoClassDefFoundError("injected"));
 
   private final SplittableRandom random;
 
@@ -26,14 +29,14 @@ final class WorkerFaults {
   }
 
   /** Throws an error with probability {@code 1 / oneIn}. */
-  synchronized void inject(int oneIn) {
+  synchronized void failOneIn(int oneIn) {
     if (random.nextInt(oneIn) == 0) {
       throw ERRORS.get(random.nextInt(ERRORS.size())).get();
     }
   }
 
   /** Blocks past the attempt timeout with probability {@code 1 / oneIn}. */
-  void hang(int oneIn) throws InterruptedException {
+  void hangOneIn(int oneIn) throws InterruptedException {
     boolean hangs;
     synchronized (this) {
       hangs = random.nextInt(oneIn) == 0;
@@ -45,7 +48,7 @@ final class WorkerFaults {
 
   Executor withFaults(Executor executor) {
     return task -> {
-      inject(500);
+      failOneIn(500);
       executor.execute(task);
     };
   }
@@ -58,7 +61,7 @@ final class WorkerFaults {
             new Class<?>[] {DataSource.class},
             (proxy, method, arguments) -> {
               if (method.getName().equals("getConnection")) {
-                inject(50);
+                failOneIn(50);
                 return withFaults(source.getConnection());
               }
               return method.invoke(source, arguments);
@@ -72,7 +75,7 @@ final class WorkerFaults {
             new Class<?>[] {Connection.class},
             (proxy, method, arguments) -> {
               if (method.getName().equals("prepareStatement")) {
-                inject(2_000);
+                failOneIn(2_000);
               }
               try {
                 return method.invoke(connection, arguments);

@@ -8,17 +8,18 @@ import dev.handofffence.internal.model.Tables.Work;
 import java.util.Set;
 
 /**
- * The steps of the application, the reconciler and the operator (sections 4 and 7 of the protocol).
+ * Generates the steps that the application and the operator can perform in the protocol model
+ * (protocol sections 4 and 7). The application also acts as the reconciler.
  */
-final class Operators extends Steps {
+final class OperatorSteps extends Steps {
 
-  Operators(Setup setup, Set<Rule> rules, Locking locking, Sink sink) {
-    super(setup, rules, locking, sink);
+  OperatorSteps(Setup setup, Set<Rule> rules, Locking locking, Listener listener) {
+    super(setup, rules, locking, listener);
   }
 
   @Override
   void generate() {
-    switch (s.actors[State.APPLICATION].step) {
+    switch (current.actors[State.APPLICATION].step) {
       case ISSUING_COMMAND -> issueCommand(State.APPLICATION);
       case READING -> readDispatch();
       default -> {
@@ -28,7 +29,7 @@ final class Operators extends Steps {
         cancel();
       }
     }
-    if (s.actors[State.OPERATOR].step == Step.ISSUING_COMMAND) {
+    if (current.actors[State.OPERATOR].step == Step.ISSUING_COMMAND) {
       issueCommand(State.OPERATOR);
     } else {
       queryProvider(State.OPERATOR);
@@ -41,8 +42,8 @@ final class Operators extends Steps {
         State.APPLICATION,
         Transaction.ENQUEUE,
         "enqueues the job",
-        s.now.work == Work.ABSENT && !s.now.scopeDisabled,
-        (next, self) -> transitions.enqueue(next.now),
+        current.tables.work == Work.ABSENT && !current.tables.scopeDisabled,
+        (next, self) -> transitions.enqueue(next.tables),
         (next, self) -> next.ackedEnqueue = true,
         (next, self) -> self.resetToIdle());
   }
@@ -53,22 +54,26 @@ final class Operators extends Steps {
         State.APPLICATION,
         Transaction.CANCEL,
         "cancels the job",
-        (setup.has(Feature.COMMANDS) || s.now.scopeDisabled)
-            && transitions.mayCancel(s.now)
-            && (!s.now.cancelRequested || (s.now.scopeDisabled && !s.now.ambiguous))
-            && (lockRule || s.now.dispatch == Dispatch.READY),
+        (setup.has(Feature.COMMANDS) || current.tables.scopeDisabled)
+            && transitions.mayCancel(current.tables)
+            && (!current.tables.cancelRequested
+                || (current.tables.scopeDisabled && !current.tables.ambiguous))
+            && (lockRule || current.tables.dispatch == Dispatch.READY),
         (next, self) -> {
           if (!lockRule) {
-            next.now.dispatch = Dispatch.READY; // the value that the application read
+            next.tables.dispatch = Dispatch.READY; // the value that the application read
           }
-          transitions.cancel(next.now);
+          transitions.cancel(next.tables);
         },
         (next, self) -> next.ackedCancel = true,
         (next, self) -> self.resetToIdle());
   }
 
+  /**
+   * Starts reading the job's state in two statements, if the rule that forbids this is disabled.
+   */
   private void readWork() {
-    if (!has(Rule.STATE_IN_ONE_STATEMENT) && s.now.dispatch != Dispatch.ABSENT) {
+    if (!has(Rule.STATE_IN_ONE_STATEMENT) && current.tables.dispatch != Dispatch.ABSENT) {
       step(
           State.APPLICATION,
           "reads that the job has not failed",
@@ -77,14 +82,14 @@ final class Operators extends Steps {
   }
 
   private void readDispatch() {
-    boolean readsAsSucceeded = s.now.dispatch == Dispatch.ABSENT;
+    boolean readsAsSucceeded = current.tables.dispatch == Dispatch.ABSENT;
     step(
         State.APPLICATION,
         readsAsSucceeded
             ? "reads that it has no dispatch row: it succeeded"
             : "reads its dispatch row",
         (next, self) -> {
-          next.expect(!readsAsSucceeded || next.now.hasSucceeded(), Invariant.STATE_IS_ACCURATE);
+          next.expect(!readsAsSucceeded || next.tables.hasSucceeded(), Invariant.STATE_IS_ACCURATE);
           self.resetToIdle();
         });
   }
@@ -94,33 +99,33 @@ final class Operators extends Steps {
         State.OPERATOR,
         Transaction.DISABLE_SCOPE,
         "disables the scope",
-        setup.has(Feature.DISABLING) && !s.now.scopeDisabled,
-        (next, self) -> transitions.disableScope(next.now),
+        setup.has(Feature.DISABLING) && !current.tables.scopeDisabled,
+        (next, self) -> transitions.disableScope(next.tables),
         (next, self) -> next.ackedDisable = true,
         (next, self) -> self.resetToIdle());
     transact(
         State.OPERATOR,
         Transaction.ROTATE_EPOCH,
         "rotates the epoch",
-        setup.has(Feature.ROTATION) && s.now.epoch == 0,
-        (next, self) -> next.now.epoch = 1,
+        setup.has(Feature.ROTATION) && current.tables.epoch == 0,
+        (next, self) -> next.tables.epoch = 1,
         (next, self) -> next.ackedRotation = true,
         (next, self) -> self.resetToIdle());
     transact(
         State.OPERATOR,
         Transaction.COMMAND,
         "releases the job",
-        transitions.mayRelease(s.now),
-        (next, self) -> transitions.release(next.now, next.isRestored));
+        transitions.mayRelease(current.tables),
+        (next, self) -> transitions.release(next.tables, next.isRestored));
     transact(
         State.OPERATOR,
         Transaction.CONFIRM_NO_DATA_LOSS,
         "confirms that no data was lost",
-        (s.hadLosslessFailover || setup.has(Feature.MISTAKES))
-            && transitions.isClearedByNoDataLoss(s.now),
+        (current.hadLosslessFailover || setup.has(Feature.MISTAKES))
+            && transitions.isClearedByNoDataLoss(current.tables),
         (next, self) -> {
           next.hasMistake |= !next.hadLosslessFailover;
-          transitions.confirmNoDataLoss(next.now);
+          transitions.confirmNoDataLoss(next.tables);
         });
     if (setup.has(Feature.COMMANDS) && mayRetry()) {
       observe(State.OPERATOR, Finding.NONE);
@@ -128,32 +133,32 @@ final class Operators extends Steps {
   }
 
   private boolean mayRetry() {
-    return transitions.mayRetry(s.now) && s.now.hasClaimsLeft();
+    return transitions.mayRetry(current.tables) && current.tables.hasClaimsLeft();
   }
 
   /** Queries the provider outside a transaction, so the evidence can be stale when it is used. */
   private void queryProvider(int actorId) {
-    if (!transitions.mayResolve(s.now)) {
+    if (!transitions.mayResolve(current.tables)) {
       return;
     }
-    if (s.effects > 0) {
+    if (current.effects > 0) {
       observe(actorId, Finding.APPLIED);
     }
     boolean effectIsRuledOut =
-        s.effects == 0 && (!canStillSend() || !has(Rule.NOT_APPLIED_IS_FINAL));
-    if (effectIsRuledOut || (setup.has(Feature.MISTAKES) && !s.hasEvidence)) {
+        current.effects == 0 && (!canStillSend() || !has(Rule.NOT_APPLIED_IS_FINAL));
+    if (effectIsRuledOut || (setup.has(Feature.MISTAKES) && !current.hasEvidence)) {
       observe(actorId, Finding.NOT_APPLIED);
     }
   }
 
   private void observe(int actorId, Finding evidence) {
-    if (s.actors[actorId].unlockedRead == null) {
+    if (current.actors[actorId].unlockedRead == null) {
       step(
           actorId,
           evidence.observation,
           (next, self) -> {
-            self.epoch = next.now.epoch;
-            self.revision = next.now.revision;
+            self.epoch = next.tables.epoch;
+            self.revision = next.tables.revision;
             self.evidence = evidence;
             self.step = Step.ISSUING_COMMAND;
           });
@@ -162,7 +167,7 @@ final class Operators extends Steps {
 
   private boolean canStillSend() {
     for (int actorId = 0; actorId < State.WORKERS; actorId++) {
-      Step step = s.actors[actorId].step;
+      Step step = current.actors[actorId].step;
       if (step == Step.PREPARED
           || step == Step.COMMIT_UNKNOWN
           || (step == Step.CLAIMED && !setup.has(Feature.FENCE))) {
@@ -173,12 +178,13 @@ final class Operators extends Steps {
   }
 
   private void issueCommand(int actorId) {
-    Actor actor = s.actors[actorId];
+    Actor actor = current.actors[actorId];
     Finding evidence = actor.evidence;
-    boolean isCurrent = actor.epoch == s.now.epoch && actor.revision == s.now.revision;
+    boolean isCurrent =
+        actor.epoch == current.tables.epoch && actor.revision == current.tables.revision;
     boolean isAllowed =
         (isCurrent || !has(Rule.COMMAND_CHECKS_REVISION))
-            && (evidence == Finding.NONE ? mayRetry() : transitions.mayResolve(s.now));
+            && (evidence == Finding.NONE ? mayRetry() : transitions.mayResolve(current.tables));
     if (!isAllowed && actor.unlockedRead == null) {
       step(actorId, "is refused, since the job has changed", (next, self) -> self.resetToIdle());
       return;
@@ -190,25 +196,26 @@ final class Operators extends Steps {
         isAllowed,
         (next, self) -> {
           switch (evidence) {
-            case APPLIED -> transitions.resolveApplied(next.now);
+            case APPLIED -> transitions.resolveApplied(next.tables);
             case NOT_APPLIED -> {
-              next.hasMistake |= setup.has(Feature.MISTAKES) && (s.effects > 0 || canStillSend());
-              transitions.resolveNotApplied(next.now);
+              next.hasMistake |=
+                  setup.has(Feature.MISTAKES) && (current.effects > 0 || canStillSend());
+              transitions.resolveNotApplied(next.tables);
             }
             case NONE -> {
-              next.wasRetried |= next.now.isFinished();
+              next.wasRetried |= next.tables.isFinished();
               next.wasStartedEarly |=
-                  next.now.beforeStartTime
-                      && next.now.dispatch == Dispatch.READY
-                      && !next.now.isOfOlderEpoch();
-              transitions.retry(next.now);
+                  next.tables.beforeStartTime
+                      && next.tables.dispatch == Dispatch.READY
+                      && !next.tables.isOfOlderEpoch();
+              transitions.retry(next.tables);
               next.ackedOutcome = false;
               next.ackedCancel = false;
             }
           }
         },
         (next, self) -> {
-          next.ackedOutcome |= next.now.isFinished();
+          next.ackedOutcome |= next.tables.isFinished();
           self.resetToIdle();
         },
         (next, self) -> self.resetToIdle());

@@ -6,17 +6,20 @@ import dev.handofffence.internal.model.Tables.Dispatch;
 import dev.handofffence.internal.model.Tables.Permit;
 import java.util.Set;
 
-/** The steps of workers and their executors (sections 4 to 6 of the protocol). */
-final class Workers extends Steps {
+/**
+ * Generates the steps that workers and their executors can perform in the protocol model (protocol
+ * sections 4 to 6).
+ */
+final class WorkerSteps extends Steps {
 
-  Workers(Setup setup, Set<Rule> rules, Locking locking, Sink sink) {
-    super(setup, rules, locking, sink);
+  WorkerSteps(Setup setup, Set<Rule> rules, Locking locking, Listener listener) {
+    super(setup, rules, locking, listener);
   }
 
   @Override
   void generate() {
     for (int workerId = 0; workerId < State.WORKERS; workerId++) {
-      switch (s.actors[workerId].step) {
+      switch (current.actors[workerId].step) {
         case CLAIMED -> {
           start(workerId);
           releaseClaim(workerId);
@@ -27,7 +30,7 @@ final class Workers extends Steps {
         case RETURNED -> report(workerId);
         default -> {
           claim(workerId);
-          settleOverdue(workerId);
+          recoverOverdue(workerId);
         }
       }
     }
@@ -41,30 +44,33 @@ final class Workers extends Steps {
         Transaction.CLAIM,
         "claims the job",
         isActiveEpoch
-            && transitions.mayClaim(s.now, s.actors[workerId].epoch)
-            && s.now.hasClaimsLeft(),
+            && transitions.mayClaim(current.tables, current.actors[workerId].epoch)
+            && current.tables.hasClaimsLeft(),
         (next, self) -> {
-          next.expect(self.epoch == next.now.epoch, Invariant.OLD_EPOCH_WRITES_NOTHING);
+          next.expect(self.epoch == next.tables.epoch, Invariant.OLD_EPOCH_WRITES_NOTHING);
           next.expect(!next.ackedCancel, Invariant.CANCELED_IS_NOT_CLAIMED);
-          next.expect(!next.now.deadlinePassed, Invariant.CLAIMED_ONLY_WHEN_DUE);
+          next.expect(!next.tables.deadlinePassed, Invariant.CLAIMED_ONLY_WHEN_DUE);
           next.expect(
-              !next.now.beforeStartTime || next.wasStartedEarly, Invariant.CLAIMED_ONLY_WHEN_DUE);
-          transitions.claim(next.now);
+              !next.tables.beforeStartTime || next.wasStartedEarly,
+              Invariant.CLAIMED_ONLY_WHEN_DUE);
+          transitions.claim(next.tables);
           if (!setup.has(Feature.FENCE)
               && setup.contract().safety() != Contract.Safety.IDEMPOTENT) {
-            next.now.ledger |= 1 << next.now.generation; // the handoff is not a separate step
+            // Without the FENCE feature, the model treats the handoff as part of the claim.
+            next.tables.ledger |= 1 << next.tables.generation;
           }
         },
         (next, self) -> {
-          int generationBit = 1 << next.now.generation;
+          int generationBit = 1 << next.tables.generation;
           next.expect(
               (next.ackedGenerations & generationBit) == 0, Invariant.GENERATION_IS_USED_ONCE);
           next.ackedGenerations |= generationBit;
-          assignClaim(self, next.now.generation);
+          assignClaim(self, next.tables.generation);
         },
         (next, self) -> {
           if (!has(Rule.PERMIT_IS_CONFIRMED)) {
-            assignClaim(self, next.now.generation + (next.now.dispatch == Dispatch.LEASED ? 0 : 1));
+            assignClaim(
+                self, next.tables.generation + (next.tables.dispatch == Dispatch.LEASED ? 0 : 1));
           }
         });
   }
@@ -74,28 +80,30 @@ final class Workers extends Steps {
     worker.step = Step.CLAIMED;
   }
 
-  private void settleOverdue(int workerId) {
+  private void recoverOverdue(int workerId) {
     if (!has(Rule.RECORD_IS_READ_AFTER_LOCK)
-        && s.now.dispatch == Dispatch.LEASED
-        && !s.now.hasHandoff()) {
-      step(workerId, "finds no handoff record", (next, self) -> self.sawNoRecord = true);
+        && current.tables.dispatch == Dispatch.LEASED
+        && !current.tables.hasHandoff()) {
+      step(workerId, "finds no handoff record", (next, self) -> self.sawNoHandoffRecord = true);
     }
     transact(
         workerId,
         Transaction.RECOVER_OVERDUE,
         "recovers the overdue job",
-        isActiveEpoch(workerId) && transitions.isOverdue(s.now) && has(Rule.OVERDUE_IS_SETTLED),
+        isActiveEpoch(workerId)
+            && transitions.isOverdue(current.tables)
+            && has(Rule.EXPIRED_LEASE_IS_RECOVERED),
         (next, self) -> {
-          next.expect(self.epoch == next.now.epoch, Invariant.OLD_EPOCH_WRITES_NOTHING);
+          next.expect(self.epoch == next.tables.epoch, Invariant.OLD_EPOCH_WRITES_NOTHING);
           boolean mayHaveSent =
-              next.now.ambiguous
-                  || next.now.hasHandoff()
+              next.tables.ambiguous
+                  || next.tables.hasHandoff()
                   || setup.contract().safety() == Contract.Safety.IDEMPOTENT;
-          int records = next.now.ledger;
-          next.now.ledger = self.sawNoRecord ? 0 : records;
-          transitions.settleOverdue(next.now);
-          next.now.ledger = records;
-          next.expect(mayHaveSent || !next.now.ambiguous, Invariant.AMBIGUITY_HAS_A_CAUSE);
+          int records = next.tables.ledger;
+          next.tables.ledger = self.sawNoHandoffRecord ? 0 : records;
+          transitions.recoverOverdue(next.tables);
+          next.tables.ledger = records;
+          next.expect(mayHaveSent || !next.tables.ambiguous, Invariant.AMBIGUITY_HAS_A_CAUSE);
         });
   }
 
@@ -103,7 +111,7 @@ final class Workers extends Steps {
     if (!setup.has(Feature.FENCE)) {
       send(workerId);
     } else if (tryLock(workerId, Transaction.HANDOFF)) {
-      if (isActiveEpoch(workerId) && mayHandOff(s.actors[workerId]) && isInTime()) {
+      if (isActiveEpoch(workerId) && mayHandOff(current.actors[workerId]) && isInTime()) {
         step(workerId, "starts, and its handoff locks the rows", advanceTo(Step.IN_HANDOFF));
       } else {
         step(workerId, "starts, and the fence refuses", exitWith(Exit.RETRY));
@@ -112,13 +120,14 @@ final class Workers extends Steps {
   }
 
   private boolean mayHandOff(Actor worker) {
-    return (s.now.isLeasedTo(worker) || !has(Rule.HANDOFF_CHECKS_CLAIM))
-        && !transitions.refusesHandoff(s.now)
-        && (!s.now.cancelRequested || !has(Rule.HANDOFF_CHECKS_CANCELLATION));
+    return (current.tables.isLeasedTo(worker) || !has(Rule.HANDOFF_CHECKS_CLAIM))
+        && !transitions.refusesHandoff(current.tables)
+        && (!current.tables.cancelRequested || !has(Rule.HANDOFF_CHECKS_CANCELLATION));
   }
 
   private boolean isInTime() {
-    return (!s.now.leaseExpired && !s.now.deadlinePassed) || !has(Rule.HANDOFF_CHECKS_TIME);
+    return (!current.tables.leaseExpired && !current.tables.deadlinePassed)
+        || !has(Rule.HANDOFF_CHECKS_TIME);
   }
 
   private void decideHandoff(int workerId) {
@@ -131,21 +140,23 @@ final class Workers extends Steps {
         Transaction.HANDOFF,
         "commits its handoff",
         (next, self) -> {
-          next.expect(next.now.allowsEffect(self), Invariant.HANDOFF_IS_CURRENT);
+          next.expect(next.tables.allowsEffect(self), Invariant.HANDOFF_IS_CURRENT);
           next.expect(
-              setup.contract().repeats() ? next.reportedSuccesses == 0 : !next.hasEvidence,
+              setup.contract().isRepeatable() ? next.reportedSuccesses == 0 : !next.hasEvidence,
               Invariant.NO_HANDOFF_AFTER_EVIDENCE);
-          next.now.ledger |= 1 << self.generation;
+          next.tables.ledger |= 1 << self.generation;
         },
         advanceTo(Step.PREPARED),
         advanceTo(Step.COMMIT_UNKNOWN));
   }
 
   private void verifyCommit(int workerId) {
-    Actor worker = s.actors[workerId];
+    Actor worker = current.actors[workerId];
     step(workerId, "cannot tell whether its handoff committed", exitWith(Exit.UNKNOWN));
-    // Another transaction may have reused the id of a lost one.
-    if (s.now.isInLedger(worker) || (worker.isForgotten && !has(Rule.COMMIT_IS_VERIFIED))) {
+    // After a crash, another transaction can reuse the handoff's transaction ID and commit.
+    // A worker that checks only the status of that ID would then be misled.
+    if (current.tables.isInLedger(worker)
+        || (worker.transactionLost && !has(Rule.COMMIT_IS_VERIFIED))) {
       step(workerId, "learns that its handoff committed", advanceTo(Step.PREPARED));
     }
   }
@@ -163,10 +174,10 @@ final class Workers extends Steps {
     if (!has(Rule.EXIT_IS_CHECKED)) {
       step(
           workerId,
-          "sends, and returns that nothing was sent",
+          "sends, but reports that nothing was sent",
           (next, self) -> applyEffect(next, self, Exit.RETRY));
     }
-    step(workerId, "sends, and the provider refuses", exitWith(Exit.NO_EFFECT));
+    step(workerId, "sends, and the provider declines", exitWith(Exit.NO_EFFECT));
     fault(
         workerId,
         "sends, and the effect happens",
@@ -175,19 +186,22 @@ final class Workers extends Steps {
     fault(workerId, "sends, but nothing arrives", "", exitWith(Exit.UNKNOWN));
   }
 
+  /**
+   * Records an effect at the provider, and checks the invariants that every effect must satisfy.
+   */
   private void applyEffect(State next, Actor self, Exit exit) {
-    if (!self.isLost) {
-      Permit permit = next.now.permits[self.generation];
+    if (!self.claimLost) {
+      Permit permit = next.tables.permits[self.generation];
       next.expect(permit != Permit.ABSENT, Invariant.PERMIT_BEFORE_EFFECT);
       next.expect(permit != Permit.NO_EFFECT || next.hasMistake, Invariant.NO_EFFECT_IS_ACCURATE);
       next.expect(
-          next.now.isInLedger(self) || self.lostRecord || !setup.has(Feature.FENCE),
+          next.tables.isInLedger(self) || self.handoffRecordLost || !setup.has(Feature.FENCE),
           Invariant.EFFECT_HAS_COMMITTED_HANDOFF);
     }
-    boolean isDeduplicated = setup.contract().repeats() && !next.now.windowPassed;
+    boolean isDeduplicated = setup.contract().isRepeatable() && !next.tables.windowPassed;
     next.expect(next.effects == 0 || isDeduplicated || next.hasMistake, Invariant.NO_SECOND_EFFECT);
     next.effects = Math.min(2, next.effects + 1);
-    exitWith(exit).on(next, self);
+    exitWith(exit).apply(next, self);
   }
 
   private static Change advanceTo(Step to) {
@@ -206,7 +220,7 @@ final class Workers extends Steps {
   }
 
   private void report(int workerId) {
-    Actor worker = s.actors[workerId];
+    Actor worker = current.actors[workerId];
     Exit exit = worker.exit;
     if (worker.hasReported && !holdsClaim(worker)) {
       step(
@@ -224,9 +238,9 @@ final class Workers extends Steps {
           Transaction.RECORD_OUTCOME,
           exit.text,
           true,
-          (next, self) -> end(next, self, exit),
+          (next, self) -> endClaim(next, self, exit),
           (next, self) -> {
-            next.ackedOutcome |= next.now.isFinished();
+            next.ackedOutcome |= next.tables.isFinished();
             self.resetToIdle();
           },
           (next, self) -> self.unlockedRead = null);
@@ -238,9 +252,9 @@ final class Workers extends Steps {
   private void reportLate(State next, Actor self) {
     boolean isDiscarded =
         (self.exit == Exit.SUCCEEDED && !has(Rule.LATE_SUCCESS_COUNTS))
-            || (self.epoch != next.now.epoch && !has(Rule.OLD_EPOCH_REPORTS_EVIDENCE));
+            || (self.epoch != next.tables.epoch && !has(Rule.OLD_EPOCH_REPORTS_EVIDENCE));
     if (!isDiscarded) {
-      transitions.reportLate(next.now, self.generation, self.exit);
+      transitions.reportLate(next.tables, self.generation, self.exit);
       next.flush();
     }
     countEvidence(next, self, self.exit);
@@ -254,7 +268,7 @@ final class Workers extends Steps {
       next.reportedSuccesses =
           Math.min(2, next.reportedSuccesses + (exit == Exit.SUCCEEDED ? 1 : 0));
       next.expect(
-          next.reportedSuccesses < 2 || setup.contract().repeats() || next.now.conflict,
+          next.reportedSuccesses < 2 || setup.contract().isRepeatable() || next.tables.conflict,
           Invariant.CONTRADICTION_IS_REPORTED);
     }
   }
@@ -266,13 +280,13 @@ final class Workers extends Steps {
             self.resetToIdle();
           }
         };
-    boolean isAllowed = isActiveEpoch(workerId) && holdsClaim(s.actors[workerId]);
+    boolean isAllowed = isActiveEpoch(workerId) && holdsClaim(current.actors[workerId]);
     transact(
         workerId,
         Transaction.RELEASE_CLAIM,
         Exit.CLAIM_RELEASED.text,
         isAllowed,
-        (next, self) -> end(next, self, Exit.CLAIM_RELEASED),
+        (next, self) -> endClaim(next, self, Exit.CLAIM_RELEASED),
         after,
         after);
     transact(
@@ -281,26 +295,27 @@ final class Workers extends Steps {
         Exit.UNAVAILABLE.text,
         isAllowed && setup.has(Feature.COMMANDS),
         (next, self) -> {
-          next.now.decodeFailures = Transitions.MAX_DECODE_FAILURES - 1;
-          end(next, self, Exit.UNAVAILABLE);
+          next.tables.decodeFailures = Transitions.MAX_DECODE_FAILURES - 1;
+          endClaim(next, self, Exit.UNAVAILABLE);
         },
         after,
         after);
   }
 
-  private void end(State next, Actor self, Exit exit) {
-    next.expect(next.now.isLeasedTo(self) && !self.isLost, Invariant.STALE_CLAIM_CHANGES_NOTHING);
-    transitions.end(next.now, exit);
+  private void endClaim(State next, Actor self, Exit exit) {
+    next.expect(
+        next.tables.isLeasedTo(self) && !self.claimLost, Invariant.STALE_CLAIM_CHANGES_NOTHING);
+    transitions.endClaim(next.tables, exit);
     countEvidence(next, self, exit);
   }
 
   /** Whether the worker finds its claim in the dispatch row. */
   private boolean holdsClaim(Actor worker) {
-    return s.now.isLeasedTo(worker)
-        || (s.now.dispatch == Dispatch.LEASED && !has(Rule.OUTCOME_MATCHES_CLAIM));
+    return current.tables.isLeasedTo(worker)
+        || (current.tables.dispatch == Dispatch.LEASED && !has(Rule.OUTCOME_MATCHES_CLAIM));
   }
 
   private boolean isActiveEpoch(int workerId) {
-    return s.actors[workerId].epoch == s.now.epoch;
+    return current.actors[workerId].epoch == current.tables.epoch;
   }
 }

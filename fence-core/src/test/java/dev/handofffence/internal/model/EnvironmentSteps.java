@@ -1,0 +1,230 @@
+package dev.handofffence.internal.model;
+
+import dev.handofffence.internal.model.Actor.Step;
+import dev.handofffence.internal.model.Setup.Feature;
+import dev.handofffence.internal.model.Tables.Dispatch;
+import dev.handofffence.internal.model.Tables.Permit;
+import dev.handofffence.internal.model.Tables.Work;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/**
+ * Generates the steps of the protocol model that no actor controls: the passing of time, crashes,
+ * failovers and restores.
+ */
+final class EnvironmentSteps extends Steps {
+
+  EnvironmentSteps(Setup setup, Set<Rule> rules, Locking locking, Listener listener) {
+    super(setup, rules, locking, listener);
+  }
+
+  @Override
+  void generate() {
+    if (current.tables.dispatch == Dispatch.LEASED && !current.tables.leaseExpired) {
+      step(ENVIRONMENT, "the lease expires", (next, self) -> next.tables.leaseExpired = true);
+    }
+    if (setup.has(Feature.DEADLINE)
+        && current.tables.work != Work.ABSENT
+        && !current.tables.deadlinePassed) {
+      step(ENVIRONMENT, "the deadline passes", (next, self) -> next.tables.deadlinePassed = true);
+    }
+    if (setup.has(Feature.KEY_EXPIRY)
+        && current.tables.ambiguous
+        && !current.tables.windowPassed
+        && !canSend()) {
+      step(
+          ENVIRONMENT,
+          "the provider forgets the key",
+          (next, self) -> next.tables.windowPassed = true);
+    }
+    if (current.tables.beforeStartTime) {
+      step(
+          ENVIRONMENT,
+          "the start time arrives",
+          (next, self) -> {
+            next.tables.beforeStartTime = false;
+            next.wasStartedEarly = false;
+          });
+    }
+    boolean hasUnflushedState = current.packTables() != current.flushed;
+    for (int i = 0; i < State.WORKERS; i++) {
+      Actor actor = current.actors[i];
+      hasUnflushedState |= actor.step == Step.IN_HANDOFF;
+      if (actor.step != Step.IDLE) {
+        fault(i, "crashes", "", (next, self) -> self.resetToIdle());
+      } else if (actor.epoch != current.tables.epoch) {
+        step(i, "restarts in the new epoch", (next, self) -> self.epoch = next.tables.epoch);
+      }
+    }
+    if (hasUnflushedState) {
+      fault(ENVIRONMENT, "the server crashes and restarts", "", (next, self) -> crash(next));
+    }
+    if (!current.hadLosslessFailover) {
+      failOver();
+    }
+    if (setup.has(Feature.RESTORE)
+        && current.tables.epoch == 0
+        && current.tables.work != Work.ABSENT) {
+      restore();
+    }
+  }
+
+  /**
+   * Returns whether a worker is in an attempt that can still call the provider. The provider key
+   * cannot expire during such an attempt, because the library starts one only if the attempt
+   * timeout fits into the idempotency window.
+   */
+  private boolean canSend() {
+    return Stream.of(current.actors)
+        .limit(State.WORKERS)
+        .anyMatch(worker -> worker.step != Step.IDLE && worker.step != Step.RETURNED);
+  }
+
+  private static void crash(State next) {
+    next.unpackTables(next.flushed);
+    next.tables.revision++; // invalidates the revisions that actors have read
+    abortHandoffs(next);
+  }
+
+  /** Aborts the open handoffs. Their workers do not know whether they committed. */
+  private static void abortHandoffs(State next) {
+    for (int i = 0; i < State.WORKERS; i++) {
+      Actor actor = next.actors[i];
+      if (actor.step == Step.IN_HANDOFF) {
+        actor.step = Step.COMMIT_UNKNOWN;
+      }
+      actor.transactionLost |= actor.step == Step.COMMIT_UNKNOWN && !next.tables.isInLedger(actor);
+    }
+  }
+
+  private void restore() {
+    restore("the store is restored to before the first claim", tables -> {});
+    if (current.tables.permits[1] != Permit.ABSENT) {
+      restore("the store is restored to when the first claim was leased", transitions::claim);
+      restore(
+          "the store is restored to when the first claim was lost",
+          tables -> {
+            transitions.claim(tables);
+            tables.ledger = current.tables.ledger & (1 << tables.generation);
+            // The first restore point already covers a job that is not ambiguous.
+            tables.ambiguous = true;
+
+            transitions.endClaim(tables, Exit.LOST);
+          });
+    }
+    if (current.wasRetried) {
+      restore("the store is restored to when the job was canceled", transitions::cancel);
+    }
+  }
+
+  /** Turns the rows of a newly enqueued job into the rows that survive a data loss. */
+  private interface RestorePoint {
+    void applyTo(Tables tables);
+  }
+
+  /**
+   * Adds the possible failovers, of which an execution has at most one. Each step includes the
+   * library's failover recovery, because that runs before any other transaction.
+   */
+  private void failOver() {
+    if (setup.has(Feature.LOSSLESS_FAILOVER)
+        && current.tables.dispatch != Dispatch.ABSENT
+        && (!current.isRestored || current.tables.epoch > 0)) {
+      step(
+          ENVIRONMENT,
+          "a failover loses nothing",
+          (next, self) -> {
+            crash(next);
+            next.hadLosslessFailover = true;
+            transitions.recoverFromFailover(next.tables);
+            next.flush();
+          });
+    }
+    // A job that an operator ran before its start time is excluded. As documented, the library
+    // does not protect it from a failover.
+    if (!setup.has(Feature.FAILOVER)
+        || current.isRestored
+        || current.tables.epoch > 0
+        || current.tables.lastPermit() == 0
+        || current.wasStartedEarly) {
+      return;
+    }
+    failOver("a failover loses every claim", tables -> {});
+    if (current.tables.permits[1] != Permit.ABSENT) {
+      failOver("a failover loses everything after the first claim", transitions::claim);
+    }
+    if (current.wasRetried) {
+      failOver("a failover loses the retry of the canceled job", transitions::cancel);
+    }
+    // Manual resolution is excluded. As documented, it does not protect repeated enqueues.
+    if (setup.contract().safety() != Contract.Safety.MANUAL_RESOLUTION) {
+      rewind(
+          "a failover loses the job, and the client enqueues it again",
+          next -> transitions.markRepeatedEnqueue(next.tables));
+    }
+  }
+
+  private void failOver(String description, RestorePoint restorePoint) {
+    rewind(
+        description,
+        next -> {
+          restorePoint.applyTo(next.tables);
+          transitions.recoverFromFailover(next.tables);
+        });
+  }
+
+  private void restore(String description, RestorePoint restorePoint) {
+    rewind(
+        description,
+        next -> {
+          restorePoint.applyTo(next.tables);
+          next.tables.epoch = 1;
+        });
+  }
+
+  /**
+   * Adds a step that reverts the database to an earlier state. Results that were acknowledged to
+   * callers are no longer expected to be durable.
+   */
+  private void rewind(String description, Consumer<State> restorePoint) {
+    step(
+        ENVIRONMENT,
+        description,
+        (next, self) -> {
+          next.unpackTables(new State(setup).flushed);
+          transitions.enqueue(next.tables);
+          restorePoint.accept(next);
+          next.tables.revision += 1000; // invalidates the revisions that actors have read
+          next.tables.leaseExpired =
+              next.tables.dispatch == Dispatch.LEASED
+                  && (current.tables.leaseExpired || current.tables.permits[1] != Permit.ADMITTED);
+          loseClaims(next);
+          next.hasEvidence = false;
+          next.reportedSuccesses = 0;
+          next.flush();
+          abortHandoffs(next);
+          next.isRestored = true;
+          next.ackedGenerations = (1 << (next.tables.generation + 1)) - 1;
+          next.ackedOutcome = false;
+          next.ackedCancel = false;
+          next.ackedDisable = false;
+        });
+  }
+
+  /**
+   * Updates the workers after a data loss, during which their attempts keep running. A claim that
+   * was lost gets generation 0, which matches no row.
+   */
+  private void loseClaims(State next) {
+    for (int i = 0; i < State.WORKERS; i++) {
+      Actor actor = next.actors[i];
+      actor.hasReported = false;
+      actor.handoffRecordLost = actor.step == Step.PREPARED;
+      actor.claimLost |= actor.generation > next.tables.generation;
+      if (actor.claimLost && (next.tables.epoch > 0 || has(Rule.FAILOVER_SKIPS_GENERATIONS))) {
+        actor.generation = 0;
+      }
+    }
+  }
+}
