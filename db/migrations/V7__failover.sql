@@ -95,6 +95,7 @@ $$;
 -- Changes nothing.
 CREATE FUNCTION durable.pending_failover() RETURNS text
     LANGUAGE plpgsql
+    SECURITY DEFINER
     SET search_path = pg_catalog, pg_temp
     SET enable_seqscan = on
 AS

@@ -27,6 +27,26 @@ select cast(
 ) as row_count
 from durable.jobs_ambiguous_only_by(:failover_id);
 
+-- FailoverSql.COUNT_BY_FAILOVER
+select
+  durable.dispatch.failover_id,
+  cast(
+    count(*)
+    as bigint
+  ) as row_count
+from durable.dispatch
+where (
+  durable.dispatch.scope_key = any (
+    cast(
+      :scope_keys
+      as bigint[]
+    )
+  )
+  and durable.dispatch.ambiguous
+  and durable.dispatch.failover_id is not null
+)
+group by durable.dispatch.failover_id;
+
 -- FailoverSql.LIST
 select
   durable.failover.failover_id,
@@ -40,6 +60,9 @@ select
   durable.failover.reason
 from durable.failover
 order by durable.failover.failover_id desc;
+
+-- FailoverSql.PENDING
+select durable.pending_failover() as kind;
 
 -- FailoverSql.PREPARE_SWITCHOVER
 select durable.prepare_switchover((:pause_micros * interval '1 microsecond'));

@@ -8,6 +8,7 @@ import dev.handofffence.internal.operator.StoreOperator;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
@@ -341,6 +342,24 @@ public interface WorkOperator {
 
   /** {@return the detected failovers and restores, newest first (protocol section 4)} */
   List<FailoverView> failovers();
+
+  /**
+   * Checks for a failover or restore that {@link #failovers} does not list yet. The next worker,
+   * enqueue or job command records it and marks the affected jobs. This method changes nothing.
+   *
+   * @return the kind of the unrecorded failover, or empty if there is none
+   */
+  Optional<FailoverView.Kind> pendingFailover();
+
+  /**
+   * Counts the jobs that are ambiguous now and that a failover has marked, including those enqueued
+   * in its replay period. A job that was already ambiguous before a failover is not counted for it.
+   * Reads every unfinished job.
+   *
+   * @return the number of jobs by {@linkplain FailoverView#id failover ID}; failovers without such
+   *     jobs are omitted
+   */
+  Map<Integer, Long> ambiguousJobsByFailover();
 
   /**
    * Records that a failover was reviewed, which clears DUR410 and its alert. Ambiguous jobs stay

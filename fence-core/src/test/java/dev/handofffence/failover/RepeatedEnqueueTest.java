@@ -88,6 +88,18 @@ class RepeatedEnqueueTest {
   }
 
   @Test
+  void operatorRole_seesAPendingFailoverAndTheJobsMarkedLater() {
+    failOver();
+    assertThat(operator.pendingFailover()).isPresent();
+    assertThat(operator.failovers()).isEmpty();
+
+    merchant.run();
+    enqueueKeyed("order", Duration.ZERO);
+    assertThat(operator.pendingFailover()).isEmpty();
+    assertThat(operator.ambiguousJobsByFailover()).hasSize(1).containsEntry(1, 1L);
+  }
+
+  @Test
   void noDataLoss_finishesDeniedAndCanceledJobs() {
     failOver();
     merchant.run();

@@ -1,9 +1,12 @@
 package dev.handofffence.internal.operator;
 
+import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.FAILOVER;
 import static dev.handofffence.generated.Tables.JOBS_AMBIGUOUS_ONLY_BY;
+import static dev.handofffence.internal.operator.OperatorSql.BATCH_SCOPE_KEYS;
 import static dev.handofffence.internal.operator.OperatorSql.NOW;
 import static dev.handofffence.internal.operator.OperatorSql.ROW_COUNT;
+import static org.jooq.impl.DSL.any;
 import static org.jooq.impl.DSL.function;
 import static org.jooq.impl.DSL.name;
 import static org.jooq.impl.DSL.param;
@@ -34,6 +37,21 @@ final class FailoverSql {
   static final Statement LIST =
       Statement.ofRows(
           select(FAILOVER.fields()).from(FAILOVER).orderBy(FAILOVER.FAILOVER_ID.desc()));
+
+  /** The kind of a failover that has not been recorded yet, or null if there is none. */
+  static final Field<String> PENDING_KIND = Routines.pendingFailover().as("kind");
+
+  static final Statement PENDING = Statement.ofRows(select(PENDING_KIND));
+
+  /** Counts the ambiguous jobs in a batch of scopes, by the failover that marked them. */
+  static final Statement COUNT_BY_FAILOVER =
+      Statement.ofRows(
+          select(DISPATCH.FAILOVER_ID, ROW_COUNT)
+              .from(DISPATCH)
+              .where(DISPATCH.SCOPE_KEY.eq(any(BATCH_SCOPE_KEYS)))
+              .and(DISPATCH.AMBIGUOUS)
+              .and(DISPATCH.FAILOVER_ID.isNotNull())
+              .groupBy(DISPATCH.FAILOVER_ID));
 
   static final Statement ACKNOWLEDGE =
       Statement.of(

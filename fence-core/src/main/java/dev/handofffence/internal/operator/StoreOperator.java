@@ -1,7 +1,10 @@
 package dev.handofffence.internal.operator;
 
+import static dev.handofffence.generated.Tables.DISPATCH;
+import static dev.handofffence.internal.operator.OperatorSql.ROW_COUNT;
 import static dev.handofffence.internal.operator.OperatorSql.ROW_LIMIT;
 import static dev.handofffence.internal.operator.OperatorSql.WORK_ID;
+import static dev.handofffence.internal.operator.OperatorSql.toEnum;
 
 import dev.handofffence.Evidence;
 import dev.handofffence.Limit;
@@ -48,6 +51,7 @@ import java.util.UUID;
 import java.util.function.BinaryOperator;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 
@@ -324,6 +328,20 @@ public final class StoreOperator implements WorkOperator {
   @Override
   public List<FailoverView> failovers() {
     return new Failovers(context).list();
+  }
+
+  @Override
+  public Optional<FailoverView.Kind> pendingFailover() {
+    String kind = context.queryStore(FailoverSql.PENDING).single().get(FailoverSql.PENDING_KIND);
+    return Optional.ofNullable(kind).map(text -> toEnum(FailoverView.Kind.class, text));
+  }
+
+  @Override
+  public Map<Integer, Long> ambiguousJobsByFailover() {
+    Stream<Row> counts = context.queryAllScopes(FailoverSql.COUNT_BY_FAILOVER);
+    return counts.collect(
+        Collectors.toUnmodifiableMap(
+            row -> row.get(DISPATCH.FAILOVER_ID), row -> row.get(ROW_COUNT), Long::sum));
   }
 
   @Override

@@ -345,6 +345,8 @@ final class PlanWorkload {
         "INSERT INTO durable.failover (failover_id, lost_after, detected_at, kind, lossless, ambiguous_jobs) VALUES (1, now(), now(), 'promotion', false, 0)");
     String repeated = enqueue();
     operator.failovers();
+    operator.pendingFailover();
+    operator.ambiguousJobsByFailover();
     operator.acknowledgeFailover(1, AUDIT);
     operator.dryRun().confirmNoDataLoss(1, AUDIT);
     operator.confirmNoDataLoss(1, AUDIT);

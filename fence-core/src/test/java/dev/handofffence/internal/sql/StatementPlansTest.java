@@ -38,6 +38,7 @@ class StatementPlansTest {
           entry("ScheduleAdminSql.LIST", "searches and sorts all schedules"),
           entry("IntegritySql.CHECK", "the doctor checks every row"),
           entry("DoctorSql.OLD_WORK", "runs only beside the full integrity check"),
+          entry("FailoverSql.COUNT_BY_FAILOVER", "examines the unfinished jobs after a failover"),
           entry("FailoverSql.AMBIGUOUS", "examines the unfinished jobs after a failover"),
           entry("FailoverSql.COUNT_AMBIGUOUS", "examines the unfinished jobs after a failover"),
           entry(

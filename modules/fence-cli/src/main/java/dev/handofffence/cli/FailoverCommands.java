@@ -1,9 +1,12 @@
 package dev.handofffence.cli;
 
 import dev.handofffence.operator.FailoverView;
+import dev.handofffence.operator.WorkStatistics.Period;
+import dev.handofffence.operator.WorkStatus;
 import dev.handofffence.store.WorkStore;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -34,7 +37,17 @@ final class FailoverCommands {
     public Integer call() {
       Rows rows =
           Rows.of(
-              "id", "detected", "kind", "lossless", "ambiguous", "acknowledged", "actor", "reason");
+              "id",
+              "detected",
+              "kind",
+              "lossless",
+              "initiallyAmbiguous",
+              "ambiguous",
+              "acknowledged",
+              "actor",
+              "reason");
+      operator().pendingFailover().ifPresent(this::warnAboutPending);
+      Map<Integer, Long> ambiguous = operator().ambiguousJobsByFailover();
       for (FailoverView each : operator().failovers()) {
         rows.add(
             each.id(),
@@ -42,12 +55,19 @@ final class FailoverCommands {
             each.kind(),
             each.lossless(),
             each.ambiguousJobs(),
+            ambiguous.getOrDefault(each.id(), 0L),
             each.acknowledgedAt().orElse(null),
             each.actor().orElse(null),
             each.reason().orElse(null));
       }
       rows.print(out(), asJson);
       return ExitCode.OK;
+    }
+
+    private void warnAboutPending(FailoverView.Kind kind) {
+      err().println("A failover or restore (" + kind + ") has not been recorded yet.");
+      err()
+          .println("It will be listed after the next worker start, enqueue, pause or job command.");
     }
   }
 
@@ -68,6 +88,11 @@ final class FailoverCommands {
     int execute() {
       operator().acknowledgeFailover(id, audit.toAuditInfo());
       Rows.of("acknowledged").add(id).printOne(out(), asJson);
+      long suspended = operator().statistics(Period.HOUR).count(WorkStatus.NEEDS_ATTENTION);
+      if (suspended > 0) {
+        err().println("Jobs that are still suspended: " + suspended + ".");
+        err().println("Run fence work list --state needs_attention to review them.");
+      }
       return ExitCode.OK;
     }
   }

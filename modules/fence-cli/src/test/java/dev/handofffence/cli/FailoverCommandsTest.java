@@ -2,6 +2,9 @@ package dev.handofffence.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkQueue;
 import dev.handofffence.testing.PostgresServer;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
@@ -25,6 +28,55 @@ class FailoverCommandsTest {
     run("no-data-loss 1 --reason replayed");
     assertThat(run("list --json")).contains("replayed", "true");
     assertThat(run("prepare --pause 2m")).contains("true");
+  }
+
+  @Test
+  void list_reportsAnUnrecordedRestoreWithoutRecordingIt() {
+    initAndRestore();
+
+    assertThat(shell.fence("failover", "list").err()).contains("RECOVERY", "not been recorded");
+    assertThat(run("list --json")).isEqualToIgnoringWhitespace("[]");
+
+    enqueue("order-1");
+    assertThat(shell.fence("failover", "list").err()).isEmpty();
+  }
+
+  @Test
+  void list_countsJobsThatBecomeAmbiguousAfterDetection() {
+    initAndRestore();
+    enqueue("order-1");
+    enqueue("order-2");
+
+    assertThat(run("list --json"))
+        .containsIgnoringWhitespaces("\"initiallyAmbiguous\":0,\"ambiguous\":2");
+    run("no-data-loss 1 --reason replayed");
+    assertThat(run("list --json"))
+        .containsIgnoringWhitespaces("\"initiallyAmbiguous\":0,\"ambiguous\":0");
+  }
+
+  @Test
+  void acknowledge_warnsWhileJobsAreSuspended() {
+    initAndRestore();
+    enqueue("order-1");
+    String[] acknowledge = {"failover", "acknowledge", "1", "--reason", "compared"};
+
+    assertThat(shell.fence(acknowledge).err()).contains("Jobs that are still suspended: 1.");
+    run("no-data-loss 1 --reason replayed");
+    assertThat(shell.fence(acknowledge).err()).isEmpty();
+  }
+
+  /** Creates the store, and simulates a restore by changing the timeline that it has recorded. */
+  private void initAndRestore() {
+    assertThat(shell.init().exit()).isEqualTo(ExitCode.OK);
+    shell.sql("UPDATE durable.server SET timeline = 0");
+  }
+
+  private void enqueue(String key) {
+    var charge =
+        WorkContract.of(
+            "charge", String.class, String.class, ProviderSafety.RECONCILE_BEFORE_RETRY);
+    WorkQueue.of(PostgresServer.shared().superuser(shell.database))
+        .enqueueAndCommit(charge.request(key, "10 EUR"));
   }
 
   private String run(String arguments) {

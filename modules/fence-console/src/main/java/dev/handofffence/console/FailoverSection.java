@@ -33,7 +33,7 @@ final class FailoverSection {
   static Html table(List<FailoverView> failovers) {
     return Layout.table(
         "Failovers",
-        List.of("Failover", "Detected", "Data loss", "Affected jobs", "Review"),
+        List.of("Failover", "Detected", "Data loss", "Initially affected jobs", "Review"),
         failovers.stream().map(FailoverSection::row).toList());
   }
 
