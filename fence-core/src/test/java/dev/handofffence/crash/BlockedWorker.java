@@ -36,6 +36,7 @@ final class BlockedWorker implements Breakpoints {
     return run.result();
   }
 
+  /** Resumes the attempt and waits for the worker to stop, without a checked exception. */
   void finish() {
     try {
       resume();

@@ -2,16 +2,16 @@ package dev.handofffence.crash;
 
 /** The points at which a worker can be killed or paused. */
 enum Breakpoint {
-  /** Claim and permit are committed, and the executor has done nothing yet. */
+  /** The claim and its permit are committed, and the executor has done nothing yet. */
   CLAIMED,
-  /** In the executor, before the fence. */
+  /** The executor has started but has not called the fence. */
   STARTED,
-  /** Between the fence's decision and the commit of its transaction. */
+  /** The fence has prepared the handoff, but the transaction has not committed. */
   DECIDED,
-  /** After the commit of the handoff, before the provider is called. */
+  /** The handoff has committed, but the provider has not been called. */
   HANDED_OFF,
-  /** After the provider responds, before the outcome is recorded. */
+  /** The provider has responded, but the outcome has not been recorded. */
   SENT,
-  /** After the run finishes. */
+  /** The worker has recorded all outcomes and returned from {@code runOnce}. */
   FINISHED
 }

@@ -16,7 +16,11 @@ import java.time.Duration;
 import java.util.Locale;
 import javax.sql.DataSource;
 
-/** An executor that follows protocol section 8 and passes every breakpoint. */
+/**
+ * An executor that performs a handoff in its own transaction and then calls the provider, as
+ * section 8 of docs/protocol.md requires. It reports a {@link Breakpoint} between the steps, so
+ * that a test can stop it there.
+ */
 record BreakpointExecutor(
     WorkContract<String, String> contract,
     DataSource database,
@@ -24,10 +28,10 @@ record BreakpointExecutor(
     Breakpoints breakpoints)
     implements WorkExecutor<String, String> {
 
-  /** Uses fixed names so that all JVMs share the contracts. */
+  /** Returns the contract for a provider safety. Its name is the same in every JVM. */
   static WorkContract<String, String> definition(ProviderSafety safety) {
     return WorkContract.of(
-            "notices." + safety.name().toLowerCase(Locale.ROOT), String.class, String.class, safety)
+            "emails." + safety.name().toLowerCase(Locale.ROOT), String.class, String.class, safety)
         .retryPolicy(
             RetryPolicy.maxAttempts(5).backoff(Duration.ofMillis(1), Duration.ofMillis(1)));
   }
@@ -60,7 +64,10 @@ record BreakpointExecutor(
     return WorkExit.succeeded("sent");
   }
 
-  /** Ignores the attempt's token, so that the result depends only on the database. */
+  /**
+   * Calls the fence without the attempt's cancellation token, so that the result depends only on
+   * the state of the database.
+   */
   private OperationResult<HandoffResult> callFence(
       Connection transaction, WorkContext<String, String> work) throws Exception {
     return work.fence()

@@ -15,9 +15,9 @@ interface Breakpoints {
         public void refused(ProviderSafety safety, Problem problem) {}
       };
 
-  /** Blocks until the attempt may continue. */
+  /** Called when the attempt reaches a breakpoint. Blocks until the attempt may continue. */
   void reach(Breakpoint breakpoint) throws InterruptedException;
 
-  /** Called when the fence refuses a job. */
+  /** Called when the fence refuses the attempt's handoff. */
   void refused(ProviderSafety safety, Problem problem);
 }

@@ -32,7 +32,10 @@ import java.util.Objects;
 import java.util.UUID;
 import javax.sql.DataSource;
 
-/** A database, a provider and up to one job per provider safety, for tests that crash workers. */
+/**
+ * A database and a simulated provider for tests that crash workers. The fixture tracks one job per
+ * provider safety, so its methods identify a job by its {@link ProviderSafety}.
+ */
 final class CrashFixture implements AutoCloseable {
 
   final Store store = Store.unpooled();
@@ -67,7 +70,7 @@ final class CrashFixture implements AutoCloseable {
     jobs.put(safety, enqueueRequest(safety));
   }
 
-  /** Enqueues the same request again, alone and in a batch. */
+  /** Enqueues the job's request twice more: once alone, and once in a batch with a new request. */
   void repeat(ProviderSafety safety) {
     enqueueRequest(safety);
     store
@@ -89,12 +92,12 @@ final class CrashFixture implements AutoCloseable {
 
   /** Returns a worker with one contract per provider safety. */
   static Worker.Builder worker(
-      DataSource worker,
+      DataSource runtime,
       DataSource dispatcher,
       UUID epoch,
       ProviderClient provider,
       Breakpoints breakpoints) {
-    WorkQueue queue = WorkQueue.builder(worker).epoch(epoch).build();
+    WorkQueue queue = WorkQueue.builder(runtime).epoch(epoch).build();
     return Worker.builder(queue)
         .dispatcher(dispatcher)
         .concurrency(8)
@@ -103,11 +106,11 @@ final class CrashFixture implements AutoCloseable {
                 .map(
                     safety ->
                         new BreakpointExecutor(
-                            BreakpointExecutor.definition(safety), worker, provider, breakpoints))
+                            BreakpointExecutor.definition(safety), runtime, provider, breakpoints))
                 .toArray(BreakpointExecutor[]::new));
   }
 
-  /** Returns another worker, in this process. */
+  /** Returns a builder for an in-process worker that uses the current epoch. */
   Worker.Builder worker(Breakpoints breakpoints) {
     return worker(
         store.database.runtime(),
@@ -152,7 +155,7 @@ final class CrashFixture implements AutoCloseable {
     assertChangedOne(store.operator().cancel(filterFor(safety), TICKET));
   }
 
-  /** Runs a healthy worker once. */
+  /** Runs a worker without breakpoints, which recovers expired leases and runs the due jobs. */
   RunResult recover() {
     return healthyWorker.runOnce(100, Duration.ofMinutes(5));
   }
@@ -177,7 +180,7 @@ final class CrashFixture implements AutoCloseable {
     return Objects.requireNonNull(jobs.get(safety), "an enqueued job");
   }
 
-  /** Returns the state, or {@code suspended/reason}. */
+  /** Returns the job's state. For a suspended job, the format is {@code suspended/reason}. */
   String state(ProviderSafety safety) {
     return store.state(work(safety));
   }
@@ -197,7 +200,7 @@ final class CrashFixture implements AutoCloseable {
     return Integer.parseInt(query(safety, "SELECT count(*) FROM app.handoff"));
   }
 
-  /** Returns {@code attempt/generation} for each claim. */
+  /** Returns the attempt number and lease generation of each claim, such as {@code "1/1 1/2"}. */
   String claims(ProviderSafety safety) {
     return query(
         safety,

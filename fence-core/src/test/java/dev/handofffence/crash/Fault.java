@@ -9,7 +9,11 @@ import dev.handofffence.testing.history.Rule;
 import java.time.Duration;
 import java.util.List;
 
-/** Deliberate bugs, each with a scenario that triggers it and the rule that it violates. */
+/**
+ * The deliberate bugs that {@link PlantedFaultTest} introduces into the library. Each fault defines
+ * the source changes that create the bug, a scenario that triggers it, and the protocol rule that
+ * the history checker must then report as violated.
+ */
 enum Fault {
   EXECUTOR_STARTS_WITHOUT_COMMITTED_PERMIT(Rule.NO_PERMIT_NO_EFFECT) {
     @Override
@@ -41,8 +45,8 @@ enum Fault {
       fixture.enqueue(PROVIDER_KEYED);
       BlockedWorker late = fixture.blockWorkerAt(Breakpoint.STARTED);
       fixture.loseLeases();
-      fixture.blockWorkerAt(
-          Breakpoint.SENT); // never resumed, because its late success would repair the permit
+      // This worker stays blocked. Recording its success would correct the permit and hide the bug.
+      fixture.blockWorkerAt(Breakpoint.SENT);
       late.resume();
     }
 
@@ -77,10 +81,10 @@ enum Fault {
     @Override
     void runScenario(CrashFixture fixture) throws Exception {
       fixture.enqueue(PROVIDER_KEYED);
-      BlockedWorker open = fixture.blockWorkerAt(Breakpoint.DECIDED);
+      BlockedWorker inHandoff = fixture.blockWorkerAt(Breakpoint.DECIDED);
       fixture.expireLeases();
       fixture.recoverLeases();
-      open.resume();
+      inHandoff.resume();
     }
 
     @Override
@@ -286,8 +290,9 @@ enum Fault {
     this.rule = rule;
   }
 
-  /** Runs the scenario. It violates no rule unless the fault is planted. */
+  /** Runs the scenario that triggers the bug. With the unmodified library, it violates no rule. */
   abstract void runScenario(CrashFixture fixture) throws Exception;
 
+  /** Returns the source changes that introduce the bug. */
   abstract List<Mutation> mutations();
 }

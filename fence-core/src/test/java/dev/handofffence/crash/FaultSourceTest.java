@@ -6,7 +6,10 @@ import java.io.IOException;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Fails in the default build when a refactoring would break the slow {@link PlantedFaultTest}. */
+/**
+ * Checks that the source text that each {@link Fault} replaces still exists. {@link
+ * PlantedFaultTest} depends on that text, but is too slow to run in the default build.
+ */
 class FaultSourceTest {
 
   @ParameterizedTest

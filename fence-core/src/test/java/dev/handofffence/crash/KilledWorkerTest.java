@@ -13,10 +13,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Kills a worker that is running one job per provider safety, then lets another recover them. */
+/**
+ * Kills a worker process while it runs one job per provider safety. A second worker then recovers
+ * the jobs.
+ */
 @Tag("slow")
 class KilledWorkerTest {
 
+  /** One crash per breakpoint. The tests share them, because each crash starts a JVM. */
   private static final Map<Breakpoint, Crash> CRASHES = new EnumMap<>(Breakpoint.class);
 
   @AfterAll
@@ -76,8 +80,9 @@ class KilledWorkerTest {
     Crash crash = crash(killedAt);
 
     for (ProviderSafety safety : ProviderSafety.values()) {
-      boolean twice = crash.wasRepeated(safety);
-      assertThat(crash.fixture.claims(safety)).isEqualTo(twice ? "1/1 1/2" : "1/1");
+      boolean claimedTwice = crash.wasRepeated(safety);
+      // Each claim is listed as attempt number/lease generation.
+      assertThat(crash.fixture.claims(safety)).isEqualTo(claimedTwice ? "1/1 1/2" : "1/1");
     }
   }
 
@@ -99,8 +104,8 @@ class KilledWorkerTest {
   void handoffCommittedButNotSent_isPreparedAgainAndSent(ProviderSafety safety) {
     Crash crash = crash(Breakpoint.HANDED_OFF);
 
-    assertThat(crash.handoffsBefore.get(safety)).isEqualTo(1);
-    assertThat(crash.effectsBefore.get(safety)).isZero();
+    assertThat(crash.handoffsBeforeRecovery.get(safety)).isEqualTo(1);
+    assertThat(crash.effectsBeforeRecovery.get(safety)).isZero();
     assertThat(crash.fixture.handoffs(safety)).isEqualTo(2);
     assertThat(crash.fixture.effects(safety)).isEqualTo(1);
   }
@@ -125,28 +130,28 @@ class KilledWorkerTest {
     return CRASHES.computeIfAbsent(killedAt, Crash::new);
   }
 
-  /** The state of the jobs after one crash. */
+  /** Kills a worker at a breakpoint, runs recovery twice, and keeps the results. */
   private static final class Crash {
 
     final Breakpoint killedAt;
     final CrashFixture fixture = new CrashFixture().enqueueAll();
-    final Map<ProviderSafety, Integer> handoffsBefore = new EnumMap<>(ProviderSafety.class);
-    final Map<ProviderSafety, Integer> effectsBefore = new EnumMap<>(ProviderSafety.class);
+    final Map<ProviderSafety, Integer> handoffsBeforeRecovery = new EnumMap<>(ProviderSafety.class);
+    final Map<ProviderSafety, Integer> effectsBeforeRecovery = new EnumMap<>(ProviderSafety.class);
     final RunResult secondRecovery;
 
     Crash(Breakpoint killedAt) {
       this.killedAt = killedAt;
       kill();
       for (ProviderSafety safety : ProviderSafety.values()) {
-        handoffsBefore.put(safety, fixture.handoffs(safety));
-        effectsBefore.put(safety, fixture.effects(safety));
+        handoffsBeforeRecovery.put(safety, fixture.handoffs(safety));
+        effectsBeforeRecovery.put(safety, fixture.effects(safety));
       }
       fixture.expireLeases();
       fixture.recover();
       secondRecovery = fixture.recover();
     }
 
-    /** The jobs run concurrently, so all of them reach the breakpoint. */
+    /** Starts a worker, waits until all four jobs have reached the breakpoint, and kills it. */
     private void kill() {
       try (WorkerProcess worker = WorkerProcess.start(fixture, killedAt, 1, 100)) {
         if (killedAt == Breakpoint.FINISHED) {
@@ -164,7 +169,7 @@ class KilledWorkerTest {
 
     boolean wasRepeated(ProviderSafety safety) {
       return killedAt != Breakpoint.FINISHED
-          && (Ledger.isRepeatable(safety) || handoffsBefore.getOrDefault(safety, 0) == 0);
+          && (Ledger.isRepeatable(safety) || handoffsBeforeRecovery.getOrDefault(safety, 0) == 0);
     }
   }
 }

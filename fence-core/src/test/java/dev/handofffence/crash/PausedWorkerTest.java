@@ -13,8 +13,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * A worker that is paused (SIGSTOP) past its lease is refused by the fence, and its late outcomes
- * are only added to the history.
+ * Pauses a worker process with SIGSTOP, expires its leases and resumes it. The fence must refuse
+ * any new handoff under an expired lease. If another worker has recovered a job in the meantime,
+ * the resumed worker's result is recorded as a late outcome.
  */
 @DisabledOnOs(value = OS.WINDOWS, disabledReason = "requires SIGSTOP")
 @Tag("slow")
@@ -42,11 +43,11 @@ class PausedWorkerTest {
   }
 
   /**
-   * The executor ignores its token. Either the provider key deduplicates the send, or the job was
-   * not retried.
+   * The executor ignores its cancellation token, so it calls the provider when it resumes. This is
+   * harmless, because the other worker has retried only the jobs that are safe to repeat.
    */
   @Test
-  void workerPausedAfterItsHandoff_sendsUnderTheSameKeyAndFinishesNothing() {
+  void workerPausedAfterItsHandoff_sendsWithTheSameKeyAndReportsLateOutcomes() {
     fixture.enqueueAll();
     try (WorkerProcess worker = startAndPause(Breakpoint.HANDED_OFF, 4, 1, 100)) {
       fixture.recover();
@@ -117,7 +118,7 @@ class PausedWorkerTest {
   @Test
   void workerPausedPastAnUnrecoveredLease_isRefusedAndContinuesWithANewOne() {
     fixture.enqueue(ProviderSafety.PROVIDER_KEYED);
-    // With a larger limit, the same run could claim the job again.
+    // Each runOnce call may claim only one job, so the retry happens in the second call.
     try (WorkerProcess worker = startAndPause(Breakpoint.STARTED, 1, 2, 1)) {
       worker.resume();
 
@@ -131,7 +132,13 @@ class PausedWorkerTest {
     assertThat(fixture.effects(ProviderSafety.PROVIDER_KEYED)).isEqualTo(1);
   }
 
-  /** Pauses a worker with the given number of attempts at the breakpoint and expires its leases. */
+  /**
+   * Starts a worker process, pauses it at the breakpoint and expires its leases.
+   *
+   * @param attempts the number of attempts that must reach the breakpoint before the pause
+   * @param runs how many times the worker calls {@code runOnce}
+   * @param maxJobs the maximum number of jobs per {@code runOnce} call
+   */
   private WorkerProcess startAndPause(Breakpoint breakpoint, int attempts, int runs, int maxJobs) {
     WorkerProcess worker = WorkerProcess.start(fixture, breakpoint, runs, maxJobs);
     assertThat(worker.next(attempts)).containsOnly("at " + breakpoint);

@@ -12,7 +12,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Mutation test: the history checker must detect each fault planted in the library. */
+/**
+ * A mutation test for the history checker. It compiles the library with one deliberate bug (a
+ * {@link Fault}) at a time, and expects the checker to report the rule that the bug violates.
+ */
 @Tag("slow")
 class PlantedFaultTest {
 

@@ -15,8 +15,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Changes limit, pause, failover and schedule rows after the jobs have run. The history checker
- * must report the resulting violations.
+ * Tests the history checker by adding a limit, pause or failover, or changing a schedule, after the
+ * jobs have run. The history then appears as if the library had ignored that row, so the checker
+ * must report a violation.
  */
 class PlantedRowsTest {
 
@@ -47,7 +48,8 @@ class PlantedRowsTest {
       fixture.store.database.execute("INSERT INTO durable." + table + " " + row);
 
       assertThat(fixture.violations()).extracting(Violation::rule).containsOnly(rule);
-      fixture.store.database.execute("DELETE FROM durable." + table); // close() checks again
+      // Remove the row, because closing the fixture runs the history checker again.
+      fixture.store.database.execute("DELETE FROM durable." + table);
     }
   }
 

@@ -25,7 +25,10 @@ final class WorkerMain implements Breakpoints {
     this.breakpoint = breakpoint;
   }
 
-  /** Arguments: URL, epoch, provider port, breakpoint, number of runs, jobs per run. */
+  /**
+   * Runs the worker. The arguments are the JDBC URL, the epoch, the provider's port, the
+   * breakpoint, the number of {@code runOnce} calls and the maximum number of jobs per call.
+   */
   public static void main(String[] arguments) throws InterruptedException {
     WorkerMain breakpoints = new WorkerMain(Breakpoint.valueOf(arguments[3]));
     ChildJvm.exitWithParent(breakpoints.resume::countDown);

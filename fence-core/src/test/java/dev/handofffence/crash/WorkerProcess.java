@@ -8,6 +8,7 @@ import java.util.List;
 /** Controls a worker in a child JVM. */
 final class WorkerProcess implements AutoCloseable {
 
+  /** The {@code application_name} that identifies the worker's database sessions. */
   static final String APPLICATION = "fence-it-worker";
 
   private final DurableDatabase database;
@@ -18,7 +19,12 @@ final class WorkerProcess implements AutoCloseable {
     this.child = child;
   }
 
-  /** Starts a worker that performs the given number of runs and blocks at the breakpoint. */
+  /**
+   * Starts a worker whose attempts block at the breakpoint.
+   *
+   * @param runs how many times the worker calls {@code runOnce}
+   * @param maxJobs the maximum number of jobs per call
+   */
   static WorkerProcess start(CrashFixture fixture, Breakpoint breakpoint, int runs, int maxJobs) {
     return new WorkerProcess(
         fixture.store.database,
@@ -53,7 +59,9 @@ final class WorkerProcess implements AutoCloseable {
     child.resume();
   }
 
-  /** Kills the process and waits until the server has released its locks. */
+  /**
+   * Kills the process and waits until its database sessions have ended and released their locks.
+   */
   void kill() {
     child.kill();
     Waits.until(

@@ -30,7 +30,11 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /**
- * Simulates failovers by changing the recorded timeline. {@link StandbyFailoverTest} has real ones.
+ * Tests how jobs continue after a simulated failover. {@link StandbyFailoverTest} uses real
+ * failovers.
+ *
+ * <p>{@link Merchant} enqueues four jobs per order. Their states and charges are listed in this
+ * sequence: IDEMPOTENT, PROVIDER_KEYED, RECONCILE_BEFORE_RETRY, MANUAL_RESOLUTION.
  */
 class FailoverRecoveryTest {
   @AutoClose private final DurableDatabase database = DurableDatabase.create();
@@ -52,7 +56,10 @@ class FailoverRecoveryTest {
         .containsExactly(tuple(work.id(), work.providerKey()));
   }
 
-  /** A failover also rewinds the application's sequences. */
+  /**
+   * A failover can rewind the application's sequences, so a different order may reuse the key of a
+   * lost job. That order must still be charged.
+   */
   @Test
   void keyOfALostJob_isChargedAgainOnlyWithAnotherPayload() {
     List<Integer> charges = new ArrayList<>();
@@ -69,7 +76,7 @@ class FailoverRecoveryTest {
   }
 
   @Test
-  void cancellationBeforeAnyWorker_finishesOnlyJobsThatCouldNotHaveRun() {
+  void cancellationBeforeAWorkerConnects_finishesOnlyJobsThatCouldNotHaveRun() {
     merchant.enqueue("due");
     merchant.enqueue("scheduled", Duration.ofDays(1));
     failOver();
@@ -120,7 +127,10 @@ class FailoverRecoveryTest {
     assertThat(merchant.states("order")).containsExactly(READY, READY, SUSPENDED, SUSPENDED);
   }
 
-  /** The former primary may have ended the lease and granted further ones. */
+  /**
+   * The former primary may have granted leases that the failover lost. To avoid reusing their
+   * generations, the next claim skips 1,000 generations.
+   */
   @Test
   void jobThatIsLeasedAtTheFailover_skipsLeaseGenerationsInItsNextClaim() {
     merchant.queue.enqueueAndCommit(Merchant.contract(PROVIDER_KEYED).request("order", "10 EUR"));
@@ -138,7 +148,10 @@ class FailoverRecoveryTest {
     assertThat(merchant.charges("order")).containsExactly(0, 1, 0, 0);
   }
 
-  /** The former primary may already have run a retry that the failover lost. */
+  /**
+   * The former primary may have run a retry that the failover lost. To avoid reusing its lease
+   * generation, the next claim skips 1,000 generations.
+   */
   @Test
   void retryOfAJobThatFinishedBeforeTheFailover_skipsLeaseGenerations() {
     merchant.queue.enqueueAndCommit(Merchant.contract(PROVIDER_KEYED).request("order", "10 EUR"));
@@ -160,13 +173,16 @@ class FailoverRecoveryTest {
     assertThat(operator.failovers()).hasSize(1);
   }
 
-  /** An operator's retry and the attempt that followed it may have been lost. */
+  /**
+   * Although the job is not due, it may have run: an operator could have retried it early on the
+   * former primary.
+   */
   @Test
   void jobInARetryDelay_becomesAmbiguousAndKeepsItsDelay() {
-    var dunning = RetryPolicy.schedule(List.of(Duration.ZERO, Duration.ofDays(3)));
+    var retryAfterThreeDays = RetryPolicy.schedule(List.of(Duration.ZERO, Duration.ofDays(3)));
     for (ProviderSafety safety : ProviderSafety.values()) {
       merchant.queue.enqueueAndCommit(
-          Merchant.contract(safety).request("order", "10 EUR").retryPolicy(dunning));
+          Merchant.contract(safety).request("order", "10 EUR").retryPolicy(retryAfterThreeDays));
     }
     merchant.unreachable = true;
     merchant.run();
@@ -185,7 +201,7 @@ class FailoverRecoveryTest {
   }
 
   @Test
-  void noDataLoss_keepsTheAmbiguityOfAttempts() {
+  void confirmNoDataLoss_leavesAJobAmbiguousIfItsAttemptTimedOut() {
     merchant.afterCharge =
         () -> {
           throw new IllegalStateException("timeout");
@@ -201,10 +217,11 @@ class FailoverRecoveryTest {
   }
 
   @Test
-  void noDataLoss_keepsTheAmbiguityOfOtherFailovers() {
+  void confirmNoDataLoss_leavesAJobAmbiguousUntilEveryFailoverIsConfirmed() {
     merchant.enqueue("order");
     for (int i = 0; i < 3; i++) {
       failOver();
+      // Configuring detection also records the pending failover, without running a job.
       merchant.store.useSentinel(false);
     }
 
@@ -214,8 +231,9 @@ class FailoverRecoveryTest {
     assertThat(merchant.states("order")).containsOnly(READY);
   }
 
+  /** The replay period ends once the failover has been acknowledged and an hour has passed. */
   @Test
-  void newJobs_areReconciledFirstUntilAcknowledgedAndForAnHour() {
+  void newJobs_areReconciledFirstDuringTheReplayPeriod() {
     failOver();
     merchant.enqueue("scheduled", Duration.ofDays(1));
     assertThat(merchant.states("scheduled")).containsExactly(READY, READY, SUSPENDED, READY);
@@ -286,6 +304,7 @@ class FailoverRecoveryTest {
     return operator.details(job).permits().stream().map(PermitView::leaseGeneration).toList();
   }
 
+  /** Simulates a failover by making the recorded WAL timeline differ from the server's. */
   private void failOver() {
     database.execute("UPDATE durable.server SET timeline = 0");
   }

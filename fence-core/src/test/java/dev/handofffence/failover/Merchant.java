@@ -32,12 +32,17 @@ import java.util.stream.Stream;
 import javax.sql.DataSource;
 
 /**
- * An application with one contract per provider safety. Its provider's ledger is outside the
- * database. Methods that return a list have one element per safety, in declaration order.
+ * A test application that charges orders. It has one contract per provider safety and enqueues one
+ * job per contract for each order. Methods that return a list have one element per {@link
+ * ProviderSafety} constant, in declaration order.
+ *
+ * <p>The simulated provider keeps its ledger in memory, so the ledger survives a failover.
  */
 final class Merchant {
   static final AuditInfo AUDIT = AuditInfo.reason("checked").actor("olga");
   static final Duration TIMEOUT = Duration.ofMinutes(2);
+
+  /** SQL that skips the delay before suspended jobs are reconciled. */
   static final String RECONCILE_NOW =
       "UPDATE durable.dispatch SET reconcile_at = now() WHERE reconcile_at > now()";
 
@@ -51,7 +56,10 @@ final class Merchant {
   /** Runs after each charge, before the provider responds. */
   volatile Runnable afterCharge = () -> {};
 
+  /** Whether attempts fail before their handoff, as if the provider were unreachable. */
   volatile boolean unreachable;
+
+  /** Whether new workers have a reconciler for the {@code PROVIDER_KEYED} contract. */
   boolean reconcilesKeyedJobs;
 
   private final DataSource dispatcher;
@@ -100,10 +108,12 @@ final class Merchant {
         ledger.stream().filter(each -> each.safety == safety && each.order.equals(order)).count();
   }
 
+  /** Makes the provider forget its idempotency keys, as if the idempotency window had passed. */
   void expireKeys() {
     rememberedKeys.clear();
   }
 
+  /** Returns the findings that {@code fence doctor} would report about the store. */
   String findings() {
     return store.diagnose(Duration.ofHours(1)).toString();
   }

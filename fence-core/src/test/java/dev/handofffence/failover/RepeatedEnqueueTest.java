@@ -25,7 +25,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A failover loses a job together with its attempt, and the client repeats the request. */
+/**
+ * Tests requests that a client repeats after a failover has lost both the original job and its
+ * attempt.
+ */
 class RepeatedEnqueueTest {
 
   @AutoClose private final DurableDatabase database = DurableDatabase.create();
@@ -38,7 +41,10 @@ class RepeatedEnqueueTest {
           database.pool(DurableDatabase.OPERATOR));
   private final WorkOperator operator = merchant.operator;
 
-  /** Polling uses the real time, so the simulated time must stay behind it. */
+  /**
+   * Sets the simulated database clock back by 100 days. Polling uses the real time, so jobs are
+   * found only while the simulated time is in the past.
+   */
   @BeforeEach
   void startInThePast() {
     clock.advance(Duration.ofDays(-100));
@@ -58,7 +64,7 @@ class RepeatedEnqueueTest {
     merchant.run();
 
     assertThat(merchant.charges("order")).containsOnly(1);
-    assertThat(keyed("order").state()).isEqualTo(SUSPENDED);
+    assertThat(keyedJob("order").state()).isEqualTo(SUSPENDED);
   }
 
   @Test
@@ -66,12 +72,12 @@ class RepeatedEnqueueTest {
     chargeAndLose(Duration.ofHours(5));
     sendHeartbeat();
     enqueueKeyed("order", Duration.ZERO);
-    var firstWindow = keyed("order").repeatUntil();
+    var firstWindow = keyedJob("order").repeatUntil();
     clock.advance(Duration.ofHours(2));
     loseAllJobs();
     enqueueKeyed("order", Duration.ZERO);
 
-    assertThat(keyed("order").repeatUntil()).isEqualTo(firstWindow);
+    assertThat(keyedJob("order").repeatUntil()).isEqualTo(firstWindow);
   }
 
   @Test
@@ -141,7 +147,7 @@ class RepeatedEnqueueTest {
     clock.advance(Duration.ofHours(11));
     merchant.run();
 
-    assertThat(keyed("new").state()).isEqualTo(SUCCEEDED);
+    assertThat(keyedJob("new").state()).isEqualTo(SUCCEEDED);
   }
 
   @ParameterizedTest
@@ -160,8 +166,8 @@ class RepeatedEnqueueTest {
     clock.advance(Duration.ofSeconds(1));
     enqueueKeyed("after", Duration.ZERO);
 
-    assertThat(keyed("during").ambiguous()).isTrue();
-    assertThat(keyed("after").ambiguous()).isFalse();
+    assertThat(keyedJob("during").ambiguous()).isTrue();
+    assertThat(keyedJob("after").ambiguous()).isFalse();
   }
 
   @ParameterizedTest
@@ -179,8 +185,8 @@ class RepeatedEnqueueTest {
     enqueueKeyed("short", Duration.ofMinutes(9));
     enqueueKeyed("long", Duration.ofMinutes(11));
 
-    assertThat(keyed("short").ambiguous()).isTrue();
-    assertThat(keyed("long").ambiguous()).isFalse();
+    assertThat(keyedJob("short").ambiguous()).isTrue();
+    assertThat(keyedJob("long").ambiguous()).isFalse();
   }
 
   @Test
@@ -193,7 +199,7 @@ class RepeatedEnqueueTest {
         };
     merchant.run();
 
-    assertThat(keyed("order").state()).isEqualTo(SUCCEEDED);
+    assertThat(keyedJob("order").state()).isEqualTo(SUCCEEDED);
   }
 
   @Test
@@ -208,6 +214,7 @@ class RepeatedEnqueueTest {
     assertThat(effects("order")).containsOnly(Effect.NO);
   }
 
+  /** Charges an order, lets the replication lag elapse, and loses all jobs in a failover. */
   private void chargeAndLose(Duration lag) {
     merchant.enqueue("order");
     merchant.run();
@@ -222,10 +229,12 @@ class RepeatedEnqueueTest {
     failOver();
   }
 
+  /** Simulates a failover by making the recorded WAL timeline differ from the server's. */
   private void failOver() {
     database.execute("UPDATE durable.server SET timeline = 0");
   }
 
+  /** Enqueues and cancels the order "canceled", then runs "order" with its handoffs denied. */
   private void denyAndCancel() {
     merchant.enqueue("canceled");
     merchant.cancel("canceled");
@@ -234,6 +243,10 @@ class RepeatedEnqueueTest {
     merchant.run();
   }
 
+  /**
+   * Runs a worker until it has sent a heartbeat. The store uses heartbeats to determine when the
+   * loss interval starts and which contracts have a reconciler.
+   */
   private void sendHeartbeat() {
     Worker worker = merchant.worker().start();
     try (worker) {
@@ -246,7 +259,7 @@ class RepeatedEnqueueTest {
         Merchant.contract(PROVIDER_KEYED).request(order, "10 EUR").delay(delay));
   }
 
-  private WorkView keyed(String order) {
+  private WorkView keyedJob(String order) {
     return operator.list(WorkFilter.byKey(order).withContract(PROVIDER_KEYED.name()), 1).get(0);
   }
 

@@ -26,7 +26,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.postgresql.ds.PGSimpleDataSource;
 
-/** Fails over to a real streaming standby, with restricted roles and a multi-host URL. */
+/**
+ * Fails over to a real streaming standby, with restricted roles and a multi-host URL.
+ *
+ * <p>{@link Merchant} enqueues four jobs per order. Their states and charges are listed in this
+ * sequence: IDEMPOTENT, PROVIDER_KEYED, RECONCILE_BEFORE_RETRY, MANUAL_RESOLUTION.
+ */
 @Tag("slow")
 @Timeout(300)
 class StandbyFailoverTest {
@@ -70,7 +75,7 @@ class StandbyFailoverTest {
       assertThat(merchant.states("scheduled")).containsOnly(READY);
       assertThat(merchant.findings()).contains("Failover 1 (promotion)", "12 jobs");
 
-      // The former primary returns with a backlog.
+      // The former primary restarts and receives new jobs. The worker must not run them.
       standby.stop();
       primary.start();
       merchant.enqueue("stale");
@@ -158,6 +163,7 @@ class StandbyFailoverTest {
     assertThat(merchant.charges("ran")).containsOnly(1);
     primary.crash();
     standby.crash();
+    // Without this file, the standby starts like a restored disk snapshot of the primary.
     Files.delete(standby.dataDirectory().resolve("standby.signal"));
     standby.start();
     merchant.run();
@@ -216,7 +222,8 @@ class StandbyFailoverTest {
   }
 
   /**
-   * Waits until no job can proceed without an operator, skipping the delay before reconciliation.
+   * Makes reconciliation due immediately. Then waits until every unfinished job either needs an
+   * operator or is at least a day from being due.
    */
   private static void awaitIdle(PostgresCluster server) {
     sql(server, Merchant.RECONCILE_NOW);

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
-/** Circuit breakers and {@code Retry-After} holds. */
+/** Tests circuit breakers, and the holds that follow a provider's {@code Retry-After} response. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class CircuitBreakerTest {
 
@@ -51,6 +51,7 @@ class CircuitBreakerTest {
       probes.add(flow.run(contract, DOWN).size());
     }
 
+    // Each element covers 5 minutes. A failed probe doubles the cooldown, up to 15 minutes.
     assertThat(probes).containsExactly(1, 0, 1, 0, 0, 1, 0, 0, 1, 0, 0, 1);
     assertThat(flow.ready(contract).stream().mapToInt(WorkView::attempt).sum()).isEqualTo(2);
     flow.advance(Duration.ofMinutes(15));
@@ -59,7 +60,7 @@ class CircuitBreakerTest {
   }
 
   @Test
-  void onlyConsecutiveFailedSends_count() {
+  void circuit_opensOnlyAfterConsecutiveFailedSends() {
     var contract = contract().provider(provider("healthy"));
     flow.enqueue(contract, 12, "a");
     flow.run(contract, DOWN, 1);

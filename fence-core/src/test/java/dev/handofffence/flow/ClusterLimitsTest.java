@@ -38,7 +38,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.postgresql.ds.PGSimpleDataSource;
 
-/** All four limits and a pause, with three worker processes that are killed at random. */
+/**
+ * Tests that pauses, concurrency limits and rate limits hold across three worker processes that are
+ * killed at random. The limits apply both per provider and per scope.
+ */
 @Tag("slow")
 class ClusterLimitsTest {
 
@@ -53,8 +56,12 @@ class ClusterLimitsTest {
                   .limit(Limit.concurrency(4).andRate(40, PERIOD))
                   .limitPerScope(Limit.concurrency(2).andRate(20, PERIOD)));
 
+  /** The period of the mail provider's rate limit, in days. */
   private static final int DAYS = 24;
+
+  /** The number of calls that the mail provider allows in that period. */
   private static final int RATE = 300;
+
   private static final WorkContract<String, String> INVOICE =
       WorkContract.of("invoice", String.class, String.class, ProviderSafety.PROVIDER_KEYED)
           .leaseDuration(Duration.ofMinutes(5))
@@ -63,7 +70,8 @@ class ClusterLimitsTest {
                   .limit(Limit.concurrency(4).andRate(RATE, Duration.ofDays(DAYS))));
 
   /**
-   * A worker process. Its provider alternates between fast and slow, so that each limit is reached.
+   * A worker process. Its charges alternate every second between returning immediately and taking
+   * 100 ms. Fast calls reach the rate limits, and slow calls reach the concurrency limits.
    */
   static final class Node {
 
@@ -173,13 +181,17 @@ class ClusterLimitsTest {
           .isCloseTo(calls / 3, withinPercentage(10));
     }
     assertThat(HistoryChecker.check(flow.store.database.superuser())).isEmpty();
+    // If the workers reached the concurrency limit, the history violates a limit that is one lower.
     flow.store.database.execute("UPDATE durable.provider SET concurrency = concurrency - 1");
     assertThat(HistoryChecker.check(flow.store.database.superuser()))
         .as("every slot was used")
         .isNotEmpty();
   }
 
-  /** Blocks the provider, kills a worker that has a lease, and waits until its slots are reused. */
+  /**
+   * Advances the clock by a day while provider calls are blocked, and replaces a worker that holds
+   * a lease. Unblocks the calls once the live workers have reached the concurrency limit again.
+   */
   private void advanceDayAndKillWorker(Map<String, ChildJvm> nodes) throws SQLException {
     String leases = " FROM durable.dispatch JOIN durable.worker ON worker_id = lease_owner";
     try (CallerSession provider = CallerSession.open(flow.store.database.superuser())) {
@@ -198,6 +210,7 @@ class ClusterLimitsTest {
     }
   }
 
+  /** Waits until the rate limit's token bucket is empty and no job is running. */
   private void awaitEmptyBucket() {
     until(
         () ->

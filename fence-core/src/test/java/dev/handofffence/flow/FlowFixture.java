@@ -26,7 +26,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.awaitility.Awaitility;
 
-/** A store with helpers to run jobs and to move flow control's clock. */
+/** A store for flow control tests, with helpers that run jobs and simulate the passage of time. */
 final class FlowFixture implements AutoCloseable {
 
   static final AuditInfo AUDIT = AuditInfo.reason("outage");
@@ -95,6 +95,7 @@ final class FlowFixture implements AutoCloseable {
     return operator.list(WorkFilter.byState(WorkState.READY).withContract(contract.name()), 1_000);
   }
 
+  /** Returns why flow control is delaying the contract's first ready job. */
   FlowWait waiting(WorkContract<?, ?> contract) {
     return operator.waiting(ready(contract).get(0)).orElseThrow();
   }
@@ -103,6 +104,10 @@ final class FlowFixture implements AutoCloseable {
     return operator.providers().stream().filter(each -> each.name().equals(name)).toList();
   }
 
+  /**
+   * Simulates elapsed time by moving the timestamps of rate limits, holds and circuit breakers into
+   * the past.
+   */
   void advance(Duration time) {
     store.database.execute(
         """

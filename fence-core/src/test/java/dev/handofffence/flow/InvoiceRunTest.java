@@ -18,10 +18,15 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
-/** A billing run against a provider that allows ten requests a second. */
+/**
+ * Tests that a rate limit avoids almost all HTTP 429 responses when 200 invoices are sent to a
+ * provider that allows ten requests per second.
+ */
 @Tag("slow")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class InvoiceRunTest {
+
+  private static final double NANOS_PER_TOKEN = 1e8;
 
   @AutoClose private final FlowFixture flow = new FlowFixture();
 
@@ -30,11 +35,11 @@ class InvoiceRunTest {
   private long refilledAt = System.nanoTime();
   private int invoices;
 
-  /** Limits requests with a token bucket. */
+  /** Simulates the provider. Its token bucket holds ten tokens and gains one every 100 ms. */
   private synchronized WorkExit<String> createInvoice() {
     long now = System.nanoTime();
     requests.add(now);
-    tokens = Math.min(10, tokens + (now - refilledAt) / 1e8);
+    tokens = Math.min(10, tokens + (now - refilledAt) / NANOS_PER_TOKEN);
     refilledAt = now;
     if (tokens < 1) {
       return WorkExit.throttled("http_429", Duration.ofSeconds(1));

@@ -34,14 +34,14 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
-/** Concurrency and rate limits. */
+/** Tests how concurrency and rate limits are declared, enforced and shared among scopes. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class LimitTest {
 
   @AutoClose private final FlowFixture flow = new FlowFixture();
 
   @Test
-  void concurrency_spansWorkersAndContracts_andBindsWorkersThatDoNotDeclareIt() throws Exception {
+  void concurrencyLimit_appliesAcrossContracts_evenToWorkersThatDoNotDeclareIt() throws Exception {
     Provider provider =
         Provider.named("slow").limit(Limit.concurrency(3)).limitPerScope(Limit.concurrency(2));
     var first = contract().provider(provider);
@@ -126,7 +126,10 @@ class LimitTest {
     }
   }
 
-  /** Each claim scans the pause table once. */
+  /**
+   * A worker that has reached a rate limit must not retry its claim in a busy loop. Each claim
+   * scans the pause table once, so the test counts those scans.
+   */
   @Test
   void saturatedWorker_doesNotSpin() {
     var contract = contract().provider(Provider.named("rare").limit(Limit.rate(1, DAY)));
@@ -231,9 +234,10 @@ class LimitTest {
 
   @Test
   void mergeProvider_keepsTheSettingsThatItOmits() {
-    Provider name = Provider.named("merged");
+    Provider withoutSettings = Provider.named("merged");
     Provider declared =
-        name.limit(Limit.concurrency(20).andRate(100, DAY))
+        withoutSettings
+            .limit(Limit.concurrency(20).andRate(100, DAY))
             .limitPerScope(Limit.concurrency(5).andRate(50, DAY))
             .circuitBreaker(3, TIMEOUT)
             .accountPerScope();
@@ -245,8 +249,8 @@ class LimitTest {
     String stored = "SELECT string_agg(p::text, ' ' ORDER BY p::text) FROM durable.provider p";
 
     flow.worker(contract.provider(declared), work -> OK)
-        .mergeProvider(name.limit(Limit.concurrency(2)))
-        .mergeProvider(name.limitPerScope(Limit.rate(7, TIMEOUT)))
+        .mergeProvider(withoutSettings.limit(Limit.concurrency(2)))
+        .mergeProvider(withoutSettings.limitPerScope(Limit.rate(7, TIMEOUT)))
         .runOnce(1, TIMEOUT);
 
     assertThat(flow.provider("merged").get(0).limit()).isEqualTo(expected.limit());

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
-/** Pausing and resuming providers, contracts and scopes. */
+/** Tests pausing and resuming providers, contracts and scopes. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class PauseTest {
 
@@ -45,6 +45,7 @@ class PauseTest {
     var debit = contract().provider(bank);
     var credit = contract().provider(bank);
     flow.run(debit, OK);
+    // For each paused target, the scopes whose jobs still run: [debit scopes][credit scopes].
     Map<FlowTarget, String> stillRunning =
         Map.of(
             FlowTarget.ofProvider("bank"),
@@ -125,7 +126,7 @@ class PauseTest {
   }
 
   @Test
-  void runningWorker_servesOtherContracts_andNoticesResume() {
+  void runningWorker_servesOtherContracts_andRunsThePausedOneOnceResumed() {
     var paused = contract();
     var other = contract();
     flow.enqueue(paused, 1, "a");

@@ -22,8 +22,9 @@ import java.util.concurrent.CancellationException;
 import org.jooq.exception.DataAccessException;
 
 /**
- * Every call outcome that leaves the caller's transaction usable (protocol section 6). Each
- * callback that runs writes a ledger row first.
+ * The outcomes of a fence call that leave the caller's transaction usable (docs/protocol.md,
+ * section 6). Every callback writes a ledger row, so that tests can check whether the callback's
+ * writes were kept.
  */
 enum CallOutcome {
   PREPARED {
@@ -44,7 +45,7 @@ enum CallOutcome {
     }
   },
 
-  REFUSED {
+  REFUSED_BEFORE_THE_CALLBACK {
     @Override
     void produce(DurableDatabase database, RunningJob work, Connection tx, String operation)
         throws Exception {
@@ -54,7 +55,7 @@ enum CallOutcome {
     }
   },
 
-  REFUSED_LATE {
+  REFUSED_AFTER_THE_CALLBACK {
     @Override
     void produce(DurableDatabase database, RunningJob work, Connection tx, String operation)
         throws Exception {
@@ -124,7 +125,7 @@ enum CallOutcome {
     }
   },
 
-  FAILED_IN_THE_FENCE {
+  LOCK_TIMED_OUT {
     @Override
     void produce(DurableDatabase database, RunningJob work, Connection tx, String operation)
         throws Exception {
@@ -143,7 +144,11 @@ enum CallOutcome {
     boolean run(Connection transaction) throws Exception;
   }
 
-  /** Makes one fence call with this outcome. */
+  /**
+   * Calls the fence in a way that causes this outcome, and asserts the result.
+   *
+   * @param operation the key of the ledger row that the callback writes
+   */
   abstract void produce(DurableDatabase database, RunningJob work, Connection tx, String operation)
       throws Exception;
 

@@ -27,7 +27,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A callback that violates protocol section 8 is detected and prepares nothing. */
+/**
+ * Tests that the fence detects a handoff callback that breaks the rules in section 8 of
+ * docs/protocol.md, and does not prepare the handoff.
+ *
+ * <p>Several tests tamper with the fence's two savepoints. The outer one, {@code durable_op},
+ * covers the whole fence call. The inner one, {@code durable_cb}, covers the callback.
+ */
 class CallbackViolationTest extends HandoffFixture {
 
   @ParameterizedTest
@@ -157,7 +163,10 @@ class CallbackViolationTest extends HandoffFixture {
         .isInstanceOf(HandoffCleanupException.class);
   }
 
-  /** Writes before the replaced savepoint cannot be rolled back, which matters for a denial. */
+  /**
+   * A denial must roll back the callback's writes. That is impossible if the callback replaces the
+   * savepoint after writing, so the fence must throw.
+   */
   @ParameterizedTest
   @ValueSource(
       strings = {
@@ -194,7 +203,10 @@ class CallbackViolationTest extends HandoffFixture {
     assertThat(application.isRecorded(sql)).isFalse();
   }
 
-  /** Rolling back to the shadowing savepoint would keep the locks and earlier writes. */
+  /**
+   * The callback creates a savepoint with the same name as the fence's. A rollback to that name
+   * would reach only the newer savepoint, and leave the callback's writes in place.
+   */
   @ParameterizedTest
   @ValueSource(
       strings = {
@@ -231,7 +243,7 @@ class CallbackViolationTest extends HandoffFixture {
               () ->
                   callFence(
                       (tx, token) -> {
-                        record(tx, "ghost");
+                        record(tx, "shadowed");
                         run(tx, "SAVEPOINT durable_op");
                         source.cancel();
                         throw new IOException("canceled");
@@ -240,7 +252,7 @@ class CallbackViolationTest extends HandoffFixture {
           .isInstanceOf(HandoffCleanupException.class);
     }
     commitAborted();
-    assertThat(application.isRecorded("ghost")).isFalse();
+    assertThat(application.isRecorded("shadowed")).isFalse();
   }
 
   @Test
@@ -279,7 +291,10 @@ class CallbackViolationTest extends HandoffFixture {
     }
   }
 
-  /** jOOQ commits instead of nesting if it did not begin the outer transaction. */
+  /**
+   * jOOQ nests a transaction only inside one that jOOQ began. Here the caller began it through
+   * JDBC, so {@code dsl.transaction(...)} commits the caller's transaction.
+   */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void jooqTransactionInTheCallback_isReportedWhenItHasCommitted(boolean returnValue) {
@@ -341,7 +356,10 @@ class CallbackViolationTest extends HandoffFixture {
     assertThat(thrown.getSuppressed()).singleElement().isInstanceOf(HandoffCleanupException.class);
   }
 
-  /** PostgreSQL rolls back when an aborted transaction is committed. */
+  /**
+   * Asserts that the caller's transaction is aborted, and then tries to commit it. PostgreSQL turns
+   * such a commit into a rollback.
+   */
   private void commitAborted() {
     assertAborted();
     Throwable failure = catchThrowable(caller::commit);

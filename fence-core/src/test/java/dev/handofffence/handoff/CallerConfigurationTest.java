@@ -136,7 +136,7 @@ class CallerConfigurationTest extends HandoffFixture {
     }
   }
 
-  /** The caller's own statements fail silently; the fence's never do. */
+  /** With {@code THROW_NONE}, jOOQ hides SQL errors. The fence must still throw its own. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void settingThatSwallowsErrors_doesNotHideFenceErrors(boolean hasListener) throws Exception {
@@ -155,8 +155,8 @@ class CallerConfigurationTest extends HandoffFixture {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void hostileSettings_changeNothing(boolean hasListener) throws Exception {
-    Settings hostile =
+  void unusualJooqSettings_doNotAffectTheFence(boolean hasListener) throws Exception {
+    Settings unusual =
         new Settings()
             .withStatementType(StatementType.STATIC_STATEMENT)
             .withThrowExceptions(ThrowExceptions.THROW_NONE)
@@ -171,11 +171,11 @@ class CallerConfigurationTest extends HandoffFixture {
                 new RenderMapping()
                     .withSchemata(new MappedSchema().withInput("durable").withOutput("nowhere")));
     try (var connection = database.runtime().getConnection()) {
-      DSLContext dsl = DSL.using(connection, SQLDialect.DEFAULT, hostile);
+      DSLContext dsl = DSL.using(connection, SQLDialect.DEFAULT, unusual);
       addListenerIf(hasListener, dsl);
       assertPrepared(
-          "hostile " + hasListener,
-          () -> dsl.transactionResult(tx -> callFence(tx, "hostile " + hasListener)));
+          "unusual " + hasListener,
+          () -> dsl.transactionResult(tx -> callFence(tx, "unusual " + hasListener)));
     }
   }
 

@@ -33,8 +33,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Cancellation before the decision rolls back the whole call. Cancellation after it has no effect.
- * Neither affects later statements on the connection.
+ * Cancels the token at each step of a fence call. Until the fence starts its final database checks
+ * (the decision), cancellation rolls back the whole call. After that, it has no effect. It never
+ * affects later statements on the connection.
  */
 class CancellationPointsTest extends HandoffFixture {
 
@@ -90,7 +91,10 @@ class CancellationPointsTest extends HandoffFixture {
     assertOnlyMarkerCommits("waiting for " + lock);
   }
 
-  /** An idle backend ignores cancel requests, so the fence must repeat them. */
+  /**
+   * PostgreSQL ignores a cancel request that arrives before the statement, so the fence must repeat
+   * the request.
+   */
   @Test
   void cancelBeforeTheStatementArrives_isNotLost() throws Exception {
     try (WireProxy proxy = database.proxy();
@@ -132,7 +136,10 @@ class CancellationPointsTest extends HandoffFixture {
     assertOnlyMarkerCommits("blocked");
   }
 
-  /** Hooks into the connection check between the callback and the final checks. */
+  /**
+   * The fence calls {@code Connection.isClosed()} between the callback and its final checks. The
+   * test intercepts that method to cancel the token at exactly that point.
+   */
   @Test
   void cancelAfterTheCallback_isSeenBeforeTheDecision() throws Exception {
     mark(caller.connection(), "undecided");
@@ -197,7 +204,10 @@ class CancellationPointsTest extends HandoffFixture {
     assertThat(caller.queryValue("SELECT 'usable'")).isEqualTo("usable");
   }
 
-  /** The call is atomic, and its cancel request never reaches a later statement. */
+  /**
+   * Cancels at random times. Each fence call must either complete or roll back entirely, and the
+   * cancel request must never abort a later statement.
+   */
   @Test
   @Tag("slow")
   void cancelAtAnyMoment_neverHitsALaterStatement() throws Exception {
@@ -228,7 +238,10 @@ class CancellationPointsTest extends HandoffFixture {
     assertThat(canceled).as("rounds that were canceled, seed %s", seed).isBetween(1, 199);
   }
 
-  /** The callback's duration is similar to the cancellation delay, so that they race. */
+  /**
+   * Calls the fence with a callback that sleeps for the given time, so that it races with the
+   * cancellation. Returns true if the handoff was prepared, and false if it was canceled.
+   */
   private boolean isPrepared(String operation, int millis, CancellationSource roundSource)
       throws Exception {
     try {
@@ -270,7 +283,11 @@ class CancellationPointsTest extends HandoffFixture {
     assertThatThrownBy(call).isExactlyInstanceOf(CancellationException.class);
   }
 
-  /** Also commits the caller's transaction. */
+  /**
+   * Asserts that the fence released its locks and savepoints, and then commits. The marker row,
+   * which the caller wrote before the fence call, must be stored. The callback's ledger row must
+   * not.
+   */
   private void assertOnlyMarkerCommits(String operation) throws SQLException {
     assertNothingLocked();
     assertSavepointsReleased();

@@ -94,6 +94,10 @@ class CancellationTest extends HandoffFixture {
     assertNothingLocked();
   }
 
+  /**
+   * Wraps the caller's connection so that the token is canceled after the given round trip. The
+   * fence's first round trip is the query that acquires its locks.
+   */
   private Connection cancelingAfterRoundTrip(int roundTrip, CancellationSource source) {
     AtomicInteger roundTrips = new AtomicInteger();
     return intercepting(
@@ -127,7 +131,10 @@ class CancellationTest extends HandoffFixture {
     return type.cast(proxy);
   }
 
-  /** On a virtual thread the driver would close the socket otherwise. */
+  /**
+   * The fence clears the interrupt flag while it runs SQL, because I/O on an interrupted virtual
+   * thread would close the socket.
+   */
   @Test
   void interruptedThread_hasItsFlagClearedDuringSqlAndRestored() throws Exception {
     List<Boolean> interrupted = new ArrayList<>();

@@ -24,8 +24,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * If the connection is lost during COMMIT, the application does not send. The verified outcome
- * always matches the ledger.
+ * Tests handoffs whose connection is lost during COMMIT. The application must not call the
+ * provider, and {@code requireCommitted} must report a commit only if the ledger row was stored.
  */
 class CommitOutcomeUnknownTest extends HandoffFixture {
 
@@ -48,13 +48,13 @@ class CommitOutcomeUnknownTest extends HandoffFixture {
   }
 
   @Test
-  void acknowledgedCommit_isSent() throws Exception {
-    send("answered");
-    assertThat(sent).containsExactly("answered");
+  void acknowledgedCommit_allowsTheSend() throws Exception {
+    send("acknowledged");
+    assertThat(sent).containsExactly("acknowledged");
   }
 
   @Test
-  void cutBeforeTheCommitArrives_isNotSentAndAborted() {
+  void connectionLostBeforeTheCommit_abortsTheHandoffAndSendsNothing() {
     proxy.cut(before("COMMIT"));
     assertThatThrownBy(() -> send("cut before")).isInstanceOf(SQLException.class);
 
@@ -66,7 +66,7 @@ class CommitOutcomeUnknownTest extends HandoffFixture {
   }
 
   @Test
-  void cutAfterTheCommit_isNotSentAlthoughCommitted() {
+  void connectionLostAfterTheCommit_keepsTheHandoffButSendsNothing() {
     proxy.cut(after("COMMIT"));
     assertThatThrownBy(() -> send("cut after")).isInstanceOf(SQLException.class);
 
@@ -75,9 +75,12 @@ class CommitOutcomeUnknownTest extends HandoffFixture {
     assertThat(application.isRecorded("cut after")).isTrue();
   }
 
-  /** An absent ledger row proves nothing while the lost transaction may still commit. */
+  /**
+   * The server can finish a commit after the connection is lost. A missing ledger row therefore
+   * does not prove that the handoff was rolled back.
+   */
   @Test
-  void cutWhileTheServerCommits_isInProgressUntilItHasCommitted() throws Exception {
+  void connectionLostDuringTheCommit_reportsInProgressUntilTheCommitEnds() throws Exception {
     commitsWaitForAnAdvisoryLock();
     int backend = caller.backend();
     try (CompetingTransaction competitor = CompetingTransaction.open(database)) {
@@ -105,14 +108,14 @@ class CommitOutcomeUnknownTest extends HandoffFixture {
   @Test
   void commitInTransit_isInProgress() throws Exception {
     try (WireFault commit = proxy.hold(before("COMMIT"))) {
-      var call = Background.start(() -> send("on its way"));
+      var call = Background.start(() -> send("in transit"));
       commit.awaitReached();
       assertThat(outcomeOf(handoffs.get(0))).isEqualTo(TransactionOutcome.IN_PROGRESS);
       assertThat(sent).isEmpty();
       commit.release();
       call.result();
     }
-    assertThat(sent).containsExactly("on its way");
+    assertThat(sent).containsExactly("in transit");
   }
 
   /** Hands off, commits, verifies the commit and calls the provider. */
@@ -123,6 +126,10 @@ class CommitOutcomeUnknownTest extends HandoffFixture {
     return sent.add(operation);
   }
 
+  /**
+   * Installs a deferred trigger that blocks the commit of the ledger row "committing" while another
+   * transaction holds advisory lock 4711. The number is arbitrary.
+   */
   private void commitsWaitForAnAdvisoryLock() {
     database.execute(
         """

@@ -12,7 +12,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** A handoff and a transition that revokes its claim are serialized in either order. */
+/**
+ * Races a handoff against a state change that revokes its claim, such as a cancellation. Whichever
+ * transaction starts second must wait for the first.
+ */
 class CompetingTransitionsTest extends HandoffFixture {
 
   @ParameterizedTest
@@ -76,7 +79,7 @@ class CompetingTransitionsTest extends HandoffFixture {
     }
   }
 
-  /** A handoff's own locks must not make it lose its lease. */
+  /** The handoff's locks must allow lease renewal, or a long handoff would lose its lease. */
   @Test
   void renewal_succeedsWhileAHandoffIsOpen() throws Exception {
     assertThat(callFence((tx, token) -> true).isSuccess()).isTrue();

@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class DatabaseTimeTest extends HandoffFixture {
 
   private static final Duration LEASE = Duration.ofHours(1);
-  private static final Duration TICK = Duration.ofMillis(1);
+  private static final Duration ONE_MILLISECOND = Duration.ofMillis(1);
 
   private DatabaseClock clock;
 
@@ -34,7 +34,10 @@ class DatabaseTimeTest extends HandoffFixture {
     clock = DatabaseClock.stop(database);
   }
 
-  /** The next test's job must be due in real time for its worker to claim it. */
+  /**
+   * Resets the simulated clock to the real time. Polling uses the real time, so the next test's job
+   * would not be claimed if the clock stayed in the future.
+   */
   @AfterEach
   void resetTheClock() {
     database.execute("UPDATE public.stopped_clock SET now = statement_timestamp()");
@@ -45,7 +48,8 @@ class DatabaseTimeTest extends HandoffFixture {
     clock.advance(Duration.ofHours(-7));
     work.update(Row.DISPATCH, "lease_expires_at = clock_timestamp() + interval '1 hour'");
     deadlineIn("1 hour");
-    assertThat(callFenceAndAdvanceClock(LEASE.minus(TICK)).orElseThrow().handoffPrepared())
+    assertThat(
+            callFenceAndAdvanceClock(LEASE.minus(ONE_MILLISECOND)).orElseThrow().handoffPrepared())
         .isTrue();
   }
 
@@ -63,8 +67,9 @@ class DatabaseTimeTest extends HandoffFixture {
   }
 
   @Test
-  void leaseThatExpiresATickLater_isValid() throws Exception {
-    assertThat(callFenceAndAdvanceClock(LEASE.minus(TICK)).orElseThrow().handoffPrepared())
+  void leaseWithOneMillisecondLeft_isValid() throws Exception {
+    assertThat(
+            callFenceAndAdvanceClock(LEASE.minus(ONE_MILLISECOND)).orElseThrow().handoffPrepared())
         .isTrue();
   }
 
@@ -86,7 +91,7 @@ class DatabaseTimeTest extends HandoffFixture {
     assertThat(result.orElseThrow().handoffPrepared()).isTrue();
   }
 
-  /** A failed final check overrides the callback's result. */
+  /** The fence checks the lease again after the callback, and a refusal overrides a denial. */
   @Test
   void leaseThatExpiresDuringACallbackThatReturnsFalse_isRefused() throws Exception {
     OperationResult<HandoffResult> result =
@@ -98,7 +103,7 @@ class DatabaseTimeTest extends HandoffFixture {
     assertThat(result).isEqualTo(refusal(Problem.LEASE_EXPIRED));
   }
 
-  /** Time is evaluated after the last lock is acquired. */
+  /** The fence reads the clock only after it has acquired all its locks. */
   @ParameterizedTest
   @EnumSource
   void leaseThatExpiresWhileTheCallWaitsForARow_isRefusedBeforeTheCallback(Row row)
@@ -123,9 +128,10 @@ class DatabaseTimeTest extends HandoffFixture {
   }
 
   @Test
-  void deadlineATickLater_isValid() throws Exception {
+  void deadlineWithOneMillisecondLeft_isValid() throws Exception {
     deadlineIn("30 minutes");
-    assertThat(callFenceAndAdvanceClock(Duration.ofMinutes(30).minus(TICK)).isSuccess()).isTrue();
+    assertThat(callFenceAndAdvanceClock(Duration.ofMinutes(30).minus(ONE_MILLISECOND)).isSuccess())
+        .isTrue();
   }
 
   @Test
@@ -141,7 +147,7 @@ class DatabaseTimeTest extends HandoffFixture {
   }
 
   @Test
-  void noDeadline_neverPasses() throws Exception {
+  void jobWithoutADeadline_isStillAllowedDecadesLater() throws Exception {
     work.update(Row.DISPATCH, "lease_expires_at = lease_expires_at + interval '99 years'");
     assertThat(callFenceAndAdvanceClock(Duration.ofDays(36_000)).isSuccess()).isTrue();
     clock.advance(Duration.ofDays(-36_000));

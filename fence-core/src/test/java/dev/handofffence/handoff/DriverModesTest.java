@@ -20,7 +20,10 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class DriverModesTest extends HandoffFixture {
 
-  /** Exceeds the driver's default prepare threshold. */
+  /**
+   * The number of calls that warm up a connection. By default, the driver switches to server-side
+   * prepared statements after five executions.
+   */
   private static final int WARM_UP_CALLS = 7;
 
   @ParameterizedTest
@@ -41,7 +44,7 @@ class DriverModesTest extends HandoffFixture {
     assertEveryOutcome(options);
   }
 
-  /** Tagged so that runs with a driver older than 42.7.10 can exclude it. */
+  /** Autosave requires pgjdbc 42.7.10. The tag lets builds with an older driver skip this test. */
   @Tag("autosave")
   @ParameterizedTest
   @ValueSource(

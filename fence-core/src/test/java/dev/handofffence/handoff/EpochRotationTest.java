@@ -24,10 +24,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Epoch rotation waits for open handoffs. No handoff of the old epoch commits afterwards. */
 class EpochRotationTest extends HandoffFixture {
 
-  private static final OperationResult<HandoffResult> OLD_EPOCH =
+  private static final OperationResult<HandoffResult> EPOCH_REFUSAL =
       OperationResult.failure(Problem.EPOCH_MISMATCH);
 
-  private static final String ACTIVATE_ANOTHER =
+  private static final String ACTIVATE_NEW_EPOCH =
       "UPDATE durable.store SET active_epoch = gen_random_uuid()";
 
   @AfterEach
@@ -47,21 +47,24 @@ class EpochRotationTest extends HandoffFixture {
     caller.commit();
     assertThat(rotation.result()).isNotEqualTo(epoch());
     assertThat(application.isRecorded("before the rotation")).isTrue();
-    assertThat(callFenceExpectingNoCallback()).isEqualTo(OLD_EPOCH);
+    assertThat(callFenceExpectingNoCallback()).isEqualTo(EPOCH_REFUSAL);
   }
 
-  /** The store is read after the lock is acquired, so the call sees the rotation. */
+  /**
+   * The fence reads the active epoch after it acquires the epoch lock, so it sees a rotation that
+   * committed while it was waiting.
+   */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void callDuringARotation_waitsForItToFinish(boolean commits) throws Exception {
     int backend = caller.backend();
     try (CompetingTransaction rotation = CompetingTransaction.open(database)) {
-      rotation.execute(ACTIVATE_ANOTHER);
+      rotation.execute(ACTIVATE_NEW_EPOCH);
       var call = Background.start(() -> callFence((tx, token) -> true));
       rotation.awaitBlocked(backend);
       rotation.execute(commits ? "COMMIT" : "ROLLBACK");
       assertThat(call.result())
-          .matches(result -> commits ? result.equals(OLD_EPOCH) : result.isSuccess());
+          .matches(result -> commits ? result.equals(EPOCH_REFUSAL) : result.isSuccess());
     }
   }
 
@@ -85,7 +88,7 @@ class EpochRotationTest extends HandoffFixture {
     assertThat(database.queryValue("SELECT count(*) FROM app.ledger")).isEqualTo("" + recorded);
   }
 
-  /** Returns how many handoffs it has committed. */
+  /** Commits handoffs until the fence refuses one, and returns the number committed. */
   private int handOffUntilRefused(RunningJob job) throws Exception {
     try (CallerSession session = CallerSession.open(database)) {
       for (int count = 0; ; count++) {
@@ -96,7 +99,7 @@ class EpochRotationTest extends HandoffFixture {
                 (tx, token) -> record(tx, operation),
                 CancellationToken.none());
         if (!result.isSuccess()) {
-          assertThat(result).isEqualTo(OLD_EPOCH);
+          assertThat(result).isEqualTo(EPOCH_REFUSAL);
           return count;
         }
         session.commit();

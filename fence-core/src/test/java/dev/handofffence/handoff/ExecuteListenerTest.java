@@ -72,8 +72,12 @@ class ExecuteListenerTest extends HandoffFixture {
     assertThat(application.isRecorded("seen")).isTrue();
   }
 
+  /**
+   * When a check after the callback fails, the fence's SQL deliberately divides by zero (SQLSTATE
+   * 22012). The listener sees that error, but the caller still gets a refusal.
+   */
   @Test
-  void exceptionTranslator_seesTheErrorButDoesNotChangeALateRefusal() throws Exception {
+  void exceptionTranslator_doesNotChangeARefusalAfterTheCallback() throws Exception {
     List<String> states = new ArrayList<>();
     Configuration jooq =
         withListener(

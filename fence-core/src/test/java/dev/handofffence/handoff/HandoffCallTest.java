@@ -21,7 +21,10 @@ import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 import org.junit.jupiter.api.Test;
 
-/** Callback arguments, and sequential, reentrant and concurrent calls. */
+/**
+ * Tests the arguments that the fence passes to its callback, and how the fence handles sequential,
+ * reentrant and concurrent calls.
+ */
 class HandoffCallTest extends HandoffFixture {
 
   @Test

@@ -23,7 +23,11 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestInstance.Lifecycle;
 
-/** Provides a database per class, and a running job and a caller transaction per test. */
+/**
+ * The base class for tests of the fence. Each test class gets its own database. Each test gets a
+ * running job ({@code work}) and a database session ({@code caller}) in which to call the job's
+ * fence.
+ */
 @TestInstance(Lifecycle.PER_CLASS)
 public abstract class HandoffFixture {
 
@@ -66,7 +70,10 @@ public abstract class HandoffFixture {
     database.executeWithoutTriggers("DELETE FROM durable.dispatch");
   }
 
-  /** Reconnects the caller through a proxy and starts a job whose queue allows that endpoint. */
+  /**
+   * Reconnects the caller through a proxy. Also replaces the job with one whose queue accepts
+   * connections to the proxy's URL.
+   */
   void useProxy(WireProxy proxy) throws SQLException {
     caller.close();
     caller = CallerSession.open(database.through(proxy, DurableDatabase.RUNTIME));
@@ -104,15 +111,18 @@ public abstract class HandoffFixture {
         });
   }
 
-  /** Asserts that both savepoints are released and the transaction is usable. */
+  /**
+   * Asserts that the fence has released its two savepoints and that the transaction is usable.
+   * Releasing a savepoint that no longer exists fails with SQLSTATE 3B001.
+   */
   protected void assertSavepointsReleased() throws SQLException {
     for (String savepoint : new String[] {"durable_op", "durable_cb"}) {
-      caller.execute("SAVEPOINT probe");
+      caller.execute("SAVEPOINT before_release");
       assertThatThrownBy(() -> caller.execute("RELEASE SAVEPOINT " + savepoint))
           .isInstanceOfSatisfying(
               SQLException.class, e -> assertThat(e.getSQLState()).isEqualTo("3B001"));
-      caller.execute("ROLLBACK TO SAVEPOINT probe");
-      caller.execute("RELEASE SAVEPOINT probe");
+      caller.execute("ROLLBACK TO SAVEPOINT before_release");
+      caller.execute("RELEASE SAVEPOINT before_release");
     }
   }
 

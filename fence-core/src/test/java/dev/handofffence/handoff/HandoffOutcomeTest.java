@@ -25,8 +25,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Checks the callback's writes, savepoints, locks and scope after each outcome (protocol section
- * 6). The marker is a row that the caller wrote before the call.
+ * Checks the writes, savepoints, locks and scope setting that remain after each outcome of a fence
+ * call (docs/protocol.md, section 6). The caller writes a marker row with {@code mark} before the
+ * call, and the callback writes a ledger row with {@code record}.
  */
 class HandoffOutcomeTest extends HandoffFixture {
 
@@ -106,10 +107,10 @@ class HandoffOutcomeTest extends HandoffFixture {
   static Stream<Throwable> throwables() {
     return Stream.of(
         new IOException("checked"),
-        new SQLException("of the callback's own"),
-        new DataAccessException("of jOOQ"),
+        new SQLException("thrown by the callback"),
+        new DataAccessException("thrown by jOOQ"),
         new IllegalArgumentException("unchecked"),
-        new CancellationException("of the callback's own"),
+        new CancellationException("thrown by the callback"),
         new AssertionError("an Error"));
   }
 
@@ -213,7 +214,10 @@ class HandoffOutcomeTest extends HandoffFixture {
     assertThat(application.isRecorded("decided")).isTrue();
   }
 
-  /** Also commits the caller's transaction. */
+  /**
+   * Commits the caller's transaction, and asserts that the marker row is stored but the ledger row
+   * is not.
+   */
   private void assertOnlyMarkerCommits(String operation) throws SQLException {
     assertSessionRestored();
     caller.commit();

@@ -13,7 +13,10 @@ import org.jooq.ConnectionProvider;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DefaultConfiguration;
 
-/** Asserts that a fence refuses with DUR120 without using the connection. */
+/**
+ * Asserts that a fence is inactive, as it must be outside its invocation. An inactive fence refuses
+ * every call with DUR120 and does not use the connection.
+ */
 public final class InactiveFence {
 
   private InactiveFence() {}

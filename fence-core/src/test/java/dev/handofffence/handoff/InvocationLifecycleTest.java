@@ -51,14 +51,14 @@ class InvocationLifecycleTest extends HandoffFixture {
   }
 
   @Test
-  void fenceBorrowedFromAnEndedInvocation_isInactive() throws Exception {
+  void fenceOfAnEndedInvocation_isInactiveInAnotherExecutor() throws Exception {
     work.finish();
 
     assertInactiveInAnotherExecutor(work.fence());
   }
 
   @Test
-  void fenceBorrowedFromALiveInvocation_isInactiveForTheBorrower() throws Exception {
+  void fenceOfARunningInvocation_isInactiveInAnotherExecutor() throws Exception {
     assertInactiveInAnotherExecutor(work.fence());
   }
 
@@ -90,11 +90,11 @@ class InvocationLifecycleTest extends HandoffFixture {
   }
 
   /**
-   * A documented limitation: a helper thread cannot be attributed to an invocation. The fence still
-   * checks only its own job.
+   * The library cannot determine which executor started a helper thread, so it accepts a call from
+   * another executor's helper thread. The fence still checks the job for which it was created.
    */
   @Test
-  void fenceLentToAHelperThreadOfAnotherInvocation_validatesOnlyItsOwnJob() throws Exception {
+  void fenceUsedOnAHelperThreadOfAnotherInvocation_validatesOnlyItsOwnJob() throws Exception {
     FutureTask<HandoffResult> call =
         new FutureTask<>(
             () -> Background.start(() -> callFence((tx, token) -> true)).result().orElseThrow());

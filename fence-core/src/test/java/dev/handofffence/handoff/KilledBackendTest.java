@@ -30,13 +30,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * If the backend dies or the connection fails during a call, the caller gets the original error or
- * a {@link HandoffCleanupException}, and nothing is persisted.
+ * Kills the PostgreSQL backend process or breaks the connection during a fence call. The caller
+ * must get the original error or a {@link HandoffCleanupException}, and nothing may be persisted.
  */
 class KilledBackendTest extends HandoffFixture {
 
-  private static final String RELEASE_CALLBACK = "RELEASE SAVEPOINT durable_cb";
-  private static final String RELEASE_OPERATION = "RELEASE SAVEPOINT durable_op";
+  private static final String RELEASE_INNER_SAVEPOINT = "RELEASE SAVEPOINT durable_cb";
+  private static final String RELEASE_OUTER_SAVEPOINT = "RELEASE SAVEPOINT durable_op";
 
   private WireProxy proxy;
   private int backend;
@@ -64,7 +64,7 @@ class KilledBackendTest extends HandoffFixture {
     }
   }
 
-  /** The failure is first observed after the callback returns. */
+  /** The callback runs no SQL after the kill, so the fence is the first to see the failure. */
   @Test
   void killedDuringTheCallback_throwsCleanupException() {
     assertThatThrownBy(
@@ -112,7 +112,8 @@ class KilledBackendTest extends HandoffFixture {
   @ValueSource(booleans = {true, false})
   void killedDuringTheCleanup_throwsCleanupException(boolean returnValue) throws Exception {
     try (WireFault cleanup =
-        proxy.hold(before(returnValue ? RELEASE_CALLBACK : "ROLLBACK TO SAVEPOINT durable_cb"))) {
+        proxy.hold(
+            before(returnValue ? RELEASE_INNER_SAVEPOINT : "ROLLBACK TO SAVEPOINT durable_cb"))) {
       var call =
           Background.start(() -> callFence((tx, token) -> record(tx, "cleanup") && returnValue));
       cleanup.awaitReached();
@@ -124,7 +125,7 @@ class KilledBackendTest extends HandoffFixture {
 
   @Test
   void cleanupResponseLost_throwsCleanupException() {
-    proxy.cut(after(RELEASE_OPERATION));
+    proxy.cut(after(RELEASE_OUTER_SAVEPOINT));
     assertThatThrownBy(() -> callFence((tx, token) -> record(tx, "lost")))
         .isExactlyInstanceOf(HandoffCleanupException.class);
   }
@@ -135,17 +136,22 @@ class KilledBackendTest extends HandoffFixture {
   void serverUnresponsiveDuringTheFinalChecks_throwsCleanupExceptionAfterFiveSeconds()
       throws Exception {
     long start = System.nanoTime();
-    assertTimesOut(after(RELEASE_OPERATION), () -> callFence((tx, token) -> record(tx, "silent")));
+    assertTimesOut(
+        after(RELEASE_OUTER_SAVEPOINT), () -> callFence((tx, token) -> record(tx, "silent")));
     assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThan(Duration.ofSeconds(4));
   }
 
   @Test
   @Tag("slow")
   void serverUnresponsiveDuringCallbackRollback_throwsCleanupException() throws Exception {
-    assertTimesOut(after(RELEASE_OPERATION), () -> callFence((tx, token) -> !record(tx, "silent")));
+    assertTimesOut(
+        after(RELEASE_OUTER_SAVEPOINT), () -> callFence((tx, token) -> !record(tx, "silent")));
   }
 
-  /** Cancel requests reach the server, but the statement to cancel does not. */
+  /**
+   * The proxy holds back the statement, so the fence's cancel requests find nothing to cancel on
+   * the server.
+   */
   @ParameterizedTest
   @ValueSource(strings = {"SAVEPOINT durable_op", "INSERT INTO app.ledger"})
   @Tag("slow")
@@ -164,7 +170,7 @@ class KilledBackendTest extends HandoffFixture {
     }
   }
 
-  /** The server never responds, so the fence must time out. */
+  /** Stalls the connection at the given point, and asserts that the fence call times out. */
   private void assertTimesOut(WirePoint point, Callable<?> call) throws Exception {
     try (WireFault stall = proxy.hold(point)) {
       assertThatThrownBy(Background.start(call)::result)
@@ -185,6 +191,10 @@ class KilledBackendTest extends HandoffFixture {
     database.queryValue("SELECT pg_terminate_backend(" + backend + ", 300000)");
   }
 
+  /**
+   * Asserts that the error reports a terminated backend (SQLSTATE 57P01) or a connection failure
+   * (class 08), with the failed cleanup as a suppressed exception.
+   */
   private void assertConnectionLost(Throwable thrown) {
     assertThat(thrown)
         .isInstanceOfSatisfying(

@@ -81,7 +81,7 @@ class LockOrderTest extends HandoffFixture {
       competitor.hold(work, rowsAfter(cause.stage()));
       cause.apply(database, work);
 
-      // A lock wait would fail with SQLSTATE 55P03.
+      // If the fence requested one of the competitor's locks, this call would time out.
       assertThat(callFenceExpectingNoCallback())
           .isEqualTo(OperationResult.failure(cause.problem()));
     } finally {
@@ -111,6 +111,7 @@ class LockOrderTest extends HandoffFixture {
     assertThat(locks.mayLock("durable.dispatch", key, "FOR UPDATE")).isFalse();
   }
 
+  /** Returns the rows that the fence locks only after the given stage has passed. */
   private static Set<Row> rowsAfter(RefusalCause.Stage stage) {
     return switch (stage) {
       case STORE, SCOPE -> EnumSet.allOf(Row.class);

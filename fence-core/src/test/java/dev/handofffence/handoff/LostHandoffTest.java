@@ -22,8 +22,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * After a crash, PostgreSQL reuses the ids of unflushed transactions. A commit under a reused id
- * must not count as the commit of the lost handoff.
+ * After a crash, PostgreSQL reuses the IDs of transactions that never reached the disk. If an
+ * unrelated transaction commits with the ID of a lost handoff, {@code requireCommitted} must still
+ * report that the handoff did not commit.
  */
 @Tag("slow")
 class LostHandoffTest {
@@ -85,13 +86,16 @@ class LostHandoffTest {
     return batch;
   }
 
-  /** By default, the WAL writer flushes every 200 ms. */
+  /**
+   * Raises the WAL writer's delay from 200 ms to 10 seconds, so that open transactions are unlikely
+   * to reach the disk before the crash.
+   */
   private static void flushOnlyAtCommit() throws SQLException {
     executeUnrelated("ALTER SYSTEM SET wal_writer_delay = '10s'", 1);
     executeUnrelated("SELECT pg_reload_conf()", 1);
   }
 
-  /** Runs one handoff per job. Uncommitted transactions stay open. */
+  /** Runs one handoff per job. If {@code commits} is false, the transactions are left open. */
   private static List<Prepared> handOff(List<RunningJob> jobs, boolean commits) throws Exception {
     List<Prepared> handoffs = new ArrayList<>();
     for (RunningJob work : jobs) {
@@ -112,7 +116,7 @@ class LostHandoffTest {
   }
 
   private static void commitUnrelated(int transactions) throws SQLException {
-    executeUnrelated("INSERT INTO app.marker VALUES ('a stranger')", transactions);
+    executeUnrelated("INSERT INTO app.marker VALUES ('unrelated')", transactions);
   }
 
   private static void executeUnrelated(String sql, int times) throws SQLException {

@@ -32,6 +32,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 class NoLeakTest extends HandoffFixture {
 
+  /** The ways in which a fence call can fail, each with the expected exception type. */
   enum Scenario {
     LOCK_QUERY_TIMES_OUT(DataAccessException.class) {
       @Override
@@ -106,7 +107,7 @@ class NoLeakTest extends HandoffFixture {
         test.callFence(
             (tx, token) -> {
               execute(tx, "COMMIT");
-              throw new IOException("the callback's own");
+              throw new IOException("thrown by the callback");
             });
       }
     },
@@ -155,9 +156,9 @@ class NoLeakTest extends HandoffFixture {
 
   @Test
   void logLine_isAFixedText() throws Exception {
-
     work = RunningJob.create(database, RunningJob.queue(database).build());
     try (CapturedLog log = CapturedLog.start()) {
+      // The fence logs a warning when one transaction contains more than 30 handoffs.
       for (int call = 0; call < 31; call++) {
         prepare(work.fence());
       }

@@ -6,7 +6,10 @@ import dev.handofffence.fixture.RunningJob;
 import dev.handofffence.fixture.RunningJob.Row;
 import java.util.function.BiConsumer;
 
-/** Every cause of a refusal, in the order of protocol section 6. Each changes one condition. */
+/**
+ * The reasons for which the fence refuses a handoff, in the order in which it checks them
+ * (docs/protocol.md, section 6). Each constant can change the database so that its refusal occurs.
+ */
 enum RefusalCause {
   SCHEMA_MISSING(
       Problem.SCHEMA_MISSING,

@@ -17,7 +17,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** If several refusals apply, the first in protocol section 6 is returned. */
+/**
+ * If the fence has several reasons to refuse a handoff, it returns the one that is listed first in
+ * section 6 of docs/protocol.md.
+ */
 class RefusalOrderTest extends HandoffFixture {
 
   /** Allows tests to write inconsistent schema versions. */

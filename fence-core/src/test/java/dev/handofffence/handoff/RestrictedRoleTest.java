@@ -33,7 +33,7 @@ class RestrictedRoleTest extends HandoffFixture {
         "SET ROLE fence_it_owner",
         "SET SESSION AUTHORIZATION fence_it_owner"
       })
-  void callback_isDenied(String sql) {
+  void privilegedStatementInTheCallback_fails(String sql) {
     assertThatThrownBy(() -> callFence((tx, token) -> run(sql)))
         .isInstanceOfSatisfying(
             SQLException.class, e -> assertThat(e.getSQLState()).isEqualTo(INSUFFICIENT_PRIVILEGE));

@@ -55,11 +55,11 @@ class RoundTripTest extends HandoffFixture {
         "stringtype=unspecified",
         "binaryTransfer=false"
       })
-  void success_takesTwoRoundTripsFromTheFirstCallOn(String option) throws Exception {
+  void success_takesTwoRoundTripsEvenOnANewConnection(String option) throws Exception {
     assertTwoRoundTrips(option);
   }
 
-  /** Tagged so that runs with a driver older than 42.7.10 can exclude it. */
+  /** Autosave requires pgjdbc 42.7.10. The tag lets builds with an older driver skip this test. */
   @Tag("autosave")
   @ParameterizedTest
   @ValueSource(strings = {"autosave=always", "autosave=conservative"})
@@ -99,7 +99,10 @@ class RoundTripTest extends HandoffFixture {
     }
   }
 
-  /** A failed final check adds one round trip to read the session and one to restore it. */
+  /**
+   * When a check after the callback fails, the fence needs two more round trips: one to find the
+   * reason, and one to restore the session.
+   */
   @Test
   void refusalAfterTheCallback_takesFourRoundTrips() throws Exception {
     try (CallerSession session = session()) {
@@ -130,7 +133,10 @@ class RoundTripTest extends HandoffFixture {
     }
   }
 
-  /** Begins the transaction first, so that BEGIN is not counted. */
+  /**
+   * Calls the fence and returns its network traffic counts. The transaction is started beforehand,
+   * so that BEGIN is not counted.
+   */
   private WireCount call(CallerSession session, boolean returnValue) throws Exception {
     session.execute("SELECT 1");
     return proxy.count(

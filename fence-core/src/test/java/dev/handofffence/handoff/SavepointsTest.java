@@ -20,7 +20,10 @@ import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** The fence's savepoints do not interfere with those of SQL, jOOQ or Spring callers. */
+/**
+ * The fence's savepoints do not interfere with savepoints that the application creates through SQL,
+ * jOOQ or Spring.
+ */
 class SavepointsTest extends HandoffFixture {
 
   private static final String FAILURE = "rolled back on purpose";
@@ -37,7 +40,10 @@ class SavepointsTest extends HandoffFixture {
     assertCallersSavepointSurvives(outcome, "durable_op");
   }
 
-  /** Rolling back keeps earlier writes and discards later ones, including the handoff. */
+  /**
+   * Sets a savepoint, calls the fence and rolls back to the savepoint. Asserts that only the writes
+   * from before the savepoint remain.
+   */
   private void assertCallersSavepointSurvives(CallOutcome outcome, String savepoint)
       throws Exception {
     String operation = savepoint + " " + outcome;

@@ -18,13 +18,14 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * The fence sets the job's scope for the callback and always restores the caller's, so no scope
- * leaks into a connection pool.
+ * The fence sets {@code durable.scopes} to the job's scope while the callback runs. It always
+ * restores the previous value, so that the next user of a pooled connection does not inherit the
+ * scope.
  */
 class ScopeRestorationTest extends HandoffFixture {
 
   /** The caller's scope setting before the call. */
-  enum Prior {
+  enum PriorScope {
     NONE("SELECT 1", "", ""),
     EMPTY("SET LOCAL durable.scopes = ''", "", ""),
     OTHER("SET LOCAL durable.scopes = '{1,2}'", "{1,2}", ""),
@@ -34,7 +35,7 @@ class ScopeRestorationTest extends HandoffFixture {
     private final String scope;
     private final String scopeAfterCommit;
 
-    Prior(String sql, String scope, String scopeAfterCommit) {
+    PriorScope(String sql, String scope, String scopeAfterCommit) {
       this.sql = sql;
       this.scope = scope;
       this.scopeAfterCommit = scopeAfterCommit;
@@ -42,14 +43,14 @@ class ScopeRestorationTest extends HandoffFixture {
   }
 
   static Stream<Arguments> priorScopesAndOutcomes() {
-    return Stream.of(Prior.values())
+    return Stream.of(PriorScope.values())
         .flatMap(
             prior -> Stream.of(CallOutcome.values()).map(outcome -> Arguments.of(prior, outcome)));
   }
 
   @ParameterizedTest
   @MethodSource("priorScopesAndOutcomes")
-  void scope_isRestored(Prior prior, CallOutcome outcome) throws Exception {
+  void scope_isRestored(PriorScope prior, CallOutcome outcome) throws Exception {
     caller.execute(prior.sql);
 
     outcome.produce(database, work, caller.connection(), prior + " " + outcome);
@@ -78,11 +79,14 @@ class ScopeRestorationTest extends HandoffFixture {
     assertThat(backends).hasSize(1);
   }
 
-  /** This change is undetectable because the fence has set the same value. */
+  /**
+   * The callback sets the scope for the whole session, to the value that the fence has already set
+   * for the transaction. The fence cannot detect this change, but must still undo it.
+   */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void callbackThatSetsTheJobsScopeForTheSession_doesNotLeakIt(boolean commits) throws Exception {
-    for (Prior prior : new Prior[] {Prior.NONE, Prior.EMPTY}) {
+    for (PriorScope prior : new PriorScope[] {PriorScope.NONE, PriorScope.EMPTY}) {
       caller.execute(prior.sql);
       work.handOff(
           caller.connection(),
@@ -101,7 +105,7 @@ class ScopeRestorationTest extends HandoffFixture {
   @ParameterizedTest
   @EnumSource
   void scope_isRestoredAfterTheCallersRollback(CallOutcome outcome) throws Exception {
-    for (Prior prior : Prior.values()) {
+    for (PriorScope prior : PriorScope.values()) {
       caller.execute(prior.sql);
       caller.commit();
       outcome.produce(
@@ -117,7 +121,7 @@ class ScopeRestorationTest extends HandoffFixture {
 
   @Test
   void callback_runsInTheJobScope() throws Exception {
-    caller.execute(Prior.OTHER.sql);
+    caller.execute(PriorScope.OTHER.sql);
     work.handOff(
         caller.connection(),
         (tx, token) -> {

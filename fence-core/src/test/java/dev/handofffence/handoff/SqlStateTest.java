@@ -27,9 +27,12 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class SqlStateTest extends HandoffFixture {
 
-  private static final String RAISE = "SET LOCAL app.raise = '%s'";
+  /** SQL that selects the SQLSTATE with which the function {@code app.raise()} fails. */
+  private static final String SET_ERROR_STATE = "SET LOCAL app.raise = '%s'";
 
-  /** Installs policies that make the fence's queries fail with a chosen SQLSTATE. */
+  /**
+   * Installs row-level security policies that make the fence's queries fail with a chosen SQLSTATE.
+   */
   @BeforeAll
   void installFailingPolicies() {
     database.execute(
@@ -50,18 +53,18 @@ class SqlStateTest extends HandoffFixture {
   @ParameterizedTest
   @ValueSource(strings = {"42501", "40001", "40P01", "55P03", "57014", "57P01", "08006", "XX000"})
   void lockQueryError_keepsItsSqlState(String state) throws Exception {
-    mark(caller.connection(), "entry " + state);
-    caller.execute(RAISE.formatted(state));
+    mark(caller.connection(), "lock query " + state);
+    caller.execute(SET_ERROR_STATE.formatted(state));
 
     assertFails(state, this::callFenceExpectingNoCallback);
     assertNothingLocked();
-    assertUsable("entry " + state);
+    assertUsable("lock query " + state);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"40001", "40P01", "55P03", "57014", "57P01", "08006", "XX000"})
   void finalCheckError_keepsItsSqlState(String state) throws Exception {
-    mark(caller.connection(), "exit " + state);
+    mark(caller.connection(), "final check " + state);
     caller.execute("SET LOCAL app.raise = ''");
 
     assertFails(
@@ -69,11 +72,11 @@ class SqlStateTest extends HandoffFixture {
         () ->
             callFence(
                 (tx, token) -> {
-                  caller.execute(RAISE.formatted(state));
-                  return record(tx, "exit " + state);
+                  caller.execute(SET_ERROR_STATE.formatted(state));
+                  return record(tx, "final check " + state);
                 }));
     assertAllLocked();
-    assertUsable("exit " + state);
+    assertUsable("final check " + state);
   }
 
   @ParameterizedTest
@@ -87,7 +90,7 @@ class SqlStateTest extends HandoffFixture {
                 callFence(
                     (tx, token) -> {
                       record(tx, "callback " + state);
-                      caller.execute(RAISE.formatted(state));
+                      caller.execute(SET_ERROR_STATE.formatted(state));
                       return failAndCapture(thrown);
                     }))
         .isSameAs(thrown.get(0))
@@ -121,7 +124,7 @@ class SqlStateTest extends HandoffFixture {
   @Test
   void grantRevokedDuringTheCallback_is42501AndNotAViolation() throws Exception {
     mark(caller.connection(), "revoked");
-    revokeGrantDuringCallback(
+    withRevocableGrant(
         revoke ->
             assertFails(
                 "42501",
@@ -146,14 +149,18 @@ class SqlStateTest extends HandoffFixture {
   }
 
   private void withoutGrant(Runnable test) {
-    revokeGrantDuringCallback(
+    withRevocableGrant(
         revoke -> {
           revoke.run();
           test.run();
         });
   }
 
-  private void revokeGrantDuringCallback(Consumer<Runnable> test) {
+  /**
+   * Passes the test an action that revokes the runtime role's SELECT privilege on the dispatch
+   * table. Restores the privilege afterward.
+   */
+  private void withRevocableGrant(Consumer<Runnable> test) {
     try {
       test.accept(
           () ->
@@ -182,7 +189,10 @@ class SqlStateTest extends HandoffFixture {
         .hasNoSuppressedExceptions();
   }
 
-  /** Also commits the caller's transaction. */
+  /**
+   * Asserts that the caller's transaction can still commit. The commit must keep the row that the
+   * caller wrote before the fence call, but not the callback's ledger row.
+   */
   private void assertUsable(String operation) throws SQLException {
     assertThat(caller.scopes()).isEmpty();
     assertSavepointsReleased();

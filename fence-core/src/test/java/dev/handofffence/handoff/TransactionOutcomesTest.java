@@ -48,12 +48,12 @@ class TransactionOutcomesTest extends HandoffFixture {
     assertThat(outcomeOf(handoff)).isEqualTo(TransactionOutcome.ABORTED);
   }
 
-  /** This happens when a nested jOOQ or Spring transaction fails. */
+  /** jOOQ and Spring roll back to a savepoint when a nested transaction fails. */
   @Test
   void handoffRolledBackToASavepoint_isAbortedAlthoughTheTransactionCommits() throws Exception {
     try (CallerSession session = CallerSession.open(database)) {
       session.execute("SAVEPOINT nested");
-      HandoffResult handoff = prepare(session, "taken back");
+      HandoffResult handoff = prepare(session, "rolled back to savepoint");
       session.execute("ROLLBACK TO SAVEPOINT nested");
       session.commit();
 

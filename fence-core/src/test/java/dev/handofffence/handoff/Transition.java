@@ -6,7 +6,13 @@ import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.RunningJob;
 import java.sql.SQLException;
 
-/** Transitions that revoke a claim, in plain SQL with the protocol's lock order and roles. */
+/**
+ * State changes that revoke a worker's claim. They are written in plain SQL so that a test can keep
+ * their transaction open, and use the lock order and roles of docs/protocol.md.
+ *
+ * <p>In the SQL, {@code %1$s} is the condition that selects the job, and {@code %2$s} is the scope
+ * key.
+ */
 enum Transition {
   /** An operator disables the scope, and its job is suspended. */
   SCOPE_DISABLED(
@@ -63,6 +69,7 @@ enum Transition {
     return refusal;
   }
 
+  /** Opens a session with the database role that performs this transition. */
   CallerSession session(DurableDatabase database) throws SQLException {
     return CallerSession.open(
         this == RECLAIMED || this == COMPLETED ? database.runtime() : database.operator());

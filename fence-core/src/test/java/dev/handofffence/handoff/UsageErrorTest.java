@@ -34,7 +34,8 @@ import org.postgresql.PGConnection;
 import org.postgresql.jdbc.AutoSave;
 
 /**
- * Unsupported usage fails with a fixed code, takes no lock and leaves the transaction unchanged.
+ * Tests fence calls with an unsupported transaction, connection or driver setting. Each call must
+ * fail with a diagnostic code, hold no locks and leave the transaction unchanged.
  */
 class UsageErrorTest extends HandoffFixture {
 
@@ -190,7 +191,10 @@ class UsageErrorTest extends HandoffFixture {
     }
   }
 
-  /** The copy has the same store id, epoch, job, claim and permit. */
+  /**
+   * The copy has the same store ID, epoch, job, claim and permit, so the fence can recognize it
+   * only by the connection's URL.
+   */
   @Test
   void transactionOnACopyOfTheStore_isRefused() throws Exception {
     try (DurableDatabase copy = DurableDatabase.create();
@@ -241,7 +245,10 @@ class UsageErrorTest extends HandoffFixture {
     RefusalCause.repair(database);
   }
 
-  /** Another transaction holds every lock, so any lock request would time out. */
+  /**
+   * Asserts that the fence rejects the call before it requests a lock. Another transaction holds
+   * all the locks, so a request would time out.
+   */
   private void assertRefusedBeforeAnyLock(String expectedMessage) throws Exception {
     try (CompetingTransaction competitor = CompetingTransaction.open(database)) {
       competitor.holdEpoch();

@@ -22,11 +22,16 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Compares planned times with an oracle that reads a wall clock once a minute. */
+/**
+ * Compares the planned times of cron schedules with a test oracle. The oracle steps through time
+ * and tests each local time against a handwritten predicate.
+ */
 class CronTest {
   private static final WorkContract<String, String> REPORT =
       WorkContract.of("report", String.class, String.class, ProviderSafety.IDEMPOTENT);
-  private static final Map<String, Predicate<LocalDateTime>> TIMES =
+
+  /** Cron expressions, each with a predicate for the local times that it matches. */
+  private static final Map<String, Predicate<LocalDateTime>> EXPRESSIONS =
       Map.of(
           "30 2 * * *", t -> t.getMinute() == 30 && t.getHour() == 2,
           "0 0 * * *", t -> t.getMinute() == 0 && t.getHour() == 0,
@@ -36,7 +41,12 @@ class CronTest {
           "45 1 * * SUN", t -> t.getMinute() == 45 && t.getHour() == 1 && weekday(t) == 7,
           "*/15 * * * *", t -> t.getMinute() % 15 == 0,
           "10 0-23 * * *", t -> t.getMinute() == 10);
-  private static final Set<String> ELAPSED_TIME = Set.of("*/15 * * * *", "10 0-23 * * *");
+
+  /**
+   * The expressions that match every hour. They keep their interval when the clocks change, so they
+   * also fire in a repeated hour and do not make up for a skipped one.
+   */
+  private static final Set<String> EVERY_HOUR_EXPRESSIONS = Set.of("*/15 * * * *", "10 0-23 * * *");
 
   @ParameterizedTest
   @ValueSource(
@@ -64,6 +74,10 @@ class CronTest {
         .isPositive();
   }
 
+  /**
+   * Checks all expressions for 26 hours before and after each change of the zone's UTC offset.
+   * Returns the number of changes in the given years.
+   */
   private static int checkTransitions(String zone, int firstYear, int lastYear) {
     ZoneRules rules = ZoneId.of(zone).getRules();
     int checked = 0;
@@ -71,7 +85,7 @@ class CronTest {
         rules.nextTransition(Instant.parse(firstYear + "-01-01T00:00:00Z"));
     for (; transition != null && transition.getDateTimeBefore().getYear() <= lastYear; checked++) {
       Instant from = transition.getInstant().minus(Duration.ofHours(26));
-      TIMES.forEach(
+      EXPRESSIONS.forEach(
           (expression, matches) ->
               check(expression, matches, zone, from, Duration.ofHours(52), Duration.ofMinutes(1)));
       transition = rules.nextTransition(transition.getInstant());
@@ -103,6 +117,7 @@ class CronTest {
                     Duration.ofDays(1)));
   }
 
+  /** Steps through the period and asserts that the schedule fires exactly when the oracle does. */
   private static void check(
       String expression,
       Predicate<LocalDateTime> matches,
@@ -116,12 +131,13 @@ class CronTest {
     Instant previous = from;
     for (Instant now = from.plus(step); now.isBefore(from.plus(length)); now = now.plus(step)) {
       LocalDateTime wallTime = LocalDateTime.ofInstant(now, id);
+      // Test each local time once, even if a clock change skips or repeats it.
       boolean reached = false;
       while (latestWallTime.isBefore(wallTime)) {
         latestWallTime = latestWallTime.plus(step);
         reached |= matches.test(latestWallTime);
       }
-      if (ELAPSED_TIME.contains(expression) ? matches.test(wallTime) : reached) {
+      if (EVERY_HOUR_EXPRESSIONS.contains(expression) ? matches.test(wallTime) : reached) {
         assertThat(List.of(schedule.nextAfter(previous), schedule.nextAfter(now.minusMillis(1))))
             .as("%s in %s", expression, zone)
             .containsOnly(now);
@@ -151,7 +167,7 @@ class CronTest {
     "0 0 30 2 *, UTC, never fires",
     "0 0 * * *, Berlin, such as Europe/Berlin"
   })
-  void invalidDeclaration_isRejectedWithTheFix(String expression, String zone, String fix) {
+  void invalidDeclaration_isRejectedWithAHint(String expression, String zone, String fix) {
     assertThatThrownBy(() -> Schedule.cron("report", expression, zone, REPORT, ""))
         .hasMessageContainingAll("DUR100", fix);
   }

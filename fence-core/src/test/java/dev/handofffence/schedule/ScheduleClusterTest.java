@@ -27,7 +27,10 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Three worker processes fire the same schedules. The provider does not deduplicate. */
+/**
+ * Three worker processes fire the same schedules and are killed one by one. The provider does not
+ * deduplicate requests, so its ledger would show any run that was sent twice.
+ */
 @Tag("slow")
 class ScheduleClusterTest {
   private static final WorkContract<String, String> TICK =
@@ -35,6 +38,7 @@ class ScheduleClusterTest {
 
   @AutoClose private final Store store = Store.unpooled();
 
+  /** A worker process with five schedules that fire every second. */
   static final class Node {
     private Node() {}
 
@@ -75,6 +79,10 @@ class ScheduleClusterTest {
     }
   }
 
+  /**
+   * Kills workers after they enqueue a run but before they advance its schedule. A trigger blocks
+   * them at that point while the test holds advisory lock 42.
+   */
   @Test
   void killsBetweenEnqueueAndAdvance_giveOneEffectPerPlannedTime() throws Exception {
     store.database.execute(
@@ -94,14 +102,14 @@ class ScheduleClusterTest {
         until(
             "count(*) >= 10 + %s FROM public.ledger"
                 .formatted(store.database.queryValue("SELECT count(*) FROM public.ledger")));
-        try (CallerSession gate = CallerSession.open(store.database.superuser())) {
-          gate.execute("SELECT pg_advisory_xact_lock(42)");
+        try (CallerSession lockHolder = CallerSession.open(store.database.superuser())) {
+          lockHolder.execute("SELECT pg_advisory_xact_lock(42)");
           until(
               "count(*) >= %d FROM pg_stat_activity WHERE datname = current_database() AND wait_event_type = 'Lock'"
                   .formatted(nodes.size()));
           until("count(*) = 0 FROM durable.dispatch");
           nodes.remove(0).kill();
-          gate.commit();
+          lockHolder.commit();
         }
       }
     } finally {

@@ -37,7 +37,10 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Restores a backup that lacks runs which have already reached the provider. */
+/**
+ * Takes a backup, sends two runs of each schedule to the provider, and restores the backup. The
+ * schedules enqueue those runs again, which must not cause a second effect.
+ */
 @Tag("slow")
 class ScheduleRestoreTest {
 
@@ -55,7 +58,10 @@ class ScheduleRestoreTest {
           .map(Billing::new)
           .toList();
 
-  /** An executor with its provider's ledger. Only a keyed provider deduplicates. */
+  /**
+   * An executor and reconciler with a simulated provider. The provider deduplicates requests only
+   * if the contract is {@code PROVIDER_KEYED}.
+   */
   private record Billing(WorkContract<String, String> contract, List<String> ledger, Set<UUID> keys)
       implements WorkExecutor<String, String>, WorkReconciler<String, String> {
     Billing(ProviderSafety safety) {
@@ -117,6 +123,7 @@ class ScheduleRestoreTest {
     }
   }
 
+  /** Runs and reconciles the lost runs in a restored database, and checks the results. */
   private void recover(DataSource restored) {
     WorkOperator operator = WorkOperator.of(restored);
     assertThat(operator.list(WorkFilter.all(), 10)).isEmpty();

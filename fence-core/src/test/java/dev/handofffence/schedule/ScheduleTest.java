@@ -53,6 +53,7 @@ class ScheduleTest {
   private final List<Call> calls = new CopyOnWriteArrayList<>();
   private WorkContract<String, String> contract = Store.definition(ProviderSafety.PROVIDER_KEYED);
 
+  /** A provider call. {@code day} is the run's planned time, in days since the first run. */
   private record Call(long day, String payload, UUID providerKey) {}
 
   @AfterEach
@@ -258,7 +259,7 @@ class ScheduleTest {
     if (rotate) {
       store.rotateEpoch();
     } else {
-      store.database.execute("UPDATE durable.server SET timeline = 0");
+      failOver();
     }
     run();
     assertThat(calls.stream().skip(2).map(Call::day).toList())
@@ -271,12 +272,17 @@ class ScheduleTest {
   void failoverWithoutDataLoss_releasesTheMissedRun() {
     contract = Store.definition(ProviderSafety.MANUAL_RESOLUTION);
     queue.schedule(daily("a"));
-    store.database.execute("UPDATE durable.server SET timeline = 0");
+    failOver();
     runNextDay();
     assertThat(calls).isEmpty();
     operator.confirmNoDataLoss(1, AUDIT);
     run();
     assertThat(calls).hasSize(1);
+  }
+
+  /** Simulates a failover by making the recorded WAL timeline differ from the server's. */
+  private void failOver() {
+    store.database.execute("UPDATE durable.server SET timeline = 0");
   }
 
   private Schedule daily(String payload) {
@@ -287,6 +293,7 @@ class ScheduleTest {
     return operator.schedules("default", 1).get(0);
   }
 
+  /** Moves the clock of every schedule forward. */
   private void advanceDays(int days) {
     store.database.execute(
         "UPDATE durable.schedule SET clock_offset = clock_offset + t, due_at = due_at - t FROM make_interval(hours => %d) t"
@@ -298,6 +305,7 @@ class ScheduleTest {
     run();
   }
 
+  /** Runs the due jobs with a worker that declares the given schedules in code. */
   private void run(Schedule... declared) {
     assertThat(worker().schedule(declared).runOnce(100, TIMEOUT).stoppedBy()).isEmpty();
   }

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.postgresql.ds.PGSimpleDataSource;
 
-/** cron-utils is an optional dependency. */
+/** Tests schedules when the optional cron-utils dependency is missing. */
 class WithoutCronUtilsTest {
 
   private static final WorkContract<String, String> TICK =
@@ -33,7 +33,10 @@ class WithoutCronUtilsTest {
 
   @AutoClose private final Store store = new Store();
 
-  /** Runs in a class loader that lacks cron-utils. */
+  /**
+   * An application that runs a worker against the given JDBC URL. The test loads it without
+   * cron-utils.
+   */
   public static final class Service implements Consumer<String> {
     @Override
     public void accept(String url) {
@@ -57,7 +60,7 @@ class WithoutCronUtilsTest {
   }
 
   @Test
-  void intervalsFire_andCronSchedulesKeepTheirRun() throws Exception {
+  void intervalScheduleFires_andCronScheduleStaysDueWithAnError() throws Exception {
     store.queue().schedule(Schedule.every("interval", Duration.ofDays(366), TICK, "interval"));
     store.queue().schedule(Schedule.cron("cron", "0 0 1 1 *", "UTC", TICK, "cron"));
     store.database.execute(
@@ -77,7 +80,10 @@ class WithoutCronUtilsTest {
         .contains("DUR151", "NoClassDefFoundError");
   }
 
-  /** Loads the library and the tests again, and shares all dependencies except cron-utils. */
+  /**
+   * Returns a class loader that cannot find cron-utils. It loads its own copies of the library and
+   * test classes, and delegates other classes to the current class loader.
+   */
   private static URLClassLoader withoutCronUtils() {
     ClassLoader dependencies =
         new ClassLoader(Service.class.getClassLoader()) {
