@@ -123,6 +123,7 @@ final class Claimer {
       if (slots == 0) {
         return ClaimStatus.NO_CAPACITY;
       }
+      // Either all or none of the contracts in a batch allow prefetching.
       List<PartitionCursor> partitions =
           scheduler.next(contract -> canPrefetch(contract) != needsSlot);
       if (engine.stats().tryBeginClaim()) {
@@ -211,7 +212,7 @@ final class Claimer {
   private void claimBatch(List<PartitionCursor> partitions, int slots, List<Attempt> claimed)
       throws SQLException {
     long sentAt = System.nanoTime();
-    int maxPerPartition = (slots + partitions.size() - 1) / partitions.size();
+    int maxPerPartition = (slots + partitions.size() - 1) / partitions.size(); // rounds up
     StoreConnection runtime = connections.forClaims();
     ClaimBatch batch =
         runtime.inOneRoundTrip(c -> leases.claim(c, partitions, slots, maxPerPartition));

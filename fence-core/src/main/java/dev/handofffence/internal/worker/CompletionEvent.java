@@ -6,9 +6,9 @@ import dev.handofffence.internal.sql.Row;
  * A claimed completion event.
  *
  * @param row the event and its job, as read by the claim
- * @param claimedAt {@link System#nanoTime()} at the claim
+ * @param queuedAt {@link System#nanoTime()} when the event began to wait for a slot
  */
-record CompletionEvent(Backlog backlog, Row row, long claimedAt) {
+record CompletionEvent(Backlog backlog, Row row, long queuedAt) {
 
   /** The events of one contract in one scope. */
   record Backlog(String contract, long contractKey, long scopeKey) {}

@@ -69,8 +69,7 @@ final class CompletionLoop {
     this.dispatcher = dispatcher;
     this.mayDeliver = mayDeliver;
     boolean hasSeveralContracts = config.registrations().completionHandlers() > 1;
-    this.scheduler =
-        new CompletionScheduler(PoolSize.forCallbacks(config), hasSeveralContracts, this::accepts);
+    this.scheduler = new CompletionScheduler(PoolSize.forCallbacks(config), hasSeveralContracts);
   }
 
   Loop loop() {
@@ -91,11 +90,8 @@ final class CompletionLoop {
     return HealthIssue.ifStuck(stuck, "completion callbacks are stuck");
   }
 
-  /** Whether this worker can take on more callbacks of a backlog. */
-  private boolean accepts(Backlog backlog) {
-    long stuck =
-        calls.stream().filter(call -> call.hasEnded() && call.backlog().equals(backlog)).count();
-    return stuck < MAX_STUCK && mayDeliver.getAsBoolean();
+  private long countStuck(Backlog backlog) {
+    return calls.stream().filter(call -> call.hasEnded() && call.backlog().equals(backlog)).count();
   }
 
   private long iterate() throws SQLException {
@@ -174,12 +170,15 @@ final class CompletionLoop {
    */
   private boolean claim() throws SQLException {
     List<Quota> quotas = scheduler.nextClaim();
-    quotas.removeIf(quota -> !accepts(quota.backlog()));
+    quotas.removeIf(quota -> countStuck(quota.backlog()) >= MAX_STUCK);
     if (quotas.isEmpty()) {
       return false;
     }
-    scheduler.claimed(
-        quotas, runtime.inOneRoundTrip(c -> CompletionSql.claim(c, config.store(), quotas)));
+    quotas.removeIf(scheduler::resumeDeferred);
+    if (!quotas.isEmpty()) {
+      scheduler.claimed(
+          quotas, runtime.inOneRoundTrip(c -> CompletionSql.claim(c, config.store(), quotas)));
+    }
     startWaiting();
     return true;
   }

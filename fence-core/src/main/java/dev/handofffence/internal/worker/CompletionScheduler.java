@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,26 +24,24 @@ final class CompletionScheduler {
   /** A claim fetches as many events as are expected to start within this time. */
   private static final long PREFETCH_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /**
-   * How long a claim is guaranteed to be exclusive. A claim postpones its event by a backoff of at
-   * least this length.
-   */
-  private static final long CLAIM_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
+  /** How long an event may wait for a slot before it has to let other backlogs go first. */
+  private static final long MAX_WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final int slots;
   private final int maxPerContract;
   private final int maxPerScope;
 
-  /**
-   * Whether the worker can take on more callbacks of a backlog. For example, it cannot during
-   * shutdown.
-   */
-  private final Predicate<Backlog> isAccepted;
-
   /** The backlogs that may have due events, in round-robin order. */
   private final Set<Backlog> due = new LinkedHashSet<>();
 
   private final List<CompletionEvent> waiting = new ArrayList<>();
+
+  /**
+   * The claimed events that waited too long, and now wait for the next turn of their backlog. They
+   * are kept because another claim would increase their backoff without a call. If another worker
+   * delivers such an event first, this worker finds it deleted and skips the callback.
+   */
+  private final List<CompletionEvent> deferred = new ArrayList<>();
 
   /** The backlog of each running callback. */
   private final List<Backlog> running = new ArrayList<>();
@@ -52,8 +49,7 @@ final class CompletionScheduler {
   /** The moving average of the callback duration by contract. */
   private final Map<String, Long> meanNanos = new HashMap<>();
 
-  CompletionScheduler(int slots, boolean hasSeveralContracts, Predicate<Backlog> isAccepted) {
-    this.isAccepted = isAccepted;
+  CompletionScheduler(int slots, boolean hasSeveralContracts) {
     this.slots = slots;
     this.maxPerContract = hasSeveralContracts ? threeQuarters(slots) : slots;
     this.maxPerScope = threeQuarters(maxPerContract);
@@ -109,19 +105,30 @@ final class CompletionScheduler {
   }
 
   /**
-   * Assigns a slot to the first event that can start, if any.
-   *
-   * <p>An event keeps waiting after its claim has timed out, because the claim has already counted
-   * a call and increased the backoff. If another worker delivers the event first, this worker finds
-   * it deleted and skips the callback. A timed-out event is dropped only if the worker no longer
-   * accepts its backlog.
+   * Fills a quota with deferred events. Returns false if its backlog has none, so that the quota
+   * needs a claim.
+   */
+  synchronized boolean resumeDeferred(Quota quota) {
+    Backlog backlog = quota.backlog();
+    List<CompletionEvent> events =
+        deferred.stream().filter(e -> e.backlog().equals(backlog)).limit(quota.limit()).toList();
+    for (CompletionEvent event : events) {
+      waiting.add(new CompletionEvent(backlog, event.row(), System.nanoTime()));
+      due.add(backlog);
+    }
+    return deferred.removeAll(events);
+  }
+
+  /**
+   * Assigns a slot to the first event that can start, if any. Defers events that have waited too
+   * long.
    */
   synchronized @Nullable CompletionEvent start() {
     for (Iterator<CompletionEvent> iterator = waiting.iterator(); iterator.hasNext(); ) {
       CompletionEvent event = iterator.next();
-      boolean hasTimedOut = System.nanoTime() - event.claimedAt() > CLAIM_TIMEOUT_NANOS;
-      if (hasTimedOut && !isAccepted.test(event.backlog())) {
+      if (System.nanoTime() - event.queuedAt() > MAX_WAIT_NANOS) {
         iterator.remove();
+        deferred.add(event);
         due.add(event.backlog());
       } else if (freeSlots(event.backlog(), running) > 0) {
         iterator.remove();
@@ -137,6 +144,10 @@ final class CompletionScheduler {
     meanNanos.merge(backlog.contract(), elapsedNanos, (mean, last) -> (3 * mean + last) / 4);
   }
 
+  /**
+   * Whether any callback is running or waiting for a slot. Deferred events do not count, so they do
+   * not delay shutdown.
+   */
   synchronized boolean hasClaims() {
     return !running.isEmpty() || !waiting.isEmpty();
   }

@@ -29,10 +29,11 @@ final class DefaultWorker implements Worker {
   private static final Logger LOG = LoggerFactory.getLogger(DefaultWorker.class);
 
   /**
-   * A worker that is busy for longer than this stops requesting notifications. A worker that waits
-   * for longer than this returns its borrowed connections.
+   * The delay before a worker switches between its busy and idle modes. A worker that is busy for
+   * this long stops requesting notifications. A worker that waits for this long returns its
+   * borrowed connections.
    */
-  private static final long BRIEF_PERIOD_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+  private static final long MODE_SWITCH_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   /** The number of consecutive claims after which claims get their own connection. */
   private static final int LOAD_THRESHOLD = 4;
@@ -69,7 +70,7 @@ final class DefaultWorker implements Worker {
   private volatile boolean hasPolled;
   private volatile boolean isIdle;
   private volatile boolean isNotified;
-  private volatile long idleAt = System.nanoTime() - BRIEF_PERIOD_NANOS;
+  private volatile long idleAt = System.nanoTime() - MODE_SWITCH_DELAY_NANOS;
 
   /**
    * When shutdown stops waiting for running calls. It is far in the future until {@link #close}
@@ -178,7 +179,7 @@ final class DefaultWorker implements Worker {
       isIdle = true;
       followsNotification = false;
       long delay = Math.min(pollBackoff.next(), claimer.nanosUntilNextDue());
-      if (delay > BRIEF_PERIOD_NANOS) {
+      if (delay > MODE_SWITCH_DELAY_NANOS) {
         engine.connections().releaseBorrowed();
       }
       return context.slots().hasPrefetched() ? Math.min(delay, Claimer.SLOT_WAIT_NANOS) : delay;
@@ -206,7 +207,7 @@ final class DefaultWorker implements Worker {
       claimedAt = System.nanoTime();
       consecutiveClaims = Math.min(LOAD_THRESHOLD, consecutiveClaims + 1);
     } else if (status == ClaimStatus.NONE_DUE
-        || System.nanoTime() - claimedAt > BRIEF_PERIOD_NANOS) {
+        || System.nanoTime() - claimedAt > MODE_SWITCH_DELAY_NANOS) {
       consecutiveClaims = 0;
     }
     engine.connections().setUnderLoad(consecutiveClaims == LOAD_THRESHOLD);
@@ -225,7 +226,7 @@ final class DefaultWorker implements Worker {
   }
 
   private boolean isWaitingForJobs() {
-    return isIdle || System.nanoTime() - idleAt < BRIEF_PERIOD_NANOS;
+    return isIdle || System.nanoTime() - idleAt < MODE_SWITCH_DELAY_NANOS;
   }
 
   @Override

@@ -56,8 +56,8 @@ final class Engine {
   }
 
   /**
-   * Opens the main connection and starts the loops, so that no lease is acquired without a
-   * connection to renew it.
+   * Opens the main connection and starts the loops. Call this before claiming, so that every lease
+   * can be renewed.
    */
   void open() throws SQLException {
     if (!connections.main().isOpen()) {

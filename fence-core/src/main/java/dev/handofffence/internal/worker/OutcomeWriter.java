@@ -211,6 +211,8 @@ final class OutcomeWriter {
       }
       long delay = INITIAL_BACKOFF_NANOS << Math.min(retry.failures++, MAX_DOUBLINGS);
       retry.dueAt = System.nanoTime() + delay;
+      retries.remove(attempt);
+      retries.put(attempt, retry); // moves to the back, so that it cannot starve other outcomes
       if (kind.mayConcernOneRow()) {
         onRejected(attempt, retry, e);
         if (consecutiveRejections >= OUTAGE_THRESHOLD && !retries.isEmpty()) {

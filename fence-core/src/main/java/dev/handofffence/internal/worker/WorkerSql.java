@@ -153,7 +153,6 @@ final class WorkerSql {
   }
 
   private static Statement upsert() {
-
     return Statement.ofRows(
         insertInto(WORKER)
             .columns(

@@ -3,6 +3,7 @@ package dev.handofffence.internal.worker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.internal.worker.CompletionEvent.Backlog;
+import dev.handofffence.internal.worker.CompletionEvent.Quota;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -15,15 +16,27 @@ class CompletionSchedulerTest {
 
   private static final Backlog BACKLOG = new Backlog("charge-card", 1, 1);
 
-  private boolean isStopping;
-  private final CompletionScheduler scheduler =
-      new CompletionScheduler(1, false, backlog -> !isStopping);
+  private final CompletionScheduler scheduler = new CompletionScheduler(1, false);
 
   @Test
-  void eventThatWaitedLong_stillStarts() {
-    CompletionEvent event = addEventClaimedAMinuteAgo();
+  void eventThatWaitedLong_resumesWithoutAnotherClaim() {
+    addEventClaimedAMinuteAgo();
+    scheduler.start();
+    Quota quota = scheduler.nextClaim().get(0);
 
-    assertThat(scheduler.start()).isSameAs(event);
+    assertThat(scheduler.resumeDeferred(quota)).isTrue();
+    assertThat(scheduler.hasClaims()).isTrue();
+    assertThat(scheduler.resumeDeferred(quota)).isFalse();
+  }
+
+  @Test
+  void eventThatWaitedLong_letsAnotherBacklogGoFirst() {
+    Backlog otherScope = new Backlog("charge-card", 1, 2);
+    addEventClaimedAMinuteAgo();
+    scheduler.markDue(otherScope);
+
+    assertThat(scheduler.start()).isNull();
+    assertThat(scheduler.nextClaim()).extracting(Quota::backlog).containsExactly(otherScope);
   }
 
   @Test
@@ -37,17 +50,15 @@ class CompletionSchedulerTest {
   @Test
   void eventThatWaitedLong_doesNotDelayShutdown() {
     addEventClaimedAMinuteAgo();
-    isStopping = true;
 
     assertThat(scheduler.start()).isNull();
     assertThat(scheduler.hasClaims()).isFalse();
   }
 
   @SuppressWarnings("NullAway") // the scheduler never reads the event's row
-  private CompletionEvent addEventClaimedAMinuteAgo() {
+  private void addEventClaimedAMinuteAgo() {
     long claimedAt = System.nanoTime() - Duration.ofMinutes(1).toNanos();
     CompletionEvent event = new CompletionEvent(BACKLOG, null, claimedAt);
     scheduler.claimed(List.of(), List.of(event));
-    return event;
   }
 }
