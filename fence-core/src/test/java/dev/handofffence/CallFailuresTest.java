@@ -41,7 +41,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Exceptions are visible, and callbacks and reconcilers neither fail silently nor block others. */
+/** Tests that exceptions from provider calls, completion callbacks and reconcilers are reported. Also tests that a callback or reconciler that hangs does not block other contracts or scopes. */
 @Timeout(300)
 class CallFailuresTest {
 
@@ -51,8 +51,10 @@ class CallFailuresTest {
 
   private final Store store = APPLICATION.store;
   private final WorkOperator operator = store.operator();
+/** The exceptions that the queue's listener received. */
   private final List<Throwable> published = new CopyOnWriteArrayList<>();
 
+/** An executor that always succeeds and uses {@code body} as its completion callback. */
   private record Handler(
       WorkContract<String, String> contract, WorkCompletionHandler<String, String> body)
       implements WorkExecutor<String, String>, WorkCompletionHandler<String, String> {
@@ -72,7 +74,7 @@ class CallFailuresTest {
   }
 
   @Test
-  void exceptionOfASend_isLoggedStoredAndPublished() {
+  void providerException_isLoggedStoredAndPassedToListeners() {
     Exception thrown =
         new IllegalStateException("401 API key expired", new IOException("TLS alert"));
     try (CapturedLog log = CapturedLog.start()) {
@@ -96,19 +98,19 @@ class CallFailuresTest {
   }
 
   @Test
-  void redactor_coversLogStoreAndListeners() {
-    Exception thrown = new IllegalStateException("declined", new IOException("card hush"));
-    thrown.addSuppressed(new IOException("hush", thrown));
+  void redactor_appliesToLoggedStoredAndPublishedErrors() {
+    Exception thrown = new IllegalStateException("declined", new IOException("card s3cret"));
+    thrown.addSuppressed(new IOException("s3cret", thrown));
     try (CapturedLog log = CapturedLog.start()) {
       WorkError error =
-          failSend(e -> String.valueOf(e.getMessage()).replace("hush", "***"), thrown);
+          failSend(e -> String.valueOf(e.getMessage()).replace("s3cret", "***"), thrown);
 
       assertThat(List.of(log.text(), error.stackTrace()))
           .allSatisfy(
               text ->
                   assertThat(text)
                       .contains("java.io.IOException: card ***")
-                      .doesNotContain("hush"));
+                      .doesNotContain("s3cret"));
       assertThat(published.get(0)).hasRootCauseMessage("java.io.IOException: card ***");
     }
   }
@@ -120,16 +122,16 @@ class CallFailuresTest {
             e -> {
               throw new IllegalArgumentException(e);
             },
-            new IOException("hush"));
+            new IOException("s3cret"));
 
     assertThat(error.message()).isEmpty();
     assertThat(error.stackTrace())
         .contains("java.io.IOException", "CallFailuresTest.java")
-        .doesNotContain("hush");
+        .doesNotContain("s3cret");
   }
 
   @Test
-  void hugeMessageWithNul_isBoundedAndKeepsTheRootCause() {
+  void hugeMessageWithNulCharacters_isTruncatedAndKeepsTheRootCause() {
     WorkError error =
         failSend(
             Throwable::getMessage, new IOException("x\0".repeat(20_000), new IOException("root")));
@@ -205,7 +207,7 @@ class CallFailuresTest {
                 .anyMatch(error -> error.stackTrace().contains("CallFailuresTest.read"));
           });
 
-      assertThat(failing(work).get(0).exceptionClass()).contains(TimeoutException.class.getName());
+      assertThat(failingCalls(work).get(0).exceptionClass()).contains(TimeoutException.class.getName());
       until(() -> pool.getHikariPoolMXBean().getActiveConnections() == 0);
     }
   }
@@ -227,7 +229,7 @@ class CallFailuresTest {
     run(worker);
 
     assertThat(errors(work).get(0).stackTrace()).contains("division by zero");
-    assertThat(failing(work).get(0).dueAt()).isAfter(errors(work).get(0).recordedAt());
+    assertThat(failingCalls(work).get(0).dueAt()).isAfter(errors(work).get(0).recordedAt());
     assertThat(published).isNotEmpty();
     assertThat(operator.failingCallCounts())
         .contains(new FailingCall.Count(handler.contract.name(), ErrorSource.CALLBACK, 1));
@@ -245,7 +247,7 @@ class CallFailuresTest {
     }
     run(worker);
 
-    assertThat(failing(work)).isEmpty();
+    assertThat(failingCalls(work)).isEmpty();
     assertThat(store.history(work)).contains("callback_failed").containsOnlyOnce("retry_call");
   }
 
@@ -263,15 +265,15 @@ class CallFailuresTest {
   void callbackWithoutAWorker_isFailingOnceOverdue() {
     UUID work = store.enqueue(new Handler((tx, job) -> {}).contract);
     operator.cancel(WorkFilter.byId(work), AUDIT);
-    assertThat(failing(work)).isEmpty();
+    assertThat(failingCalls(work)).isEmpty();
 
     store.change("completion_event", work, "due_at = now() - interval '6 minutes'");
 
-    assertThat(failing(work)).singleElement().returns(0, FailingCall::calls);
+    assertThat(failingCalls(work)).singleElement().returns(0, FailingCall::calls);
   }
 
   @Test
-  void chainingInADisabledScope_canBeSkipped() {
+  void callback_commitsAfterCatchingARejectedEnqueueInADisabledScope() {
     Handler handler =
         new Handler(
             (tx, work) -> {
@@ -303,7 +305,7 @@ class CallFailuresTest {
   void failingReconciler_isListedAndCanBeRetried() {
     WorkContract<String, String> contract =
         Application.contract(ProviderSafety.RECONCILE_BEFORE_RETRY);
-    UUID work = ambiguous(contract);
+    UUID work = createAmbiguousJob(contract);
     run(
         APPLICATION.worker(
             reconciler(
@@ -313,7 +315,7 @@ class CallFailuresTest {
                 })));
 
     assertThat(errors(work)).singleElement().returns("503", WorkError::message);
-    assertThat(failing(work)).singleElement().returns(ErrorSource.RECONCILER, FailingCall::source);
+    assertThat(failingCalls(work)).singleElement().returns(ErrorSource.RECONCILER, FailingCall::source);
 
     operator.retryCalls(WorkFilter.byId(work), AUDIT);
     run(APPLICATION.worker(reconciler(contract, (job, token) -> Evidence.applied("sent"))));
@@ -329,7 +331,7 @@ class CallFailuresTest {
         Application.contract(ProviderSafety.RECONCILE_BEFORE_RETRY);
     WorkContract<String, String> other =
         Application.contract(ProviderSafety.RECONCILE_BEFORE_RETRY);
-    List<UUID> hung = Stream.generate(() -> ambiguous(hanging)).limit(6).toList();
+    List<UUID> hung = Stream.generate(() -> createAmbiguousJob(hanging)).limit(6).toList();
     try (ServerSocket silent = silentServer();
         Worker worker =
             APPLICATION
@@ -346,7 +348,7 @@ class CallFailuresTest {
                 .stopTimeout(Duration.ZERO)
                 .start()) {
       until(() -> worker.health().detail().equals(Optional.of("2 reconcilers are stuck")));
-      UUID work = ambiguous(other);
+      UUID work = createAmbiguousJob(other);
 
       until(() -> store.state(work).equals("succeeded"));
       until(
@@ -357,12 +359,12 @@ class CallFailuresTest {
     }
   }
 
-  /** The claim thread keeps the only dispatcher connection while it polls at short intervals. */
+/** A worker that polls at short intervals keeps its dispatcher connection between polls. Reconcilers and completion callbacks must still run if that is the only connection in the pool. */
   @Test
   void dispatcherPoolOfOne_servesReconcilersAndCallbacks() {
     WorkContract<String, String> reconciled =
         Application.contract(ProviderSafety.RECONCILE_BEFORE_RETRY);
-    UUID ambiguousJob = ambiguous(reconciled);
+    UUID ambiguousJob = createAmbiguousJob(reconciled);
     store.change("dispatch", ambiguousJob, "reconcile_at = now() + interval '1 day'");
     AtomicBoolean completed = new AtomicBoolean();
     Handler handler = new Handler((tx, job) -> completed.set(true));
@@ -383,6 +385,7 @@ class CallFailuresTest {
     }
   }
 
+/** Runs an attempt whose provider call throws the exception, and returns the stored error. */
   private WorkError failSend(ErrorRedactor redactor, Exception thrown) {
     return errors(
             APPLICATION
@@ -418,7 +421,8 @@ class CallFailuresTest {
         .build();
   }
 
-  private UUID ambiguous(WorkContract<String, String> contract) {
+/** Creates a suspended job whose reconciler is due now. */
+  private UUID createAmbiguousJob(WorkContract<String, String> contract) {
     UUID work = store.enqueue(contract);
     run(store.worker(contract, job -> WorkExit.ambiguous("lost")));
     until(() -> store.state(work).startsWith("suspended"));
@@ -441,7 +445,7 @@ class CallFailuresTest {
     return operator.errors(operator.list(WorkFilter.byId(work), 1).get(0));
   }
 
-  private List<FailingCall> failing(UUID work) {
+  private List<FailingCall> failingCalls(UUID work) {
     return operator.failingCalls(WorkFilter.byId(work), 1);
   }
 
@@ -452,11 +456,12 @@ class CallFailuresTest {
     return pool;
   }
 
+/** Opens a server socket that never responds to its clients. */
   private static ServerSocket silentServer() throws IOException {
     return new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
   }
 
-  /** Blocks until the server is closed. */
+/** Connects to the server and blocks in a socket read until the server is closed. */
   private static void read(ServerSocket server) throws IOException {
     try (Socket socket = new Socket(server.getInetAddress(), server.getLocalPort())) {
       assertThat(socket.getInputStream().read()).isNegative();

@@ -16,19 +16,20 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
-/** An application that locks its own row and then cancels the job reverses the lock order. */
+/** Tests deadlocks during cancellation. A handoff locks the job first and the application's data second. An application that locks its data and then cancels the job takes the same locks in the opposite order. */
 class CancelDeadlockTest {
 
   private static final WorkContract<String, String> CHARGE =
       Application.contract(ProviderSafety.MANUAL_RESOLUTION);
-  private static final String LOCK_ORDER = "SELECT pg_advisory_xact_lock(17)";
+  private static final String LOCK_APPLICATION_DATA = "SELECT pg_advisory_xact_lock(17)";
 
   @AutoClose private final Application application = new Application();
   private final DurableDatabase database = application.store.database;
 
   @Test
   void deadlockWithAHandoff_doesNotLoseTheCancellation() throws Exception {
-    // The handoff never detects the deadlock, as if its only check had run before the cycle formed.
+    // PostgreSQL checks for a deadlock only once per lock wait, so it can miss one that forms later.
+// The long timeout simulates that case for the handoff's session.
     database.execute("ALTER DATABASE " + database.name() + " SET deadlock_timeout = '1h'");
     WorkQueue queue =
         WorkQueue.builder(database.runtime())
@@ -40,17 +41,18 @@ class CancelDeadlockTest {
         new Application.Executor<>(
             CHARGE,
             work ->
-                work.handOff(tx -> tx.fetch(LOCK_ORDER).isNotEmpty()).thenSend(application::send));
+                work.handOff(tx -> tx.fetch(LOCK_APPLICATION_DATA).isNotEmpty()).thenSend(application::send));
     try (CallerSession caller = deadlockVictim()) {
       int backend = caller.backend();
-      caller.execute(LOCK_ORDER);
+      caller.execute(LOCK_APPLICATION_DATA);
       var run =
           Background.start(
               () -> application.worker(queue, executor).runOnce(1, Duration.ofMinutes(5)));
       Waits.untilBlockedBy(database, backend);
 
       var cancel = Background.start(() -> queue.in(caller.connection()).cancel(CHARGE, "order-17"));
-      Set<String> lockWaits = new HashSet<>();
+      // Wait until the cancellation has retried its lock. Each try has a different start time.
+Set<String> lockWaits = new HashSet<>();
       Awaitility.await()
           .atMost(Duration.ofMinutes(5))
           .until(
@@ -61,7 +63,7 @@ class CancelDeadlockTest {
                             + backend));
                 return lockWaits.size() > 3 || cancel.isDone();
               });
-      // Stands in for the handoff's lock timeout.
+      // Cancel the handoff's blocked statement, as its lock timeout eventually would.
       database.execute(
           "SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE %d = ANY (pg_blocking_pids(pid))"
               .formatted(backend));
@@ -79,10 +81,10 @@ class CancelDeadlockTest {
     queue.enqueueAndCommit(CHARGE.request("order-17", "a note"));
     try (CallerSession caller = deadlockVictim();
         CallerSession other = CallerSession.open(database.superuser())) {
-      caller.execute(LOCK_ORDER);
+      caller.execute(LOCK_APPLICATION_DATA);
       other.execute("SET deadlock_timeout = '1h'");
       queue.in(other.connection()).cancel(CHARGE, "order-17");
-      var blocked = Background.start(() -> other.queryValue(LOCK_ORDER));
+      var blocked = Background.start(() -> other.queryValue(LOCK_APPLICATION_DATA));
       Waits.untilBlockedBy(database, caller.backend());
 
       assertThatThrownBy(() -> queue.in(caller.connection()).cancel(CHARGE, "order-17"))
@@ -92,6 +94,7 @@ class CancelDeadlockTest {
     }
   }
 
+/** Opens a session with a short deadlock timeout, so that PostgreSQL resolves a deadlock by aborting this session's statement. */
   private CallerSession deadlockVictim() throws SQLException {
     CallerSession session = CallerSession.open(database.superuser());
     session.execute("SET deadlock_timeout = '200ms'; SET ROLE " + DurableDatabase.RUNTIME);

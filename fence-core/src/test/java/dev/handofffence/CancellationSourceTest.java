@@ -15,6 +15,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
+/** Tests cancellation actions, linked sources and timeouts of {@link CancellationSource}. */
 class CancellationSourceTest {
 
   private final AtomicInteger runs = new AtomicInteger();
@@ -124,6 +125,7 @@ class CancellationSourceTest {
         .isInstanceOf(IllegalArgumentException.class);
   }
 
+/** Races {@code close()} against the timeout, closing slightly later in each round. A token must not change its state after its source is closed. */
   @Test
   void closedSource_ignoresTimeout() {
     IdentityHashMap<CancellationToken, Boolean> closed = new IdentityHashMap<>();

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.postgresql.ds.PGSimpleDataSource;
 
-/** Documented bounds are inclusive, and values outside them cause DUR100. */
+/** Tests that settings accept their documented minimum and maximum, and reject values outside that range with DUR100. */
 class DocumentedLimitsTest {
 
   private static final Duration MILLI = Duration.ofMillis(1);
@@ -47,7 +47,7 @@ class DocumentedLimitsTest {
         Named.of(
             "maximum audit info lengths",
             () -> auditInfo("a".repeat(200), "b".repeat(2000), "c".repeat(150))),
-        Named.of("minimum windows", () -> RetentionPolicy.of(HOUR, Duration.ofDays(7))),
+        Named.of("minimum TTLs", () -> RetentionPolicy.of(HOUR, Duration.ofDays(7))),
         Named.of("long role", () -> DatabaseRoles.of("a".repeat(63), "b", "c")),
         Named.of("minimum poll interval", () -> polling(MILLI, MILLI)),
         Named.of("polling hourly", () -> polling(HOUR, HOUR)),
@@ -62,7 +62,7 @@ class DocumentedLimitsTest {
         Named.of("too many attempts", () -> RetryPolicy.maxAttempts(1_000_001)),
         Named.of("no delay", () -> RetryPolicy.maxAttempts(2).backoff(MILLI.minus(NANO), MILLI)),
         Named.of("a long delay", () -> RetryPolicy.maxAttempts(2).backoff(MILLI, YEAR.plus(NANO))),
-        Named.of("shrinking delays", () -> RetryPolicy.maxAttempts(2).backoff(HOUR, MILLI)),
+        Named.of("initial delay above the maximum delay", () -> RetryPolicy.maxAttempts(2).backoff(HOUR, MILLI)),
         Named.of("no maxAge", () -> RetryPolicy.maxAttempts(2).maxAge(Duration.ZERO)),
         Named.of("a long maxAge", () -> RetryPolicy.maxAttempts(2).maxAge(YEAR.multipliedBy(11))),
         Named.of("a short lease", () -> CONTRACT.leaseDuration(Duration.ofMillis(99))),
@@ -77,9 +77,9 @@ class DocumentedLimitsTest {
         Named.of("a long reason", () -> auditInfo("a", "b".repeat(2001), "c")),
         Named.of("a long id", () -> auditInfo("a", "b", "c".repeat(151))),
         Named.of("no actor", () -> auditInfo("", "b", "c")),
-        Named.of("an empty list", () -> list(0)),
-        Named.of("too long a list", () -> list(1_001)),
-        Named.of("a short window", () -> RetentionPolicy.of(HOUR.minus(NANO), Duration.ofDays(7))),
+        Named.of("list limit of zero", () -> list(0)),
+        Named.of("list limit above the maximum", () -> list(1_001)),
+        Named.of("short job TTL", () -> RetentionPolicy.of(HOUR.minus(NANO), Duration.ofDays(7))),
         Named.of("short key TTL", () -> RetentionPolicy.of(HOUR, Duration.ofDays(7).minus(NANO))),
         Named.of(
             "key TTL not above job TTL",
@@ -88,9 +88,9 @@ class DocumentedLimitsTest {
         Named.of("non-final states", () -> retention().onlyStates(Set.of(WorkState.SUSPENDED))),
         Named.of("empty role name", () -> DatabaseRoles.of("a", "", "c")),
         Named.of("a long role", () -> DatabaseRoles.of("a", "b".repeat(64), "c")),
-        Named.of("a role twice", () -> DatabaseRoles.of("a", "b", "c").retention("a")),
+        Named.of("duplicate role name", () -> DatabaseRoles.of("a", "b", "c").retention("a")),
         Named.of("no poll interval", () -> polling(Duration.ZERO, MILLI)),
-        Named.of("shrinking poll intervals", () -> polling(HOUR, MILLI)),
+        Named.of("minimum poll interval above the maximum", () -> polling(HOUR, MILLI)),
         Named.of("a long poll interval", () -> polling(MILLI, HOUR.plus(NANO))),
         Named.of("empty worker name", () -> worker().name("")),
         Named.of("a long name", () -> worker().name("x".repeat(201))),
@@ -98,13 +98,13 @@ class DocumentedLimitsTest {
         Named.of("a long drain", () -> worker().drainTimeout(DAY.plus(NANO))),
         Named.of("no offsets", () -> schedule(List.of(), HOUR)),
         Named.of("257 offsets", () -> schedule(offsets(257), HOUR)),
-        Named.of("a late start", () -> schedule(List.of(MILLI), HOUR)),
+        Named.of("first offset above zero", () -> schedule(List.of(MILLI), HOUR)),
         Named.of("equal offsets", () -> schedule(List.of(Duration.ZERO, MILLI, MILLI), HOUR)),
         Named.of("nanoseconds", () -> schedule(List.of(Duration.ZERO, NANO), HOUR)),
         Named.of(
             "a schedule beyond the maxAge", () -> schedule(List.of(Duration.ZERO, HOUR), HOUR)),
         Named.of(
-            "a schedule of decades",
+            "a schedule with a maxAge above ten years",
             () -> schedule(List.of(Duration.ZERO), Duration.ofDays(3_661))));
   }
 
@@ -143,7 +143,7 @@ class DocumentedLimitsTest {
     return RetentionPolicy.of(DAY, YEAR);
   }
 
-  /** Validation fails before a database is needed. */
+/** Lists jobs with the given limit. No database is needed, because an invalid limit is rejected before connecting. */
   private static List<WorkView> list(int limit) {
     return WorkOperator.of(new PGSimpleDataSource()).list(WorkFilter.all(), limit);
   }

@@ -9,7 +9,7 @@ import dev.handofffence.fixture.Application.Attempted;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Compatibility with common driver settings. */
+/** Tests that jobs can be enqueued and run with common settings of the PostgreSQL JDBC driver. */
 class DriverSettingsTest {
 
   /** Enough jobs for the driver to switch to server-side prepared statements. */

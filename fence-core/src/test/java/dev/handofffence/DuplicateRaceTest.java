@@ -22,7 +22,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Concurrent requests with the same key wait for the first transaction to complete. */
+/** Tests concurrent enqueues with the same key. Later requests wait until the transaction of the first request ends. */
 class DuplicateRaceTest {
 
   @AutoClose private final EnqueueFixture fixture = new EnqueueFixture();
@@ -47,7 +47,7 @@ class DuplicateRaceTest {
   void blockedRequest_isDuplicateAfterCommit() throws SQLException {
     try (CallerSession first = CallerSession.open(database)) {
       EnqueueResult original = enqueue(first, request("k1", "one"));
-      var second = whileBlockedBy(first, request("k1", "one"));
+      var second = startBlockedEnqueue(first, request("k1", "one"));
 
       first.commit();
       assertThat(second).succeedsWithin(300, SECONDS).matches(duplicateOf(original));
@@ -58,7 +58,7 @@ class DuplicateRaceTest {
   void blockedRequest_isInsertedAfterRollback() throws SQLException {
     try (CallerSession first = CallerSession.open(database)) {
       EnqueueResult rolledBack = enqueue(first, request("k1", "one"));
-      var second = whileBlockedBy(first, request("k1", "one"));
+      var second = startBlockedEnqueue(first, request("k1", "one"));
 
       first.connection().rollback();
       assertThat(second)
@@ -72,7 +72,7 @@ class DuplicateRaceTest {
   void blockedRequestWithDifferentPayload_conflictsAfterCommit() throws SQLException {
     try (CallerSession first = CallerSession.open(database)) {
       enqueue(first, request("k1", "one"));
-      var second = whileBlockedBy(first, request("k1", "other"));
+      var second = startBlockedEnqueue(first, request("k1", "other"));
 
       first.commit();
       assertThat(second)
@@ -124,9 +124,9 @@ class DuplicateRaceTest {
   }
 
   private boolean isLocked(WorkRequest<?, ?> request) throws SQLException {
-    try (CallerSession probe = CallerSession.open(database)) {
-      probe.execute("SET LOCAL lock_timeout = '100ms'");
-      enqueue(probe, request);
+    try (CallerSession session = CallerSession.open(database)) {
+      session.execute("SET LOCAL lock_timeout = '100ms'");
+      enqueue(session, request);
       return false;
     } catch (DataAccessException e) {
       return true;
@@ -137,7 +137,8 @@ class DuplicateRaceTest {
     return fixture.queue().in(caller.connection()).enqueue(request);
   }
 
-  private CompletableFuture<EnqueueResult> whileBlockedBy(
+/** Enqueues the request on another thread, and returns once that thread is waiting for the first session. */
+  private CompletableFuture<EnqueueResult> startBlockedEnqueue(
       CallerSession first, WorkRequest<?, ?> request) throws SQLException {
     int backend = first.backend();
     CompletableFuture<EnqueueResult> second =

@@ -22,7 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Redelivered requests are duplicates even if a deployment changed their options. */
+/** Tests that a request with the same key and payload as an existing job is a duplicate. Other options, such as the priority or retry policy, may differ. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class DuplicateRequestTest {
 

@@ -16,14 +16,15 @@ import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
-/** Ordering, atomicity and limits of batch enqueueing. */
+/** Tests the ordering, atomicity, round trips and size limit of enqueueing a batch. */
 class EnqueueAllTest {
 
   @AutoClose private final EnqueueFixture fixture = new EnqueueFixture();
   private final DurableDatabase database = fixture.database();
 
+/** The first job of a scope takes three round trips, another new job takes one, and a duplicate takes two. The assertions check the running total. */
   @Test
-  void roundTrips_areOneForNewJobTwoForDuplicateThreeForFirstUse() {
+  void roundTrips_dependOnWhetherScopeAndJobExist() {
     CountingConnections connections = new CountingConnections(database.runtime());
 
     enqueueAll(connections, List.of(request("k1", "one")));

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Enqueueing in a transaction managed by the application. */
+/** Tests enqueueing in a transaction that the application manages. */
 class EnqueueTransactionTest {
 
   @AutoClose private final EnqueueFixture fixture = new EnqueueFixture();
@@ -155,7 +155,7 @@ class EnqueueTransactionTest {
     }
   }
 
-  /** The SQL predicate and {@code StoreCheck} must reject the same stores. */
+/** The store's ID, epoch and schema version are checked twice: in the SQL that inserts the job, and in Java by {@code StoreCheck}. If only the Java check failed, the caller would get an exception although the job had been written. */
   @ParameterizedTest
   @ValueSource(
       strings = {
@@ -213,7 +213,7 @@ class EnqueueTransactionTest {
       assertThat(
               caller.queryValue(
                   "SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid()"))
-          .as("locks of the call")
+          .as("advisory locks left by the failed enqueue")
           .isEqualTo("0");
       caller.commit();
     }
@@ -312,6 +312,7 @@ class EnqueueTransactionTest {
     return database.queryValue("SELECT count(*) FROM durable.work");
   }
 
+/** Returns a queue that expects the given store ID and epoch. */
   private WorkQueue pinnedQueue(UUID storeId, UUID epoch) {
     return WorkQueue.builder(database.runtime()).storeId(storeId).epoch(epoch).build().scope(SCOPE);
   }

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Counts the network round trips of enqueueing. */
+/** Tests how many network round trips an enqueue takes. A proxy between the driver and PostgreSQL counts them. */
 class EnqueueWireTest {
 
   private final EnqueueFixture fixture = new EnqueueFixture();

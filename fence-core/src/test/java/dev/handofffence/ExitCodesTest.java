@@ -6,7 +6,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.NullAndEmptySource;
 
-/** Invalid exit codes are normalized rather than rejected. */
+/** Tests that an invalid code in a {@link WorkExit} is converted to a valid one instead of causing an exception. */
 class ExitCodesTest {
 
   @ParameterizedTest
@@ -15,7 +15,7 @@ class ExitCodesTest {
     "not allowed!, not_allowed_",
     "größe, gr__e",
   })
-  void otherCharacters_becomeUnderscores(String code, String expected) {
+  void invalidCharacters_becomeUnderscores(String code, String expected) {
     assertThat(WorkExit.retryBeforeEffect(code))
         .isEqualTo(new WorkExit.RetryBeforeEffect<>(expected));
     assertThat(WorkExit.failedWithoutEffect(code))

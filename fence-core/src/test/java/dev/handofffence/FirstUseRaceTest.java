@@ -16,7 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
-/** The first use of a scope creates it, and only once. */
+/** Tests enqueues that race with the creation or disabling of their scope. A scope is created when its first job is enqueued. */
 class FirstUseRaceTest {
 
   @AutoClose private final EnqueueFixture fixture = new EnqueueFixture();

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Provider calls and job states for each outcome of {@code handOff(..).thenSend(..)}. */
+/** Tests each way in which {@code handOff(..).thenSend(..)} can end. The tests check the exit, the job's state and whether the provider was called. */
 @Timeout(300)
 class HandoffExitsTest {
 
@@ -110,7 +110,7 @@ class HandoffExitsTest {
   }
 
   @Test
-  void rejectedHandoff_isRetriedWithProblemCode() {
+  void refusedHandoff_isRetriedWithProblemCode() {
     Attempted attempted =
         application.attempt(
             ProviderSafety.PROVIDER_KEYED,
@@ -223,7 +223,7 @@ class HandoffExitsTest {
     assertNotSent(attempted, "ready");
   }
 
-  /** Simulates a swallowed SQL error: the commit returns normally after a rollback. */
+/** The transaction runner rolls back but returns normally. The same can happen when an application swallows an SQL error and then commits. */
   @Test
   void unconfirmedCommit_isRetried() {
     Attempted attempted =

@@ -16,7 +16,7 @@ import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
-/** No path repeats an ambiguous effect after the provider may have forgotten its key. */
+/** Tests that an ambiguous job is never retried after its idempotency window, which is 24 hours by default. The provider may have forgotten the key by then and would charge again. */
 class IdempotencyWindowTest {
 
   private static final AuditInfo AUDIT = AuditInfo.reason("incident");
@@ -33,7 +33,7 @@ class IdempotencyWindowTest {
   }
 
   @Test
-  void scheduledRetryPastTheWindow_isNotScheduled() {
+  void retryScheduleBeyondTheWindow_suspendsTheJob() {
     WorkContract<String, String> contract =
         loseResponse(RetryPolicy.schedule(List.of(Duration.ZERO, ofDays(3), ofDays(7))));
 
@@ -69,7 +69,7 @@ class IdempotencyWindowTest {
   }
 
   @Test
-  void delayedJobStartedEarly_countsFromItsAttempt() {
+  void delayedJobStartedEarly_windowStartsAtTheAttempt() {
     WorkContract<String, String> contract = keyed(Store.LONG_BACKOFF.maxAge(ofHours(20)));
     billing.queue().enqueueAndCommit(contract.request("order", "x").delay(ofDays(7)));
     store.operator().retry(billing.all().withKey("order"), AUDIT);
@@ -79,7 +79,7 @@ class IdempotencyWindowTest {
   }
 
   @Test
-  void releaseAfterRestore_countsFromTheEnqueueTime() {
+  void releaseAfterRestore_windowStartsAtTheEnqueueTime() {
     WorkContract<String, String> contract = keyed(Store.LONG_BACKOFF);
     billing.queue().enqueueAndCommit(contract.request("old", "x"));
     billing.advance(ofHours(25));
@@ -158,6 +158,7 @@ class IdempotencyWindowTest {
     assertThat(billing.job("order").state()).isEqualTo(WorkState.SUSPENDED);
   }
 
+/** Enqueues a job and runs one attempt, in which the charge succeeds but the response is lost. Returns the job's contract. */
   private WorkContract<String, String> loseResponse(RetryPolicy policy) {
     WorkContract<String, String> contract = keyed(policy);
     billing.queue().enqueueAndCommit(contract.request("order", "x"));

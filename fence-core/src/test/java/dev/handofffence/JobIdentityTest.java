@@ -15,7 +15,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
-/** A job is identified by scope, contract name and key. */
+/** Tests that a job is identified by scope, contract name and key. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class JobIdentityTest {
 

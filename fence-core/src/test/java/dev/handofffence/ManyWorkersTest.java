@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Idle workers do not compete for a new job. */
+/** Tests that a new job does not cause every idle worker to run a claim statement. */
 @Timeout(300)
 @Tag("slow")
 class ManyWorkersTest {
@@ -32,7 +32,7 @@ class ManyWorkersTest {
   @Test
   void twentyWorkersAtTenJobsPerSecond_needAtMostThreeClaimStatementsPerJob() throws Exception {
     DSLContext db = DSL.using(database.dataSource(), SQLDialect.POSTGRES);
-    // A statement trigger also counts the claims that find no job.
+    // Count claim statements with a statement-level trigger, which fires even if no job is claimed.
     db.execute(
         """
         CREATE SEQUENCE public.claims;
@@ -67,7 +67,7 @@ class ManyWorkersTest {
       WorkQueue queue = WorkQueue.of(database.dataSource());
       for (int i = 0; i < JOBS; i++) {
         queue.enqueueAndCommit(contract.request("order-" + i, "a note"));
-        LockSupport.parkNanos(100_000_000); // the arrival rate
+        LockSupport.parkNanos(100_000_000); // ten jobs per second
       }
       sent.await();
     } finally {
