@@ -117,7 +117,7 @@ public enum Problem {
       "The command is not allowed in the job's current state.",
       "The job is running, or is not in a state that the command applies to.",
       "If the job is running, wait for the attempt to end. Only a ready job can be rescheduled,"
-          + " only an ambiguous job resolved, and only a suspended job released."),
+          + " only an ambiguous job can be resolved, and only a suspended job can be released."),
   /** DUR117: The command requires evidence. */
   EVIDENCE_REQUIRED(
       "DUR117",
@@ -160,7 +160,7 @@ public enum Problem {
   HANDOFF_MISSING(
       "DUR124",
       "An executor reported success without a committed handoff.",
-      "The executor bypassed the fence, ignored a rejected handoff or rolled it back.",
+      "The executor bypassed the fence, ignored a denied or refused handoff, or rolled the handoff back.",
       "Call the provider in work.handOff(...).thenSend(...), or after fence().execute() has "
           + "prepared a handoff. If the call is safe to repeat, declare the contract IDEMPOTENT."),
   /** DUR125: A handoff is not allowed here. */
@@ -257,8 +257,8 @@ public enum Problem {
   SCHEDULE_FAILED(
       "DUR151",
       "A schedule cannot enqueue its job.",
-      "The worker cannot decode the payload, does not know the time zone, or lacks cron-utils.",
-      "Fix the cause in the worker's log, or store the schedule again. It is retried every minute."),
+      "The worker cannot decode the payload, does not know the time zone, or lacks the cron-utils library.",
+      "Fix the error that the worker logged, or store the schedule again. The schedule is retried every minute."),
   /** DUR155: The database is not PostgreSQL. */
   UNSUPPORTED_DATABASE(
       "DUR155",
@@ -317,15 +317,15 @@ public enum Problem {
   FAILOVER_DETECTED(
       "DUR410",
       "A failover or restore may have lost commits.",
-      "The server's timeline or identity changed. Jobs that could have run are now ambiguous, "
+      "The server's WAL timeline or identity changed. Jobs that could have run are now ambiguous, "
           + "and recent enqueues and cancellations may be missing. Workers keep running.",
-      "Run `fence failover list`, then `fence failover no-data-loss` if every commit survived, "
-          + "or `fence failover acknowledge` after comparing your records with the provider's."),
+      "Run `fence failover list`. If no commits were lost, run `fence failover no-data-loss`. "
+          + "Otherwise, compare your records with the provider's and run `fence failover acknowledge`."),
   /** DUR411: The server is a former primary. */
   STALE_TIMELINE(
       "DUR411",
       "The server is a former primary.",
-      "The worker has already used a newer timeline of this cluster, so it runs no jobs from this server.",
+      "The worker has already used a newer WAL timeline of this cluster, so it runs no jobs from this server.",
       "Stop the former primary or rejoin it as a standby. If you returned to the older timeline "
           + "deliberately, rotate the epoch and restart the workers."),
   /** DUR425: The data cannot be erased yet. */
@@ -344,7 +344,7 @@ public enum Problem {
   SCOPE_COLLISION(
       "DUR427",
       "The scope name collides with another scope.",
-      "The name has the same 64-bit hash as an existing scope. It was probably chosen deliberately.",
+      "The name has the same 64-bit hash as an existing scope. An accidental collision is very unlikely.",
       "Use a different scope name.");
 
   private static final String PAGE = "docs/diagnostics.md";

@@ -48,7 +48,7 @@ class ApiFuzzTest {
   @AutoClose private final Store store = new Store();
   private final Set<String> defects = new TreeSet<>();
 
-/** The argument values to try for each parameter type. The first value in each list is valid. */
+  /** The argument values to try for each parameter type. The first value in each list is valid. */
   private final Map<Class<?>, List<Object>> inputs = new HashMap<>();
 
   @BeforeEach
@@ -163,7 +163,10 @@ class ApiFuzzTest {
     inputs.computeIfAbsent(type, unused -> new ArrayList<>()).addAll(List.of(values));
   }
 
-/** Adds a valid object to the inputs, together with the objects that result from fuzzing its methods. */
+  /**
+   * Adds a valid object to the inputs, together with the objects that result from fuzzing its
+   * methods.
+   */
   private <T> void addVariants(Class<T> type, T valid) {
     add(type, valid);
     for (Object result : fuzz(type, valid, () -> {})) {
@@ -173,7 +176,11 @@ class ApiFuzzTest {
     }
   }
 
-/** Calls each public method for whose parameter types there are inputs, varying one argument at a time. Adds unexpected exceptions to {@link #defects}, and returns the results of the calls that succeeded. */
+  /**
+   * Calls each public method for whose parameter types there are inputs, varying one argument at a
+   * time. Adds unexpected exceptions to {@link #defects}, and returns the results of the calls that
+   * succeeded.
+   */
   private <T> List<Object> fuzz(Class<T> type, T receiver, Runnable afterCall) {
     List<Object> results = new ArrayList<>();
     for (Method method :
@@ -206,7 +213,10 @@ class ApiFuzzTest {
     return results;
   }
 
-/** Returns whether the library rejected the value properly: with a {@code FenceException} that was not caused by an SQL error, or with a {@code NullPointerException} for null. */
+  /**
+   * Returns whether the library rejected the value properly: with a {@code FenceException} that was
+   * not caused by an SQL error, or with a {@code NullPointerException} for null.
+   */
   private static boolean isRejection(Throwable thrown, Object value) {
     return thrown instanceof FenceException
         ? !(rootCause(thrown) instanceof SQLException)

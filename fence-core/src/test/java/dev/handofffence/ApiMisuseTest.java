@@ -44,11 +44,14 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests how the API responds to common mistakes. Some mistakes fail to compile, some are rejected at run time, and a few cannot be detected. */
+/**
+ * Tests how the API responds to common mistakes. Some mistakes fail to compile, some are rejected
+ * at run time, and a few cannot be detected.
+ */
 @Timeout(300)
 class ApiMisuseTest {
 
-/** The source code of an executor, with a placeholder for the statement that a test compiles. */
+  /** The source code of an executor, with a placeholder for the statement that a test compiles. */
   private static final String EXECUTOR =
       """
       import dev.handofffence.*;
@@ -215,7 +218,10 @@ class ApiMisuseTest {
     assertThat(application.store.state(attempted.work())).isEqualTo("succeeded");
   }
 
-/** Null is the normal result of a {@code Void} contract. The job therefore succeeds even if the application returned null because it swallowed an exception. */
+  /**
+   * Null is the normal result of a {@code Void} contract. The job therefore succeeds even if the
+   * application returned null because it swallowed an exception.
+   */
   @Test
   void nullResult_succeedsForVoidContract() {
     WorkContract<String, Void> contract =
@@ -287,7 +293,11 @@ class ApiMisuseTest {
     assertThat(application.store.state(attempted.work())).isEqualTo("succeeded");
   }
 
-/** The first attempt inserts a ledger row, and its provider call ends without a response. The second handoff is denied because that row exists. The denial must not fail the job, because the first call may have had an effect. */
+  /**
+   * The first attempt inserts a ledger row, and its provider call ends without a response. The
+   * second handoff is denied because that row exists. The denial must not fail the job, because the
+   * first call may have had an effect.
+   */
   @Test
   void ledgerRowOfAnEarlierAttempt_keepsTheJobAmbiguous() {
     WorkContract<String, String> contract = Application.contract(ProviderSafety.PROVIDER_KEYED);
@@ -341,7 +351,10 @@ class ApiMisuseTest {
     assertThat(application.sent).isEmpty();
   }
 
-/** The handoff callback reads the authorization without locking it, so another transaction can revoke it during the handoff. The library cannot detect this mistake. */
+  /**
+   * The handoff callback reads the authorization without locking it, so another transaction can
+   * revoke it during the handoff. The library cannot detect this mistake.
+   */
   @Test
   void unlockedAuthorization_canBeRevokedBeforeSend() {
     application.tables.authorize("unlocked");
@@ -363,7 +376,7 @@ class ApiMisuseTest {
     assertThat(application.sent).as("charged after the authorization was revoked").hasSize(1);
   }
 
-/** Storing the card in a field is a mistake: two concurrent attempts charge the same card. */
+  /** Storing the card in a field is a mistake: two concurrent attempts charge the same card. */
   @Test
   void executorField_isSharedBetweenAttempts() throws Exception {
     AtomicReference<String> field = new AtomicReference<>();
@@ -397,7 +410,10 @@ class ApiMisuseTest {
             "card of notes.card-from-the-callback:1", "card of notes.card-from-the-callback:2");
   }
 
-/** A fake payment provider. It takes the card as a supplier so that it can delay reading the value. */
+  /**
+   * A fake payment provider. It takes the card as a supplier so that it can delay reading the
+   * value.
+   */
   private interface Provider {
     String charge(Supplier<String> card) throws Exception;
   }

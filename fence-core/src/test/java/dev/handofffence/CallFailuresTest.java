@@ -41,7 +41,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Tests that exceptions from provider calls, completion callbacks and reconcilers are reported. Also tests that a callback or reconciler that hangs does not block other contracts or scopes. */
+/**
+ * Tests that exceptions from provider calls, completion callbacks and reconcilers are reported.
+ * Also tests that a callback or reconciler that hangs does not block other contracts or scopes.
+ */
 @Timeout(300)
 class CallFailuresTest {
 
@@ -51,10 +54,11 @@ class CallFailuresTest {
 
   private final Store store = APPLICATION.store;
   private final WorkOperator operator = store.operator();
-/** The exceptions that the queue's listener received. */
+
+  /** The exceptions that the queue's listener received. */
   private final List<Throwable> published = new CopyOnWriteArrayList<>();
 
-/** An executor that always succeeds and uses {@code body} as its completion callback. */
+  /** An executor that always succeeds and uses {@code body} as its completion callback. */
   private record Handler(
       WorkContract<String, String> contract, WorkCompletionHandler<String, String> body)
       implements WorkExecutor<String, String>, WorkCompletionHandler<String, String> {
@@ -207,7 +211,8 @@ class CallFailuresTest {
                 .anyMatch(error -> error.stackTrace().contains("CallFailuresTest.read"));
           });
 
-      assertThat(failingCalls(work).get(0).exceptionClass()).contains(TimeoutException.class.getName());
+      assertThat(failingCalls(work).get(0).exceptionClass())
+          .contains(TimeoutException.class.getName());
       until(() -> pool.getHikariPoolMXBean().getActiveConnections() == 0);
     }
   }
@@ -315,7 +320,9 @@ class CallFailuresTest {
                 })));
 
     assertThat(errors(work)).singleElement().returns("503", WorkError::message);
-    assertThat(failingCalls(work)).singleElement().returns(ErrorSource.RECONCILER, FailingCall::source);
+    assertThat(failingCalls(work))
+        .singleElement()
+        .returns(ErrorSource.RECONCILER, FailingCall::source);
 
     operator.retryCalls(WorkFilter.byId(work), AUDIT);
     run(APPLICATION.worker(reconciler(contract, (job, token) -> Evidence.applied("sent"))));
@@ -359,7 +366,10 @@ class CallFailuresTest {
     }
   }
 
-/** A worker that polls at short intervals keeps its dispatcher connection between polls. Reconcilers and completion callbacks must still run if that is the only connection in the pool. */
+  /**
+   * A worker that polls at short intervals keeps its dispatcher connection between polls.
+   * Reconcilers and completion callbacks must still run if that is the only connection in the pool.
+   */
   @Test
   void dispatcherPoolOfOne_servesReconcilersAndCallbacks() {
     WorkContract<String, String> reconciled =
@@ -385,7 +395,7 @@ class CallFailuresTest {
     }
   }
 
-/** Runs an attempt whose provider call throws the exception, and returns the stored error. */
+  /** Runs an attempt whose provider call throws the exception, and returns the stored error. */
   private WorkError failSend(ErrorRedactor redactor, Exception thrown) {
     return errors(
             APPLICATION
@@ -421,7 +431,7 @@ class CallFailuresTest {
         .build();
   }
 
-/** Creates a suspended job whose reconciler is due now. */
+  /** Creates a suspended job whose reconciler is due now. */
   private UUID createAmbiguousJob(WorkContract<String, String> contract) {
     UUID work = store.enqueue(contract);
     run(store.worker(contract, job -> WorkExit.ambiguous("lost")));
@@ -456,12 +466,12 @@ class CallFailuresTest {
     return pool;
   }
 
-/** Opens a server socket that never responds to its clients. */
+  /** Opens a server socket that never responds to its clients. */
   private static ServerSocket silentServer() throws IOException {
     return new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
   }
 
-/** Connects to the server and blocks in a socket read until the server is closed. */
+  /** Connects to the server and blocks in a socket read until the server is closed. */
   private static void read(ServerSocket server) throws IOException {
     try (Socket socket = new Socket(server.getInetAddress(), server.getLocalPort())) {
       assertThat(socket.getInputStream().read()).isNegative();

@@ -16,7 +16,11 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
-/** Tests deadlocks during cancellation. A handoff locks the job first and the application's data second. An application that locks its data and then cancels the job takes the same locks in the opposite order. */
+/**
+ * Tests deadlocks during cancellation. A handoff locks the job first and the application's data
+ * second. An application that locks its data and then cancels the job takes the same locks in the
+ * opposite order.
+ */
 class CancelDeadlockTest {
 
   private static final WorkContract<String, String> CHARGE =
@@ -28,8 +32,9 @@ class CancelDeadlockTest {
 
   @Test
   void deadlockWithAHandoff_doesNotLoseTheCancellation() throws Exception {
-    // PostgreSQL checks for a deadlock only once per lock wait, so it can miss one that forms later.
-// The long timeout simulates that case for the handoff's session.
+    // PostgreSQL checks for a deadlock only once per lock wait, so it can miss one that forms
+    // later.
+    // The long timeout simulates that case for the handoff's session.
     database.execute("ALTER DATABASE " + database.name() + " SET deadlock_timeout = '1h'");
     WorkQueue queue =
         WorkQueue.builder(database.runtime())
@@ -41,7 +46,8 @@ class CancelDeadlockTest {
         new Application.Executor<>(
             CHARGE,
             work ->
-                work.handOff(tx -> tx.fetch(LOCK_APPLICATION_DATA).isNotEmpty()).thenSend(application::send));
+                work.handOff(tx -> tx.fetch(LOCK_APPLICATION_DATA).isNotEmpty())
+                    .thenSend(application::send));
     try (CallerSession caller = deadlockVictim()) {
       int backend = caller.backend();
       caller.execute(LOCK_APPLICATION_DATA);
@@ -52,7 +58,7 @@ class CancelDeadlockTest {
 
       var cancel = Background.start(() -> queue.in(caller.connection()).cancel(CHARGE, "order-17"));
       // Wait until the cancellation has retried its lock. Each try has a different start time.
-Set<String> lockWaits = new HashSet<>();
+      Set<String> lockWaits = new HashSet<>();
       Awaitility.await()
           .atMost(Duration.ofMinutes(5))
           .until(
@@ -94,7 +100,10 @@ Set<String> lockWaits = new HashSet<>();
     }
   }
 
-/** Opens a session with a short deadlock timeout, so that PostgreSQL resolves a deadlock by aborting this session's statement. */
+  /**
+   * Opens a session with a short deadlock timeout, so that PostgreSQL resolves a deadlock by
+   * aborting this session's statement.
+   */
   private CallerSession deadlockVictim() throws SQLException {
     CallerSession session = CallerSession.open(database.superuser());
     session.execute("SET deadlock_timeout = '200ms'; SET ROLE " + DurableDatabase.RUNTIME);

@@ -125,7 +125,10 @@ class CancellationSourceTest {
         .isInstanceOf(IllegalArgumentException.class);
   }
 
-/** Races {@code close()} against the timeout, closing slightly later in each round. A token must not change its state after its source is closed. */
+  /**
+   * Races {@code close()} against the timeout, closing slightly later in each round. A token must
+   * not change its state after its source is closed.
+   */
   @Test
   void closedSource_ignoresTimeout() {
     IdentityHashMap<CancellationToken, Boolean> closed = new IdentityHashMap<>();

@@ -22,11 +22,17 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Tests that the writes of a completion callback commit exactly once, regardless of how the job finishes. */
+/**
+ * Tests that the writes of a completion callback commit exactly once, regardless of how the job
+ * finishes.
+ */
 @Timeout(300)
 class CompletionCallbackTest {
 
-/** A value for {@link #remainingFailures} that makes every call of the callback fail. One failure is not enough, because the worker may retry the callback before it stops. */
+  /**
+   * A value for {@link #remainingFailures} that makes every call of the callback fail. One failure
+   * is not enough, because the worker may retry the callback before it stops.
+   */
   private static final int ALWAYS_FAIL = 1_000;
 
   private static Application application;
@@ -167,7 +173,7 @@ class CompletionCallbackTest {
     assertThat(completions(work)).containsExactly("SUCCEEDED ch_18");
   }
 
-/** The callback runs more than once, but only the writes of the successful call commit. */
+  /** The callback runs more than once, but only the writes of the successful call commit. */
   @Test
   void failingCallback_isRolledBackAndRetried() {
     RecordingExecutor executor =
@@ -204,7 +210,10 @@ class CompletionCallbackTest {
     assertThat(completions(work)).containsExactlyInAnyOrder("FAILED no_money", "SUCCEEDED sent");
   }
 
-/** The job fails, and its completion event is delayed. The job is then retried and succeeds. When the old event becomes due, it must not invoke the callback. */
+  /**
+   * The job fails, and its completion event is delayed. The job is then retried and succeeds. When
+   * the old event becomes due, it must not invoke the callback.
+   */
   @Test
   void staleCompletionEvent_isNotDelivered() {
     RecordingExecutor executor =
@@ -225,7 +234,10 @@ class CompletionCallbackTest {
     assertThat(completions(work)).containsExactly("SUCCEEDED sent");
   }
 
-/** The first worker locks the completion event while it runs the callback. The second worker skips that event. */
+  /**
+   * The first worker locks the completion event while it runs the callback. The second worker skips
+   * that event.
+   */
   @Test
   void concurrentWorkers_invokeCallbackOnce() throws Exception {
     CountDownLatch entered = new CountDownLatch(1);
@@ -294,14 +306,17 @@ class CompletionCallbackTest {
     return AuditInfo.reason("confirmed by the provider");
   }
 
-/** Makes all completion events due after the delay, which is a PostgreSQL interval. */
+  /** Makes all completion events due after the delay, which is a PostgreSQL interval. */
   private static void rescheduleEvents(String delay) {
     application.store.database.execute(
         "UPDATE durable.completion_event SET due_at = clock_timestamp() + interval '%s'"
             .formatted(delay));
   }
 
-/** Returns the notes that the job's completion callbacks committed. The first 37 characters, which are the job ID and a space, are removed. */
+  /**
+   * Returns the notes that the job's completion callbacks committed. The first 37 characters, which
+   * are the job ID and a space, are removed.
+   */
   private static List<String> completions(UUID work) {
     String notes =
         application.store.database.queryValue(

@@ -21,7 +21,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.postgresql.ds.PGSimpleDataSource;
 
-/** Tests that settings accept their documented minimum and maximum, and reject values outside that range with DUR100. */
+/**
+ * Tests that settings accept their documented minimum and maximum, and reject values outside that
+ * range with DUR100.
+ */
 class DocumentedLimitsTest {
 
   private static final Duration MILLI = Duration.ofMillis(1);
@@ -62,7 +65,9 @@ class DocumentedLimitsTest {
         Named.of("too many attempts", () -> RetryPolicy.maxAttempts(1_000_001)),
         Named.of("no delay", () -> RetryPolicy.maxAttempts(2).backoff(MILLI.minus(NANO), MILLI)),
         Named.of("a long delay", () -> RetryPolicy.maxAttempts(2).backoff(MILLI, YEAR.plus(NANO))),
-        Named.of("initial delay above the maximum delay", () -> RetryPolicy.maxAttempts(2).backoff(HOUR, MILLI)),
+        Named.of(
+            "initial delay above the maximum delay",
+            () -> RetryPolicy.maxAttempts(2).backoff(HOUR, MILLI)),
         Named.of("no maxAge", () -> RetryPolicy.maxAttempts(2).maxAge(Duration.ZERO)),
         Named.of("a long maxAge", () -> RetryPolicy.maxAttempts(2).maxAge(YEAR.multipliedBy(11))),
         Named.of("a short lease", () -> CONTRACT.leaseDuration(Duration.ofMillis(99))),
@@ -143,7 +148,10 @@ class DocumentedLimitsTest {
     return RetentionPolicy.of(DAY, YEAR);
   }
 
-/** Lists jobs with the given limit. No database is needed, because an invalid limit is rejected before connecting. */
+  /**
+   * Lists jobs with the given limit. No database is needed, because an invalid limit is rejected
+   * before connecting.
+   */
   private static List<WorkView> list(int limit) {
     return WorkOperator.of(new PGSimpleDataSource()).list(WorkFilter.all(), limit);
   }

@@ -22,7 +22,10 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests concurrent enqueues with the same key. Later requests wait until the transaction of the first request ends. */
+/**
+ * Tests concurrent enqueues with the same key. Later requests wait until the transaction of the
+ * first request ends.
+ */
 class DuplicateRaceTest {
 
   @AutoClose private final EnqueueFixture fixture = new EnqueueFixture();
@@ -137,7 +140,10 @@ class DuplicateRaceTest {
     return fixture.queue().in(caller.connection()).enqueue(request);
   }
 
-/** Enqueues the request on another thread, and returns once that thread is waiting for the first session. */
+  /**
+   * Enqueues the request on another thread, and returns once that thread is waiting for the first
+   * session.
+   */
   private CompletableFuture<EnqueueResult> startBlockedEnqueue(
       CallerSession first, WorkRequest<?, ?> request) throws SQLException {
     int backend = first.backend();

@@ -22,7 +22,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests that a request with the same key and payload as an existing job is a duplicate. Other options, such as the priority or retry policy, may differ. */
+/**
+ * Tests that a request with the same key and payload as an existing job is a duplicate. Other
+ * options, such as the priority or retry policy, may differ.
+ */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class DuplicateRequestTest {
 

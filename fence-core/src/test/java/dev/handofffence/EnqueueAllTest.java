@@ -22,7 +22,10 @@ class EnqueueAllTest {
   @AutoClose private final EnqueueFixture fixture = new EnqueueFixture();
   private final DurableDatabase database = fixture.database();
 
-/** The first job of a scope takes three round trips, another new job takes one, and a duplicate takes two. The assertions check the running total. */
+  /**
+   * The first job of a scope takes three round trips, another new job takes one, and a duplicate
+   * takes two. The assertions check the running total.
+   */
   @Test
   void roundTrips_dependOnWhetherScopeAndJobExist() {
     CountingConnections connections = new CountingConnections(database.runtime());

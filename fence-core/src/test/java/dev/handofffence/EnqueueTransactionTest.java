@@ -155,7 +155,11 @@ class EnqueueTransactionTest {
     }
   }
 
-/** The store's ID, epoch and schema version are checked twice: in the SQL that inserts the job, and in Java by {@code StoreCheck}. If only the Java check failed, the caller would get an exception although the job had been written. */
+  /**
+   * The store's ID, epoch and schema version are checked twice: in the SQL that inserts the job,
+   * and in Java by {@code StoreCheck}. If only the Java check failed, the caller would get an
+   * exception although the job had been written.
+   */
   @ParameterizedTest
   @ValueSource(
       strings = {
@@ -312,7 +316,7 @@ class EnqueueTransactionTest {
     return database.queryValue("SELECT count(*) FROM durable.work");
   }
 
-/** Returns a queue that expects the given store ID and epoch. */
+  /** Returns a queue that expects the given store ID and epoch. */
   private WorkQueue pinnedQueue(UUID storeId, UUID epoch) {
     return WorkQueue.builder(database.runtime()).storeId(storeId).epoch(epoch).build().scope(SCOPE);
   }

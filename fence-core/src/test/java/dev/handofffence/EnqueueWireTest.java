@@ -14,7 +14,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests how many network round trips an enqueue takes. A proxy between the driver and PostgreSQL counts them. */
+/**
+ * Tests how many network round trips an enqueue takes. A proxy between the driver and PostgreSQL
+ * counts them.
+ */
 class EnqueueWireTest {
 
   private final EnqueueFixture fixture = new EnqueueFixture();

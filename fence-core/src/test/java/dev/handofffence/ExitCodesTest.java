@@ -6,7 +6,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.NullAndEmptySource;
 
-/** Tests that an invalid code in a {@link WorkExit} is converted to a valid one instead of causing an exception. */
+/**
+ * Tests that an invalid code in a {@link WorkExit} is converted to a valid one instead of causing
+ * an exception.
+ */
 class ExitCodesTest {
 
   @ParameterizedTest

@@ -16,7 +16,10 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
-/** Tests enqueues that race with the creation or disabling of their scope. A scope is created when its first job is enqueued. */
+/**
+ * Tests enqueues that race with the creation or disabling of their scope. A scope is created when
+ * its first job is enqueued.
+ */
 class FirstUseRaceTest {
 
   @AutoClose private final EnqueueFixture fixture = new EnqueueFixture();

@@ -28,7 +28,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Tests each way in which {@code handOff(..).thenSend(..)} can end. The tests check the exit, the job's state and whether the provider was called. */
+/**
+ * Tests each way in which {@code handOff(..).thenSend(..)} can end. The tests check the exit, the
+ * job's state and whether the provider was called.
+ */
 @Timeout(300)
 class HandoffExitsTest {
 
@@ -223,7 +226,10 @@ class HandoffExitsTest {
     assertNotSent(attempted, "ready");
   }
 
-/** The transaction runner rolls back but returns normally. The same can happen when an application swallows an SQL error and then commits. */
+  /**
+   * The transaction runner rolls back but returns normally. The same can happen when an application
+   * swallows an SQL error and then commits.
+   */
   @Test
   void unconfirmedCommit_isRetried() {
     Attempted attempted =

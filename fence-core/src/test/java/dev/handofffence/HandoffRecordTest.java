@@ -25,7 +25,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests the handoff record and the transaction that commits it. When a lease expires, the library uses this record to decide whether the attempt may have called the provider. */
+/**
+ * Tests the handoff record and the transaction that commits it. When a lease expires, the library
+ * uses this record to decide whether the attempt may have called the provider.
+ */
 class HandoffRecordTest {
   @AutoClose private static final Application APPLICATION = new Application();
   private static final Store STORE = APPLICATION.store;
@@ -83,7 +86,8 @@ class HandoffRecordTest {
 
   @ParameterizedTest
   @CsvSource({"COMMIT, succeeded", "ROLLBACK, suspended/manual_resolution"})
-  void successWithoutRequireCommitted_isAcceptedOnlyIfTheHandoffCommitted(String statement, String expected) {
+  void successWithoutRequireCommitted_isAcceptedOnlyIfTheHandoffCommitted(
+      String statement, String expected) {
     UUID id =
         APPLICATION
             .attempt(
@@ -202,7 +206,10 @@ class HandoffRecordTest {
     recover();
   }
 
-/** Recovers expired leases by running a worker. The worker has a different contract, so it does not claim the recovered job. */
+  /**
+   * Recovers expired leases by running a worker. The worker has a different contract, so it does
+   * not claim the recovered job.
+   */
   private static void recover() {
     APPLICATION
         .worker(

@@ -16,7 +16,10 @@ import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
-/** Tests that an ambiguous job is never retried after its idempotency window, which is 24 hours by default. The provider may have forgotten the key by then and would charge again. */
+/**
+ * Tests that an ambiguous job is never retried after its idempotency window, which is 24 hours by
+ * default. The provider may have forgotten the key by then and would charge again.
+ */
 class IdempotencyWindowTest {
 
   private static final AuditInfo AUDIT = AuditInfo.reason("incident");
@@ -158,7 +161,10 @@ class IdempotencyWindowTest {
     assertThat(billing.job("order").state()).isEqualTo(WorkState.SUSPENDED);
   }
 
-/** Enqueues a job and runs one attempt, in which the charge succeeds but the response is lost. Returns the job's contract. */
+  /**
+   * Enqueues a job and runs one attempt, in which the charge succeeds but the response is lost.
+   * Returns the job's contract.
+   */
   private WorkContract<String, String> loseResponse(RetryPolicy policy) {
     WorkContract<String, String> contract = keyed(policy);
     billing.queue().enqueueAndCommit(contract.request("order", "x"));

@@ -22,7 +22,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests that queue operations work at REPEATABLE READ and SERIALIZABLE, and never act on a stale snapshot. */
+/**
+ * Tests that queue operations work at REPEATABLE READ and SERIALIZABLE, and never act on a stale
+ * snapshot.
+ */
 class IsolationLevelsTest {
 
   @AutoClose private final EnqueueFixture fixture = new EnqueueFixture();
@@ -114,7 +117,11 @@ class IsolationLevelsTest {
     assertThat(queue.find(SEND, "a").orElseThrow().state()).isEqualTo(WorkState.CANCELED);
   }
 
-/** Makes a change after a transaction has taken its snapshot. Asserts that an enqueue in that transaction causes a serialization failure, and that a retry in a new transaction reports {@code onRetry}. */
+  /**
+   * Makes a change after a transaction has taken its snapshot. Asserts that an enqueue in that
+   * transaction causes a serialization failure, and that a retry in a new transaction reports
+   * {@code onRetry}.
+   */
   private void assertDetected(String level, String scope, Runnable change, Problem onRetry)
       throws SQLException {
     try (CallerSession stale = snapshot(level)) {
@@ -140,7 +147,10 @@ class IsolationLevelsTest {
     return queue.in(caller.connection());
   }
 
-/** Starts a transaction at the isolation level and runs a query, so that PostgreSQL takes the snapshot now. */
+  /**
+   * Starts a transaction at the isolation level and runs a query, so that PostgreSQL takes the
+   * snapshot now.
+   */
   private CallerSession snapshot(String level) throws SQLException {
     CallerSession caller = CallerSession.open(fixture.database());
     caller.execute("SET TRANSACTION ISOLATION LEVEL " + level + "; SELECT 1");

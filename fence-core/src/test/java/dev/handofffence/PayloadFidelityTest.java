@@ -18,7 +18,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The executor receives the key and payload that were enqueued, or the request is rejected. */
+/**
+ * Tests that keys and payloads reach the executor unchanged. A payload that would lose data in
+ * serialization is rejected when it is enqueued.
+ */
 class PayloadFidelityTest {
 
   record Price(BigDecimal amount, String note) {}
@@ -132,6 +135,10 @@ class PayloadFidelityTest {
     return WorkContract.of(name, type, Void.class, ProviderSafety.IDEMPOTENT);
   }
 
+  /**
+   * Runs a worker that decodes payloads as the given type, and returns the payloads that its
+   * executor received.
+   */
   private <P> List<P> run(Class<P> type) {
     List<P> received = new CopyOnWriteArrayList<>();
     Body<P, Void> body =

@@ -17,10 +17,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.postgresql.ds.PGSimpleDataSource;
 
-/** Invalid requests are rejected with DUR100 before a connection is opened. */
+/** Tests that invalid requests are rejected with DUR100 before a connection is opened. */
 class RequestLimitsTest {
 
-  /** Has no database, so any connection attempt fails with DUR103. */
+  /** A data source without a database. A valid request tries to connect and fails with DUR103. */
   private final CountingConnections unreachable = new CountingConnections(new PGSimpleDataSource());
 
   @Test

@@ -16,11 +16,18 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Only failed attempts and their backoff use the retry budget. */
+/**
+ * Tests that only failed attempts and their backoff count toward the retry budget. Time spent
+ * waiting for a worker or an operator does not.
+ */
 class RetryBudgetTest {
 
+  /**
+   * A retry budget of one day, which is enough for one backoff of about 20 hours but not for two.
+   */
   private static final RetryPolicy ONE_DAY =
       RetryPolicy.during(ofDays(1)).backoff(ofHours(20), ofHours(20));
+
   private static final AuditInfo AUDIT = AuditInfo.reason("incident");
 
   @AutoClose private static final Store store = new Store();
@@ -86,7 +93,7 @@ class RetryBudgetTest {
   }
 
   @Test
-  void snoozeAndRetryAfter_useNeitherAttemptsNorBudget() {
+  void snoozeAndThrottling_useNeitherAttemptsNorBudget() {
     billing
         .queue()
         .enqueueAndCommit(contract.request("order", "x").retryPolicy(ONE_DAY.maxAge(ofHours(45))));
@@ -139,6 +146,9 @@ class RetryBudgetTest {
     billing.queue().enqueueAndCommit(contract.request("order", "x"));
   }
 
+  /**
+   * Advances time, runs an attempt that fails with a retryable error, and returns the job's state.
+   */
   private WorkState failAfter(Duration time) {
     billing.advance(time);
     billing.exitWith(contract, WorkExit.retryBeforeEffect("http_503"));

@@ -11,6 +11,7 @@ import java.util.UUID;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
+/** Tests that two scope names with the same hash cannot access each other's jobs. */
 class ScopeCollisionTest {
   @AutoClose private final Store store = new Store();
 

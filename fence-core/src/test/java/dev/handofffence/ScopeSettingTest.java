@@ -13,7 +13,10 @@ import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
-/** Enqueueing restores the caller's {@code durable.scopes} setting. */
+/**
+ * Tests that enqueueing restores the caller's {@code durable.scopes} setting. Row-level security
+ * uses this setting to decide which scopes a session can see.
+ */
 class ScopeSettingTest {
 
   @AutoClose private final EnqueueFixture fixture = new EnqueueFixture();

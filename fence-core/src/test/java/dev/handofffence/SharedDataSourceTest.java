@@ -23,12 +23,19 @@ import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** The application's data source may be pooled, transaction-aware, routed or shared. */
+/**
+ * Tests data sources that are pooled, transaction-aware, routed by tenant or shared with another
+ * application.
+ */
 class SharedDataSourceTest {
 
   @AutoClose private final EnqueueFixture fixture = new EnqueueFixture();
   private final DurableDatabase database = fixture.database();
 
+  /**
+   * The application passes the jOOQ configuration of its pool instead of that of a transaction.
+   * Autocommit is off, so the writes would never be committed.
+   */
   @Test
   void outerConfigurationOfAPoolWithoutAutocommit_isRejected() {
     try (HikariDataSource pool = new HikariDataSource()) {

@@ -20,7 +20,10 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The schema owner performs every operation. Row-level security does not apply to it. */
+/**
+ * Tests a deployment that uses the schema owner's role for every operation. Row-level security does
+ * not apply to the owner.
+ */
 @Timeout(300)
 class SingleRoleTest {
 
@@ -87,7 +90,7 @@ class SingleRoleTest {
   }
 
   @Test
-  void reassignedStore_runsItsJobs() {
+  void storeWithANewOwner_runsItsJobs() {
     WorkContract<String, String> contract = Application.contract(ProviderSafety.IDEMPOTENT);
     try (DurableDatabase database = DurableDatabase.create();
         TestRole successor = TestRole.create(database, "")) {

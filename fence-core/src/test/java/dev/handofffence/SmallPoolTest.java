@@ -26,7 +26,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.jdbc.datasource.AbstractDataSource;
 
-/** Ten connections suffice for eight executors, because no thread holds two. */
+/**
+ * Tests that a pool of ten connections is enough for a worker with eight slots. No thread may hold
+ * two connections at once, or any connection during a provider call.
+ */
 @Timeout(300)
 class SmallPoolTest {
 
@@ -119,7 +122,7 @@ class SmallPoolTest {
       requireNoConnection("a second connection");
       Connection connection = target.getConnection();
       if (!checking) {
-        return connection; // shared by the worker's threads
+        return connection; // not tracked, because the worker's threads share it
       }
       AtomicBoolean isHeld = new AtomicBoolean(true);
       held.set(held.get() + 1);

@@ -17,7 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A job does not run before the time that the application requested. */
+/** Tests that a job does not run before the time that the application requested. */
 class StartTimeTest {
 
   private static final AuditInfo AUDIT = AuditInfo.reason("incident");
@@ -100,7 +100,7 @@ class StartTimeTest {
   }
 
   @Test
-  void openReschedule_blocksClaimsAndCanBeRolledBack() throws SQLException {
+  void uncommittedReschedule_blocksClaimsAndCanBeRolledBack() throws SQLException {
     billing.queue().enqueueAndCommit(contract.request("order", "x"));
     try (Connection transaction = store.database.runtime().getConnection()) {
       transaction.setAutoCommit(false);
@@ -144,6 +144,9 @@ class StartTimeTest {
     return queue.reschedule(contract, "order", Instant.now().plus(ofDays(days)));
   }
 
+  /**
+   * Asserts that the job does not run an hour before the delay ends, and does run an hour after.
+   */
   private void assertRunsAfter(Duration delay, WorkContract<String, String> jobContract) {
     billing.advance(delay.minusHours(1));
     billing.charge(jobContract);

@@ -23,7 +23,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Behavior between the handoff callback and the provider call. */
+/**
+ * Tests what can happen between the handoff callback and the provider call: a worker shutdown, a
+ * second handoff, or a write that an ORM has deferred.
+ */
 @Timeout(300)
 class StoppedSendTest {
 
@@ -48,7 +51,10 @@ class StoppedSendTest {
     application.sent.clear();
   }
 
-  /** A shutdown at this point must not fail the job. */
+  /**
+   * The job is allowed only one attempt, so it would fail if the attempt stopped by the shutdown
+   * were counted.
+   */
   @Test
   void workerThatStopsAfterTheCommit_sendsNothingAndCostsNoAttempt() throws Exception {
     UUID work = application.store.enqueue(ONE_ATTEMPT);

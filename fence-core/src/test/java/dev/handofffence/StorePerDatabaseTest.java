@@ -14,7 +14,10 @@ import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
-/** The deployment with a store in each database, as described in docs/scaling.md. */
+/**
+ * Tests an application that has several databases with one store each, as described in
+ * docs/scaling.md.
+ */
 class StorePerDatabaseTest {
 
   private static final WorkContract<String, String> CHARGE =

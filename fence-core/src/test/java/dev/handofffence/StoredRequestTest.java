@@ -47,7 +47,7 @@ class StoredRequestTest {
                     .header("trace", "a\"b"));
 
     assertThat(
-            snapshot(
+            storedColumns(
                 work,
                 "name, version, payload_format, result_format, payload, provider_safety, rank,"
                     + " max_attempts, contract.notify_on_completion, dispatch.notify_on_completion, headers"))
@@ -55,7 +55,7 @@ class StoredRequestTest {
             "(invoices.print,11,bytes,text,\"\\\\x0001ff\",reconcile_before_retry,0,7,t,t,\"{trace,\"\"a\\\\\"\"b\"\"}\")");
     // Intervals must not use days or months, whose length varies.
     assertThat(
-            snapshot(
+            storedColumns(
                 work,
                 "retry_initial, retry_maximum, max_age, lease_duration, attempt_timeout,"
                     + " attempt_offsets, retry_jitter"))
@@ -68,9 +68,10 @@ class StoredRequestTest {
     EnqueueResult before = enqueue(request("k11", "x"));
     EnqueueResult after = enqueue(changed.request("k12", "x"));
 
-    assertThat(snapshot(before, "name, version, max_attempts"))
+    assertThat(storedColumns(before, "name, version, max_attempts"))
         .isEqualTo("(receipts.send,1,1000000)");
-    assertThat(snapshot(after, "name, version, max_attempts")).isEqualTo("(receipts.send,1,30)");
+    assertThat(storedColumns(after, "name, version, max_attempts"))
+        .isEqualTo("(receipts.send,1,30)");
   }
 
   @Test
@@ -98,12 +99,12 @@ class StoredRequestTest {
             .maxAge(Duration.ofDays(3));
     EnqueueResult work = enqueue(request("k3", "planned").retryPolicy(schedule));
 
-    assertThat(snapshot(work, "max_attempts, attempt_offsets, max_age"))
+    assertThat(storedColumns(work, "max_attempts, attempt_offsets, max_age"))
         .isEqualTo("(3,\"{0,1,172800000000}\",72:00:00)");
   }
 
   @Test
-  void schedulesOfDifferentLengths_shareABatch() {
+  void retrySchedulesOfDifferentLengths_canBeEnqueuedInOneBatch() {
     List<EnqueueResult> results =
         fixture
             .queue()
@@ -113,7 +114,9 @@ class StoredRequestTest {
                     request("k5", "x"),
                     request("k6", "x").retryPolicy(schedule(256))));
 
-    assertThat(results.stream().map(r -> snapshot(r, "max_attempts, cardinality(attempt_offsets)")))
+    assertThat(
+            results.stream()
+                .map(r -> storedColumns(r, "max_attempts, cardinality(attempt_offsets)")))
         .containsExactly("(1,1)", "(1000000,)", "(256,256)");
   }
 
@@ -170,7 +173,7 @@ class StoredRequestTest {
     return fixture.queue().enqueueAndCommit(request);
   }
 
-  private String snapshot(EnqueueResult work, String columns) {
+  private String storedColumns(EnqueueResult work, String columns) {
     return database.queryValue(
         """
         SELECT (%s)::text FROM durable.work JOIN durable.dispatch USING (scope_key, work_id, contract_key)

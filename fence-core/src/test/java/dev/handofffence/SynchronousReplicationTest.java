@@ -35,8 +35,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * A commit that is visible on the primary is not acknowledged until the synchronous standby has it.
- * The primary names a standby that never connects, and the tests cancel the waits for it.
+ * Tests that the library does not treat a commit as successful until the synchronous standby has
+ * confirmed it.
+ *
+ * <p>Most tests configure a standby that never connects, so commits block. They then cancel the
+ * blocked commits, which leaves the changes committed on the primary only.
  */
 @Tag("slow")
 class SynchronousReplicationTest {
@@ -152,7 +155,11 @@ class SynchronousReplicationTest {
     Worker.builder(source).register(new Application.Executor<>(contract, body)).runOnce(1, TIMEOUT);
   }
 
-  /** The first call commits locally. The second finds that result and changes nothing. */
+  /**
+   * Runs the operation twice without a standby and asserts that both calls fail. The first call
+   * commits on the primary. The second has nothing left to change, but must still wait for the
+   * standby.
+   */
   private static void assertNeverAcknowledged(ThrowingCallable operation) {
     assertThat(
             withoutStandby(
@@ -162,10 +169,12 @@ class SynchronousReplicationTest {
                 assertThat(failure).hasMessageContainingAll("DUR103", "synchronous standby"));
   }
 
+  /** Runs the action while the primary requires a standby that does not exist. */
   private static <T> T withoutStandby(Supplier<T> action) {
     requireStandby("absent");
     try {
-      // The checkpointer applies the setting asynchronously.
+      // PostgreSQL applies the setting asynchronously, so repeat a test insert until its commit
+      // waits for the standby. Canceling that wait produces a warning.
       await()
           .atMost(TIMEOUT)
           .until(
@@ -183,6 +192,7 @@ class SynchronousReplicationTest {
     }
   }
 
+  /** Runs the action, and cancels every wait for the standby until the action returns. */
   private static <T> T cancelingWaits(Supplier<T> action) {
     CompletableFuture<T> result =
         CompletableFuture.supplyAsync(action, task -> new Thread(task).start());
@@ -197,6 +207,7 @@ class SynchronousReplicationTest {
     return result.join();
   }
 
+  /** Sets the name of the synchronous standby. An empty name turns synchronous replication off. */
   private static void requireStandby(String name) {
     PRIMARY.configure(Map.of("synchronous_standby_names", name));
     SQL.execute("SELECT pg_reload_conf()");

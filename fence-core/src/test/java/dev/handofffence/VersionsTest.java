@@ -14,7 +14,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Two payload versions run side by side during a rolling deployment. */
+/** Tests a rolling deployment, in which old and new workers use different versions of a payload. */
 @Timeout(300)
 class VersionsTest {
 

@@ -7,7 +7,7 @@ import java.time.Duration;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 
-/** Payload versions and upgrades. */
+/** Tests the payload versions of a {@link WorkContract} and the conversions between them. */
 class WorkContractTest {
 
   record OldCharge(String card, long cents) {}
@@ -54,7 +54,7 @@ class WorkContractTest {
   }
 
   @Test
-  void upgrade_addsOneVersionToACopy() {
+  void upgrade_returnsACopyWithTheAdditionalVersion() {
     assertThat(UPGRADED.versions()).containsExactlyInAnyOrder(1, 2);
     assertThat(UPGRADED.payloadCodec(3)).isEmpty();
     assertThat(VERSION_2.versions()).as("the original is unchanged").containsExactly(2);
@@ -73,7 +73,10 @@ class WorkContractTest {
     assertThat(UPGRADED.version(3).versions()).containsExactlyInAnyOrder(1, 3);
   }
 
-  /** After a rollback, the older release must process jobs from the newer one. */
+  /**
+   * After a deployment is rolled back, the older release must process the jobs that the newer
+   * release enqueued.
+   */
   @Test
   void upgrade_mayBeFromANewerVersion() throws Exception {
     WorkContract<OldCharge, String> rolledBack =

@@ -111,9 +111,12 @@ class ArchitectureTest {
           .dependOnClassesThat()
           .haveFullyQualifiedName("org.jooq.impl.DSL");
 
-  /** DSLContext is used only to start transactions and to pass them to the application. */
+  /**
+   * Other packages may pass a {@code DSLContext} to application callbacks, but must not call its
+   * methods.
+   */
   @ArchTest
-  static final ArchRule dslContexts_areForTheApplication =
+  static final ArchRule dslContext_isCalledOnlyInJdbcAndSqlPackages =
       noClasses()
           .that()
           .resideOutsideOfPackages(TRANSACTION, SQL)
@@ -135,7 +138,10 @@ class ArchitectureTest {
           .dependOnClassesThat()
           .haveFullyQualifiedName("java.sql.Statement");
 
-  /** These methods are not binary compatible across jOOQ versions. Use JooqCompat. */
+  /**
+   * {@code DSL.exists} and {@code DSL.notExists} are not binary compatible across jOOQ versions.
+   * Use {@code JooqCompat} instead.
+   */
   @ArchTest
   static final ArchRule incompatibleJooqMethods_areNotCalled =
       noClasses()
@@ -161,7 +167,10 @@ class ArchitectureTest {
           .orShould()
           .callMethod(Connection.class, "setSavepoint");
 
-  /** CancellationSource borrows the JVM's common pool for its timeout and starts no thread. */
+  /**
+   * Only {@code internal.thread} may start threads. {@code CancellationSource} is exempt because it
+   * runs its timeout in the JVM's common pool.
+   */
   @ArchTest
   static final ArchRule threads_startInOnePackage =
       noClasses()

@@ -7,6 +7,7 @@ import dev.handofffence.testing.PublicApi;
 import dev.handofffence.worker.Worker;
 import org.junit.jupiter.api.Test;
 
+/** Compares the public API with a checked-in snapshot to detect unintended changes. */
 class PublicApiTest {
 
   @Test

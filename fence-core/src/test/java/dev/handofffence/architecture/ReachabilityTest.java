@@ -18,7 +18,10 @@ class ReachabilityTest {
     Reachability.verify(library);
   }
 
-  /** Checks fence-generated from here, because that module cannot depend on test-support. */
+  /**
+   * Checks the fence-generated module. The test is in fence-core because fence-generated cannot
+   * depend on the test-support module.
+   */
   @Test
   void handwrittenCodeOfFenceGenerated_isReachable() throws Exception {
     Reachability.verify(DurationConverter.class);

@@ -11,7 +11,7 @@ import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 
-/** Keeps behavior tests and their fixtures on the API that applications use. */
+/** Checks that behavior tests and their fixtures use the public API, as an application would. */
 @AnalyzeClasses(packages = "dev.handofffence", importOptions = ImportOption.OnlyIncludeTests.class)
 @ArchTag("slow")
 class TestDependenciesTest {
@@ -30,8 +30,8 @@ class TestDependenciesTest {
           .because("tests of implementation details belong under dev.handofffence.internal");
 
   /**
-   * Shared fixtures may only seed rows, identify claims, and mark an invocation as prepared in
-   * tests that do not concern the fence.
+   * Shared fixtures may use only the internal classes listed here, which they need for test setup
+   * such as inserting rows directly.
    */
   @ArchTest
   static final ArchRule fixtures_useNoInternalOperations =

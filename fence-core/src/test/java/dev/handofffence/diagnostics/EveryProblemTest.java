@@ -9,7 +9,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Every documented problem code can be triggered through the public API on a real database. */
+/**
+ * Tests that every documented problem code can be triggered through the public API on a real
+ * database.
+ */
 @Timeout(300)
 @Tag("slow")
 class EveryProblemTest {
@@ -22,7 +25,10 @@ class EveryProblemTest {
     assertThat(trigger(problem)).isEqualTo(problem);
   }
 
-  /** The switch has no default, so a new problem code does not compile without a scenario. */
+  /**
+   * Runs the scenario for a problem and returns the problem that the library reported. The switch
+   * has no default, so the compiler requires a scenario for each new problem.
+   */
   private Problem trigger(Problem problem) throws Exception {
     return switch (problem) {
       case INVALID_REQUEST -> fixture.oversizedPayload();

@@ -54,7 +54,10 @@ import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.postgresql.ds.PGSimpleDataSource;
 
-/** One scenario for each problem code. */
+/**
+ * The scenarios for {@link EveryProblemTest}. Each scenario causes an error and returns the {@link
+ * Problem} that the library reported.
+ */
 final class ProblemFixture implements AutoCloseable {
 
   private static final String SCOPE = "shop-1";
@@ -260,7 +263,10 @@ final class ProblemFixture implements AutoCloseable {
     return refused(operator().resolve(WorkFilter.all(), Evidence.applied(null), TICKET));
   }
 
-  /** Returns the fence's refusal after a row changes between the claim and the handoff. */
+  /**
+   * Updates the table between the claim and the handoff, and returns the reason why the fence
+   * refuses the handoff.
+   */
   Problem fenceAfter(String table, String assignments) {
     enqueue();
     AtomicReference<@Nullable OperationResult<HandoffResult>> result = new AtomicReference<>();
@@ -351,6 +357,10 @@ final class ProblemFixture implements AutoCloseable {
     return Objects.requireNonNull(thrown.get());
   }
 
+  /**
+   * Changes the schema with the given SQL, and returns the problem that is reported when the store
+   * is next used.
+   */
   Problem schemaAfter(String sql) {
     database.execute("ALTER TABLE durable.store DROP CONSTRAINT store_versions_check");
     database.execute(sql);
@@ -378,7 +388,10 @@ final class ProblemFixture implements AutoCloseable {
     }
   }
 
-  /** Simulates the timelines; StandbyFailoverTest uses real ones. */
+  /**
+   * Simulates a return to a former primary by lowering the stored WAL timeline while a worker runs.
+   * Failover detection is disabled so that it does not react to the change.
+   */
   Problem workerOnAFormerPrimary() {
     database.execute(
         "CREATE OR REPLACE FUNCTION durable.pending_failover() RETURNS text RETURN NULL");
@@ -473,6 +486,7 @@ final class ProblemFixture implements AutoCloseable {
         .register(executor);
   }
 
+  /** Performs a handoff and then rolls its transaction back. */
   private OperationResult<HandoffResult> handOff(HandoffFence fence) throws SQLException {
     DataSource application = database.runtime();
     try (Connection connection = application.getConnection()) {

@@ -15,7 +15,10 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Checks links, and the profiles, goals, modules, properties and tests in Maven commands. */
+/**
+ * Checks the links, line lengths and Maven commands in the documentation. Every profile, plugin,
+ * module, property and test that a command names must exist.
+ */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class CommandsTest {
 

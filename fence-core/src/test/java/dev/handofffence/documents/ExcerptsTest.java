@@ -10,7 +10,10 @@ import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Code blocks that name a file of the example application match the code that its tests run. */
+/**
+ * Checks that the documentation's excerpts from the example application match its source files,
+ * ignoring whitespace and Java line comments.
+ */
 class ExcerptsTest {
 
   @ParameterizedTest

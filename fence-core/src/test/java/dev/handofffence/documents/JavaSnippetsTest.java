@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Compiles the Java snippets in the documentation.
  *
  * <p>Each snippet is inserted into {@code snippet.java.txt}, which declares the variables that the
- * pages assume. Blocks that name a file have separate tests.
+ * snippets use. Code blocks that are labeled with a file name are checked by other tests.
  */
 class JavaSnippetsTest {
 

@@ -39,6 +39,10 @@ class NamedTestsTest {
     assertThat(missing).isEmpty();
   }
 
+  /**
+   * Every test that docs/guarantees.md cites must be enabled. If the full build excludes a test,
+   * the page must name the Maven profile that runs it.
+   */
   @Test
   void everyGuarantee_runsInTheFullBuildOrNamesItsProfile() {
     Page guarantees = Page.of(Page.REPOSITORY.resolve("docs/guarantees.md"));

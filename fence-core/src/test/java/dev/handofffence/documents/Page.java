@@ -22,7 +22,7 @@ record Page(String name, String text) {
   /**
    * A fenced code block.
    *
-   * @param language the first word of the info string, or empty
+   * @param language the word after the opening backticks, or empty
    * @param file the file name that follows the language, or empty
    */
   record Block(String language, String file, String text) {}
@@ -41,7 +41,10 @@ record Page(String name, String text) {
         .toList();
   }
 
-  /** Does not enter build directories, where concurrent tests create and delete files. */
+  /**
+   * Lists files recursively. Skips hidden entries other than {@code .github}. Also skips build
+   * directories, where concurrent tests create and delete files.
+   */
   private static Stream<Path> files(Path path) {
     if (!Files.isDirectory(path)) {
       return Stream.of(path);

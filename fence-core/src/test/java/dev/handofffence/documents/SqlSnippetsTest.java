@@ -57,6 +57,7 @@ class SqlSnippetsTest {
     }
   }
 
+  /** Returns the roles that the snippet uses without creating them. */
   private static Set<String> assumedRoles(String sql) {
     Set<String> roles = new TreeSet<>();
     Matcher matcher = ROLE.matcher(sql);

@@ -34,6 +34,9 @@ class StateMachinePageTest {
         .isEqualTo(names(SuspendReason.values()));
   }
 
+  /**
+   * Returns the source states (group 1) or target states (group 2) of the diagram's transitions.
+   */
   private Set<String> diagramStates(int group) {
     return TRANSITION
         .matcher(page)

@@ -40,7 +40,10 @@ class VocabularyTest {
     assertThat(violations).as("lines over %d characters", MAX_LINE_LENGTH).isEmpty();
   }
 
-  /** Matches whole words. Only the first letter is case-insensitive. */
+  /**
+   * Returns a pattern that matches the discouraged terms as whole words. Only the first letter of
+   * each term is case-insensitive.
+   */
   private static Pattern discouragedTerms() {
     String table = GLOSSARY.text().substring(GLOSSARY.text().indexOf("| Avoid |"));
     return Pattern.compile(

@@ -24,7 +24,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Evidence combined with failovers, concurrent attempts and stricter isolation levels. */
+/**
+ * Tests late outcomes and webhooks in combination with failovers, epoch rotations, concurrent
+ * attempts and stricter isolation levels.
+ *
+ * <p>In the test names, a lost claim is a claim that is missing from the database after a failover,
+ * although its attempt is still running.
+ */
 class FeatureInteractionTest {
 
   @AutoClose private final Store store = new Store();
@@ -88,7 +94,8 @@ class FeatureInteractionTest {
     Handoff.Send<WorkExit<String>> slowProvider =
         key -> {
           loseClaim();
-          // Unlike a direct wait, join() ignores the interrupt for the lost lease.
+          // The worker interrupts this thread when it finds that its claim is gone. To keep the
+          // provider call running, wait with join(), which ignores interrupts.
           CompletableFuture.runAsync(
                   () ->
                       await()
@@ -106,7 +113,7 @@ class FeatureInteractionTest {
   }
 
   @Test
-  void noDataLoss_keepsTheAmbiguityOfAPendingOperation() {
+  void confirmNoDataLoss_leavesAPendingJobAmbiguous() {
     Payment payment = new Payment(store, ProviderSafety.RECONCILE_BEFORE_RETRY);
     Runnable respond = payment.blockInSend(Payment.pending("pi_1"));
     loseClaim();
@@ -132,7 +139,7 @@ class FeatureInteractionTest {
   }
 
   @Test
-  void noDataLoss_keepsTheAmbiguityOfAnEarlierRestore() {
+  void confirmNoDataLoss_leavesAJobFromAnEarlierRestoreAmbiguous() {
     Payment payment = new Payment(store, ProviderSafety.MANUAL_RESOLUTION);
     store.rotateEpoch();
     store.database.execute("UPDATE durable.server SET timeline = 0; SELECT durable.check_server()");
@@ -222,7 +229,7 @@ class FeatureInteractionTest {
 
   @ParameterizedTest
   @CsvSource({"PROVIDER_KEYED, COMPLETED, FAILED", "RECONCILE_BEFORE_RETRY, RECORDED, SUSPENDED"})
-  void rejectionOfALostClaim_endsTheWait(
+  void rejectionWebhookAfterALostClaim_endsThePendingState(
       ProviderSafety safety, OutcomeStatus status, WorkState state) {
     Payment payment = new Payment(store, safety);
     Runnable respond = payment.blockInSend(Payment.pending("pi_1"));

@@ -19,7 +19,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A success is recorded even if its attempt has lost the lease. */
+/**
+ * Tests outcomes that arrive late, for example after the attempt has lost its lease. A late success
+ * must never be discarded.
+ */
 class LateEvidenceTest {
 
   @AutoClose private static final Store STORE = new Store();
@@ -111,6 +114,10 @@ class LateEvidenceTest {
     assertThat(payment.details().work().ambiguous()).isEqualTo(!rejected);
   }
 
+  /**
+   * The first attempt reports a rejection after the second attempt has timed out. The job stays
+   * ambiguous, because the second attempt may have had an effect.
+   */
   @Test
   void lateRejection_doesNotRuleOutALaterAttempt() {
     Payment payment = new Payment(STORE, ProviderSafety.PROVIDER_KEYED);

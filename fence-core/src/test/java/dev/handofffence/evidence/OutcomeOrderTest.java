@@ -19,7 +19,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Every order of events gives one final state and one completion callback. */
+/**
+ * Runs the events that can affect a pending payment in every possible order. In each order, the
+ * provider is called once, the job finishes, and its completion callback runs once.
+ */
 @Tag("slow")
 class OutcomeOrderTest {
 
@@ -29,6 +32,7 @@ class OutcomeOrderTest {
 
   enum Step {
     WEBHOOK,
+    /** The provider call returns, and the attempt reports that the payment is pending. */
     REPORT,
     LEASE_LOSS,
     CANCEL,
@@ -36,8 +40,9 @@ class OutcomeOrderTest {
   }
 
   /**
-   * Omits steps that cannot occur: lease loss after the report, reconciliation during the lease,
-   * and commands on a finished job.
+   * Returns all sequences of steps that start with {@code done}. A lease can be lost only while the
+   * job is leased, and a reconciler runs only afterward. A finished job is neither canceled nor
+   * reconciled.
    */
   private static Stream<List<Step>> orders(List<Step> done) {
     boolean leased = !done.contains(Step.REPORT) && !done.contains(Step.LEASE_LOSS);
@@ -105,7 +110,10 @@ class OutcomeOrderTest {
     assertThat(payment.sends).hasValue(1);
   }
 
-  /** Delivers a rolled-back, a real, a repeated and a stale webhook. */
+  /**
+   * Delivers four webhooks: one whose transaction rolls back, one with the real outcome, a
+   * duplicate of the real one, and one for an older operation.
+   */
   private static void deliver(Payment payment, Evidence<String> providerOutcome)
       throws SQLException {
     try (Connection tx = RUNTIME.getConnection()) {

@@ -32,7 +32,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import javax.sql.DataSource;
 import org.jooq.DSLContext;
 
-/** One job with a contract of its own, driven through the public API with the restricted roles. */
+/**
+ * A test fixture that enqueues one payment job with its own contract and scope. Its methods let a
+ * test act as the worker, the provider or an operator.
+ */
 final class Payment {
 
   static final Duration TIMEOUT = Duration.ofMinutes(5);
@@ -42,8 +45,13 @@ final class Payment {
   final WorkQueue queue;
   final WorkOperator operator;
   final UUID id;
+
+  /** The number of provider calls. */
   final AtomicInteger sends = new AtomicInteger();
+
+  /** The job's state at each call of the completion callback. */
   final List<WorkState> completions = new CopyOnWriteArrayList<>();
+
   volatile WorkReconciler<String, String> reconciler = (work, token) -> Evidence.unknown();
 
   private final Store store;
@@ -77,7 +85,10 @@ final class Payment {
         .register(new Charge(body));
   }
 
-  /** Runs whatever is due. A send would succeed. */
+  /**
+   * Runs any attempt, reconciler or completion callback that is due. If the provider is called, the
+   * call succeeds.
+   */
   void runDue() {
     run(work -> send(work, key -> WorkExit.succeeded("resent")));
   }
@@ -97,7 +108,10 @@ final class Payment {
             });
   }
 
-  /** Starts an attempt that blocks in the send. The returned action lets it report the exit. */
+  /**
+   * Starts an attempt and waits until it blocks in the provider call. The returned action makes the
+   * call return {@code exit} and waits for the worker to finish.
+   */
   Runnable blockInSend(WorkExit<String> exit) {
     CompletableFuture<Void> sending = new CompletableFuture<>();
     CompletableFuture<WorkExit<String>> response = new CompletableFuture<>();
@@ -117,6 +131,7 @@ final class Payment {
     };
   }
 
+  /** If the job is leased, expires the lease and runs a worker to recover the job. */
   void loseLease() {
     if (state() == WorkState.LEASED) {
       store.expireLease(id);
@@ -124,7 +139,10 @@ final class Payment {
     }
   }
 
-  /** Expires the pending timeout or the reconciliation delay. */
+  /**
+   * Simulates that a pending or suspended job has waited for four days, and runs a worker. Four
+   * days exceed both the timeout in {@link #pending} and the reconciler's delay.
+   */
   void timeOut() {
     if (state() == WorkState.PENDING || state() == WorkState.SUSPENDED) {
       store.change(
@@ -139,6 +157,7 @@ final class Payment {
     return WorkExit.pending(reference, Duration.ofDays(3));
   }
 
+  /** Reports an outcome, as the application's webhook handler would. */
   OutcomeStatus complete(String reference, Evidence<String> evidence) {
     return queue.complete(contract, "order", reference, evidence);
   }

@@ -30,7 +30,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.postgresql.PGConnection;
 
-/** Outcomes that arrive by webhook. */
+/** Tests jobs whose provider reports the outcome by webhook. */
 class PendingOutcomeTest {
 
   @AutoClose private static final Store STORE = new Store();
@@ -161,7 +161,7 @@ class PendingOutcomeTest {
   }
 
   @Test
-  void details_reportTheEffectFromClaimToContradiction() {
+  void details_reportStatusAndEffectAtEachStage() {
     Payment job = new Payment(STORE, ProviderSafety.PROVIDER_KEYED);
     assertDetails(job, WorkStatus.QUEUED, Effect.NO, "free worker");
     Runnable finish = job.blockInSend(Payment.pending("op_1"));

@@ -17,7 +17,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Final rejections, replayed errors and exits that contradict the send. */
+/**
+ * Tests how provider responses, such as rejections, change a job's state. Also tests executors that
+ * return an exit that contradicts the provider's response.
+ */
 class ProviderResponseTest {
 
   @AutoClose private static final Store STORE = new Store();
@@ -39,7 +42,7 @@ class ProviderResponseTest {
   }
 
   @Test
-  void rejection_keepsTheAmbiguityOfOtherJobs() {
+  void rejection_keepsTheAmbiguityOfAJobThatIsNotKeyed() {
     Payment payment = new Payment(STORE, ProviderSafety.IDEMPOTENT);
     payment.attempt(key -> WorkExit.ambiguous("timeout"));
     payment.attempt(key -> WorkExit.rejected("card_declined"));
@@ -47,7 +50,7 @@ class ProviderResponseTest {
   }
 
   @Test
-  void rejectionWithoutASend_provesNothing() {
+  void rejectionWithoutAProviderCall_leavesTheJobAmbiguous() {
     Payment payment = new Payment(STORE, ProviderSafety.PROVIDER_KEYED);
     payment.attempt(key -> WorkExit.ambiguous("timeout"));
     STORE.makeDue(payment.id);
@@ -55,6 +58,10 @@ class ProviderResponseTest {
     assertThat(payment.state()).isEqualTo(WorkState.SUSPENDED);
   }
 
+  /**
+   * Some providers store an error and return it for every request with the same idempotency key. A
+   * retry would not help, so the executor requests reconciliation.
+   */
   @Test
   void replayedError_goesToTheReconcilerWithoutARetry() {
     Payment payment = new Payment(STORE, ProviderSafety.PROVIDER_KEYED);
@@ -77,7 +84,7 @@ class ProviderResponseTest {
   }
 
   @Test
-  void unstorableResult_isNotSentAgain() {
+  void oversizedResult_isDiscardedAndTheJobSucceeds() {
     Payment payment = new Payment(STORE, ProviderSafety.PROVIDER_KEYED);
     payment.attempt(key -> WorkExit.succeeded("x".repeat(2 << 20)));
     assertThat(payment.state()).isEqualTo(WorkState.SUCCEEDED);
