@@ -1,9 +1,11 @@
 package dev.handofffence.spring;
 
 import dev.handofffence.testing.Reachability;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Finds code in this module that is unused or used only by tests. */
+@Tag("slow")
 class ReachabilityTest {
 
   @Test
