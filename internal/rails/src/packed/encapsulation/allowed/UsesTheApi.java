@@ -3,7 +3,10 @@ package org.example.encapsulation;
 import dev.handofffence.HandoffFence;
 import dev.handofffence.WorkContext;
 
-/** Must compile: it uses only exported packages. */
+/**
+ * Sample application code for {@code EncapsulationCheck}. It must compile, because it uses only the
+ * library's exported packages.
+ */
 final class UsesTheApi {
 
   HandoffFence fence(WorkContext<String, String> work) {

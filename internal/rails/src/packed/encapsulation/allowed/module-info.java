@@ -1,4 +1,6 @@
-/** Reads the library's module as any application would. */
+/**
+ * A sample application module, used to check that the library's internal packages are inaccessible.
+ */
 module org.example.encapsulation {
   requires dev.handofffence;
 }

@@ -2,5 +2,8 @@ package org.example.encapsulation;
 
 import dev.handofffence.CancellationToken;
 
-/** Must not compile: the type is sealed. */
+/**
+ * Sample application code for {@code EncapsulationCheck}. It must fail to compile, because {@code
+ * CancellationToken} is sealed.
+ */
 abstract class ImplementsTheToken implements CancellationToken {}

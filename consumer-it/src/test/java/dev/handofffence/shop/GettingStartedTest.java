@@ -97,7 +97,7 @@ class GettingStartedTest {
                     .getBytes(StandardCharsets.UTF_8)));
     configuration.setBasedir(folder.toString());
     configuration.getGenerator().getTarget().setDirectory(folder.resolve("generated").toString());
-    System.setProperty("FENCE_CODEGEN_URL", server.setting());
+    System.setProperty("FENCE_CODEGEN_URL", server.superuserUrl());
     GenerationTool.generate(configuration);
   }
 

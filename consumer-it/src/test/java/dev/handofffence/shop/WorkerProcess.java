@@ -65,7 +65,7 @@ final class WorkerProcess implements AutoCloseable {
                 classPath(),
                 main.getName())
             .redirectError(ProcessBuilder.Redirect.INHERIT);
-    builder.environment().put("FENCE_TEST_JDBC_URL", PostgresServer.shared().setting());
+    builder.environment().put("FENCE_TEST_JDBC_URL", PostgresServer.shared().superuserUrl());
     builder.command().addAll(List.of(arguments));
     return builder;
   }

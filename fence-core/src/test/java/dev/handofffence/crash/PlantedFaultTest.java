@@ -23,7 +23,7 @@ class PlantedFaultTest {
   @EnumSource
   void fault_isDetected(Fault fault, @TempDir Path directory) throws IOException {
     Path mutatedClasses = MutationCompiler.compile(fault.mutations(), directory);
-    String server = PostgresServer.shared().setting();
+    String server = PostgresServer.shared().superuserUrl();
     try (ChildJvm process =
         ChildJvm.start(List.of(mutatedClasses), FaultMain.class, fault.name(), server)) {
       assertThat(process.next()).contains(fault.rule.name());

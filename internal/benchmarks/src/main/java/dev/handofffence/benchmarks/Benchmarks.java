@@ -63,7 +63,7 @@ public final class Benchmarks {
           "The embedded server is not an optimized build. Set `"
               + URL_VARIABLE
               + "` for representative results.");
-      benchmarks.run(server.setting());
+      benchmarks.run(server.superuserUrl());
     }
   }
 

@@ -5,19 +5,32 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Checks the API compatibility gate: an unchanged API passes and a removed method fails. */
+/**
+ * Verifies that the build detects incompatible API changes. It builds the library twice, with the
+ * published version as the baseline. The unchanged source must pass, and the source with one public
+ * method removed must fail.
+ */
 record ApiBaseline(RailRun run, Publication publication) {
 
-  /** Must differ from the published version, or Maven compares the build with itself. */
+  /**
+   * The version of the two builds. If it were equal to the published version, Maven would compare
+   * each build with itself.
+   */
   private static final String NEXT_VERSION = "0.1.1";
 
-  /** Declares a public method that can be hidden without breaking compilation. */
-  private static final String CLASS = "fence-core/src/main/java/dev/handofffence/Problem.java";
+  /** The source file that declares {@link #METHOD}. */
+  private static final String SOURCE_FILE =
+      "fence-core/src/main/java/dev/handofffence/Problem.java";
 
+  /** The method to remove from the API. The library still compiles if it is package-private. */
   private static final String METHOD = "URI docs()";
+
   private static final String EXPECTED_ERROR = "binary incompatible changes found";
 
-  /** Modifies the source copy, so this must be the last step that uses it. */
+  /**
+   * Runs both builds. This modifies the publication's source tree, so no later step may use that
+   * tree.
+   */
   void compare() throws IOException {
     run.maven("api, unchanged", publication.source(), arguments());
     removeMethod();
@@ -29,11 +42,11 @@ record ApiBaseline(RailRun run, Publication publication) {
   }
 
   private void removeMethod() throws IOException {
-    Path file = publication.source().resolve(CLASS);
+    Path file = publication.source().resolve(SOURCE_FILE);
     String text = Files.readString(file);
     String changed = text.replace("public " + METHOD, METHOD);
     if (changed.equals(text)) {
-      throw new RailException("nothing to remove: " + METHOD + " is not in " + CLASS);
+      throw new RailException("nothing to remove: " + METHOD + " is not in " + SOURCE_FILE);
     }
     Files.writeString(file, changed);
   }

@@ -9,13 +9,15 @@ final class Conditions {
 
   private Conditions() {}
 
-  static void requireJdk(int feature) {
+  static void requireJdk(int minVersion) {
     int actual = Runtime.version().feature();
-    if (actual < feature) {
-      throw new RailException("needs JDK " + feature + " or newer in JAVA_HOME; this is " + actual);
+    if (actual < minVersion) {
+      throw new RailException(
+          "needs JDK " + minVersion + " or newer in JAVA_HOME; this is " + actual);
     }
   }
 
+  /** Requires that the program is on the PATH and succeeds when it is called with the argument. */
   static void requireProgram(String name, String argument) {
     if (Processes.output(java.nio.file.Path.of("."), name, argument) == null) {
       throw new RailException("needs the program '" + name + "' on the PATH");
@@ -36,7 +38,10 @@ final class Conditions {
     }
   }
 
-  /** Requires at least one server, and a matching property on every server. */
+  /**
+   * Requires that a property, such as the version, matches the regular expression on every
+   * PostgreSQL server that the tests used. Also fails if the tests recorded no server.
+   */
   static void everyServer(RailRun run, String property, String pattern) {
     require(run.servers(), property, pattern);
   }

@@ -6,11 +6,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Prints one line per step, and the log tail of a failed step. */
+/**
+ * Prints the progress of a rail: one line for each step, and the end of the log if a step fails.
+ */
 @SuppressWarnings("SystemOut") // command-line output
 final class Console {
 
-  private static final int TAIL = 40;
+  private static final int TAIL_LINES = 40;
 
   private Console() {}
 
@@ -30,7 +32,7 @@ final class Console {
   static void tail(Path log) {
     try {
       List<String> lines = Files.readAllLines(log);
-      lines.subList(Math.max(0, lines.size() - TAIL), lines.size()).forEach(Console::print);
+      lines.subList(Math.max(0, lines.size() - TAIL_LINES), lines.size()).forEach(Console::print);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -7,18 +7,24 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Builds applications that resolve the library from a Maven repository. */
+/**
+ * Builds and tests sample applications against the published library. Like real applications, they
+ * get the library from a Maven repository.
+ */
 final class Consumers {
 
   private static final String TEST_DIRECTORY = "src/test/java/dev/handofffence/shop/";
 
-  /** Tutorial tests, which need this repository's docs directory. */
+  /**
+   * The tests that are deleted from the copied application, because they need the project's {@code
+   * docs} directory.
+   */
   private static final List<String> TUTORIAL_TESTS =
       List.of("GettingStartedPage", "GettingStartedRail", "GettingStartedTest");
 
   private final RailRun run;
   private final Path application;
-  private final Path packed;
+  private final Path templates;
   private final List<String> arguments = new ArrayList<>();
 
   Consumers(RailRun run, Publication publication, Versions versions) {
@@ -26,20 +32,21 @@ final class Consumers {
     Repository repository = publication.repository();
     this.run = run;
     this.application = source.resolve("consumer-it");
-    this.packed = source.resolve("internal/rails/src/packed");
+    this.templates = source.resolve("internal/rails/src/packed");
     arguments.addAll(versions.asArguments());
     arguments.add("-Dmaven.repo.local=" + repository.folder());
     arguments.add("-Dfence.version=" + repository.version());
-    // The unpublished test support only starts PostgreSQL; it does not depend on the library.
+    // The tests start PostgreSQL with the test-support module, which is not published.
+    // Its jar does not depend on the library, so it can come straight from the build.
     String testSupport =
         "internal/test-support/target/test-support-" + repository.version() + ".jar";
     arguments.add("-Dtest-support.jar=" + source.resolve(testSupport));
     arguments.add("-Dfence.test.server=embedded");
-    arguments.add("-Dfence.facts=" + run.facts());
+    arguments.add("-Dfence.facts=" + run.serverFactsDirectory());
   }
 
   /**
-   * Builds and tests consumer-it.
+   * Builds and tests a copy of the application in the {@code consumer-it} module.
    *
    * @param modular whether to use the module path
    * @param extraArguments additional Maven arguments, which override the defaults
@@ -47,7 +54,7 @@ final class Consumers {
   void application(String name, boolean modular, String... extraArguments) throws IOException {
     Path project = run.path(name.replaceAll("\\W+", "-"));
     Folders.copy(application.resolve("src"), project.resolve("src"));
-    Folders.copy(packed.resolve("application"), project);
+    Folders.copy(templates.resolve("application"), project);
     for (String test : TUTORIAL_TESTS) {
       Files.delete(project.resolve(TEST_DIRECTORY + test + ".java"));
     }
@@ -62,7 +69,7 @@ final class Consumers {
   /** Builds and tests an application that has no jOOQ in its code. */
   void plain() throws IOException {
     Path project = run.path("plain");
-    Folders.copy(packed.resolve("plain"), project);
+    Folders.copy(templates.resolve("plain"), project);
     verify("consumer plain", project);
   }
 
@@ -75,8 +82,8 @@ final class Consumers {
   }
 
   /** Returns the directory of the consumer project templates. */
-  Path packed() {
-    return packed;
+  Path templates() {
+    return templates;
   }
 
   List<String> arguments(String goal, String... extraArguments) {

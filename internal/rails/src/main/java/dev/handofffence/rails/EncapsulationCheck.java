@@ -9,38 +9,45 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Verifies that code that uses internal classes fails to compile against the published artifacts,
- * with the expected errors.
+ * Verifies that applications cannot use the library's internal classes. It compiles sample classes
+ * against the published artifacts and expects a specific compiler error for each.
  */
 record EncapsulationCheck(RailRun run, Consumers consumers) {
 
   private static final String NOT_VISIBLE = "package dev.handofffence.%s is not visible";
 
-  private static final Map<String, String> MODULAR =
+  /** The expected error for each sample class that is compiled on the module path. */
+  private static final Map<String, String> MODULE_PATH_ERRORS =
       Map.of(
-          "BindsAFence", NOT_VISIBLE.formatted("internal.handoff"),
-          "ForgesAClaim", NOT_VISIBLE.formatted("internal.dispatch"),
-          "WritesNativeRows", NOT_VISIBLE.formatted("generated.tables"));
+          "UsesAnInvocation", NOT_VISIBLE.formatted("internal.handoff"),
+          "UsesAClaim", NOT_VISIBLE.formatted("internal.dispatch"),
+          "UsesAGeneratedTable", NOT_VISIBLE.formatted("generated.tables"));
 
-  private static final Map<String, String> CLASSPATH =
+  /** The expected error for each sample class that is compiled on the class path. */
+  private static final Map<String, String> CLASS_PATH_ERRORS =
       Map.of(
-          "BindsAFence", "is not public in dev.handofffence.internal.handoff.Invocation",
+          "CreatesAnInvocation", "is not public in dev.handofffence.internal.handoff.Invocation",
           "ImplementsTheToken", "class is not allowed to extend sealed class",
-          "MakesAFence", "InvocationFence is not public in dev.handofffence.internal.handoff");
+          "CreatesAFence", "InvocationFence is not public in dev.handofffence.internal.handoff");
 
   void verify() throws IOException {
+    // First make sure that the project compiles when it uses only the public API.
     run.maven("encapsulation control", project("allowed"), consumers.arguments("compile"));
-    mustFail("modular", MODULAR);
-    mustFail("classpath", CLASSPATH);
+    mustFail("modular", MODULE_PATH_ERRORS);
+    mustFail("classpath", CLASS_PATH_ERRORS);
   }
 
+  /**
+   * Creates a Maven project from the sources in {@code allowed} and in the directory named {@code
+   * kind}.
+   */
   private Path project(String kind) throws IOException {
     Path project = run.path("encapsulation-" + kind);
     Path sources = project.resolve("src/main/java");
-    Path packed = consumers.packed().resolve("encapsulation");
-    Folders.copy(packed.resolve("pom.xml"), project.resolve("pom.xml"));
-    Folders.copy(packed.resolve("allowed"), sources);
-    Folders.copy(packed.resolve(kind), sources);
+    Path templates = consumers.templates().resolve("encapsulation");
+    Folders.copy(templates.resolve("pom.xml"), project.resolve("pom.xml"));
+    Folders.copy(templates.resolve("allowed"), sources);
+    Folders.copy(templates.resolve(kind), sources);
     if (kind.equals("classpath")) {
       Files.delete(sources.resolve("module-info.java"));
     }
@@ -50,7 +57,7 @@ record EncapsulationCheck(RailRun run, Consumers consumers) {
   private void mustFail(String kind, Map<String, String> expectedErrors) throws IOException {
     String step = "encapsulation " + kind;
     if (run.tryMaven(step, project(kind), consumers.arguments("compile")) == 0) {
-      throw new RailException(step + " compiles");
+      throw new RailException(step + " compiled, but was expected to fail");
     }
     Map<String, String> actualErrors = errors(run.log(step));
     boolean isAsExpected =

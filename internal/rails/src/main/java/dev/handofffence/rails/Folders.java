@@ -36,6 +36,7 @@ final class Folders {
     return paths(folder, filter.and(Files::isRegularFile)).stream().sorted().toList();
   }
 
+  /** Lists matching paths in reverse order, so that a directory comes after its contents. */
   private static List<Path> paths(Path folder, Predicate<Path> filter) throws IOException {
     try (Stream<Path> paths = Files.walk(folder)) {
       return paths.filter(filter).sorted(Comparator.reverseOrder()).toList();

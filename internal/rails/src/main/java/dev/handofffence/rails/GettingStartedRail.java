@@ -5,8 +5,9 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Publishes a unique version to an empty repository and runs docs/getting-started.md and
- * docs/spring.md against it.
+ * Verifies that the tutorials {@code docs/getting-started.md} and {@code docs/spring.md} work as
+ * written. It publishes the library to an empty Maven repository and then executes the steps of
+ * each tutorial.
  */
 record GettingStartedRail(Versions versions) implements Rail {
 
@@ -32,17 +33,21 @@ record GettingStartedRail(Versions versions) implements Rail {
     Conditions.noneSkipped(run);
   }
 
-  /** Runs only the tutorial tests and installs nothing. */
+  /**
+   * Returns the Maven arguments that run only the tutorial tests without installing any artifacts.
+   */
   private static List<String> tutorialArguments(RailRun run, Repository repository) {
     return List.of(
         "install",
-        "-T1", // the tutorials need modules on which consumer-it does not depend
+        // Build sequentially, because the tutorials need modules that are not dependencies of
+        // consumer-it.
+        "-T1",
         "-Pgetting-started",
         "-Dmaven.install.skip",
         "-Drevision=" + repository.version(),
         "-Dfence.rail.version=" + repository.version(),
         "-Dfence.rail.repository=" + repository.folder(),
-        "-Dfence.facts=" + run.facts(),
+        "-Dfence.facts=" + run.serverFactsDirectory(),
         "-pl",
         "consumer-it",
         "-am");

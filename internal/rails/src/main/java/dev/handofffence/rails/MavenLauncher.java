@@ -40,7 +40,7 @@ final class MavenLauncher {
             .setBaseDirectory(directory.toFile())
             .setBatchMode(true)
             .setNoTransferProgress(true)
-            // The encapsulation check matches English compiler messages.
+            // EncapsulationCheck expects compiler messages in English.
             .setMavenOpts(System.getenv().getOrDefault("MAVEN_OPTS", "") + " -Duser.language=en")
             .addArg("-Dstyle.color=never")
             .addArgs(commonArguments)
@@ -58,7 +58,7 @@ final class MavenLauncher {
     }
   }
 
-  /** Describes the machine and tools for the evidence file. */
+  /** Describes the machine and tools for the rail's report. */
   Map<String, String> system() {
     Map<String, String> system = new LinkedHashMap<>();
     system.put("java", System.getProperty("java.vm.version"));

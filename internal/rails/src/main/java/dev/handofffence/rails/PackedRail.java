@@ -3,8 +3,9 @@ package dev.handofffence.rails;
 import java.io.IOException;
 
 /**
- * Publishes a unique version to an empty repository, then checks consumer applications,
- * encapsulation and the API compatibility gate against it.
+ * Tests the packaged artifacts. It publishes the library to an empty Maven repository and builds
+ * sample applications against it. It also verifies that internal classes are inaccessible and that
+ * the build detects incompatible API changes.
  */
 record PackedRail(Versions versions) implements Rail {
 

@@ -5,14 +5,23 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** Runs a consumer application and the library's tests on the oldest supported pgjdbc. */
+/**
+ * Runs a sample application and the library's tests with the oldest supported PostgreSQL JDBC
+ * driver (pgjdbc).
+ */
 record PgjdbcRail(Versions versions) implements Rail {
 
-  /** Excludes tests that do not depend on the driver. */
+  /**
+   * The Surefire pattern of the tests to run. It omits the packages for which the driver version is
+   * irrelevant.
+   */
   private static final String TESTS =
       "*Test,!**/architecture/*,!**/documents/*,!**/model/*,!**/crash/*";
 
-  /** The tag of the autosave tests. The library rejects autosave on this driver version. */
+  /**
+   * The JUnit tag of the tests that use the driver's {@code autosave} option. They are excluded,
+   * because the library rejects that option on the oldest driver.
+   */
   private static final String UNSUPPORTED_TAG = "autosave";
 
   @Override
@@ -46,7 +55,7 @@ record PgjdbcRail(Versions versions) implements Rail {
         "-Dtest=" + TESTS,
         "-Dsurefire.failIfNoSpecifiedTests=false",
         "-Dfence.test.excludedGroups=scale," + UNSUPPORTED_TAG,
-        "-Dfence.facts=" + run.facts(),
+        "-Dfence.facts=" + run.serverFactsDirectory(),
         "-pl",
         "internal/test-support,fence-generated,fence-core");
   }

@@ -8,20 +8,22 @@ import java.time.format.DateTimeFormatter;
 import java.util.List;
 
 /**
- * A version of the library that is published locally for a rail's consumer projects.
+ * A version of the library that is published locally for the sample applications that a rail
+ * builds.
  *
- * @param source where it was built
- * @param repository where it was published
+ * @param source the copy of the source tree in which the version was built
+ * @param repository the Maven repository that holds the version
  */
 record Publication(Path source, Repository repository) {
 
-  private static final DateTimeFormatter STAMP = DateTimeFormatter.ofPattern("yyyyMMddHHmmss");
+  private static final DateTimeFormatter TIMESTAMP_FORMAT =
+      DateTimeFormatter.ofPattern("yyyyMMddHHmmss");
 
   /** Publishes the source tree to an empty repository under a unique version. */
   static Publication publish(RailRun run, Versions versions) throws IOException {
     String base = versions.get("revision").replace("-SNAPSHOT", "");
-    String stamp = STAMP.format(ZonedDateTime.now(ZoneOffset.UTC));
-    return publish(run, "source", "repository", base + "-packed." + stamp);
+    String timestamp = TIMESTAMP_FORMAT.format(ZonedDateTime.now(ZoneOffset.UTC));
+    return publish(run, "source", "repository", base + "-packed." + timestamp);
   }
 
   /** Builds a copy of the source tree and publishes it under the given version. */
@@ -43,7 +45,7 @@ record Publication(Path source, Repository repository) {
         "-Prelease",
         "-Dmaven.test.skip",
         "-Drevision=" + repository.version(),
-        // Reserved domain (RFC 2606), because this version is only published locally.
+        // Placeholder URLs are enough, because this version is only published locally.
         "-Drelease.url=https://handoff-fence.invalid",
         "-Drelease.scm=https://handoff-fence.invalid/handoff-fence.git",
         "-Drelease.developer=A rail",

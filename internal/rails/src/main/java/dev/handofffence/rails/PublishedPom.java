@@ -11,7 +11,10 @@ import javax.xml.xpath.XPathFactory;
 import org.w3c.dom.Document;
 import org.xml.sax.SAXException;
 
-/** Validates a published POM. */
+/**
+ * Checks that a published POM has the metadata that Maven Central requires and does not depend on a
+ * parent POM.
+ */
 record PublishedPom(Path file) {
 
   /** Elements required by Maven Central. */
@@ -41,6 +44,7 @@ record PublishedPom(Path file) {
     }
   }
 
+  /** Returns whether an element is missing, blank, or only the SCM prefix without a URL. */
   private static boolean isEmpty(Document pom, String path) {
     try {
       String value = XPathFactory.newInstance().newXPath().evaluate("/project/" + path, pom);
@@ -50,7 +54,7 @@ record PublishedPom(Path file) {
     }
   }
 
-  /** Ignores namespaces, like the paths above. */
+  /** Parses the POM without XML namespaces, so that XPath expressions need no prefixes. */
   private Document parse() throws IOException {
     try {
       return DocumentBuilderFactory.newInstance().newDocumentBuilder().parse(file.toFile());

@@ -5,7 +5,7 @@ import java.io.IOException;
 /** A release check that builds and tests the project in a specific environment. */
 interface Rail {
 
-  /** Returns the name on the command line. */
+  /** Returns the name that selects this rail on the command line, as in {@code -Drail=packed}. */
   String name();
 
   /**

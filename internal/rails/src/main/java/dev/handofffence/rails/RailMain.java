@@ -34,11 +34,11 @@ public final class RailMain {
         new MavenLauncher(Path.of(System.getProperty("rail.maven")), commonArguments);
     Console.print("rail " + rail.name());
     RailRun run = new RailRun(rail.name(), root, maven);
-    return finish(rail, run);
+    return runAndReport(rail, run);
   }
 
   /** Runs the rail, records its outcome and returns the exit code. */
-  static int finish(Rail rail, RailRun run) throws IOException {
+  static int runAndReport(Rail rail, RailRun run) throws IOException {
     try {
       rail.run(run);
     } catch (RailException | IOException e) {
@@ -50,7 +50,7 @@ public final class RailMain {
       throw e;
     }
     run.passed();
-    Console.print("rail " + rail.name() + " passed: " + run.evidence());
+    Console.print("rail " + rail.name() + " passed: " + run.report());
     return 0;
   }
 }

@@ -12,35 +12,38 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The working directory, child builds and evidence of one rail execution. */
+/**
+ * One execution of a rail. It provides a working directory, runs Maven builds, and collects their
+ * results in a {@link RailReport}.
+ */
 final class RailRun {
 
   private final String rail;
   private final Path root;
   private final Path folder;
   private final MavenLauncher maven;
-  private final EvidenceFile file;
+  private final ReportFile file;
   private final String started = Instant.now().toString();
-  private final List<Evidence.Run> runs = new ArrayList<>();
-  private final List<Evidence.Artifact> artifacts = new ArrayList<>();
+  private final List<RailReport.Run> runs = new ArrayList<>();
+  private final List<RailReport.Artifact> artifacts = new ArrayList<>();
   private final SourceTree.Identity source;
   private List<Map<String, String>> servers = List.of();
   private TestCounts tests = TestCounts.NONE;
 
-  /** Marks the evidence as pending and clears the working directory. */
+  /** Writes a report with the outcome {@code pending} and clears the working directory. */
   RailRun(String rail, Path root, MavenLauncher maven) throws IOException {
     this.rail = rail;
     this.root = root;
     this.maven = maven;
     this.folder = root.resolve("target/rails").resolve(rail);
-    this.file = new EvidenceFile(root.resolve("target/evidence"), rail);
+    this.file = new ReportFile(root.resolve("target/evidence"), rail);
     this.source = new SourceTree(root).identity();
-    write(Evidence.Outcome.PENDING, null);
+    write(RailReport.Outcome.PENDING, null);
     Folders.delete(folder);
     Files.createDirectories(folder);
   }
 
-  /** Returns a path in the folder of this run. */
+  /** Returns a path in the working directory. */
   Path path(String name) {
     return folder.resolve(name);
   }
@@ -77,30 +80,33 @@ final class RailRun {
     long seconds = Duration.between(begin, Instant.now()).toSeconds();
     Console.end(exit, seconds);
     String command = "mvn " + String.join(" ", arguments);
-    runs.add(new Evidence.Run(command.replace(root.toString(), "."), exit, seconds));
+    runs.add(new RailReport.Run(command.replace(root.toString(), "."), exit, seconds));
     return exit;
   }
 
-  /** Returns the output of a step. */
+  /** Returns the path of a step's log file. */
   Path log(String step) {
     return path(step.replaceAll("[^\\w.]+", "-") + ".log");
   }
 
-  /** Returns the directory where test JVMs record their server's properties. */
-  Path facts() {
+  /**
+   * Returns the directory in which each test JVM records the properties of its PostgreSQL server.
+   */
+  Path serverFactsDirectory() {
     return path("facts");
   }
 
   /** Collects test counts and server properties from a finished build. */
   void collectResults(Path project) throws IOException {
     tests = tests.plus(TestCounts.sumReports(project));
-    servers = ServerFacts.in(facts());
+    servers = ServerFacts.in(serverFactsDirectory());
   }
 
-  /** Adds files to the evidence. */
+  /** Adds the names and checksums of the files to the report. */
   void addArtifacts(Path... files) throws IOException {
     for (Path artifact : Arrays.stream(files).sorted().toList()) {
-      artifacts.add(new Evidence.Artifact(artifact.getFileName().toString(), Sha256.of(artifact)));
+      artifacts.add(
+          new RailReport.Artifact(artifact.getFileName().toString(), Sha256.of(artifact)));
     }
   }
 
@@ -112,29 +118,32 @@ final class RailRun {
     return servers;
   }
 
-  /** Records success and creates the marker file that the outer build checks. */
+  /**
+   * Records that the rail passed and creates a marker file. The Maven build that started the rail
+   * fails if that file is missing.
+   */
   void passed() throws IOException {
-    write(Evidence.Outcome.PASSED, null);
+    write(RailReport.Outcome.PASSED, null);
     Files.createFile(path("passed"));
   }
 
   void failed(String reason) {
     try {
-      write(Evidence.Outcome.FAILED, reason);
+      write(RailReport.Outcome.FAILED, reason);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
-  /** Returns the evidence path relative to the repository root. */
-  Path evidence() {
+  /** Returns the report path relative to the repository root. */
+  Path report() {
     return root.relativize(file.path());
   }
 
-  private void write(Evidence.Outcome outcome, @Nullable String failure) throws IOException {
-    String finished = outcome == Evidence.Outcome.PENDING ? null : Instant.now().toString();
+  private void write(RailReport.Outcome outcome, @Nullable String failure) throws IOException {
+    String finished = outcome == RailReport.Outcome.PENDING ? null : Instant.now().toString();
     file.write(
-        new Evidence(
+        new RailReport(
             rail,
             outcome,
             failure,

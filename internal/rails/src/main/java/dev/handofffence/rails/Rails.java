@@ -5,14 +5,15 @@ import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** All rails by name. */
+/** Defines all rails and finds them by name. */
 final class Rails {
 
-  private static final String IMAGE = "fence.test.image";
+  private static final String IMAGE_PROPERTY = "fence.test.image";
 
   /**
-   * Tests that are valid under transaction pooling. Excludes tests that use LISTEN or session
-   * settings, or that count or terminate server connections.
+   * The Surefire pattern of the tests that run through PgBouncer in transaction mode. That mode
+   * rules out tests that use LISTEN or session settings, and tests that count or terminate server
+   * connections.
    */
   static final String POOLED_TESTS =
       "HandoffCallTest,HandoffOutcomeTest,RefusalOrderTest,SqlStateTest,JobIdentityTest,"
@@ -39,10 +40,10 @@ final class Rails {
               List.of(
                   "-Pfull",
                   "-Dfence.test.server=testcontainers",
-                  "-D" + IMAGE + '=' + VERSIONS.get(IMAGE)),
+                  "-D" + IMAGE_PROPERTY + '=' + VERSIONS.get(IMAGE_PROPERTY)),
               true,
               Docker::requireAvailable,
-              Rails::strict),
+              Rails::verifyStrictRun),
           embedded("pg16", "16"),
           embedded("pg17", "17"),
           embedded("pg18", "18"),
@@ -70,16 +71,24 @@ final class Rails {
     return ALL.stream().map(Rail::name).collect(Collectors.joining(", "));
   }
 
+  /**
+   * Returns a rail that runs the full build on an embedded PostgreSQL server of the given major
+   * version.
+   */
   private static Rail embedded(String profile, String version) {
     Consumer<RailRun> checkVersion =
         run -> Conditions.everyServer(run, "version", "PostgreSQL " + version + "\\..*");
     return new TestRail(profile, List.of("-Pfull," + profile), true, () -> {}, checkVersion);
   }
 
-  /** Crash tests use dedicated embedded servers, which the evidence lists separately. */
-  private static void strict(RailRun run) {
+  /**
+   * Verifies that the strict rail skipped no tests and used the pinned Docker image. Crash tests
+   * start their own embedded servers, so those servers are exempt.
+   */
+  private static void verifyStrictRun(RailRun run) {
     Conditions.noneSkipped(run);
     Conditions.everySharedServer(run, "kind", "testcontainers");
-    Conditions.everySharedServer(run, "image", "(.*/)?" + Pattern.quote(VERSIONS.get(IMAGE)));
+    Conditions.everySharedServer(
+        run, "image", "(.*/)?" + Pattern.quote(VERSIONS.get(IMAGE_PROPERTY)));
   }
 }

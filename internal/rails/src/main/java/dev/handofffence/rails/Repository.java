@@ -9,8 +9,8 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * A file-based Maven repository with one published version. Consumer builds use it as their local
- * repository.
+ * A Maven repository in a local directory that holds one version of the library. A rail's sample
+ * applications use it as their local repository.
  */
 record Repository(Path folder, String version) {
 
@@ -29,13 +29,16 @@ record Repository(Path folder, String version) {
     return path.contains('/' + version + '/') && path.matches(".*\\.(pom|jar|json)");
   }
 
-  /** Requires exactly the published modules, each with all artifacts and a valid POM. */
+  /**
+   * Verifies that the repository contains the modules in {@link Published} and no other module of
+   * this project. Each must have all its artifacts and a valid POM.
+   */
   void requirePublishedModules() throws IOException {
     Set<String> expected = new TreeSet<>(Published.LIBRARIES);
     expected.add(Published.BOM);
     Set<String> modules = modules();
     if (!modules.equals(expected)) {
-      throw new RailException("the repository has " + modules + " of this group, not " + expected);
+      throw new RailException("expected the modules " + expected + ", but found " + modules);
     }
     for (String library : Published.LIBRARIES) {
       ARTIFACT_SUFFIXES.forEach(suffix -> require(file(library, suffix)));

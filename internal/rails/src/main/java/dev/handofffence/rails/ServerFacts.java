@@ -11,7 +11,10 @@ import java.util.Map;
 import java.util.Properties;
 import java.util.TreeMap;
 
-/** Reads the server properties recorded by test JVMs. */
+/**
+ * Reads the files in which test JVMs describe their PostgreSQL servers, for example their versions
+ * and timeouts.
+ */
 final class ServerFacts {
 
   private ServerFacts() {}

@@ -7,7 +7,7 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 
-/** SHA-256 in hexadecimal. */
+/** Computes SHA-256 checksums as hexadecimal strings. */
 final class Sha256 {
 
   private Sha256() {}

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /** The project's source files, excluding build output and tool metadata. */
 final class SourceTree {
 
-  /** Names excluded at any depth. */
+  /** The names of the files and directories that are skipped anywhere in the tree. */
   private static final Set<String> EXCLUDED = Set.of("target", ".git", ".idea", ".vscode");
 
   private final Path root;

@@ -7,11 +7,12 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Runs the test suite in a specific environment.
+ * A rail that runs the test suite in a specific environment, such as one PostgreSQL version.
  *
  * @param name the rail's name
  * @param arguments additional Maven arguments
- * @param ownServer whether to ignore {@code FENCE_TEST_JDBC_URL}
+ * @param ownServer whether the tests start their own server even if {@code FENCE_TEST_JDBC_URL} is
+ *     set
  * @param before checks prerequisites
  * @param after checks that the intended environment was used
  */
@@ -30,7 +31,8 @@ record TestRail(
       run.setVariable("FENCE_TEST_JDBC_URL", "");
     }
     Path source = run.copySource("source");
-    List<String> all = new ArrayList<>(List.of("verify", "-Dfence.facts=" + run.facts()));
+    List<String> all =
+        new ArrayList<>(List.of("verify", "-Dfence.facts=" + run.serverFactsDirectory()));
     all.addAll(arguments);
     try {
       run.maven("build and test", source, all);

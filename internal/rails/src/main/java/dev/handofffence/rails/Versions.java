@@ -7,7 +7,10 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Properties;
 
-/** The build's dependency versions, read from a filtered resource. */
+/**
+ * The dependency versions of the build. Maven copies them from the POM into {@code
+ * versions.properties}.
+ */
 final class Versions {
 
   private final Properties properties = new Properties();

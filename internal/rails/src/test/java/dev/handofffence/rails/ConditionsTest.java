@@ -22,11 +22,11 @@ class ConditionsTest {
 
   @BeforeEach
   void begin() throws IOException {
-    run = new RailRun("probe", root, new MavenLauncher(root, List.of()));
+    run = new RailRun("example", root, new MavenLauncher(root, List.of()));
   }
 
   @Test
-  void noTest_fails() {
+  void runWithoutTests_fails() {
     assertThatThrownBy(() -> Conditions.allPassed(run)).isInstanceOf(RailException.class);
   }
 
@@ -42,7 +42,7 @@ class ConditionsTest {
   }
 
   @Test
-  void failureOrError_fails() throws IOException {
+  void runWithATestError_fails() throws IOException {
     writeReport("a", 3, 0, 1, 0);
     run.collectResults(root);
 
@@ -60,7 +60,7 @@ class ConditionsTest {
   }
 
   @Test
-  void noRecordedServer_fails() {
+  void runWithoutARecordedServer_fails() {
     assertThatThrownBy(() -> Conditions.everyServer(run, "kind", ".*"))
         .isInstanceOf(RailException.class);
   }
@@ -100,9 +100,12 @@ class ConditionsTest {
         .hasMessageContaining("embedded");
   }
 
-  /** Surefire silently ignores unknown test names. */
+  /**
+   * Checks the test names that the PgBouncer rail selects, because Surefire silently ignores
+   * unknown names.
+   */
   @Test
-  void testsBehindThePooler_exist() throws IOException {
+  void testsSelectedForPgBouncer_exist() throws IOException {
     Map<String, String> sources = new HashMap<>();
     for (String module : List.of("../../fence-core/src/test", "../../consumer-it/src/test")) {
       for (Path file :
@@ -126,13 +129,13 @@ class ConditionsTest {
       throws IOException {
     Path folder = Files.createDirectories(root.resolve(module).resolve("target/surefire-reports"));
     Files.writeString(
-        folder.resolve("TEST-Probe.xml"),
+        folder.resolve("TEST-Example.xml"),
         "<testsuite tests='%d' failures='%d' errors='%d' skipped='%d'/>"
             .formatted(tests, failures, errors, skipped));
   }
 
   private void writeServerProperties(String jvm, String facts) throws IOException {
-    Files.createDirectories(run.facts());
-    Files.writeString(run.facts().resolve("server-" + jvm + ".properties"), facts);
+    Files.createDirectories(run.serverFactsDirectory());
+    Files.writeString(run.serverFactsDirectory().resolve("server-" + jvm + ".properties"), facts);
   }
 }

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
+/** Tests that {@link Published} lists exactly the modules whose POMs enable deployment. */
 class PublishedTest {
 
   private static final String IS_PUBLISHED = "<maven.deploy.skip>false</maven.deploy.skip>";

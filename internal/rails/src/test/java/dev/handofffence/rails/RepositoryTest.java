@@ -59,7 +59,7 @@ class RepositoryTest {
   }
 
   @Test
-  void pomWithAParent_isRefused() throws IOException {
+  void pomWithAParent_failsValidation() throws IOException {
     write("fence-core", ".pom", POM.formatted("<parent></parent>"));
 
     assertThatThrownBy(repository::requirePublishedModules)
@@ -67,17 +67,18 @@ class RepositoryTest {
   }
 
   @Test
-  void pomWithAnInheritedProperty_isRefused() throws IOException {
+  void pomWithAnInheritedProperty_failsValidation() throws IOException {
     write(Published.BOM, ".pom", POM.formatted("<version>${revision}</version>"));
 
     assertThatThrownBy(repository::requirePublishedModules).hasMessageContaining("fence-bom-1.pom");
   }
 
+  /** Removes the project URL, the SCM URL or the developer's name from the POM. */
   @ParameterizedTest
   @ValueSource(strings = {"<url>u</url> <inc", "<connection>scm:git:u", "<name>a</name>"})
-  void pomWithoutRequiredMetadata_isRefused(String needed) throws IOException {
-    String emptied = needed.replaceFirst("(>|scm:git:)u", "$1").replaceFirst(">a<", "><");
-    write("fence-core", ".pom", POM.formatted("").replace(needed, emptied));
+  void pomWithoutRequiredMetadata_failsValidation(String fragment) throws IOException {
+    String emptied = fragment.replaceFirst("(>|scm:git:)u", "$1").replaceFirst(">a<", "><");
+    write("fence-core", ".pom", POM.formatted("").replace(fragment, emptied));
 
     assertThatThrownBy(repository::requirePublishedModules)
         .hasMessageContaining("fence-core-1.pom is missing");

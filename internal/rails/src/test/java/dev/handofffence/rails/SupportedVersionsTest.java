@@ -7,7 +7,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
-/** The documented version ranges match the versions that the rails test. */
+/**
+ * Tests that the supported versions in {@code docs/operations.md} are the versions that the rails
+ * test.
+ */
 class SupportedVersionsTest {
 
   private static final Versions VERSIONS = Versions.read();

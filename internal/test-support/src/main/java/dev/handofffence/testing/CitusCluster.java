@@ -16,8 +16,11 @@ import org.testcontainers.postgresql.PostgreSQLContainer;
 import org.testcontainers.utility.DockerImageName;
 
 /**
- * A Citus coordinator and two data nodes: those of {@code FENCE_CITUS_URL}, or else containers that
- * are removed when the JVM exits. Tests crash and reconfigure these servers.
+ * A Citus cluster for tests, with a coordinator and two data nodes. If {@code FENCE_CITUS_URL} is
+ * set, it names the coordinator of an existing cluster. Otherwise the nodes run in containers that
+ * are removed when the JVM exits.
+ *
+ * <p>Tests crash and reconfigure these servers, so the cluster must be disposable.
  */
 public record CitusCluster(CitusNode coordinator, List<CitusNode> dataNodes) {
 
@@ -102,14 +105,20 @@ public record CitusCluster(CitusNode coordinator, List<CitusNode> dataNodes) {
     return Stream.concat(Stream.of(coordinator), dataNodes.stream()).toList();
   }
 
-  /** Creates a database without the extension on every node, and returns its name. */
+  /**
+   * Creates an empty database on every node and returns its name. The database does not have the
+   * Citus extension yet.
+   */
   public String createDatabase() {
     String name = "fence_" + UUID.randomUUID().toString().substring(0, 8);
     executeOnEachNode("CREATE DATABASE " + name);
     return name;
   }
 
-  /** Creates the extension on every node, but registers none of them. */
+  /**
+   * Creates the Citus extension on every node. The caller still has to register the nodes with the
+   * coordinator.
+   */
   public void createExtension(String database) {
     nodes().forEach(node -> CitusNode.execute(node.superuser(database), "CREATE EXTENSION citus"));
   }

@@ -14,7 +14,10 @@ import java.util.function.BooleanSupplier;
 import javax.sql.DataSource;
 import org.postgresql.ds.PGSimpleDataSource;
 
-/** A server of a {@link CitusCluster}. Faults are injected through SQL, so it can run anywhere. */
+/**
+ * One server of a {@link CitusCluster}. This class injects faults through SQL alone, so it works
+ * with both containers and remote servers.
+ */
 public final class CitusNode {
 
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
@@ -34,7 +37,7 @@ public final class CitusNode {
     return "'" + host + "', " + port;
   }
 
-  /** Returns a new, unpooled data source. */
+  /** Returns a new, unpooled data source for the superuser. */
   public DataSource superuser(String database) {
     return login(database, Objects.requireNonNullElse(superuser().getUser(), "postgres"));
   }
@@ -59,10 +62,12 @@ public final class CitusNode {
   }
 
   /**
-   * Blocks each COMMIT and PREPARE after its WAL flush, by requiring a standby that does not exist.
+   * Blocks every COMMIT and PREPARE TRANSACTION after its WAL flush, until {@link #releaseCommits}
+   * is called. It does so by configuring a synchronous standby that does not exist.
    */
   public void holdCommits() {
     set("synchronous_standby_names", "absent");
+    // The setting takes effect asynchronously, so keep committing until a commit blocks.
     var isHeld = new AtomicBoolean();
     var unused =
         inBackground(
@@ -100,32 +105,36 @@ public final class CitusNode {
     return hasRow("SELECT FROM pg_prepared_xacts WHERE database = '" + database + "'");
   }
 
-  /** Extends the outage of a {@link #crash} by refusing new connections. */
+  /**
+   * Allows or forbids new connections to a database. Tests use this to keep a node unavailable
+   * after a {@link #crash}.
+   */
   public void allowConnections(String database, boolean allowed) {
     execute(superuser(), "ALTER DATABASE " + database + " ALLOW_CONNECTIONS " + allowed);
   }
 
   /**
-   * Sends SIGKILL to a backend, so that PostgreSQL kills all others, discards its shared memory and
-   * replays the WAL. Returns after the recovery.
+   * Crashes the server and waits until it has recovered. The method sends SIGKILL to one backend
+   * process. PostgreSQL then terminates the other backends, discards its shared memory and replays
+   * the WAL.
    */
   public void crash() {
-    try (Connection witness = superuser().getConnection();
-        Connection victim = superuser().getConnection()) {
-      kill(victim);
-      await("the crash of " + address(), () -> !isAlive(witness));
+    try (Connection observer = superuser().getConnection();
+        Connection target = superuser().getConnection()) {
+      kill(target);
+      await("the crash of " + address(), () -> !isAlive(observer));
     } catch (SQLException e) {
       throw new IllegalStateException("Cannot crash " + address(), e);
     }
     await("the recovery of " + address(), this::acceptsConnections);
   }
 
-  private static void kill(Connection victim) throws SQLException {
-    try (Statement statement = victim.createStatement()) {
+  private static void kill(Connection target) throws SQLException {
+    try (Statement statement = target.createStatement()) {
       statement.execute(
           "DO $$ BEGIN EXECUTE format('COPY (SELECT) TO PROGRAM ''kill -9 %s''', pg_backend_pid()); END $$");
     } catch (SQLException e) {
-      if (!victim.isClosed()) {
+      if (!target.isClosed()) {
         throw e;
       }
     }

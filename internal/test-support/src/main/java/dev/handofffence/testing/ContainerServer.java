@@ -49,7 +49,10 @@ final class ContainerServer implements Server {
     }
   }
 
-  /** Returns whether Docker is available. Skips the slow probe if Docker is not installed. */
+  /**
+   * Returns whether Docker is available. The Testcontainers check is slow, so it runs only if
+   * Docker appears to be installed.
+   */
   static boolean isDockerAvailable() {
     Path home = Path.of(System.getProperty("user.home", ""));
     boolean isInstalled =

@@ -8,10 +8,12 @@ import javax.sql.DataSource;
 public interface DatabaseInitializer {
 
   /**
-   * Initializes the database. Must close all connections, or PostgreSQL cannot copy it.
+   * Initializes the template. The method must close every connection that it opens, because
+   * PostgreSQL cannot copy a database that is in use.
    *
    * @param superuser a data source for the template
-   * @throws SQLException on failure; the next request recreates the template
+   * @throws SQLException if initialization fails; the template is then created again when a test
+   *     next needs it
    */
   void initialize(DataSource superuser) throws SQLException;
 }

@@ -11,7 +11,10 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** An output stream that adds fixed latency without limiting throughput. */
+/**
+ * An output stream that simulates network latency. A background thread delivers each write after a
+ * fixed delay, so the writer is never slowed down.
+ */
 final class DelayedOutput extends OutputStream {
 
   /** Bytes and their delivery time. A null array marks the end of the stream. */

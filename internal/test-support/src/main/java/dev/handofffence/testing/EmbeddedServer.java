@@ -119,10 +119,11 @@ final class EmbeddedServer implements Server {
   }
 
   private void restart(String mode, Runnable whileStopped) {
-    // Use the running server's binaries. pg_ctl reuses the previous options.
+    // Locate pg_ctl first, because its path is derived from the running server process.
     Path pgCtl = pgCtl();
     run(pgCtl, "stop", "-m", mode);
     whileStopped.run();
+    // Unlike "start", "restart" reuses the server's previous command-line options.
     run(pgCtl, "restart", "-l", data.resolve("restart.log").toString());
   }
 
@@ -152,7 +153,7 @@ final class EmbeddedServer implements Server {
   private void run(Path pgCtl, String... arguments) {
     List<String> command = new ArrayList<>();
     if ("root".equals(System.getProperty("user.name"))) {
-      command.addAll(List.of("unshare", "-U"));
+      command.addAll(List.of("unshare", "-U")); // PostgreSQL refuses to run with user ID 0
     }
     command.add(pgCtl.toString());
     command.addAll(List.of(arguments));

@@ -3,7 +3,10 @@ package dev.handofffence.testing;
 import java.util.Map;
 import org.postgresql.ds.common.BaseDataSource;
 
-/** An externally managed server. Tests own only the databases that they create. */
+/**
+ * An existing PostgreSQL server that tests reach through {@code FENCE_TEST_JDBC_URL}. Tests create
+ * and drop their own databases on it, but never start or stop it.
+ */
 record ExternalServer(String url) implements Server {
 
   static final String SETTING = "FENCE_TEST_JDBC_URL";
@@ -34,7 +37,7 @@ record ExternalServer(String url) implements Server {
     // The server is managed externally.
   }
 
-  /** Omits the URL, which may contain a password. */
+  /** Describes the server without its URL, which may contain a password. */
   @Override
   public String toString() {
     return "the server of " + SETTING;

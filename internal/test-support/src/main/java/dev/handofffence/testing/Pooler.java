@@ -15,9 +15,11 @@ import java.util.List;
 import org.postgresql.ds.common.BaseDataSource;
 
 /**
- * Runs PgBouncer in transaction mode between the restricted roles and the server. Enable it with
- * {@code fence.test.pooler=pgbouncer}. The server must use trust authentication for local
- * connections, as the embedded server does.
+ * Runs PgBouncer in transaction mode in front of the test server. Tests connect through it when
+ * they use a restricted role. To enable it, set the system property {@code
+ * fence.test.pooler=pgbouncer}.
+ *
+ * <p>The server must use trust authentication for local connections, as the embedded server does.
  */
 final class Pooler implements AutoCloseable {
 
@@ -45,7 +47,7 @@ final class Pooler implements AutoCloseable {
   /**
    * Starts PgBouncer from the PATH.
    *
-   * @param server the target server, whose user also runs the authentication query
+   * @param server a data source for the server; PgBouncer uses its user to look up other roles
    */
   static Pooler start(BaseDataSource server) {
     try {
@@ -66,7 +68,10 @@ final class Pooler implements AutoCloseable {
     }
   }
 
-  /** PgBouncer refuses to run as root, so it must switch users. */
+  /**
+   * Returns the command that starts PgBouncer. PgBouncer cannot run as root, so in that case it
+   * switches to the user {@code nobody}.
+   */
   private static List<String> command(Path folder, Path configuration) {
     List<String> command = new ArrayList<>(List.of("pgbouncer"));
     if ("root".equals(System.getProperty("user.name"))) {
@@ -124,8 +129,8 @@ final class Pooler implements AutoCloseable {
   }
 
   /**
-   * Routes a data source through the pooler. Named prepared statements need PgBouncer 1.21 or
-   * later.
+   * Routes a data source through PgBouncer. Also disables server-side prepared statements, which
+   * PgBouncer supports only from version 1.21.
    */
   void configure(BaseDataSource source) {
     source.setServerNames(new String[] {"127.0.0.1"});

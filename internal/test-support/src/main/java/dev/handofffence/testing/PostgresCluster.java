@@ -20,8 +20,9 @@ import org.postgresql.ds.PGSimpleDataSource;
  * A dedicated PostgreSQL instance for replication, failover and backup tests. It listens on
  * loopback with trust authentication. Not thread-safe.
  *
- * <p>The embedded binaries have no client tools, so this class uses the installation in {@code
- * FENCE_PG_BIN} or on the {@code PATH}. Tag tests that use it {@code slow}.
+ * <p>This class needs tools such as {@code pg_basebackup}, which the embedded PostgreSQL of other
+ * tests lacks. It therefore uses the installation in {@code FENCE_PG_BIN} or on the {@code PATH}.
+ * Tests that use this class must have the tag {@code slow}.
  */
 public final class PostgresCluster implements AutoCloseable {
 
@@ -60,8 +61,9 @@ public final class PostgresCluster implements AutoCloseable {
   }
 
   /**
-   * Starts a streaming standby from a base backup of this server. It inherits this server's
-   * settings. Set {@code cluster_name} to refer to it in {@code synchronous_standby_names}.
+   * Starts a streaming standby from a base backup of this server. The given settings override those
+   * inherited from this server. To list the standby in {@code synchronous_standby_names}, give it a
+   * {@code cluster_name}.
    */
   public PostgresCluster startStandby(Map<String, String> settings) {
     var standby = new PostgresCluster();
@@ -129,7 +131,7 @@ public final class PostgresCluster implements AutoCloseable {
   /**
    * Runs a tool such as psql or pg_dump against this server as the superuser.
    *
-   * @return the combined standard output and error, stripped
+   * @return the combined standard output and error, without surrounding whitespace
    * @throws IllegalStateException with the output and server log if the tool fails or times out
    */
   public String run(String tool, String... arguments) {

@@ -12,19 +12,27 @@ import org.jspecify.annotations.Nullable;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /**
- * A PostgreSQL server shared by the tests of one JVM. Databases are copied from templates.
- * Thread-safe.
+ * A PostgreSQL server that the tests of one JVM share. Tests create their own databases on it, as
+ * copies of a template. This class is thread-safe.
  *
- * <p>The first applicable option selects the server: the environment variable or system property
- * {@code FENCE_TEST_JDBC_URL} (version 16 or later, with superuser credentials); the system
- * property {@code fence.test.server} ({@code testcontainers}, {@code embedded} or {@code auto});
- * Docker; embedded binaries.
+ * <p>The server is chosen in this order:
  *
- * <p>{@code fence.test.image} sets the container image. {@code fence.test.pooler=pgbouncer} routes
- * all but superuser and proxy connections through PgBouncer in transaction mode.
+ * <ol>
+ *   <li>The existing server in the environment variable or system property {@code
+ *       FENCE_TEST_JDBC_URL}. It must be version 16 or later, and the URL must have superuser
+ *       credentials.
+ *   <li>The kind of server in the system property {@code fence.test.server}, if that is {@code
+ *       testcontainers} or {@code embedded}. The default is {@code auto}.
+ *   <li>A container, if Docker is available.
+ *   <li>An embedded server.
+ * </ol>
  *
- * <p>Sessions use a time zone other than UTC. Servers and databases created here are removed when
- * the JVM exits.
+ * <p>The property {@code fence.test.image} sets the container image. With {@code
+ * fence.test.pooler=pgbouncer}, connections go through PgBouncer in transaction mode. Superuser
+ * connections and connections through a {@link WireProxy} bypass PgBouncer.
+ *
+ * <p>Sessions use a time zone other than UTC. The servers and databases that this class creates are
+ * removed when the JVM exits.
  */
 public final class PostgresServer implements AutoCloseable {
 
@@ -33,9 +41,12 @@ public final class PostgresServer implements AutoCloseable {
 
   static final int MAX_CONNECTIONS = 300;
 
+  /** PostgreSQL 16, in the format of {@code server_version_num}. */
   private static final int MIN_VERSION = 160000;
 
   private static final String OBJECT_IN_USE = "55006";
+
+  /** How often to try a statement on a database that is in use. Each try waits for five seconds. */
   private static final int MAX_ATTEMPTS = 60;
 
   private static @Nullable PostgresServer shared;
@@ -99,7 +110,10 @@ public final class PostgresServer implements AutoCloseable {
             "driver", driverVersion()));
   }
 
-  /** Queries a connection, because the driver's version constant is inlined at compile time. */
+  /**
+   * Returns the version of the JDBC driver in use. The driver's version constant would be inlined
+   * at compile time, so the version is read from a connection.
+   */
   private String driverVersion() {
     try (var connection = source(null).getConnection()) {
       return connection.getMetaData().getDriverVersion();
@@ -109,8 +123,8 @@ public final class PostgresServer implements AutoCloseable {
   }
 
   /**
-   * Records a role's session timeouts, and where each was set, for the report of the release
-   * checks.
+   * Records the timeout settings of a role's sessions and the source of each setting. Rails include
+   * this information in their reports.
    *
    * @param role a data source created by this class
    */
@@ -135,7 +149,10 @@ public final class PostgresServer implements AutoCloseable {
     };
   }
 
-  /** The build sets the image. In an IDE, the oldest supported version is used. */
+  /**
+   * Starts a container from the image that the Maven build specifies. Without Maven, the default is
+   * the oldest supported PostgreSQL version.
+   */
   private static Server container() {
     return ContainerServer.start(System.getProperty("fence.test.image", "postgres:16"));
   }
@@ -218,7 +235,8 @@ public final class PostgresServer implements AutoCloseable {
 
   /**
    * Drops a database. Fails if a session is still connected after five minutes, which detects
-   * connection leaks. This check is skipped behind a pooler.
+   * connection leaks. PgBouncer keeps idle sessions open, so with PgBouncer the sessions are
+   * terminated instead.
    *
    * @param database the name that {@link #createDatabase()} returned
    */
@@ -237,8 +255,8 @@ public final class PostgresServer implements AutoCloseable {
   }
 
   /**
-   * Executes the statement. If a session is still connected, returns false, or throws on the last
-   * attempt.
+   * Executes the statement and returns whether it succeeded. If the database is still in use, the
+   * result is false, except that the last attempt throws an exception.
    */
   private boolean tryExecute(String sql, boolean isLastAttempt) {
     try {
@@ -269,7 +287,7 @@ public final class PostgresServer implements AutoCloseable {
    *
    * @return a value for {@code FENCE_TEST_JDBC_URL}
    */
-  public String setting() {
+  public String superuserUrl() {
     ZonedDataSource superuser = source(null);
     return superuser.getUrl()
         + (superuser.getUrl().contains("?") ? "&user=" : "?user=")
@@ -332,7 +350,7 @@ public final class PostgresServer implements AutoCloseable {
    * @param role a role with the LOGIN attribute
    * @param password the role's password
    * @param proxy a proxy of this server
-   * @return the data source; each connection sends one statement when it is opened
+   * @return the data source; each new connection sends a SET TIME ZONE statement through the proxy
    */
   public DataSource dataSource(String database, String role, String password, WireProxy proxy) {
     ZonedDataSource source = source(database, proxy);
@@ -346,7 +364,7 @@ public final class PostgresServer implements AutoCloseable {
    *
    * @param database the name of the database
    * @param proxy a proxy of this server
-   * @return the data source; each connection sends one statement when it is opened
+   * @return the data source; each new connection sends a SET TIME ZONE statement through the proxy
    */
   public DataSource superuser(String database, WireProxy proxy) {
     return source(database, proxy);
@@ -360,7 +378,8 @@ public final class PostgresServer implements AutoCloseable {
   }
 
   /**
-   * Returns a data source whose sessions assume a role, which then owns the objects they create.
+   * Returns a data source whose sessions switch to the given role, as with {@code SET ROLE}. That
+   * role owns the objects that the sessions create.
    *
    * @param role the role; it does not need LOGIN
    * @param dataSource a data source from this class, for a superuser or a member of the role
@@ -436,7 +455,10 @@ public final class PostgresServer implements AutoCloseable {
     embedded().restore();
   }
 
-  /** Fails over to a standby that has received nothing since {@link #backUp}. Embedded only. */
+  /**
+   * Fails over to a standby that has received nothing since {@link #backUp}. The server must be
+   * embedded.
+   */
   public void promoteBackup() {
     embedded().promoteBackup();
   }

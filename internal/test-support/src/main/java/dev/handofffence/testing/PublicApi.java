@@ -30,7 +30,8 @@ public final class PublicApi {
   }
 
   /**
-   * Fails if the API differs from the snapshot. {@code -Dfence.docs.write=true} updates it instead.
+   * Fails if the API differs from the snapshot. {@code -Dfence.docs.write=true} updates the
+   * snapshot instead.
    *
    * @param exported one class from each exported package of the module under test
    */
@@ -76,7 +77,7 @@ public final class PublicApi {
           files
               .map(file -> file.getFileName().toString())
               .filter(name -> name.endsWith(".class") && !name.equals("package-info.class"))
-              .map(name -> packageName + '.' + name.substring(0, name.length() - 6))
+              .map(name -> packageName + '.' + name.substring(0, name.lastIndexOf('.')))
               .sorted()
               .toList();
       return names.stream().map(PublicApi::load);
@@ -123,7 +124,8 @@ public final class PublicApi {
         type.isSealed() ? " permits " + names(type.getPermittedSubclasses(), Class::getName) : "";
     Type parent = type.getGenericSuperclass();
     String extended = parent == null ? "" : " extends " + parent.getTypeName();
-    // Only newer JDKs print the sealed modifier. The permits clause carries the same information.
+    // Remove the sealed modifier, which only newer JDKs print, so that the snapshot is the same
+    // on every JDK. The permits clause still shows that a type is sealed.
     return type.toGenericString().replaceFirst(" (non-)?sealed ", " ")
         + extended
         + " implements "

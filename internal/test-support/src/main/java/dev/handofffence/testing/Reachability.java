@@ -28,13 +28,13 @@ import java.util.stream.Stream;
 public final class Reachability {
 
   /** Annotations of methods that Spring calls. */
-  private static final Set<String> CALLED_METHODS = Set.of("Bean", "ReadOperation");
+  private static final Set<String> ENTRY_POINT_ANNOTATIONS = Set.of("Bean", "ReadOperation");
 
   /** Annotations of fields whose type picocli instantiates. */
-  private static final Set<String> INJECTED_FIELDS = Set.of("Mixin", "ArgGroup");
+  private static final Set<String> INJECTION_ANNOTATIONS = Set.of("Mixin", "ArgGroup");
 
-  /** Annotations whose class arguments picocli, Spring or JUnit instantiates. */
-  private static final Set<String> CLASS_REGISTRATIONS =
+  /** Annotations that name classes for picocli, Spring or JUnit to instantiate. */
+  private static final Set<String> REGISTRATION_ANNOTATIONS =
       Set.of("Command", "Option", "Conditional", "ExtendWith");
 
   /** Supertypes of the classes that Spring Boot instantiates from {@code spring.factories}. */
@@ -66,7 +66,7 @@ public final class Reachability {
   /**
    * Fails if a module has an unreachable method or a field that is never read.
    *
-   * @param root a main class of the module. Its package and all subpackages are checked.
+   * @param root a production class of the module. Its package and all subpackages are checked.
    */
   public static void verify(Class<?> root) throws IOException {
     String file = root.getSimpleName() + ".class";
@@ -75,8 +75,7 @@ public final class Reachability {
     JavaClasses module =
         ArchConfiguration.withThreadLocalScope(
             configuration -> {
-              // Of the classes in other libraries, only supertypes matter. Skipping the rest saves
-              // time.
+              // To save time, import a class of another library only if it is a supertype.
               for (String kind :
                   List.of(
                       "MemberTypes",
@@ -91,7 +90,7 @@ public final class Reachability {
     verify(module);
   }
 
-  /** Like {@link #verify(Class)}, for main classes that ArchUnit has already imported. */
+  /** Like {@link #verify(Class)}, for production classes that ArchUnit has already imported. */
   public static void verify(JavaClasses module) {
     if (module.isEmpty()) {
       throw new AssertionError("No classes were imported");
@@ -157,7 +156,7 @@ public final class Reachability {
             .filter(type -> !module.contain(type.getName()));
     return isExported(unit)
         || unit instanceof JavaStaticInitializer
-        || isAnnotated(unit, CALLED_METHODS)
+        || isAnnotated(unit, ENTRY_POINT_ANNOTATIONS)
         || (unit.isConstructor() && isCreatedByFramework(unit.getOwner()))
         || matchingMethods(unit, externalSupertypes).findAny().isPresent();
   }
@@ -168,11 +167,11 @@ public final class Reachability {
         || type.getAllRawInterfaces().stream()
             .anyMatch(parent -> SPRING_FACTORIES.contains(parent.getSimpleName()))
         || type.getFieldsWithTypeOfSelf().stream()
-            .anyMatch(field -> isAnnotated(field, INJECTED_FIELDS))
+            .anyMatch(field -> isAnnotated(field, INJECTION_ANNOTATIONS))
         || type.getAnnotationsWithParameterTypeOfSelf().stream()
             .anyMatch(
                 annotation ->
-                    CLASS_REGISTRATIONS.contains(annotation.getRawType().getSimpleName()));
+                    REGISTRATION_ANNOTATIONS.contains(annotation.getRawType().getSimpleName()));
   }
 
   private static boolean isAnnotated(JavaMember member, Set<String> simpleNames) {
@@ -191,8 +190,9 @@ public final class Reachability {
   }
 
   /**
-   * Returns the methods of the types that override a method or are overridden by it. Matches by
-   * name and parameter count, because generic overrides have different erased types.
+   * Searches the given types for methods that override {@code unit} or that {@code unit} overrides.
+   * Methods are matched by name and parameter count, because generic overrides have different
+   * erased types.
    */
   private static Stream<? extends JavaCodeUnit> matchingMethods(
       JavaCodeUnit unit, Stream<JavaClass> types) {

@@ -15,21 +15,26 @@ import java.util.concurrent.atomic.AtomicInteger;
 import javax.sql.DataSource;
 
 /**
- * Writes server metadata for the report of the release checks to the directory in the system
- * property {@code fence.facts}. Does nothing if the property is unset.
+ * Records properties of a test server, such as its version and timeouts, so that a rail can include
+ * them in its report. The system property {@code fence.facts} names the output directory. If that
+ * property is not set, nothing is written.
  */
 final class ServerFacts {
 
-  static final String FOLDER = "fence.facts";
+  static final String FOLDER_PROPERTY = "fence.facts";
 
   private static final List<String> TIMEOUTS =
       List.of("lock_timeout", "statement_timeout", "idle_in_transaction_session_timeout");
 
-  private static final AtomicInteger SERVERS = new AtomicInteger();
+  private static final AtomicInteger SERVER_COUNT = new AtomicInteger();
 
   private final Properties facts = new Properties();
   private final String name =
-      "server-" + ProcessHandle.current().pid() + "-" + SERVERS.incrementAndGet() + ".properties";
+      "server-"
+          + ProcessHandle.current().pid()
+          + "-"
+          + SERVER_COUNT.incrementAndGet()
+          + ".properties";
 
   synchronized void record(Map<String, String> properties) {
     facts.putAll(properties);
@@ -64,7 +69,7 @@ final class ServerFacts {
     if (!isEnabled()) {
       return;
     }
-    Path file = Path.of(System.getProperty(FOLDER), name);
+    Path file = Path.of(System.getProperty(FOLDER_PROPERTY), name);
     try {
       Files.createDirectories(file.getParent());
       try (Writer out = Files.newBufferedWriter(file, StandardCharsets.UTF_8)) {
@@ -76,6 +81,6 @@ final class ServerFacts {
   }
 
   private static boolean isEnabled() {
-    return !System.getProperty(FOLDER, "").isEmpty();
+    return !System.getProperty(FOLDER_PROPERTY, "").isEmpty();
   }
 }

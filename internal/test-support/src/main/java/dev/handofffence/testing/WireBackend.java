@@ -5,7 +5,11 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.util.Optional;
 
-/** Relays server responses, except those that a fault withholds. */
+/**
+ * Relays messages from the PostgreSQL server to the client on one {@link WireProxy} connection. If
+ * a {@link WireFault} applies to a response, the response is buffered until the test releases the
+ * fault.
+ */
 final class WireBackend {
 
   private final WireConnection connection;
@@ -25,25 +29,26 @@ final class WireBackend {
       }
       if (message.type() == WireMessage.READY_FOR_QUERY) {
         triggerFaults();
-        deliver(client);
+        deliverWithheld(client);
         roundTrips.responseEnded();
       }
       if (server.isIdle()) {
         client.flush();
       }
     }
-    deliver(client); // deliver the server's final error
+    // The server has disconnected. The buffer may still hold an error message that explains why.
+    deliverWithheld(client);
   }
 
   private void triggerFaults() throws IOException {
-    Optional<WireFault> fault = roundTrips.takeFault();
+    Optional<WireFault> fault = roundTrips.pollFault();
     while (fault.isPresent()) {
       connection.trigger(fault.get());
-      fault = roundTrips.takeFault();
+      fault = roundTrips.pollFault();
     }
   }
 
-  private void deliver(OutputStream client) throws IOException {
+  private void deliverWithheld(OutputStream client) throws IOException {
     withheld.writeTo(client);
     withheld.reset();
   }

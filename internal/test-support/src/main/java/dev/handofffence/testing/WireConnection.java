@@ -11,10 +11,13 @@ import java.net.SocketException;
 import java.time.Duration;
 import java.util.List;
 
-/** A client connection and its upstream server connection. */
+/**
+ * One connection through a {@link WireProxy}. It owns the socket to the client and the socket to
+ * the PostgreSQL server, and relays messages between them.
+ */
 final class WireConnection implements Closeable {
 
-  private static final int CONNECT_MILLIS = 10_000;
+  private static final int CONNECT_TIMEOUT_MILLIS = 10_000;
 
   private static final int ENCRYPTION_DECLINED = 'N';
 
@@ -58,9 +61,9 @@ final class WireConnection implements Closeable {
   private void serve(InetSocketAddress address, Duration delay) throws IOException {
     client.setTcpNoDelay(true);
     WireReader requests = new WireReader(client.getInputStream());
-    WireStartup startup = plainStartup(requests);
+    WireStartup startup = readStartup(requests);
     server.setTcpNoDelay(true);
-    server.connect(address, CONNECT_MILLIS);
+    server.connect(address, CONNECT_TIMEOUT_MILLIS);
     try (OutputStream toServer = output(server, delay)) {
       startup.writeTo(toServer);
       toServer.flush();
@@ -73,8 +76,11 @@ final class WireConnection implements Closeable {
     }
   }
 
-  /** Declines encryption so that the proxy can parse the messages. */
-  private WireStartup plainStartup(WireReader requests) throws IOException {
+  /**
+   * Reads the client's startup packet. Requests for encryption are declined, so that the proxy can
+   * parse the messages that follow.
+   */
+  private WireStartup readStartup(WireReader requests) throws IOException {
     WireStartup startup = requests.nextStartup();
     while (startup.isEncryptionRequest()) {
       client.getOutputStream().write(ENCRYPTION_DECLINED);
@@ -97,11 +103,14 @@ final class WireConnection implements Closeable {
     return new BufferedOutputStream(delay.isZero() ? out : new DelayedOutput(out, delay, threads));
   }
 
-  /** Blocks at the fault and throws if it resets the connection. */
+  /**
+   * Blocks until the test releases or cuts the fault. If the test cuts it, this method resets the
+   * connection and throws an exception.
+   */
   void trigger(WireFault fault) throws SocketException {
     if (!fault.awaitDecision()) {
       reset();
-      throw new SocketException("Cut " + fault.point());
+      throw new SocketException("Connection reset by a fault at " + fault.point());
     }
   }
 
@@ -111,7 +120,7 @@ final class WireConnection implements Closeable {
     } catch (ProtocolException e) {
       throw e;
     } catch (IOException e) {
-      // One side disconnected; closing notifies the other.
+      // The client or the server disconnected. The finally block disconnects the other side.
     } finally {
       close();
     }

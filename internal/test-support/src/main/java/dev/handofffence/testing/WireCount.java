@@ -1,12 +1,14 @@
 package dev.handofffence.testing;
 
 /**
- * Counts of client messages through a {@link WireProxy}, excluding authentication.
+ * The numbers of PostgreSQL protocol messages that clients sent through a {@link WireProxy}.
+ * Authentication messages are not counted.
  *
- * @param roundTrips Sync, FunctionCall and simple Query messages, except the BEGIN and autosave
- *     SAVEPOINT that pgjdbc pipelines ahead of a request
- * @param parses Parse messages
- * @param executes Execute and simple Query messages
+ * @param roundTrips the number of Sync, FunctionCall and simple Query messages. The driver's own
+ *     BEGIN and SAVEPOINT statements do not count, because it sends them without waiting for a
+ *     response.
+ * @param parses the number of Parse messages
+ * @param executes the number of Execute and simple Query messages
  */
 public record WireCount(long roundTrips, long parses, long executes) {
 

@@ -2,7 +2,10 @@ package dev.handofffence.testing;
 
 import org.jspecify.annotations.Nullable;
 
-/** Message counters that also increment their parent. */
+/**
+ * Counts the protocol messages that pass through a {@link WireProxy}. Each connection has its own
+ * instance. Its counts are also added to a parent instance, which holds the total for the proxy.
+ */
 final class WireCounters {
 
   private final @Nullable WireCounters parent;

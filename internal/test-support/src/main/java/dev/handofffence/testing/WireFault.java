@@ -6,8 +6,9 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A one-time fault. It blocks the first connection that reaches a {@link WirePoint} until it is
- * released or reset. Thread-safe.
+ * A network fault that a {@link WireProxy} injects once. The first connection that reaches the
+ * fault's {@link WirePoint} is blocked. The test then calls {@link #release()} to let the
+ * connection continue, or {@link #cut()} to reset it. This class is thread-safe.
  */
 public final class WireFault implements AutoCloseable {
 
@@ -15,7 +16,7 @@ public final class WireFault implements AutoCloseable {
 
   private final WirePoint point;
   private final CountDownLatch reached = new CountDownLatch(1);
-  private final CompletableFuture<Boolean> continues = new CompletableFuture<>();
+  private final CompletableFuture<Boolean> mayContinue = new CompletableFuture<>();
 
   WireFault(WirePoint point) {
     this.point = point;
@@ -25,10 +26,13 @@ public final class WireFault implements AutoCloseable {
     return point;
   }
 
-  /** Blocks the connection and returns whether it may continue. */
+  /**
+   * Waits until {@link #release()} or {@link #cut()} is called, and returns whether the connection
+   * may continue.
+   */
   boolean awaitDecision() {
     reached.countDown();
-    return continues.join();
+    return mayContinue.join();
   }
 
   /** {@return whether a connection has reached the fault} */
@@ -54,12 +58,12 @@ public final class WireFault implements AutoCloseable {
 
   /** Lets the connection continue. Has no effect after {@link #cut()}. */
   public void release() {
-    continues.complete(true);
+    mayContinue.complete(true);
   }
 
   /** Resets the connection when it reaches the fault. Has no effect after {@link #release()}. */
   public void cut() {
-    continues.complete(false);
+    mayContinue.complete(false);
   }
 
   /** Releases the connection, so that a failed test leaves no thread blocked. */

@@ -4,24 +4,26 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** The pending and triggered faults of a proxy. */
+/** The network faults that a test has registered with a {@link WireProxy}. */
 final class WireFaults implements AutoCloseable {
 
-  private final List<WireFault> armed = new ArrayList<>();
+  /** The faults that no connection has reached yet, oldest first. */
+  private final List<WireFault> waiting = new ArrayList<>();
+
   private final List<WireFault> all = new ArrayList<>();
 
-  synchronized WireFault arm(WirePoint point) {
+  synchronized WireFault register(WirePoint point) {
     WireFault fault = new WireFault(point);
-    armed.add(fault);
+    waiting.add(fault);
     all.add(fault);
     return fault;
   }
 
-  /** Removes and returns the oldest pending fault for this point. */
-  synchronized Optional<WireFault> take(WirePoint.Side side, String statement) {
+  /** Removes and returns the oldest waiting fault that matches the side and the SQL statement. */
+  synchronized Optional<WireFault> poll(WirePoint.Side side, String statement) {
     Optional<WireFault> first =
-        armed.stream().filter(fault -> fault.point().matches(side, statement)).findFirst();
-    first.ifPresent(armed::remove);
+        waiting.stream().filter(fault -> fault.point().matches(side, statement)).findFirst();
+    first.ifPresent(waiting::remove);
     return first;
   }
 

@@ -4,7 +4,10 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.util.Optional;
 
-/** Relays and counts client messages and triggers faults. */
+/**
+ * Relays messages from the client to the PostgreSQL server on one {@link WireProxy} connection. It
+ * also counts the messages and triggers each {@link WireFault} that matches a statement.
+ */
 final class WireFrontend {
 
   private final WireConnection connection;
@@ -42,11 +45,11 @@ final class WireFrontend {
   }
 
   private void triggerFaults(String statement, OutputStream server) throws IOException {
-    Optional<WireFault> before = faults.take(WirePoint.Side.BEFORE, statement);
+    Optional<WireFault> before = faults.poll(WirePoint.Side.BEFORE, statement);
     if (before.isPresent()) {
       server.flush(); // let the server execute the earlier statements
       connection.trigger(before.get());
     }
-    faults.take(WirePoint.Side.AFTER, statement).ifPresent(roundTrips::withholdResponse);
+    faults.poll(WirePoint.Side.AFTER, statement).ifPresent(roundTrips::withholdResponse);
   }
 }

@@ -5,7 +5,10 @@ import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
-/** A message of the frontend/backend protocol, version 3: a type byte, a length and a body. */
+/**
+ * A message of the PostgreSQL wire protocol, version 3. It consists of a type byte, a length and a
+ * body.
+ */
 final class WireMessage {
 
   static final char QUERY = 'Q';
@@ -19,7 +22,7 @@ final class WireMessage {
   static final char BACKEND_KEY_DATA = 'K';
   static final char READY_FOR_QUERY = 'Z';
 
-  /** The length field includes its own size. */
+  /** The size of the length field. A message's length counts these bytes as well as the body. */
   static final int LENGTH_BYTES = 4;
 
   private final char type;
@@ -39,7 +42,10 @@ final class WireMessage {
     return type == SYNC || type == QUERY || type == FUNCTION_CALL;
   }
 
-  /** Returns a null-terminated string from the start of the body, by zero-based index. */
+  /**
+   * Reads the body as a sequence of null-terminated strings and returns the string at the given
+   * zero-based index.
+   */
   String text(int index) {
     int start = 0;
     for (int i = 0; i < index; i++) {

@@ -3,8 +3,11 @@ package dev.handofffence.testing;
 import java.util.function.Predicate;
 
 /**
- * A point in the protocol exchange, identified by SQL text. Each part of a multi-statement prepared
- * statement is matched separately; a simple Query is matched as a whole.
+ * The point at which a {@link WireProxy} injects a fault: just before or just after the server
+ * executes a certain SQL statement.
+ *
+ * <p>If a JDBC statement contains several SQL statements, each is matched separately. The exception
+ * is PostgreSQL's simple query protocol, where the whole text is matched at once.
  */
 public final class WirePoint {
 
@@ -40,7 +43,7 @@ public final class WirePoint {
   /**
    * Returns the point before the server receives a matching statement.
    *
-   * @param statement tests the SQL text
+   * @param statement a predicate on the SQL text
    * @return the point
    */
   public static WirePoint before(Predicate<String> statement) {
@@ -61,7 +64,7 @@ public final class WirePoint {
   /**
    * Returns the point after the server executes a request with a matching statement.
    *
-   * @param statement tests the SQL text
+   * @param statement a predicate on the SQL text
    * @return the point
    */
   public static WirePoint after(Predicate<String> statement) {

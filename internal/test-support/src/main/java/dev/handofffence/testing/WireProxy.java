@@ -28,8 +28,8 @@ import org.postgresql.PGConnection;
  * }
  * }</pre>
  *
- * <p>It parses unencrypted protocol 3 messages; requests for encryption are declined. Cancel
- * requests are forwarded but not counted. Thread-safe.
+ * <p>The proxy parses version 3 of the PostgreSQL wire protocol, so it declines requests for
+ * encryption. Cancel requests are forwarded but not counted. Thread-safe.
  */
 public final class WireProxy implements AutoCloseable {
 
@@ -200,7 +200,7 @@ public final class WireProxy implements AutoCloseable {
    * @return the fault, which can be awaited, released or cut
    */
   public WireFault hold(WirePoint point) {
-    return faults.arm(point);
+    return faults.register(point);
   }
 
   /**
@@ -218,9 +218,10 @@ public final class WireProxy implements AutoCloseable {
     faults.close();
     connections.forEach(WireConnection::close);
     threads.awaitEnd(TIMEOUT);
-    Exception failure = threads.takeFailure();
+    Exception failure = threads.getAndClearFailure();
     if (failure != null) {
-      throw new IllegalStateException("The proxy failed, so the test proves nothing", failure);
+      throw new IllegalStateException(
+          "The proxy failed, so the test result is unreliable", failure);
     }
   }
 }

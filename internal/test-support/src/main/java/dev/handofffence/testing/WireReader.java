@@ -8,10 +8,10 @@ import java.io.InputStream;
 import java.net.ProtocolException;
 import org.jspecify.annotations.Nullable;
 
-/** Splits a byte stream into protocol messages. */
+/** Splits a byte stream into messages of the PostgreSQL wire protocol. */
 final class WireReader {
 
-  /** PostgreSQL's own limit. */
+  /** The maximum message size, about 1 GB, as in PostgreSQL itself. */
   private static final int MAX_MESSAGE_BYTES = 0x3fffffff;
 
   private static final int MAX_STARTUP_BYTES = 10_000;
@@ -22,6 +22,9 @@ final class WireReader {
     this.in = new DataInputStream(new BufferedInputStream(in));
   }
 
+  /**
+   * Reads a startup packet, whose header consists of two integers: the length and the request code.
+   */
   WireStartup nextStartup() throws IOException {
     int length = length(2 * Integer.BYTES, MAX_STARTUP_BYTES);
     return new WireStartup(in.readInt(), bytes(length - 2 * Integer.BYTES));
@@ -52,7 +55,8 @@ final class WireReader {
   }
 
   private byte[] bytes(int count) throws IOException {
-    byte[] bytes = in.readNBytes(count); // does not preallocate the declared length
+    // readNBytes allocates memory as data arrives, so a corrupt length cannot exhaust the heap.
+    byte[] bytes = in.readNBytes(count);
     if (bytes.length < count) {
       throw new EOFException("The connection closed in the middle of a message");
     }

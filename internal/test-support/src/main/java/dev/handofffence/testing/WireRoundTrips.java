@@ -6,16 +6,23 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Matches responses to requests: the nth ReadyForQuery completes the nth request. Authentication is
- * the first request.
+ * Matches responses to requests on one {@link WireProxy} connection, so that a {@link WireFault}
+ * can withhold the response to a specific request.
+ *
+ * <p>PostgreSQL responds to requests in order and ends each response with a ReadyForQuery message.
+ * It is therefore enough to number both. Authentication is round trip 0.
  */
 final class WireRoundTrips {
 
   private record Withheld(long roundTrip, WireFault fault) {}
 
   private final Queue<Withheld> withheld = new ConcurrentLinkedQueue<>();
-  private long request = 1; // frontend thread only
-  private long response; // backend thread only
+
+  /** The number of the current request. Only the thread that reads from the client uses it. */
+  private long request = 1;
+
+  /** The number of the current response. Only the thread that reads from the server uses it. */
+  private long response;
 
   /** Withholds the response to the current request. Must be called before the request is sent. */
   void withholdResponse(WireFault fault) {
@@ -31,7 +38,7 @@ final class WireRoundTrips {
   }
 
   /** Removes and returns the next fault that withholds the current response. */
-  Optional<WireFault> takeFault() {
+  Optional<WireFault> pollFault() {
     Optional<WireFault> fault = Optional.ofNullable(current()).map(Withheld::fault);
     if (fault.isPresent()) {
       withheld.remove();

@@ -4,13 +4,16 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 
-/** The first packet of a connection. It has a request code instead of a type byte. */
+/**
+ * The first packet that a client sends to PostgreSQL. Unlike later messages, it has no type byte. A
+ * request code says whether it starts a session, requests encryption or cancels a query.
+ */
 final class WireStartup {
 
   private static final int CANCEL_REQUEST = 80877102;
   private static final int SSL_REQUEST = 80877103;
   private static final int GSS_ENCRYPTION_REQUEST = 80877104;
-  private static final int PROTOCOL = 3;
+  private static final int PROTOCOL_MAJOR_VERSION = 3;
 
   private final int code;
   private final byte[] body;
@@ -28,8 +31,12 @@ final class WireStartup {
     return code == CANCEL_REQUEST;
   }
 
+  /**
+   * Returns whether the packet starts a session. In that case, the upper 16 bits of the code are
+   * the protocol's major version.
+   */
   boolean isStartupMessage() {
-    return code >>> Short.SIZE == PROTOCOL;
+    return code >>> Short.SIZE == PROTOCOL_MAJOR_VERSION;
   }
 
   void writeTo(OutputStream out) throws IOException {

@@ -4,7 +4,14 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Maps a connection's prepared statements and portals to their SQL text. Not thread-safe. */
+/**
+ * Tracks the SQL text of one connection's prepared statements, so that a {@link WireProxy} knows
+ * which SQL each message executes. This class is not thread-safe.
+ *
+ * <p>In the PostgreSQL protocol, only the Parse message of a prepared statement contains its SQL. A
+ * Bind message then creates a portal, which is the statement with its parameter values. The Execute
+ * message names only that portal.
+ */
 final class WireStatements {
 
   private final Map<String, String> statements = new HashMap<>();
@@ -32,7 +39,8 @@ final class WireStatements {
   private void bind(String portal, String statement) {
     String text = statements.get(statement);
     if (text == null) {
-      portals.remove(portal); // unknown to the server, or created with PREPARE
+      // The statement does not exist, or it was created with the SQL command PREPARE.
+      portals.remove(portal);
     } else {
       portals.put(portal, text);
     }

@@ -7,10 +7,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/** Tracks a proxy's threads and their first failure. */
+/**
+ * Starts the threads of a {@link WireProxy} and keeps the first exception that any of them throws.
+ */
 final class WireThreads {
 
-  /** A task that handles its own socket errors. */
+  /**
+   * The code that a thread runs. It must catch expected socket errors, because any exception counts
+   * as a failure of the proxy.
+   */
   @FunctionalInterface
   interface Task {
     void run() throws Exception;
@@ -36,11 +41,11 @@ final class WireThreads {
     }
   }
 
-  /** Waits for stopping threads to exit. */
+  /** Waits until all threads have exited. The caller must first close their sockets. */
   void awaitEnd(Duration timeout) {
     long deadline = System.nanoTime() + timeout.toNanos();
     try {
-      for (Thread thread = any(); thread != null; thread = any()) {
+      for (Thread thread = anyRunningThread(); thread != null; thread = anyRunningThread()) {
         TimeUnit.NANOSECONDS.timedJoin(thread, deadline - System.nanoTime());
         if (System.nanoTime() > deadline) {
           throw new IllegalStateException("Still running after " + timeout + ": " + running);
@@ -51,12 +56,12 @@ final class WireThreads {
     }
   }
 
-  private @Nullable Thread any() {
+  private @Nullable Thread anyRunningThread() {
     return running.stream().findAny().orElse(null);
   }
 
-  /** Returns the first failure, once. */
-  @Nullable Exception takeFailure() {
+  /** Returns and clears the recorded exception. Returns null if there is none. */
+  @Nullable Exception getAndClearFailure() {
     return failure.getAndSet(null);
   }
 }

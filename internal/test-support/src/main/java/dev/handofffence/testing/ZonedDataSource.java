@@ -6,8 +6,9 @@ import org.jspecify.annotations.Nullable;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /**
- * Opens sessions in {@link PostgresServer#TIME_ZONE}. This needs a statement, because the driver
- * overrides the server's default with the JVM's time zone.
+ * A data source whose sessions use {@link PostgresServer#TIME_ZONE}. It runs {@code SET TIME ZONE}
+ * on each new connection, because the driver overrides the server's default with the JVM's time
+ * zone.
  */
 final class ZonedDataSource extends PGSimpleDataSource {
 

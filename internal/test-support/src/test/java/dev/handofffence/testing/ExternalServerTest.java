@@ -5,6 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import org.junit.jupiter.api.Test;
 import org.postgresql.ds.PGSimpleDataSource;
 
+/**
+ * Tests the error message for an invalid {@code FENCE_TEST_JDBC_URL}, which must not reveal the
+ * password.
+ */
 class ExternalServerTest {
 
   @Test

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import java.sql.SQLException;
 import org.junit.jupiter.api.function.Executable;
 
+/** Assertions for JDBC calls that are expected to fail. */
 final class Failures {
 
   private Failures() {}

@@ -8,6 +8,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+/** Tests that {@link PostgresCluster} can set up replication and perform a failover. */
 @Tag("slow")
 class PostgresClusterTest {
 

@@ -8,6 +8,7 @@ import javax.sql.DataSource;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+/** Tests the templates, data sources, restarts and backups of {@link PostgresServer}. */
 class PostgresServerTest {
 
   private final PostgresServer server = PostgresServer.shared();
@@ -18,16 +19,16 @@ class PostgresServerTest {
     DatabaseInitializer initializer =
         superuser -> {
           initializations.incrementAndGet();
-          execute(superuser, "CREATE TABLE filled AS SELECT 7 AS n");
+          execute(superuser, "CREATE TABLE sample AS SELECT 7 AS n");
         };
 
-    String first = server.createDatabase("filled", initializer);
-    String second = server.createDatabase("filled", initializer);
-    execute(server.superuser(first), "UPDATE filled SET n = 8");
+    String first = server.createDatabase("sample", initializer);
+    String second = server.createDatabase("sample", initializer);
+    execute(server.superuser(first), "UPDATE sample SET n = 8");
 
     assertThat(initializations).hasValue(1);
-    assertThat(queryString(server.superuser(first), "SELECT n FROM filled")).isEqualTo("8");
-    assertThat(queryString(server.superuser(second), "SELECT n FROM filled")).isEqualTo("7");
+    assertThat(queryString(server.superuser(first), "SELECT n FROM sample")).isEqualTo("8");
+    assertThat(queryString(server.superuser(second), "SELECT n FROM sample")).isEqualTo("7");
   }
 
   @Test
@@ -38,7 +39,7 @@ class PostgresServerTest {
   }
 
   @Test
-  void role_logsInAsItself() throws SQLException {
+  void dataSource_connectsAsTheGivenRole() throws SQLException {
     String database = server.createDatabase();
     execute(server.superuser(database), "CREATE ROLE " + database + " LOGIN PASSWORD 'secret'");
     try {
@@ -56,18 +57,18 @@ class PostgresServerTest {
       DataSource superuser = durable.superuser(durable.createDatabase());
       assertThat(queryString(superuser, "SHOW fsync")).isEqualTo("on");
       assertThat(queryString(superuser, "SHOW synchronous_commit")).isEqualTo("on");
-      execute(superuser, "CREATE TABLE kept AS SELECT 7 AS n");
+      execute(superuser, "CREATE TABLE sample AS SELECT 7 AS n");
       long before = durable.postmasterPid();
 
       durable.restart();
 
       assertThat(durable.postmasterPid()).isNotEqualTo(before);
-      assertThat(queryString(superuser, "SELECT n FROM kept")).isEqualTo("7");
+      assertThat(queryString(superuser, "SELECT n FROM sample")).isEqualTo("7");
       assertThat(queryString(superuser, "SHOW fsync")).isEqualTo("on");
 
       durable.restartGracefully();
 
-      assertThat(queryString(superuser, "SELECT n FROM kept")).isEqualTo("7");
+      assertThat(queryString(superuser, "SELECT n FROM sample")).isEqualTo("7");
     }
   }
 
@@ -76,13 +77,13 @@ class PostgresServerTest {
   void restore_discardsCommitsAfterTheBackup() throws SQLException {
     try (PostgresServer durable = PostgresServer.startDurable()) {
       DataSource superuser = durable.superuser(durable.createDatabase());
-      execute(superuser, "CREATE TABLE kept AS SELECT 7 AS n");
+      execute(superuser, "CREATE TABLE sample AS SELECT 7 AS n");
       durable.backUp();
-      execute(superuser, "UPDATE kept SET n = 8");
+      execute(superuser, "UPDATE sample SET n = 8");
 
       durable.restore();
 
-      assertThat(queryString(superuser, "SELECT n FROM kept")).isEqualTo("7");
+      assertThat(queryString(superuser, "SELECT n FROM sample")).isEqualTo("7");
     }
   }
 

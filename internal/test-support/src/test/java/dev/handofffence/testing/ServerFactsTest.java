@@ -16,25 +16,26 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+/** Tests how {@link ServerFacts} records the properties of a test server for a rail's report. */
 class ServerFactsTest {
 
   @TempDir private Path folder;
-  private final String originalFolder = System.getProperty(ServerFacts.FOLDER, "");
+  private final String originalFolder = System.getProperty(ServerFacts.FOLDER_PROPERTY, "");
   private final ServerFacts facts = new ServerFacts();
 
   @BeforeEach
   void setFolderProperty() {
-    System.setProperty(ServerFacts.FOLDER, folder.toString());
+    System.setProperty(ServerFacts.FOLDER_PROPERTY, folder.toString());
   }
 
   @AfterEach
   void restore() {
-    System.setProperty(ServerFacts.FOLDER, originalFolder);
+    System.setProperty(ServerFacts.FOLDER_PROPERTY, originalFolder);
   }
 
   @Test
   void withoutTheProperty_nothingIsWritten() throws IOException {
-    System.setProperty(ServerFacts.FOLDER, "");
+    System.setProperty(ServerFacts.FOLDER_PROPERTY, "");
 
     facts.record(Map.of("kind", "embedded"));
 
@@ -56,7 +57,7 @@ class ServerFactsTest {
   }
 
   @Test
-  void timeout_isRecordedWithSourceAndOwner() throws IOException, SQLException {
+  void timeoutSetting_isRecordedWithItsSource() throws IOException, SQLException {
     PostgresServer server = PostgresServer.shared();
     String database = server.createDatabase();
     DataSource superuser = server.superuser(database);

@@ -13,6 +13,9 @@ import java.util.concurrent.Future;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
+/**
+ * Tests that the test proxy withholds exactly the response to which a {@link WireFault} applies.
+ */
 class WireBackendTest {
 
   private final WireRoundTrips roundTrips = new WireRoundTrips();
@@ -29,20 +32,20 @@ class WireBackendTest {
 
   @Test
   void withheldResponse_isDeliveredWholeOrNotAtAll() throws Exception {
-    byte[] login = response("user");
+    byte[] authentication = response("user");
     byte[] first = response("first");
     byte[] second = response("second");
-    roundTrips.requestEnded();
+    roundTrips.requestEnded(); // makes the fault below apply to the second request
     try (WireFault held = new WireFault(WirePoint.after("COMMIT"))) {
       roundTrips.withholdResponse(held);
 
-      Future<?> relay = thread.submit(() -> relay(concat(login, first, second)));
+      Future<?> relay = thread.submit(() -> relay(concat(authentication, first, second)));
       held.awaitReached();
-      assertThat(client.toByteArray()).isEqualTo(concat(login, first));
+      assertThat(client.toByteArray()).isEqualTo(concat(authentication, first));
 
       held.release();
       relay.get();
-      assertThat(client.toByteArray()).isEqualTo(concat(login, first, second));
+      assertThat(client.toByteArray()).isEqualTo(concat(authentication, first, second));
     }
   }
 
@@ -52,6 +55,9 @@ class WireBackendTest {
     return null;
   }
 
+  /**
+   * Returns a server response that consists of a DataRow ('D') and a ReadyForQuery ('Z') message.
+   */
   private static byte[] response(String row) throws IOException {
     ByteArrayOutputStream response = new ByteArrayOutputStream();
     new WireMessage('D', row.getBytes(US_ASCII)).writeTo(response);

@@ -11,11 +11,15 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.postgresql.jdbc.PreferQueryMode;
 
+/**
+ * Tests how {@link WireProxy} counts protocol messages. The three numbers of a {@link WireCount}
+ * are round trips, Parse messages and executed statements.
+ */
 class WireCountTest {
 
   private static final String THREE_STATEMENTS = "SELECT 1; SELECT 2; SELECT 3";
 
-  /** From this execution on, pgjdbc prepares a statement on the server. */
+  /** The number of executions after which the driver reuses a server-side prepared statement. */
   private static final int PREPARE_THRESHOLD = 5;
 
   private final PostgresServer server = PostgresServer.shared();

@@ -17,9 +17,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+/**
+ * Tests the network faults of {@link WireProxy}. At a chosen SQL statement, {@code cut} resets the
+ * connection, and {@code hold} blocks it until the test releases it.
+ */
 class WireFaultTest {
 
+  /** The SQLSTATE class of connection errors. */
   private static final String CONNECTION_EXCEPTION = "08";
+
+  private static final String ADMIN_SHUTDOWN = "57P01";
 
   private final PostgresServer server = PostgresServer.shared();
   private final String database = server.createDatabase();
@@ -32,7 +39,7 @@ class WireFaultTest {
   void connect() throws SQLException {
     direct = server.superuser(database).getConnection();
     connection = server.superuser(database, proxy).getConnection();
-    execute(direct, "CREATE TABLE kept (n int)");
+    execute(direct, "CREATE TABLE sample (n int)");
     connection.setAutoCommit(false);
   }
 
@@ -45,13 +52,16 @@ class WireFaultTest {
     server.dropDatabase(database);
   }
 
-  /** After the first commit, the driver executes COMMIT as a named statement. */
+  /**
+   * Runs with and without earlier commits. The driver sends the text COMMIT only the first time,
+   * and later refers to the prepared statement by name. The proxy must recognize both forms.
+   */
   @ParameterizedTest
   @ValueSource(ints = {0, 2})
-  void cutBeforeCommit_leavesNothing(int earlierCommits) throws SQLException {
+  void cutBeforeCommit_rollsBack(int earlierCommits) throws SQLException {
     commit(earlierCommits);
     WireFault cut = proxy.cut(before("COMMIT"));
-    execute(connection, "INSERT INTO kept VALUES (1)");
+    execute(connection, "INSERT INTO sample VALUES (1)");
 
     String state = sqlState(connection::commit);
 
@@ -65,7 +75,7 @@ class WireFaultTest {
   void cutAfterCommit_commitsButFailsTheClient(int earlierCommits) throws SQLException {
     commit(earlierCommits);
     WireFault cut = proxy.cut(after("COMMIT"));
-    execute(connection, "INSERT INTO kept VALUES (1)");
+    execute(connection, "INSERT INTO sample VALUES (1)");
 
     String state = sqlState(connection::commit);
 
@@ -80,7 +90,7 @@ class WireFaultTest {
     proxy.cut(after(sql -> sql.contains("INSERT")));
 
     String state =
-        sqlState(() -> execute(connection, "SELECT 1; INSERT INTO kept VALUES (1); SELECT 2"));
+        sqlState(() -> execute(connection, "SELECT 1; INSERT INTO sample VALUES (1); SELECT 2"));
 
     assertThat(state).startsWith(CONNECTION_EXCEPTION);
     assertThat(rowCount()).isEqualTo(1);
@@ -88,7 +98,7 @@ class WireFaultTest {
 
   @Test
   void heldBeforeCommit_commitsWhenReleased() throws Exception {
-    execute(connection, "INSERT INTO kept VALUES (1)");
+    execute(connection, "INSERT INTO sample VALUES (1)");
     try (WireFault held = proxy.hold(before("COMMIT"))) {
       Future<?> commit = client.submit(this::commitOnce);
       held.awaitReached();
@@ -103,7 +113,7 @@ class WireFaultTest {
 
   @Test
   void heldAfterCommit_hasCommittedAndTheClientWaits() throws Exception {
-    execute(connection, "INSERT INTO kept VALUES (1)");
+    execute(connection, "INSERT INTO sample VALUES (1)");
     try (WireFault held = proxy.hold(after("COMMIT"))) {
       Future<?> commit = client.submit(this::commitOnce);
       held.awaitReached();
@@ -113,7 +123,7 @@ class WireFaultTest {
       held.release();
 
       commit.get();
-      execute(connection, "INSERT INTO kept VALUES (2)");
+      execute(connection, "INSERT INTO sample VALUES (2)");
       connection.commit();
       assertThat(rowCount()).isEqualTo(2);
     }
@@ -121,9 +131,9 @@ class WireFaultTest {
 
   @Test
   void heldResponse_canStillBeCut() throws Exception {
-    try (WireFault held = proxy.hold(after("SELECT 'asked'"))) {
+    try (WireFault held = proxy.hold(after("SELECT 'held'"))) {
       Future<String> state =
-          client.submit(() -> sqlState(() -> execute(connection, "SELECT 'asked'")));
+          client.submit(() -> sqlState(() -> execute(connection, "SELECT 'held'")));
       held.awaitReached();
 
       held.cut();
@@ -133,12 +143,12 @@ class WireFaultTest {
   }
 
   @Test
-  void heldWithinRequest_hasItsEarlierStatementsExecuted() throws Exception {
+  void holdBeforeSecondStatement_letsTheFirstExecute() throws Exception {
     try (WireFault held = proxy.hold(before("SELECT 'second'"))) {
       Future<?> request =
           client.submit(
               () -> {
-                execute(connection, "LOCK TABLE kept; SELECT 'second'");
+                execute(connection, "LOCK TABLE sample; SELECT 'second'");
                 return null;
               });
       held.awaitReached();
@@ -152,7 +162,7 @@ class WireFaultTest {
   }
 
   @Test
-  void fault_happensOnceAndInOrder() throws SQLException {
+  void faults_triggerOnceInRegistrationOrder() throws SQLException {
     proxy.hold(before("COMMIT")).release();
     WireFault cut = proxy.cut(before("COMMIT"));
 
@@ -164,7 +174,7 @@ class WireFaultTest {
 
     try (Connection next = server.superuser(database, proxy).getConnection()) {
       next.setAutoCommit(false);
-      execute(next, "INSERT INTO kept VALUES (1)");
+      execute(next, "INSERT INTO sample VALUES (1)");
       next.commit();
     }
     assertThat(rowCount()).isEqualTo(1);
@@ -177,14 +187,14 @@ class WireFaultTest {
     String state =
         sqlState(() -> execute(connection, "SELECT pg_terminate_backend(pg_backend_pid())"));
 
-    assertThat(state).isEqualTo("57P01");
+    assertThat(state).isEqualTo(ADMIN_SHUTDOWN);
     assertThat(cut.isReached()).isFalse();
   }
 
   @Test
   void close_disconnectsHeldConnections() throws Exception {
     WireFault held = proxy.hold(before("COMMIT"));
-    execute(connection, "INSERT INTO kept VALUES (1)");
+    execute(connection, "INSERT INTO sample VALUES (1)");
     Future<String> state = client.submit(() -> sqlState(connection::commit));
     held.awaitReached();
 
@@ -207,13 +217,16 @@ class WireFaultTest {
   }
 
   private int rowCount() throws SQLException {
-    return queryInt("SELECT count(*) FROM kept");
+    return queryInt("SELECT count(*) FROM sample");
   }
 
-  /** Polls from another session, because the server executes asynchronously. */
+  /**
+   * Waits until the table is locked. The proxy can reach the fault before the server has executed
+   * the LOCK statement.
+   */
   private void awaitTableLocked() throws SQLException {
-    String locks = "SELECT count(*) FROM pg_locks WHERE relation = 'kept'::regclass AND granted";
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
+    String locks = "SELECT count(*) FROM pg_locks WHERE relation = 'sample'::regclass AND granted";
+    long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(5);
     while (queryInt(locks) == 0 && System.nanoTime() < deadline) {
       Thread.onSpinWait();
     }

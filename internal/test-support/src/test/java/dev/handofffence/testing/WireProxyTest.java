@@ -19,10 +19,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+/**
+ * Tests that {@link WireProxy} relays PostgreSQL traffic correctly, adds latency and reports
+ * failures.
+ */
 class WireProxyTest {
 
   private static final String QUERY_CANCELED = "57014";
   private static final String ADMIN_SHUTDOWN = "57P01";
+  private static final String CONNECTION_EXCEPTION = "08";
 
   private final PostgresServer server = PostgresServer.shared();
   private final String database = server.createDatabase();
@@ -90,7 +95,9 @@ class WireProxyTest {
       assertThat(separateNanos).isGreaterThan(oneWayDelay.multipliedBy(6).toNanos());
 
       long batchedNanos;
-      do { // use the fastest sample to exclude machine load
+      // A busy machine can slow down any measurement, so repeat until the batch is faster than
+      // three round trips.
+      do {
         start = System.nanoTime();
         statement.execute("SELECT 1; SELECT 2; SELECT 3");
         batchedNanos = System.nanoTime() - start;
@@ -99,14 +106,17 @@ class WireProxyTest {
     }
   }
 
-  /** The codes of SSLRequest and GSSENCRequest. */
+  /**
+   * Sends an SSLRequest or a GSSENCRequest, identified by its request code. The response 'N' means
+   * no.
+   */
   @ParameterizedTest
   @ValueSource(ints = {80877103, 80877104})
   void encryption_isDeclined(int request) throws IOException {
     try (WireProxy proxy = server.proxy();
         Socket socket = open(proxy);
         var out = new DataOutputStream(socket.getOutputStream())) {
-      out.writeInt(8);
+      out.writeInt(8); // the packet length
       out.writeInt(request);
 
       assertThat(socket.getInputStream().read()).isEqualTo('N');
@@ -114,7 +124,7 @@ class WireProxyTest {
   }
 
   @Test
-  void foreignProtocol_isReported() throws IOException {
+  void nonPostgresTraffic_isReportedOnClose() throws IOException {
     WireProxy proxy = server.proxy();
     try (Socket socket = open(proxy)) {
       socket.getOutputStream().write("GET / HTTP/1.1\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
@@ -125,13 +135,13 @@ class WireProxyTest {
   }
 
   @Test
-  void serverGone_isAConnectionFailure() throws IOException {
+  void unreachableServer_causesAConnectionError() throws IOException {
     int port;
     try (ServerSocket shortLived = new ServerSocket(0)) {
       port = shortLived.getLocalPort();
     }
     try (WireProxy proxy = WireProxy.start("127.0.0.1", port)) {
-      assertThat(sqlState(() -> connect(proxy))).startsWith("08");
+      assertThat(sqlState(() -> connect(proxy))).startsWith(CONNECTION_EXCEPTION);
     }
   }
 

@@ -6,6 +6,19 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
+/**
+ * Tests that {@link WireStatements} finds the SQL that a PostgreSQL Execute message runs.
+ *
+ * <p>A message body consists of null-terminated strings. An empty name refers to the unnamed
+ * statement or portal. A portal is a statement with bound parameters.
+ *
+ * <ul>
+ *   <li>Parse ('P') has a statement name and the SQL.
+ *   <li>Bind ('B') has a portal name and a statement name.
+ *   <li>Execute ('E') has a portal name.
+ *   <li>Close ('C') has the letter S (statement) or P (portal), followed by the name.
+ * </ul>
+ */
 class WireStatementsTest {
 
   private final WireStatements statements = new WireStatements();

@@ -255,7 +255,8 @@ sealed interface Fact {
   /**
    * The lease in a {@code dispatch} row.
    *
-   * @param worker null if the job was claimed too late to run
+   * @param worker the lease owner; null if the job was claimed too late to run, for example after
+   *     its deadline
    */
   record Lease(@Nullable UUID worker, Instant from, Instant until) {
 
@@ -298,8 +299,8 @@ sealed interface Fact {
     }
 
     /**
-     * Returns the minimum delay after attempt n: min(maximum, initial × 2^(n-1)), minus the maximum
-     * jitter.
+     * Returns the shortest allowed delay after attempt n. This is min(retryMaximum, retryInitial ×
+     * 2^(n-1)), reduced by the largest possible jitter.
      */
     Duration delayAfter(int attempt) {
       Duration delay = retryInitial;

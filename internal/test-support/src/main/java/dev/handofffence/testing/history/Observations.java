@@ -33,10 +33,10 @@ public final class Observations {
   public Observations() {}
 
   /**
-   * Records an acknowledged enqueue request.
+   * Records that an enqueue call returned successfully.
    *
    * @param key a string that identifies the request; repeated requests must use the same string
-   * @param work the returned job id
+   * @param work the returned job ID
    * @param delay the requested delay
    * @param deadline the requested deadline
    */
@@ -45,9 +45,9 @@ public final class Observations {
   }
 
   /**
-   * Records an acknowledged cancellation.
+   * Records that the store confirmed the cancellation of a job.
    *
-   * @param work the job id
+   * @param work the job ID
    */
   public void canceled(UUID work) {
     write(work, Canceled::new);
@@ -56,7 +56,7 @@ public final class Observations {
   /**
    * Records an executor invocation.
    *
-   * @param work the job id
+   * @param work the job ID
    * @param worker the worker that runs it
    * @param attempt the number of the attempt
    * @param hasPermit whether another session can see a permit of this worker for this attempt
@@ -69,8 +69,8 @@ public final class Observations {
   /**
    * Records an effect at the provider.
    *
-   * @param work the job id
-   * @param worker the worker id
+   * @param work the job ID
+   * @param worker the worker ID
    * @param attempt the attempt number
    * @param key the request's idempotency key
    * @param responseSent whether the executor may receive the response
@@ -84,7 +84,7 @@ public final class Observations {
   /**
    * Records a reconciler call.
    *
-   * @param work the job id
+   * @param work the job ID
    */
   public void reconciled(UUID work) {
     write(work, Reconciliation::new);
@@ -100,7 +100,7 @@ public final class Observations {
   }
 
   /**
-   * Records a restore.
+   * Records that the database was restored from a backup.
    *
    * @param backupTime the time of the backup
    */

@@ -135,7 +135,10 @@ public enum Rule {
     }
   },
 
-  /** Detects a permit that was settled while an open handoff should have blocked the change. */
+  /**
+   * Detects a handoff that committed after its permit had been settled. The handoff's locks should
+   * make that impossible.
+   */
   HANDOFF_HOLDS_ITS_CLAIM(
       "locks the dispatch row `FOR UPDATE`, so it either waits for an open handoff or skips the job") {
     @Override
@@ -166,7 +169,7 @@ public enum Rule {
 
   // Section 4: job lifecycle
 
-  /** Detects requests with the same identity that returned different job ids. */
+  /** Detects enqueue calls that had the same key but returned different job IDs. */
   KEY_IDENTIFIES_ONE_JOB("A job is identified by its scope, contract name and key.") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
@@ -297,8 +300,8 @@ public enum Rule {
   },
 
   /**
-   * Detects an applied permit that no effect justifies. The provider must have applied an effect,
-   * and either the permit's own attempt or a command must have reported it.
+   * Detects a permit that was wrongly settled as {@code applied}. That state requires an effect at
+   * the provider, which either the permit's own attempt or a command has reported.
    */
   SUCCESS_MATCHES_ITS_CLAIM(
       "Recording an outcome requires the exact claim, checked on the locked row.") {
@@ -430,7 +433,10 @@ public enum Rule {
     }
   },
 
-  /** Detects a run that was early, repeated, or neither enqueued nor counted as skipped. */
+  /**
+   * Detects a run of a schedule that was enqueued too early or more than once. Also detects a
+   * missing run that was not counted as skipped.
+   */
   SCHEDULE_FIRES_EACH_RUN_ONCE("It enqueues or skips the due runs and advances the schedule.") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {

@@ -47,8 +47,8 @@ final class StoreReader {
       """;
 
   /**
-   * Selects the permits. Each gets its worker's epoch if that is older than its own, which exposes
-   * a worker that kept claiming after a rotation.
+   * Selects the permits. The column {@code oldest_epoch} is the permit's epoch or its worker's
+   * epoch, whichever is older. It reveals a worker that kept claiming jobs after a rotation.
    */
   private static final String PERMITS =
       """
@@ -110,7 +110,7 @@ final class StoreReader {
   /**
    * Selects the jobs that schedules have enqueued.
    *
-   * <p>The column {@code accounted_until} is the next planned time that follows from the number of
+   * <p>The column {@code expected_next_at} is the next planned time that follows from the number of
    * enqueued and skipped runs. If it is before {@code next_at}, a run is missing. It can be
    * calculated only for interval schedules, which the query recognizes by their empty time zone.
    */
@@ -119,7 +119,7 @@ final class StoreReader {
       SELECT w.work_id, w.enqueued_at + s.clock_offset AS at, planned, s.next_at,
              count(*) OVER (PARTITION BY s.scope_key, s.name, planned) AS copies,
              CASE WHEN s.zone = '' THEN min(planned) OVER runs + (count(*) OVER runs + s.skipped_runs) * s.expression::interval
-                  ELSE s.next_at END AS accounted_until
+                  ELSE s.next_at END AS expected_next_at
       FROM durable.schedule s
       JOIN durable.work w ON w.scope_key = s.scope_key AND starts_with(w.idempotency_key, s.name || '@'),
       CAST(w.headers[array_position(w.headers, 'fence.planned-time') + 1] AS timestamptz) planned
@@ -304,7 +304,7 @@ final class StoreReader {
         time(row, "planned"),
         row.getInt("copies"),
         time(row, "next_at"),
-        time(row, "accounted_until"));
+        time(row, "expected_next_at"));
   }
 
   private static Handoff handoff(ResultSet row) throws SQLException {

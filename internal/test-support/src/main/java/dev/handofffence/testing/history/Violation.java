@@ -4,10 +4,11 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * A protocol violation.
+ * A violation of {@code docs/protocol.md} that {@link HistoryChecker} found in the history of a
+ * job.
  *
  * @param rule the violated rule
- * @param work the job id
+ * @param work the job ID
  * @param facts the offending facts
  * @param history all facts about the job, in chronological order
  */

@@ -102,9 +102,8 @@ record WorkHistory(UUID id, List<Fact> facts) {
   }
 
   /**
-   * Returns the evidence that showed, at the given time, that the provider had accepted a request.
-   * This includes every success reported until then, and every pending operation that could still
-   * succeed.
+   * Returns the evidence of accepted requests that was valid at the given time. This includes every
+   * success reported until then, and every pending operation that could still succeed.
    */
   Stream<Evidence> validEvidence(Instant time) {
     return Stream.concat(
@@ -234,8 +233,8 @@ record WorkHistory(UUID id, List<Fact> facts) {
   }
 
   /**
-   * Returns whether the given attempt could end after the idempotency window that an earlier
-   * ambiguous attempt started.
+   * Returns whether the given attempt could still be running when the idempotency window ends. The
+   * window starts with the first ambiguous attempt.
    */
   boolean exceedsIdempotencyWindow(Permit repeat) {
     return contract()
@@ -360,7 +359,7 @@ record WorkHistory(UUID id, List<Fact> facts) {
                         .anyMatch(reconciliation.at()::isBefore));
   }
 
-  /** Returns the last suspension before the given time. */
+  /** Returns when the job was last suspended before the given time. */
   private Stream<Instant> suspendedBefore(Instant time) {
     return all(Event.class)
         .filter(event -> event.event().equals("suspended"))

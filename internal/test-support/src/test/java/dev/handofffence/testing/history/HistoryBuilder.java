@@ -63,23 +63,23 @@ final class HistoryBuilder {
             new Work(at(0), contract, false));
   }
 
-  /** A job that is waiting for its next attempt. */
+  /** Returns the history of a job that is waiting for its next attempt. */
   static HistoryBuilder ready(String safety) {
     return enqueued(safety).and(row("ready", false, null));
   }
 
-  /** A valid, successful history. */
+  /** Returns the history of a job that succeeded on its first attempt. */
   static HistoryBuilder succeeded(String safety) {
     return enqueued(safety).and(permit(1, 1, "applied", 10, 60)).and(attempt(1));
   }
 
-  /** A finished job whose only attempt had no effect. */
+  /** Returns the history of a finished job whose only attempt had no effect. */
   static HistoryBuilder finished(String state) {
     return enqueued("provider_keyed")
         .and(permit(1, 1, "no_effect", 10, 60), new Finished(at(60), state));
   }
 
-  /** The job is suspended after an attempt with an ambiguous outcome. */
+  /** Returns the history of a job that was suspended after an attempt with an ambiguous outcome. */
   static HistoryBuilder ambiguous(String safety) {
     return enqueued(safety).and(permit(1, 1, "unresolved", 10, 60), row("suspended", true, null));
   }

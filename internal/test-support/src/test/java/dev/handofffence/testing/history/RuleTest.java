@@ -52,7 +52,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 class RuleTest {
 
-  private static final UUID OTHER = UUID.fromString("00000000-0000-0000-0000-00000000000f");
+  private static final UUID OTHER_ID = UUID.fromString("00000000-0000-0000-0000-00000000000f");
 
   private static final Map<Rule, HistoryBuilder> VIOLATING = new EnumMap<>(Rule.class);
   private static final Map<Rule, HistoryBuilder> VALID = new EnumMap<>(Rule.class);
@@ -72,7 +72,7 @@ class RuleTest {
         Rule.PROVIDER_KEY_NEVER_CHANGES,
         succeeded("idempotent")
             .and(new Effect(at(40), ALICE, 1, WORK, true, at(20)))
-            .and(new Effect(at(50), ALICE, 1, OTHER, true, at(20))),
+            .and(new Effect(at(50), ALICE, 1, OTHER_ID, true, at(20))),
         succeeded("idempotent").and(new Effect(at(50), ALICE, 1, WORK, true, at(20))));
     rule(
         Rule.FINISHED_JOB_HAS_NO_DISPATCH_ROW,
@@ -108,7 +108,7 @@ class RuleTest {
     rule(
         Rule.KEY_IDENTIFIES_ONE_JOB,
         succeeded("idempotent")
-            .and(new Enqueued(at(2), OTHER, "tenant/command", Duration.ZERO, null)),
+            .and(new Enqueued(at(2), OTHER_ID, "tenant/command", Duration.ZERO, null)),
         succeeded("idempotent")
             .and(new Enqueued(at(2), WORK, "tenant/command", Duration.ZERO, null)));
     rule(
@@ -305,7 +305,7 @@ class RuleTest {
   }
 
   @Test
-  void effectOfARetriedJob_mayBeLostWithARestore() {
+  void failedJobWithAnEffect_isValidIfARestoreUndidItsRetry() {
     HistoryBuilder retried =
         finished("failed").and(new Effect(at(90), ALICE, 2, WORK, true, at(80)));
 
@@ -317,7 +317,7 @@ class RuleTest {
   }
 
   @Test
-  void finalStateAfterARestore_mustAccountForLostEffects() {
+  void jobThatFailsAfterARestore_isReportedIfItHadAnEffect() {
     HistoryBuilder finished = finished("failed").and(effect(40), new Restored(at(50), at(5)));
 
     assertThat(Rule.AMBIGUOUS_JOB_NEVER_FAILS.violations(finished.history())).isNotEmpty();
@@ -390,7 +390,7 @@ class RuleTest {
   }
 
   @Test
-  void evidenceOfNoEffect_settlesEarlierPermitsAgain() {
+  void permitResolvedAfterTheNextClaim_isNotAViolation() {
     HistoryBuilder resolved =
         finished("failed")
             .without(Permit.class)
@@ -411,7 +411,10 @@ class RuleTest {
     assertThat(HistoryChecker.violations(resolved.and(attempt(1)).history())).isEmpty();
   }
 
-  /** The handoff record is written at 25 ms. */
+  /**
+   * The operation ch_1 is reported as pending at 15 ms, and the handoff record is written at 25 ms.
+   * The handoff is valid only if ch_1 was rejected before the handoff.
+   */
   @ParameterizedTest
   @CsvSource({"ch_1, 20, false", "ch_1, 10, false", "ch_2, 20, true", "ch_1, 26, true"})
   void handoffAfterPendingOutcome_needsAnEarlierRejectionOfThatOperation(

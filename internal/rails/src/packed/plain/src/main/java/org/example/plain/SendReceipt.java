@@ -13,7 +13,7 @@ import java.util.function.BiConsumer;
 /** Sends a receipt unless the recipient has opted out. */
 public final class SendReceipt implements WorkExecutor<String, Void> {
 
-  /** The payload is the recipient. */
+  /** The contract of the receipt jobs. The payload is the recipient's name. */
   public static final WorkContract<String, Void> CONTRACT =
       WorkContract.of("send-receipt", String.class, Void.class, ProviderSafety.PROVIDER_KEYED);
 
@@ -41,7 +41,7 @@ public final class SendReceipt implements WorkExecutor<String, Void> {
 
   private static boolean maySend(Connection connection, String recipient) throws SQLException {
     try (var query =
-        connection.prepareStatement("SELECT objected FROM recipient WHERE name = ? FOR SHARE")) {
+        connection.prepareStatement("SELECT opted_out FROM recipient WHERE name = ? FOR SHARE")) {
       query.setString(1, recipient);
       try (var row = query.executeQuery()) {
         return row.next() && !row.getBoolean(1);

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Enqueues and runs jobs without importing jOOQ. */
+/** Tests that an application can enqueue and run jobs with plain JDBC, without importing jOOQ. */
 class SendReceiptTest {
 
   private final PostgresServer server = PostgresServer.shared();
@@ -31,7 +31,7 @@ class SendReceiptTest {
     try (Connection connection = database.getConnection();
         var statement = connection.createStatement()) {
       statement.execute(
-          "CREATE TABLE recipient (name text PRIMARY KEY, objected boolean NOT NULL)");
+          "CREATE TABLE recipient (name text PRIMARY KEY, opted_out boolean NOT NULL)");
       statement.execute("INSERT INTO recipient VALUES ('ada', false), ('bob', true)");
     }
   }
@@ -54,7 +54,7 @@ class SendReceiptTest {
   }
 
   @Test
-  void receipt_isSentUnlessTheRecipientObjects() {
+  void receipt_isSentUnlessTheRecipientOptedOut() {
     Worker.builder(queue)
         .register(new SendReceipt((key, recipient) -> sent.add(recipient)))
         .runOnce(10, Duration.ofMinutes(5));

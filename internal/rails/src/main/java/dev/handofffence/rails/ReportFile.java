@@ -8,17 +8,18 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 
 /**
- * A rail's evidence file. It starts as pending and is replaced atomically, so an interrupted run
- * never appears to have passed.
+ * The JSON file that holds a {@link RailReport}. A rail first writes a report with the outcome
+ * {@code pending}, and replaces it atomically at the end. An interrupted rail therefore never
+ * appears to have passed.
  */
-final class EvidenceFile {
+final class ReportFile {
 
   private static final ObjectMapper JSON =
       new ObjectMapper().enable(SerializationFeature.INDENT_OUTPUT);
 
   private final Path file;
 
-  EvidenceFile(Path folder, String rail) {
+  ReportFile(Path folder, String rail) {
     this.file = folder.resolve(rail + ".json");
   }
 
@@ -26,10 +27,10 @@ final class EvidenceFile {
     return file;
   }
 
-  void write(Evidence evidence) throws IOException {
+  void write(RailReport report) throws IOException {
     Files.createDirectories(file.getParent());
     Path temporary = file.resolveSibling(file.getFileName() + ".next");
-    Files.writeString(temporary, JSON.writeValueAsString(evidence) + '\n');
+    Files.writeString(temporary, JSON.writeValueAsString(report) + '\n');
     Files.move(
         temporary, file, StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.ATOMIC_MOVE);
   }

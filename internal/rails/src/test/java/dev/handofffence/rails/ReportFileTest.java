@@ -13,12 +13,13 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Evidence reports success only for a completed, successful run. */
-class EvidenceFileTest {
+/** Tests that a rail's report says {@code passed} only after the rail has finished successfully. */
+class ReportFileTest {
 
   @TempDir private Path root;
   private RailRun run;
 
+  /** Starts each test with a new run that replaces the report of an earlier, successful run. */
   @BeforeEach
   void beginAfterARunThatPassed() throws IOException {
     Files.writeString(root.resolve("file"), "text");
@@ -27,42 +28,43 @@ class EvidenceFileTest {
   }
 
   private RailRun startRun() throws IOException {
-    return new RailRun("probe", root, new MavenLauncher(root, List.of()));
+    return new RailRun("example", root, new MavenLauncher(root, List.of()));
   }
 
   @Test
   void runThatWasKilled_staysPending() throws IOException {
     assertThat(outcome()).isEqualTo("pending");
     assertThat(read().get("finished").isNull()).isTrue();
-    assertThat(root.resolve("target/rails/probe/passed")).doesNotExist();
+    assertThat(root.resolve("target/rails/example/passed")).doesNotExist();
   }
 
   @Test
   void failedCondition_isRecordedWithItsReason() throws IOException {
-    int exit = RailMain.finish(stubRail(() -> failWith(new RailException("no server"))), run);
+    int exit = RailMain.runAndReport(stubRail(() -> failWith(new RailException("no server"))), run);
 
     assertThat(exit).isNotZero();
     assertThat(outcome()).isEqualTo("failed");
     assertThat(read().get("failure").asText()).isEqualTo("no server");
-    assertThat(root.resolve("target/rails/probe/passed")).doesNotExist();
+    assertThat(root.resolve("target/rails/example/passed")).doesNotExist();
   }
 
   @Test
   void unexpectedError_isRecordedAndRethrown() throws IOException {
     Rail broken = stubRail(() -> failWith(new IllegalStateException("broken")));
 
-    assertThatThrownBy(() -> RailMain.finish(broken, run)).hasMessage("broken");
+    assertThatThrownBy(() -> RailMain.runAndReport(broken, run)).hasMessage("broken");
     assertThat(outcome()).isEqualTo("failed");
   }
 
   @Test
   void successfulRun_recordsItsSource() throws IOException {
-    assertThat(RailMain.finish(stubRail(() -> {}), run)).isZero();
+    assertThat(RailMain.runAndReport(stubRail(() -> {}), run)).isZero();
 
     assertThat(outcome()).isEqualTo("passed");
-    assertThat(read().get("command").asText()).isEqualTo("mvn -q -pl internal/rails -Drail=probe");
+    assertThat(read().get("command").asText())
+        .isEqualTo("mvn -q -pl internal/rails -Drail=example");
     assertThat(read().at("/source/sha256").asText()).hasSize(64);
-    assertThat(root.resolve("target/rails/probe/passed")).exists();
+    assertThat(root.resolve("target/rails/example/passed")).exists();
   }
 
   @Test
@@ -85,7 +87,7 @@ class EvidenceFileTest {
     return new Rail() {
       @Override
       public String name() {
-        return "probe";
+        return "example";
       }
 
       @Override
@@ -100,6 +102,6 @@ class EvidenceFileTest {
   }
 
   private JsonNode read() throws IOException {
-    return new ObjectMapper().readTree(root.resolve("target/evidence/probe.json").toFile());
+    return new ObjectMapper().readTree(root.resolve("target/evidence/example.json").toFile());
   }
 }

@@ -6,22 +6,23 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The contents of an evidence file.
+ * The report of one execution of a rail: what was tested, in which environment, and with what
+ * result. {@link ReportFile} writes it as JSON.
  *
  * @param rail the rail's name
  * @param outcome passed only if the run finished and met every condition
  * @param failure the reason for a failure
  * @param started ISO-8601 start time
  * @param finished ISO-8601 finish time
- * @param command reproduces the run
- * @param source identifies the source tree
+ * @param command the command that repeats the run
+ * @param source the commit and checksum of the tested source tree
  * @param system machine and tool versions
  * @param runs executed commands, in order
  * @param artifacts the built artifacts
  * @param servers the servers used by tests
  * @param tests totals of all test reports
  */
-record Evidence(
+record RailReport(
     String rail,
     Outcome outcome,
     @Nullable String failure,

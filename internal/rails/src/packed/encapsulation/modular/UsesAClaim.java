@@ -1,0 +1,11 @@
+package org.example.encapsulation;
+
+import dev.handofffence.internal.dispatch.Claim;
+
+/**
+ * Sample application code for {@code EncapsulationCheck}. It must fail to compile, because the
+ * package of {@code Claim} is not exported.
+ */
+final class UsesAClaim {
+  Claim claim;
+}

@@ -1,0 +1,12 @@
+package org.example.encapsulation;
+
+import dev.handofffence.internal.handoff.Invocation;
+
+/**
+ * Sample application code for {@code EncapsulationCheck}. It must fail to compile, because the
+ * package of {@code Invocation} is not exported. With access to that package, an application could
+ * create a fence without a worker.
+ */
+final class UsesAnInvocation {
+  Invocation invocation;
+}
