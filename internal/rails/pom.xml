@@ -13,7 +13,7 @@
   <!-- Depends on no other module, so that a rail runs without a prior build: mvn -q -pl internal/rails -Drail=packed -->
   <artifactId>rails</artifactId>
   <name>Handoff Fence: rails</name>
-  <description>Release checks that record their results as evidence files; not published.</description>
+  <description>Release checks that write their results to JSON reports; not published.</description>
 
   <properties>
     <!-- Newest supported version. The build uses the oldest. -->

@@ -116,7 +116,7 @@ final class CitusShop implements AutoCloseable {
   }
 
   DataSource dataSource(String service) {
-    return coordinator.login(name, role(service));
+    return coordinator.dataSource(name, role(service));
   }
 
   WorkQueue queue() {

@@ -39,10 +39,10 @@ public final class CitusNode {
 
   /** Returns a new, unpooled data source for the superuser. */
   public DataSource superuser(String database) {
-    return login(database, Objects.requireNonNullElse(superuser().getUser(), "postgres"));
+    return dataSource(database, Objects.requireNonNullElse(superuser().getUser(), "postgres"));
   }
 
-  public DataSource login(String database, String role) {
+  public DataSource dataSource(String database, String role) {
     PGSimpleDataSource source = superuser();
     source.setDatabaseName(database);
     source.setUser(role);
