@@ -189,12 +189,12 @@ class CommitTest {
 
     try (CallerSession handoff = CallerSession.open(store.database)) {
       HandoffLocks.acquire(handoff, work);
+      var outcome = worker.finishInBackground(claim, Exit.RETRY);
+      worker.awaitBlockedBy(handoff);
       handoff.execute(
           "UPDATE durable.dispatch SET deadline_at = clock_timestamp() WHERE work_id = '"
               + work
               + "'");
-      var outcome = worker.finishInBackground(claim, Exit.RETRY);
-      worker.awaitBlockedBy(handoff);
       handoff.commit();
 
       assertThat(outcome.result()).isEqualTo(NextState.FAILED);

@@ -2,10 +2,9 @@ package dev.handofffence.internal.soak;
 
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
-import java.sql.SQLException;
+import dev.handofffence.internal.jdbc.FailureKind;
 import java.time.Duration;
 import java.util.concurrent.Callable;
-import org.jooq.exception.DataAccessException;
 
 /** Retries the soak test's own database operations, which a server restart can interrupt. */
 final class Retries {
@@ -15,7 +14,10 @@ final class Retries {
 
   private Retries() {}
 
-  /** Runs the operation and returns its result. Retries database failures for up to two minutes. */
+  /**
+   * Runs the operation and returns its result. Retries outages and lock conflicts for up to two
+   * minutes.
+   */
   static <T> T retry(Callable<T> operation) {
     long startedAt = System.nanoTime();
     String lastError = "none";
@@ -60,11 +62,8 @@ final class Retries {
     if (e instanceof FenceException fenceException) {
       return fenceException.problem() == Problem.STORE_UNAVAILABLE;
     }
-    return e instanceof DataAccessException || isFromTestQuery(e);
-  }
-
-  private static boolean isFromTestQuery(Exception e) {
-    return e instanceof IllegalStateException && e.getCause() instanceof SQLException;
+    FailureKind kind = FailureKind.of(e);
+    return kind == FailureKind.UNAVAILABLE || kind == FailureKind.BUSY;
   }
 
   private static RuntimeException unchecked(Exception e) {
