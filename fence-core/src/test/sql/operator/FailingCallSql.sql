@@ -79,13 +79,13 @@ with
         from durable.completion_event
         where (
           scope_key = :scope_key
-          and completion_event.work_id = target.work_id
+          and durable.completion_event.work_id = target.work_id
           and ((durable.completion_event.due_at is not null) is true)
         )
         for no key update skip locked
       ) as locked
     )))
-    returning completion_event.work_id
+    returning durable.completion_event.work_id
   ),
   reconcilers as (
     update durable.dispatch
@@ -108,13 +108,13 @@ with
         from durable.dispatch
         where (
           scope_key = :scope_key
-          and dispatch.work_id = target.work_id
+          and durable.dispatch.work_id = target.work_id
           and ((durable.dispatch.reconcile_at is not null) is true)
         )
         for no key update skip locked
       ) as locked
     )))
-    returning dispatch.work_id
+    returning durable.dispatch.work_id
   ),
   changed(work_id, lease_generation) as (
     select callbacks.work_id, 0

@@ -43,6 +43,9 @@ import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import org.jooq.DSLContext;
+import org.jooq.DataType;
+import org.jooq.Name;
+import org.jooq.impl.DSL;
 
 /** Enforces package dependencies and responsibilities. */
 @AnalyzeClasses(
@@ -125,6 +128,29 @@ class ArchitectureTest {
               DescribedPredicate.describe(
                   "belongs to DSLContext",
                   access -> access.getTargetOwner().isEquivalentTo(DSLContext.class)));
+
+  /**
+   * A misspelled name in a string would go unnoticed until the statement runs. Use the generated
+   * tables and routines, or {@code Columns.column} for a CTE. Flyway's history table is exempt,
+   * because its name is known only at run time. Plain SQL templates are not checked.
+   */
+  @ArchTest
+  static final ArchRule tablesAndColumns_areNotReferencedByName =
+      noClasses()
+          .that()
+          .resideOutsideOfPackage(SQL)
+          .and()
+          .doNotHaveSimpleName("MigrationHistorySql")
+          .should()
+          .callMethod(DSL.class, "name", String[].class)
+          .orShould()
+          .callMethod(DSL.class, "table", Name.class)
+          .orShould()
+          .callMethod(DSL.class, "field", Name.class)
+          .orShould()
+          .callMethod(DSL.class, "field", Name.class, Class.class)
+          .orShould()
+          .callMethod(DSL.class, "field", Name.class, DataType.class);
 
   @ArchTest
   static final ArchRule sql_isSentByOnePackage =

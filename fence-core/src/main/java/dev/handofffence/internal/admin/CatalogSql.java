@@ -1,7 +1,6 @@
 package dev.handofffence.internal.admin;
 
-import static org.jooq.impl.DSL.field;
-import static org.jooq.impl.DSL.name;
+import static dev.handofffence.internal.sql.Columns.named;
 import static org.jooq.impl.DSL.resultQuery;
 
 import dev.handofffence.internal.sql.Rows;
@@ -17,7 +16,7 @@ import org.jooq.impl.SQLDataType;
  */
 final class CatalogSql {
 
-  private static final Field<String> TEXT = field(name("text"), SQLDataType.VARCHAR);
+  private static final Field<String> TEXT = named("text", SQLDataType.VARCHAR);
 
   /** Lists the columns of all tables and views in the schema, as {@code table.column}. */
   static final Statement COLUMNS =

@@ -4,13 +4,12 @@ import static dev.handofffence.generated.Tables.FAILOVER;
 import static dev.handofffence.generated.Tables.SENTINEL;
 import static dev.handofffence.generated.Tables.SERVER;
 import static org.jooq.impl.DSL.field;
-import static org.jooq.impl.DSL.function;
 import static org.jooq.impl.DSL.insertInto;
-import static org.jooq.impl.DSL.name;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.update;
 
+import dev.handofffence.generated.Routines;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
@@ -55,8 +54,7 @@ final class ReplicationSql {
       SessionSettings.setting("synchronous_standby_names").as("standby_names");
 
   /** The kind of a failover that has happened but has not been recorded yet, or null. */
-  static final Field<String> PENDING_KIND =
-      function(name("durable", "pending_failover"), SQLDataType.VARCHAR).as("pending_kind");
+  static final Field<String> PENDING_KIND = Routines.pendingFailover().as("pending_kind");
 
   static final Statement SETTINGS =
       Statement.ofRows(

@@ -1,7 +1,6 @@
 package dev.handofffence.internal.admin;
 
-import static org.jooq.impl.DSL.field;
-import static org.jooq.impl.DSL.name;
+import static dev.handofffence.internal.sql.Columns.named;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.resultQuery;
 
@@ -17,9 +16,9 @@ final class RoleSql {
   static final Param<String> ROLE = param("role", SQLDataType.VARCHAR);
 
   static final Param<String> SERVICE = param("service", SQLDataType.VARCHAR);
-  static final Field<String> OBJECT = field(name("object"), SQLDataType.VARCHAR);
-  static final Field<String> COLUMN = field(name("column_name"), SQLDataType.VARCHAR);
-  static final Field<String> PRIVILEGE = field(name("privilege"), SQLDataType.VARCHAR);
+  static final Field<String> OBJECT = named("object", SQLDataType.VARCHAR);
+  static final Field<String> COLUMN = named("column_name", SQLDataType.VARCHAR);
+  static final Field<String> PRIVILEGE = named("privilege", SQLDataType.VARCHAR);
 
   /** The role's privileged attributes, such as SUPERUSER. */
   static final Statement ATTRIBUTES = attributes(ROLE);

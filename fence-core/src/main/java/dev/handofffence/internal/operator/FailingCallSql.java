@@ -12,7 +12,6 @@ import static dev.handofffence.internal.operator.OperatorSql.SCOPE_KEY;
 import static dev.handofffence.internal.operator.OperatorSql.toEnum;
 import static dev.handofffence.internal.sql.Columns.column;
 import static dev.handofffence.internal.sql.Columns.named;
-import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.lateral;
 import static org.jooq.impl.DSL.least;
@@ -89,8 +88,11 @@ final class FailingCallSql {
   }
 
   private static Statement retry() {
-    var callbacks = name("callbacks").as(makeDue(COMPLETION_EVENT, COMPLETION_EVENT.DUE_AT));
-    var reconcilers = name("reconcilers").as(makeDue(DISPATCH, DISPATCH.RECONCILE_AT));
+    var callbacks =
+        name("callbacks")
+            .as(makeDue(COMPLETION_EVENT, COMPLETION_EVENT.WORK_ID, COMPLETION_EVENT.DUE_AT));
+    var reconcilers =
+        name("reconcilers").as(makeDue(DISPATCH, DISPATCH.WORK_ID, DISPATCH.RECONCILE_AT));
     var jobs =
         select(column(callbacks, DISPATCH.WORK_ID), inline(0))
             .from(callbacks)
@@ -107,9 +109,8 @@ final class FailingCallSql {
    * Sets a future due time to now. Skips locked rows, such as the event of a running callback. The
    * update finds the rows by their physical location ({@code ctid}), so it needs no join.
    */
-  private static ResultQuery<?> makeDue(Table<?> table, Field<Instant> dueAt) {
-    Field<Object> ctid = field(name("ctid"));
-    Field<UUID> workId = field(table.getQualifiedName().append("work_id"), SQLDataType.UUID);
+  private static ResultQuery<?> makeDue(Table<?> table, Field<UUID> workId, Field<Instant> dueAt) {
+    Field<Object> ctid = named("ctid", SQLDataType.OTHER);
     Table<?> locked =
         select(ctid.as("location"))
             .from(table)

@@ -7,13 +7,12 @@ import static dev.handofffence.internal.operator.OperatorSql.BATCH_SCOPE_KEYS;
 import static dev.handofffence.internal.operator.OperatorSql.NOW;
 import static dev.handofffence.internal.operator.OperatorSql.ROW_COUNT;
 import static org.jooq.impl.DSL.any;
-import static org.jooq.impl.DSL.function;
-import static org.jooq.impl.DSL.name;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.update;
 
 import dev.handofffence.generated.Routines;
+import dev.handofffence.generated.routines.PrepareSwitchover;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.sql.Times;
@@ -78,12 +77,7 @@ final class FailoverSql {
       Statement.ofRows(select(ROW_COUNT).from(JOBS_AMBIGUOUS_ONLY_BY.call(ID)));
 
   static final Statement PREPARE_SWITCHOVER =
-      Statement.of(
-          select(
-              function(
-                  name("durable", "prepare_switchover"),
-                  SQLDataType.OTHER,
-                  Times.ofMicros(PAUSE_MICROS))));
+      Statement.of(select(StoreSql.call(new PrepareSwitchover(), Times.ofMicros(PAUSE_MICROS))));
 
   private FailoverSql() {}
 

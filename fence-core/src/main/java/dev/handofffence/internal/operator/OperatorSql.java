@@ -1,14 +1,16 @@
 package dev.handofffence.internal.operator;
 
 import static dev.handofffence.generated.Tables.CONTRACT;
+import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.generated.Tables.STORE;
 import static dev.handofffence.generated.Tables.WORK;
+import static dev.handofffence.internal.sql.Columns.column;
 import static org.jooq.impl.DSL.count;
 import static org.jooq.impl.DSL.field;
-import static org.jooq.impl.DSL.name;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.table;
+import static org.jooq.impl.DSL.unnest;
 
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.PlannerSql;
@@ -55,11 +57,10 @@ final class OperatorSql {
   static final Param<Long[]> BATCH_SCOPE_KEYS = param("scope_keys", SQLDataType.BIGINT.array());
 
   /** A table with one row for each element of {@link #BATCH_SCOPE_KEYS}. */
-  static final Table<?> BATCH_SCOPES =
-      table("unnest({0})", BATCH_SCOPE_KEYS).as("batch", "scope_key");
+  static final Table<?> BATCH_SCOPES = unnest(BATCH_SCOPE_KEYS).as("batch", "scope_key");
 
   /** The only column of {@link #BATCH_SCOPES}. */
-  static final Field<Long> BATCH_SCOPE_KEY = field(name("batch", "scope_key"), SQLDataType.BIGINT);
+  static final Field<Long> BATCH_SCOPE_KEY = column(BATCH_SCOPES, SCOPE.SCOPE_KEY);
 
   /** Makes the scope {@link #SCOPE_KEY} visible, and makes the planner use index lookups. */
   static final Statement USE_SCOPE = configure(StoreSql.setScope(SCOPE_KEY));

@@ -285,7 +285,7 @@ final class CompletionSql {
 
   private static Statement claimEvents() {
     var event = COMPLETION_EVENT;
-    Field<Object> ctid = field(name("ctid"));
+    Field<Object> ctid = named("ctid", SQLDataType.OTHER);
     Table<?> due =
         select(ctid.as("location"))
             .from(event)
