@@ -4,6 +4,7 @@ import static dev.handofffence.WorkExit.ambiguous;
 import static dev.handofffence.WorkExit.failedWithoutEffect;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.zaxxer.hikari.HikariDataSource;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
@@ -34,6 +35,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.regex.Matcher;
@@ -48,6 +50,7 @@ final class ConsoleFixture implements AutoCloseable {
       WorkContract.of("charge-card", String.class, String.class, ProviderSafety.MANUAL_RESOLUTION);
 
   static final String BASE = "/admin/fence";
+  private static final int MAX_POOL_SIZE = 50;
   private static final String PASSWORD = "only-for-tests";
   private static final List<String> SERVICES =
       List.of("runtime", "dispatcher", "operator", "viewer");
@@ -59,9 +62,25 @@ final class ConsoleFixture implements AutoCloseable {
   private final String prefix = "con_" + UUID.randomUUID().toString().substring(0, 8);
   final String database = server.createDatabase();
   private final HttpClient httpClient = HttpClient.newHttpClient();
+  private final Map<String, HikariDataSource> poolsByRole = new ConcurrentHashMap<>();
+  private final boolean pooled;
   private final ConsoleServer console;
 
+  /** Creates a fixture whose console, queues and workers use connection pools. */
   ConsoleFixture() {
+    this(true);
+  }
+
+  /**
+   * Creates a fixture without connection pools, for tests that count buffer accesses. PostgreSQL's
+   * counters are complete only after all sessions have ended.
+   */
+  static ConsoleFixture unpooled() {
+    return new ConsoleFixture(false);
+  }
+
+  private ConsoleFixture(boolean pooled) {
+    this.pooled = pooled;
     SERVICES.forEach(
         service ->
             sql("CREATE ROLE %s_%s LOGIN PASSWORD '%s'".formatted(prefix, service, PASSWORD)));
@@ -101,7 +120,28 @@ final class ConsoleFixture implements AutoCloseable {
   }
 
   private DataSource dataSource(String service) {
-    return server.dataSource(database, prefix + "_" + service, PASSWORD);
+    return poolIfEnabled(service, server.dataSource(database, prefix + "_" + service, PASSWORD));
+  }
+
+  private DataSource poolIfEnabled(String role, DataSource source) {
+    return pooled ? poolsByRole.computeIfAbsent(role, unused -> newPool(source)) : source;
+  }
+
+  private static HikariDataSource newPool(DataSource source) {
+    HikariDataSource pool = new HikariDataSource();
+    pool.setDataSource(source);
+    pool.setMinimumIdle(0);
+    pool.setMaximumPoolSize(MAX_POOL_SIZE);
+    pool.setConnectionTimeout(TIMEOUT.toMillis());
+    pool.setInitializationFailTimeout(-1); // skips the initial test connection
+    return pool;
+  }
+
+  /** Closes a pool after all its connections have been returned, so a leak fails the test. */
+  private static void closeWhenIdle(HikariDataSource pool) {
+    try (pool) {
+      await(() -> !pool.isRunning() || pool.getHikariPoolMXBean().getActiveConnections() == 0);
+    }
   }
 
   /** Enqueues a job and runs it to an ambiguous outcome. */
@@ -125,7 +165,7 @@ final class ConsoleFixture implements AutoCloseable {
   }
 
   WorkQueue queue() {
-    return WorkQueue.of(server.superuser(database));
+    return WorkQueue.of(poolIfEnabled("superuser", server.superuser(database)));
   }
 
   void runDue(WorkContract<String, String> contract, WorkExit<String> exit) {
@@ -369,6 +409,7 @@ final class ConsoleFixture implements AutoCloseable {
   @Override
   public void close() {
     console.close();
+    poolsByRole.values().forEach(ConsoleFixture::closeWhenIdle);
     sql("DROP OWNED BY " + roles());
     sql("DROP ROLE " + roles());
     server.dropDatabase(database);

@@ -14,7 +14,7 @@ class LargeStoreTest {
 
   private static final int MAX_BUFFERS = 700;
 
-  private final ConsoleFixture fixture = new ConsoleFixture();
+  private final ConsoleFixture fixture = ConsoleFixture.unpooled();
 
   @AfterEach
   void close() {
@@ -22,6 +22,7 @@ class LargeStoreTest {
   }
 
   @Test
+  @Tag("slow")
   void pageReads_areBoundedWithManyFinishedJobs() {
     assertBoundedReads(50_000);
   }

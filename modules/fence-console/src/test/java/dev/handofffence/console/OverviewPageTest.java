@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 class OverviewPageTest {
 
-  private final ConsoleFixture fixture = new ConsoleFixture();
+  private final ConsoleFixture fixture = ConsoleFixture.unpooled();
 
   @AfterEach
   void close() {
