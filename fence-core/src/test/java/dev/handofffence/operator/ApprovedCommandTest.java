@@ -16,14 +16,19 @@ import java.util.Map;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
-/** Operator commands change only what the operator approved (protocol section 7). */
+/**
+ * Tests that an operator command changes only the jobs that the operator selected or confirmed
+ * (protocol section 7).
+ */
 class ApprovedCommandTest {
 
   private static final AuditInfo AUDIT = AuditInfo.reason("incident");
 
   @AutoClose private static final Store store = new Store();
 
+  /** Runs the jobs of one scope against a fake payment provider that counts its charges. */
   private final Billing billing = new Billing(store);
+
   private final WorkContract<String, String> contract =
       Store.definition(ProviderSafety.MANUAL_RESOLUTION, Store.LONG_BACKOFF);
 
@@ -52,9 +57,9 @@ class ApprovedCommandTest {
   }
 
   @Test
-  void receipt_cannotResolveSeveralJobs() {
-    timeOut("first");
-    timeOut("second");
+  void resolveWithAResult_isRejectedIfSeveralJobsMatch() {
+    createAmbiguousJob("first");
+    createAmbiguousJob("second");
 
     assertThatThrownBy(
             () -> store.operator().resolve(billing.all(), Evidence.applied("ch_11"), AUDIT))
@@ -64,9 +69,9 @@ class ApprovedCommandTest {
   }
 
   @Test
-  void keyOfSeveralScopes_isRejected() {
+  void commandByKey_isRejectedIfTheKeyExistsInSeveralScopes() {
     new Billing(store).queue().enqueueAndCommit(contract.request("shared", "x"));
-    timeOut("shared");
+    createAmbiguousJob("shared");
     WorkFilter key = WorkFilter.byKey("shared");
 
     assertThatThrownBy(() -> store.operator().resolve(key, Evidence.notApplied(), AUDIT))
@@ -101,11 +106,16 @@ class ApprovedCommandTest {
     assertThat(billing.charges()).isEqualTo(2);
   }
 
+  /**
+   * After the preview, one previewed job and one new job are charged and become ambiguous. The
+   * confirmed command must skip both. Resolving them as not applied would charge them a second
+   * time.
+   */
   @Test
   void confirmation_coversOnlyThePreviewedJobsAndRevisions() {
     WorkOperator operator = store.operator();
-    timeOut("unchanged");
-    timeOut("changed");
+    createAmbiguousJob("unchanged");
+    createAmbiguousJob("changed");
     Preview preview =
         operator.dryRun().resolve(billing.all(), Evidence.notApplied(), AUDIT).preview();
     assertThat(preview.counts())
@@ -126,7 +136,7 @@ class ApprovedCommandTest {
   }
 
   @Test
-  void exactFilter_neverWidens() {
+  void emptyExactFilter_isNeverTreatedAsAllJobs() {
     enqueue("order");
     WorkFilter none = WorkFilter.exactly(List.of());
 
@@ -136,11 +146,11 @@ class ApprovedCommandTest {
   }
 
   @Test
-  void repeatedCommand_doesNotGiveItsReceiptToAnotherJob() {
+  void repeatedResolveCommand_doesNotResolveAnotherJob() {
     AuditInfo audit = AUDIT.commandId("INC-1");
-    timeOut("first");
+    createAmbiguousJob("first");
     store.operator().resolve(billing.all(), Evidence.applied("ch_1"), audit);
-    timeOut("second");
+    createAmbiguousJob("second");
 
     assertThat(store.operator().resolve(billing.all(), Evidence.applied("ch_1"), audit))
         .hasToString("1 changed");
@@ -148,7 +158,8 @@ class ApprovedCommandTest {
     assertThat(billing.job("second").state()).isEqualTo(WorkState.SUSPENDED);
   }
 
-  private void timeOut(String key) {
+  /** Enqueues a job and ends its first attempt with a timeout, which suspends the job. */
+  private void createAmbiguousJob(String key) {
     enqueue(key);
     billing.exitWith(contract, WorkExit.ambiguous("timeout"));
   }

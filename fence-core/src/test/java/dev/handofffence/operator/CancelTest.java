@@ -34,7 +34,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Cancellation in every state, by an operator and by the application. */
+/** Tests how an operator or the application cancels a job in each state. */
 class CancelTest {
 
   private static final WorkContract<String, String> KEYED =
@@ -54,6 +54,10 @@ class CancelTest {
     fixture.close();
   }
 
+  /**
+   * The expected state has the form {@code state/suspend_reason}. The expected history lists the
+   * job's last entries as {@code event:code}.
+   */
   @ParameterizedTest
   @CsvSource({
     "READY, PROVIDER_KEYED, canceled, cancel:canceled canceled:cancel",
@@ -140,6 +144,7 @@ class CancelTest {
   void cancel_joinsTheJdbcTransaction() throws SQLException {
     UUID work = fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
     try (CallerSession application = CallerSession.open(fixture.store.database)) {
+      // An arbitrary value, to check that canceling preserves the application's setting.
       application.execute("SELECT set_config('durable.scopes', '{7}', true)");
       assertThat(cancelIn(application.connection(), work)).isEqualTo(WorkState.CANCELED);
 
@@ -189,10 +194,11 @@ class CancelTest {
   @Test
   void lockedJob_isRefusedAndTheTransactionStaysUsable() throws SQLException {
     UUID work = fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
-    try (CallerSession holder = CallerSession.open(fixture.store.database);
+    try (CallerSession lockHolder = CallerSession.open(fixture.store.database);
         CallerSession application = CallerSession.open(fixture.store.database)) {
-      holder.execute(fixture.setScopeSql(scope));
-      holder.execute("SELECT 1 FROM durable.work WHERE work_id = '" + work + "' FOR NO KEY UPDATE");
+      lockHolder.execute(fixture.setScopeSql(scope));
+      lockHolder.execute(
+          "SELECT 1 FROM durable.work WHERE work_id = '" + work + "' FOR NO KEY UPDATE");
       application.execute("SET LOCAL lock_timeout = '100ms'");
 
       assertThatThrownBy(() -> cancelIn(application.connection(), work))
@@ -206,7 +212,7 @@ class CancelTest {
   }
 
   @Test
-  void unusableTransaction_isRefused() throws SQLException {
+  void connectionInAutocommitMode_isRefused() throws SQLException {
     UUID work = fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
     try (Connection autocommit = fixture.store.database.runtime().getConnection()) {
       assertThatThrownBy(() -> cancelIn(autocommit, work))

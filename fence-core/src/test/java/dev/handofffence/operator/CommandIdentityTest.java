@@ -30,7 +30,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Repeated, conflicting, stale and concurrent commands. */
+/**
+ * Tests how command IDs and job revisions protect against repeated, conflicting, outdated and
+ * concurrent operator commands.
+ */
 class CommandIdentityTest {
 
   private static OperatorFixture fixture;
@@ -48,7 +51,7 @@ class CommandIdentityTest {
   }
 
   @Test
-  void commandOnAnotherIsolationLevel_isRefused() throws SQLException {
+  void commandAtRepeatableRead_isRefused() throws SQLException {
     UUID work = fixture.jobAt(Stage.READY, scope, ProviderSafety.IDEMPOTENT);
 
     try (HikariDataSource repeatable = new HikariDataSource()) {
@@ -79,14 +82,14 @@ class CommandIdentityTest {
     assertThat(fixture.store.snapshotOf(work)).isEqualTo(before);
   }
 
-  static Stream<AuditInfo> otherContents() {
+  static Stream<AuditInfo> otherActorOrReason() {
     return Stream.of(
         TICKET.actor("someone else"), AuditInfo.reason("another reason").actor("olga"));
   }
 
   @ParameterizedTest
-  @MethodSource("otherContents")
-  void sameIdWithOtherContent_isAConflict(AuditInfo other) {
+  @MethodSource("otherActorOrReason")
+  void sameIdWithAnotherActorOrReason_isRefused(AuditInfo other) {
     UUID work = fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
     assertChangedOne(fixture.operator().cancel(jobFilter(scope, work), TICKET.commandId("INC-2")));
     String before = fixture.store.snapshotOf(work);
@@ -99,7 +102,7 @@ class CommandIdentityTest {
   }
 
   @Test
-  void sameIdForAnotherKindOrEvidence_isAConflict() {
+  void sameIdWithAnotherCommandOrEvidence_isRefused() {
     UUID work =
         fixture.jobAt(Stage.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
     WorkFilter filter = jobFilter(scope, work);
@@ -159,15 +162,16 @@ class CommandIdentityTest {
     UUID work = fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
     AuditInfo audit = TICKET.commandId("INC-6");
     List<CompletableFuture<CommandResult>> futures = new ArrayList<>();
-    try (CallerSession holder = CallerSession.open(fixture.store.database)) {
-      holder.execute(fixture.setScopeSql(scope));
-      holder.execute("SELECT 1 FROM durable.work WHERE work_id = '" + work + "' FOR NO KEY UPDATE");
+    try (CallerSession lockHolder = CallerSession.open(fixture.store.database)) {
+      lockHolder.execute(fixture.setScopeSql(scope));
+      lockHolder.execute(
+          "SELECT 1 FROM durable.work WHERE work_id = '" + work + "' FOR NO KEY UPDATE");
       for (int i = 0; i < 4; i++) {
         futures.add(
             Background.supply(() -> fixture.operator().cancel(jobFilter(scope, work), audit)));
       }
       Waits.untilWaiting(fixture.store.database, 2);
-      holder.commit();
+      lockHolder.commit();
     }
 
     for (CompletableFuture<CommandResult> future : futures) {
@@ -177,20 +181,25 @@ class CommandIdentityTest {
     assertThat(fixture.store.history(work)).isEqualTo("enqueued cancel:canceled canceled:cancel");
   }
 
+  /**
+   * A result counts all jobs that were changed under its command ID. The blocked call finishes
+   * last, so its result includes the job of the other call.
+   */
   @Test
   void sameIdForTwoJobs_countsBoth() throws Exception {
     UUID one = fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
     UUID two = fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
     AuditInfo audit = TICKET.commandId("INC-7");
-    try (CallerSession holder = CallerSession.open(fixture.store.database)) {
-      holder.execute(fixture.setScopeSql(scope));
-      holder.execute("SELECT 1 FROM durable.work WHERE work_id = '" + one + "' FOR NO KEY UPDATE");
+    try (CallerSession lockHolder = CallerSession.open(fixture.store.database)) {
+      lockHolder.execute(fixture.setScopeSql(scope));
+      lockHolder.execute(
+          "SELECT 1 FROM durable.work WHERE work_id = '" + one + "' FOR NO KEY UPDATE");
       CompletableFuture<CommandResult> first =
           Background.supply(() -> fixture.operator().cancel(jobFilter(scope, one), audit));
-      Waits.untilBlockedBy(fixture.store.database, holder.backend());
+      Waits.untilBlockedBy(fixture.store.database, lockHolder.backend());
 
       assertChangedOne(fixture.operator().cancel(jobFilter(scope, two), audit));
-      holder.commit();
+      lockHolder.commit();
 
       assertThat(first.get(300, TimeUnit.SECONDS)).hasToString("2 changed");
     }

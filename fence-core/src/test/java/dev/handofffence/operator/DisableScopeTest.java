@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Disabling a scope with jobs in every state. */
+/** Tests how disabling a scope affects its existing jobs and later commands. */
 class DisableScopeTest {
 
   private static final AuditInfo AUDIT = AuditInfo.reason("bankrupt").actor("olga");
@@ -91,14 +91,14 @@ class DisableScopeTest {
   @Test
   void disable_isIdempotentByItsCommandId() {
     fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
-    AuditInfo audit = AUDIT.commandId("left");
+    AuditInfo audit = AUDIT.commandId("INC-1");
 
     assertThat(fixture.operator().disableScope(scope, audit)).isEqualTo(1);
     assertThat(fixture.operator().disableScope(scope, audit)).isEqualTo(1);
     assertThat(
             catchThrowableOfType(
                     FenceException.class,
-                    () -> fixture.operator().disableScope(scope, TICKET.commandId("left")))
+                    () -> fixture.operator().disableScope(scope, TICKET.commandId("INC-1")))
                 .problem())
         .isEqualTo(Problem.IDEMPOTENCY_CONFLICT);
     assertThat(fixture.operator().disableScope(scope, AUDIT)).isZero();
@@ -127,8 +127,12 @@ class DisableScopeTest {
     assertThat(count("work_event WHERE event = 'disable_scope'")).isEqualTo("10000");
   }
 
-  private String count(String from) {
+  /** Counts rows in this test's scope. The argument has the form {@code table WHERE condition}. */
+  private String count(String tableAndCondition) {
     return fixture.store.database.queryValue(
-        "SELECT count(*) FROM durable." + from + " AND scope_key = " + fixture.scopeKey(scope));
+        "SELECT count(*) FROM durable."
+            + tableAndCondition
+            + " AND scope_key = "
+            + fixture.scopeKey(scope));
   }
 }

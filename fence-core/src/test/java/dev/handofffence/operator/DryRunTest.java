@@ -18,7 +18,10 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A dry run returns the result of its command and changes no table (protocol section 7). */
+/**
+ * Tests that a dry run returns the same result as the real command and changes no table (protocol
+ * section 7).
+ */
 class DryRunTest {
 
   private static final AuditInfo AUDIT = AuditInfo.reason("incident");
@@ -54,7 +57,7 @@ class DryRunTest {
 
   @Test
   void failoverCommands_arePreviewed() {
-    database.execute("UPDATE durable.server SET timeline = 0");
+    database.execute("UPDATE durable.server SET timeline = 0"); // simulates a failover
     assertPreview(op -> op.prepareSwitchover(Duration.ofMinutes(1)));
     assertVoidPreview(op -> op.acknowledgeFailover(1, AUDIT));
     assertPreview(op -> op.confirmNoDataLoss(1, AUDIT));
@@ -72,6 +75,7 @@ class DryRunTest {
     assertPreview(op -> op.disableScope("shop", AUDIT));
   }
 
+  /** Calls {@link #assertPreview} for a command that returns nothing. */
   private void assertVoidPreview(Consumer<WorkOperator> command) {
     assertPreview(
         op -> {
@@ -80,6 +84,10 @@ class DryRunTest {
         });
   }
 
+  /**
+   * Runs a command as a dry run and then for real. Asserts that both calls return the same result
+   * and that only the second changes the database.
+   */
   private void assertPreview(Function<WorkOperator, Object> command) {
     String before = allRows();
     Object preview = command.apply(operator.dryRun());
@@ -88,6 +96,7 @@ class DryRunTest {
     assertThat(allRows()).isNotEqualTo(before);
   }
 
+  /** Returns the contents of all of the library's tables as one string. */
   private String allRows() {
     return database.queryValue(
         """

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** After a rotation, jobs of the old epoch are suspended until they are released. */
+/** Tests that an epoch rotation suspends the existing jobs, and how an operator releases them. */
 class EpochReleaseTest {
 
   private final OperatorFixture fixture = new OperatorFixture();
@@ -44,7 +44,7 @@ class EpochReleaseTest {
     assertThat(fixture.store.state(work)).isEqualTo("suspended/epoch_changed");
     assertThat(fixture.store.snapshotOf(work)).isEqualTo(before);
 
-    assertChangedOne(release(false));
+    assertChangedOne(releaseAllAfterRotation());
 
     assertThat(fixture.store.state(work)).isEqualTo("ready");
     assertThat(fixture.store.history(work)).isEqualTo("enqueued release:ready");
@@ -58,12 +58,15 @@ class EpochReleaseTest {
     String due = fixture.store.dispatch(work, "due_at");
     fixture.store.rotateEpoch();
 
-    assertChangedOne(release(true));
+    assertChangedOne(releaseAllAfterRestore());
 
     assertThat(fixture.store.dispatch(work, "due_at")).isEqualTo(due);
   }
 
-  /** The backup may predate an effect, so there may be no permit for it. */
+  /**
+   * A job that is ready in a restored backup may have run after the backup was made. Its outcome is
+   * therefore ambiguous, even though it has no permit.
+   */
   @ParameterizedTest
   @CsvSource({
     "IDEMPOTENT, ready",
@@ -77,7 +80,7 @@ class EpochReleaseTest {
     fixture.store.rotateEpoch();
 
     assertChangedOne(fixture.release(scope, one));
-    assertChangedOne(release(true));
+    assertChangedOne(releaseAllAfterRestore());
 
     for (UUID work : List.of(one, two)) {
       assertThat(fixture.store.state(work)).isEqualTo(state);
@@ -111,7 +114,10 @@ class EpochReleaseTest {
         .isEqualTo("enqueued resolve:succeeded succeeded:resolve");
   }
 
-  /** The job may have been retried successfully after the backup. */
+  /**
+   * A job that a restored backup shows as failed may have been retried successfully after the
+   * backup was made. Another retry could repeat its effect.
+   */
   @Test
   void jobFinishedBeforeTheRotation_isRetriedOnlyIfSafe() {
     UUID repeatable = fixture.jobAt(Stage.FAILED, scope, ProviderSafety.IDEMPOTENT);
@@ -125,7 +131,10 @@ class EpochReleaseTest {
     assertThat(fixture.store.state(unrepeatable)).isEqualTo("suspended/reconciliation_required");
   }
 
-  /** The old server's clock was ahead, so the job appears to finish after the rotation. */
+  /**
+   * Simulates a backup from a server whose clock was ahead. The job finished before the rotation,
+   * but its timestamp is later.
+   */
   @Test
   void clockSkewAfterARestore_doesNotAllowAnUnsafeRetry() {
     UUID unrepeatable = fixture.jobAt(Stage.FAILED, scope, ProviderSafety.MANUAL_RESOLUTION);
@@ -145,8 +154,8 @@ class EpochReleaseTest {
     fixture.store.rotateEpoch();
     assertThat(fixture.store.state(work)).isEqualTo("suspended/reconciliation_required");
 
-    assertChangedOne(release(false));
-    assertThat(release(false)).hasToString("0 changed");
+    assertChangedOne(releaseAllAfterRotation());
+    assertThat(releaseAllAfterRotation()).hasToString("0 changed");
 
     assertThat(fixture.store.state(work)).isEqualTo("suspended/reconciliation_required");
     assertThat(fixture.store.dispatch(work, "epoch_no = (SELECT epoch_no FROM durable.store)"))
@@ -163,7 +172,7 @@ class EpochReleaseTest {
       statement.execute(
           "UPDATE durable.work SET final_state = 'canceled', finished_at = clock_timestamp(), revision = 2");
       statement.execute("DELETE FROM durable.dispatch");
-      Background<CommandResult> release = Background.start(() -> release(true));
+      Background<CommandResult> release = Background.start(() -> releaseAllAfterRestore());
       Waits.untilWaiting(fixture.store.database, 1);
       competitor.commit();
 
@@ -218,13 +227,15 @@ class EpochReleaseTest {
     fixture.operator().disableScope(scope, TICKET);
 
     assertRefused(fixture.release(scope, work), Problem.SCOPE_DISABLED);
-    assertThat(release(true).changed()).isZero();
+    assertThat(releaseAllAfterRestore().changed()).isZero();
   }
 
-  private CommandResult release(boolean wasRestored) {
-    return wasRestored
-        ? fixture.operator().releaseAfterRestore(scopeFilter(), TICKET)
-        : fixture.operator().releaseAfterRotation(scopeFilter(), TICKET);
+  private CommandResult releaseAllAfterRestore() {
+    return fixture.operator().releaseAfterRestore(scopeFilter(), TICKET);
+  }
+
+  private CommandResult releaseAllAfterRotation() {
+    return fixture.operator().releaseAfterRotation(scopeFilter(), TICKET);
   }
 
   private WorkFilter scopeFilter() {

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The history lists every change once, in order. */
+/** Tests that a job's history lists every change once, in order. */
 class HistoryTest {
 
   private static final ProviderSafety KEYED = ProviderSafety.PROVIDER_KEYED;
@@ -32,12 +32,16 @@ class HistoryTest {
     fixture.close();
   }
 
+  /**
+   * The expected history lists each entry as {@code event} or {@code event:code}, omitting
+   * handoffs.
+   */
   @ParameterizedTest
   @CsvSource({
     "READY,                  enqueued",
     "LEASED,                 enqueued claimed",
-    "READY_AMBIGUOUS,         enqueued claimed unresolved:lost",
-    "LEASED_AMBIGUOUS,        enqueued claimed unresolved:lost claimed",
+    "READY_AMBIGUOUS,        enqueued claimed unresolved:lost",
+    "LEASED_AMBIGUOUS,       enqueued claimed unresolved:lost claimed",
     "SUSPENDED_FOR_CONTRACT, enqueued claimed no_effect:payload_format_unknown suspended:payload_format_unknown",
     "SUCCEEDED,              enqueued claimed succeeded",
     "FAILED,                 enqueued claimed no_effect:refused failed:refused",
@@ -53,7 +57,7 @@ class HistoryTest {
   }
 
   @Test
-  void entries_haveTheGenerationOfTheirClaim() {
+  void entries_haveTheLeaseGenerationOfTheirClaim() {
     UUID work = fixture.jobAt(Stage.READY_AMBIGUOUS, scope, KEYED);
     fixture.advanceTo(Stage.SUCCEEDED, scope, work);
 

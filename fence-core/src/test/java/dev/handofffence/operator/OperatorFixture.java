@@ -16,26 +16,38 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
-/** A store with an operator. Brings jobs into any state by running a worker. */
+/**
+ * A test store with shortcuts for operator commands on a single job. It can also create a job at
+ * any {@link Stage} of its lifecycle.
+ */
 public class OperatorFixture implements AutoCloseable {
 
   public final Store store = new Store();
 
+  /** A point in a job's lifecycle at which a test can start. */
   public enum Stage {
     READY,
     /** Waiting for a retry after an ambiguous attempt. */
     READY_AMBIGUOUS,
     LEASED,
+    /** Claimed again after an ambiguous attempt. */
     LEASED_AMBIGUOUS,
+    /** Suspended after an ambiguous attempt. The contract must not allow an automatic retry. */
     SUSPENDED_AMBIGUOUS,
-    /** The payload could not be decoded, so the provider was never called. */
+    /**
+     * Suspended because the contract's codec cannot decode the payload. The provider was never
+     * called.
+     */
     SUSPENDED_FOR_CONTRACT,
     SUCCEEDED,
     FAILED,
     CANCELED
   }
 
-  /** Returns a contract with a distinct version for each safety and attempt limit. */
+  /**
+   * Returns a contract named {@code notes.send}. Each combination of provider safety and maximum
+   * attempts gets its own version number, so that the combinations can coexist in one store.
+   */
   public static WorkContract<String, String> definition(ProviderSafety safety, RetryPolicy retry) {
     return WorkContract.of("notes.send", String.class, String.class, safety)
         .version(10 * retry.maxAttempts() + List.of(ProviderSafety.values()).indexOf(safety))
@@ -80,10 +92,12 @@ public class OperatorFixture implements AutoCloseable {
     return store.write(scope, definition(safety, Store.LONG_BACKOFF));
   }
 
+  /** Creates a job at the given stage and returns its ID. */
   public UUID jobAt(Stage stage, String scope, ProviderSafety safety) {
     return advanceTo(stage, scope, ready(scope, safety));
   }
 
+  /** Moves a ready job to the given stage and returns its ID. */
   public UUID advanceTo(Stage stage, String scope, UUID work) {
     switch (stage) {
       case READY -> {}
@@ -95,6 +109,7 @@ public class OperatorFixture implements AutoCloseable {
         store.lease(scope, work, UUID.randomUUID());
       }
       case SUSPENDED_FOR_CONTRACT -> {
+        // The tenth decoding failure suspends a job. The wrong payload type causes that failure.
         store.change("dispatch", work, "decode_failure_count = 9");
         attempt(scope, work, byte[].class, WorkExit.succeeded("unreachable"));
       }
@@ -115,7 +130,10 @@ public class OperatorFixture implements AutoCloseable {
         "SELECT scope_key FROM durable.scope WHERE scope_id = '" + scope + "'");
   }
 
-  /** Runs one attempt of a job. All other jobs are postponed while the worker runs. */
+  /**
+   * Runs one attempt of a job. All other jobs are temporarily delayed by a day, so that the worker
+   * does not claim them instead.
+   */
   private <P> void attempt(String scope, UUID work, Class<P> payloadType, WorkExit<String> exit) {
     WorkView job = operator().list(jobFilter(scope, work), 1).get(0);
     WorkContract<P, String> contract =

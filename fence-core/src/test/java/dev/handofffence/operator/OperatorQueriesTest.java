@@ -23,8 +23,10 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Listing jobs, scopes, permits and history. */
+/** Tests the operator's queries for jobs, scopes, permits and history. */
 class OperatorQueriesTest {
+
+  private static final String INSUFFICIENT_PRIVILEGE = "42501";
 
   private final OperatorFixture fixture = new OperatorFixture();
   private final String scope = Store.newScope();
@@ -90,7 +92,11 @@ class OperatorQueriesTest {
     assertThat(ids(scopeFilter().withState(WorkState.LEASED))).isEmpty();
   }
 
-  /** A list examines 2,000 jobs per 100 scopes; a command examines all. */
+  /**
+   * A list query across several scopes examines only the newest 2,000 jobs, so it misses a canceled
+   * job that is older than 2,500 others. A query for one scope has a higher limit, and a command
+   * has none.
+   */
   @Test
   void scanLimit_appliesToListsButNotToCommands() {
     fixture.jobAt(Stage.SUCCEEDED, Store.newScope(), ProviderSafety.IDEMPOTENT);
@@ -154,9 +160,12 @@ class OperatorQueriesTest {
     String list = "SELECT * FROM durable.all_scopes";
 
     assertThat(SqlProbe.of(fixture.store.database.operator(), list)).isEqualTo(SqlProbe.OK);
-    assertThat(SqlProbe.of(fixture.store.database.runtime(), list)).isEqualTo("42501");
-    assertThat(SqlProbe.of(fixture.store.database.dispatcher(), list)).isEqualTo("42501");
-    assertThat(SqlProbe.of(fixture.store.database.retention(), list)).isEqualTo("42501");
+    assertThat(SqlProbe.of(fixture.store.database.runtime(), list))
+        .isEqualTo(INSUFFICIENT_PRIVILEGE);
+    assertThat(SqlProbe.of(fixture.store.database.dispatcher(), list))
+        .isEqualTo(INSUFFICIENT_PRIVILEGE);
+    assertThat(SqlProbe.of(fixture.store.database.retention(), list))
+        .isEqualTo(INSUFFICIENT_PRIVILEGE);
   }
 
   @Test

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Retrying ready, suspended, failed and canceled jobs. */
+/** Tests the operator's retry command on jobs in each state. */
 class RetryTest {
 
   private static OperatorFixture fixture;

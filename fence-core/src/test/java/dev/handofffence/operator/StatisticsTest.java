@@ -20,6 +20,10 @@ import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
+/**
+ * Tests the attempt and backlog statistics that workers record and {@link WorkOperator#statistics}
+ * returns.
+ */
 class StatisticsTest {
 
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
@@ -121,6 +125,10 @@ class StatisticsTest {
     assertThat(operator.statistics(Period.HOUR, waiting.name()).trend()).contains(Trend.SHRINKING);
   }
 
+  /**
+   * Counts the rows written to the statistics table with a check constraint that increments a
+   * sequence.
+   */
   @Test
   void writes_doNotGrowWithTheNumberOfJobs() {
     store.database.execute(
@@ -133,12 +141,16 @@ class StatisticsTest {
 
     assertThat(operator.statistics(Period.HOUR).total(Bucket::succeeded)).isEqualTo(100);
     assertThat(queryLong("SELECT last_value FROM public.writes"))
-        .as("one per resolution")
+        .as("one write for the 1-minute bucket and one for the 30-minute bucket")
         .isEqualTo(2);
   }
 
+  /**
+   * A worker keeps up to 200 distinct codes in memory, and the database stores up to 50 per
+   * contract and time bucket. The 210 codes in this test exceed both limits.
+   */
   @Test
-  void uniqueCodes_areCombined() {
+  void codesBeyondTheLimit_areGroupedAsOther() {
     WorkRows.of(store.database, contract).write(210);
     store
         .worker(contract, work -> WorkExit.rejected(UUID.randomUUID().toString()))
@@ -151,7 +163,7 @@ class StatisticsTest {
   }
 
   @Test
-  void failedWrite_doesNotAffectJobs() {
+  void failedStatisticsWrite_doesNotAffectJobs() {
     store.database.execute("ALTER TABLE durable.attempt_rollup ADD CHECK (false)");
     run(1, OK);
 
@@ -162,6 +174,9 @@ class StatisticsTest {
     return Store.definition(ProviderSafety.PROVIDER_KEYED, Store.LONG_BACKOFF);
   }
 
+  /**
+   * Inserts the given number of jobs and runs one attempt of each, which ends with {@code exit}.
+   */
   private void run(int jobs, WorkExit<String> exit) {
     WorkRows.of(store.database, contract).write(jobs);
     assertThat(store.worker(contract, work -> exit).runOnce(jobs, TIMEOUT).stoppedBy()).isEmpty();
@@ -171,6 +186,7 @@ class StatisticsTest {
     return Long.parseLong(store.database.queryValue(query));
   }
 
+  /** Simulates elapsed time by moving the recorded attempt statistics into the past. */
   private void advanceMinutes(int minutes) {
     store.database.execute(
         """

@@ -16,7 +16,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.postgresql.PGConnection;
 
-/** A command that makes a job runnable notifies idle workers. */
+/**
+ * Tests that an operator command sends a PostgreSQL notification to an idle worker when it makes a
+ * job runnable.
+ */
 class WakeByCommandTest {
 
   private final OperatorFixture fixture = new OperatorFixture();
@@ -42,7 +45,7 @@ class WakeByCommandTest {
 
     assertChangedOne(fixture.retry(scope, work));
 
-    assertThat(notifications()).isEqualTo(1);
+    assertThat(notificationCount()).isEqualTo(1);
   }
 
   @Test
@@ -52,7 +55,7 @@ class WakeByCommandTest {
 
     assertChangedOne(fixture.release(scope, work));
 
-    assertThat(notifications()).isEqualTo(1);
+    assertThat(notificationCount()).isEqualTo(1);
   }
 
   @Test
@@ -64,11 +67,11 @@ class WakeByCommandTest {
     assertChangedOne(fixture.resolve(scope, work, Evidence.notApplied()));
 
     assertThat(fixture.store.state(work)).isEqualTo("ready");
-    assertThat(notifications()).isEqualTo(1);
+    assertThat(notificationCount()).isEqualTo(1);
   }
 
   @Test
-  void releaseOfAnEpoch_notifies() throws SQLException {
+  void releaseAfterRotation_notifies() throws SQLException {
     fixture.ready(scope, ProviderSafety.IDEMPOTENT);
     fixture.store.rotateEpoch();
     insertIdleWorker();
@@ -76,7 +79,7 @@ class WakeByCommandTest {
     assertChangedOne(
         fixture.operator().releaseAfterRotation(WorkFilter.all().withScope(scope), TICKET));
 
-    assertThat(notifications()).isEqualTo(1);
+    assertThat(notificationCount()).isEqualTo(1);
   }
 
   @Test
@@ -85,7 +88,7 @@ class WakeByCommandTest {
 
     assertChangedOne(fixture.release(scope, work));
 
-    assertThat(notifications()).isZero();
+    assertThat(notificationCount()).isZero();
   }
 
   private void insertIdleWorker() {
@@ -96,7 +99,7 @@ class WakeByCommandTest {
         """);
   }
 
-  private int notifications() throws SQLException {
+  private int notificationCount() throws SQLException {
     listener.createStatement().execute("SELECT 1"); // receives pending notifications
     return listener.unwrap(PGConnection.class).getNotifications().length;
   }

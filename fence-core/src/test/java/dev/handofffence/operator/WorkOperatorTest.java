@@ -29,12 +29,13 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** End-to-end operator workflows with the restricted operator role. */
+/** Tests {@link WorkOperator} end to end, connected as the restricted operator role. */
 class WorkOperatorTest {
 
   private static final AuditInfo AUDIT = AuditInfo.reason("the provider is back").actor("anna");
-  private static final Body<String, String> DOWN = work -> retryBeforeEffect("provider_503");
-  private static final Body<String, String> TIMES_OUT = work -> ambiguous("timeout");
+  private static final Body<String, String> PROVIDER_DOWN =
+      work -> retryBeforeEffect("provider_503");
+  private static final Body<String, String> PROVIDER_TIMES_OUT = work -> ambiguous("timeout");
 
   private final Store store = new Store();
   private final WorkOperator operator = store.operator();
@@ -49,11 +50,11 @@ class WorkOperatorTest {
     var charge = contract(ProviderSafety.PROVIDER_KEYED);
     enqueue(charge, "tenant-a", "order-1");
     enqueue(charge, "tenant-b", "order-2");
-    run(charge, DOWN);
+    run(charge, PROVIDER_DOWN);
     enqueue(charge, "tenant-c", "order-3");
     var mail = contract(ProviderSafety.MANUAL_RESOLUTION);
     enqueue(mail, "tenant-a", "mail-1");
-    run(mail, TIMES_OUT);
+    run(mail, PROVIDER_TIMES_OUT);
 
     assertThat(operator.counts())
         .extracting(
@@ -72,7 +73,7 @@ class WorkOperatorTest {
   void status_agreesInListsFiltersAndCounts() {
     var charge = contract(ProviderSafety.PROVIDER_KEYED);
     UUID retrying = enqueue(charge, "tenant-a", "order-1");
-    run(charge, DOWN);
+    run(charge, PROVIDER_DOWN);
     store.change("dispatch", retrying, "due_at = now() + interval '1 hour'");
     store.change("permit", retrying, "settled_at = settled_at - interval '11 minutes'");
     UUID queued = enqueue(charge, "tenant-a", "order-2");
@@ -122,7 +123,7 @@ class WorkOperatorTest {
   }
 
   @Test
-  void keyPrefix_isLiteralInListsAndCommands() {
+  void keyPrefix_treatsSqlWildcardsAsLiterals() {
     var charge = contract(ProviderSafety.PROVIDER_KEYED);
     UUID first = enqueue(charge, "tenant-a", "a_%");
     UUID second = enqueue(charge, "tenant-b", "a_%é");
@@ -140,7 +141,7 @@ class WorkOperatorTest {
     var charge = contract(ProviderSafety.PROVIDER_KEYED);
     enqueue(charge, "tenant-a", "order-1");
     UUID expectedId = enqueue(charge, "tenant-b", "order-4711");
-    run(charge, DOWN);
+    run(charge, PROVIDER_DOWN);
 
     WorkView found = single(operator.list(byKey("order-4711"), 10));
 
@@ -178,7 +179,7 @@ class WorkOperatorTest {
     var charge = contract(ProviderSafety.PROVIDER_KEYED);
     enqueue(charge, "tenant-a", "order-1");
     enqueue(charge, "tenant-b", "order-2");
-    run(charge, DOWN);
+    run(charge, PROVIDER_DOWN);
     enqueue(charge, "tenant-b", "order-3");
     run(charge, work -> failedWithoutEffect("provider_503"));
     enqueue(charge, "tenant-b", "order-4");
@@ -243,7 +244,7 @@ class WorkOperatorTest {
   void resolve_storesTheResultForTheApplication() {
     var charge = contract(ProviderSafety.MANUAL_RESOLUTION);
     enqueue(charge, "tenant-a", "order-1");
-    run(charge, TIMES_OUT);
+    run(charge, PROVIDER_TIMES_OUT);
     assertThat(operator.retry(byKey("order-1"), AUDIT).refused())
         .containsExactly(Map.entry(Problem.EVIDENCE_REQUIRED, 1L));
 
@@ -280,20 +281,23 @@ class WorkOperatorTest {
     var charge = contract(ProviderSafety.PROVIDER_KEYED);
     enqueue(charge, "tenant-a", "order-1");
     long staleRevision = single(operator.list(byKey("order-1"), 1)).revision();
-    run(charge, DOWN);
+    run(charge, PROVIDER_DOWN);
 
     assertThat(operator.cancel(byKey("order-1").withRevision(staleRevision), AUDIT).refused())
         .containsExactly(Map.entry(Problem.REVISION_CONFLICT, 1L));
     assertThat(ids(byState(WorkState.READY))).hasSize(1);
   }
 
-  /** Another operator changes the second job after the search has found both. */
+  /**
+   * The command finds two jobs and cancels the first. Its progress callback then retries the second
+   * job, which simulates a concurrent change by another operator.
+   */
   @Test
   void bulkCancel_skipsConcurrentlyChangedJobs() {
     var charge = contract(ProviderSafety.PROVIDER_KEYED);
     enqueue(charge, "tenant-a", "order-1");
     enqueue(charge, "tenant-b", "order-2");
-    run(charge, DOWN);
+    run(charge, PROVIDER_DOWN);
     WorkFilter stuck = byState(WorkState.READY).withCode("provider_503");
 
     CommandResult result =

@@ -13,7 +13,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Listing, draining and resuming workers. */
+/** Tests how an operator lists, drains and resumes workers. */
 class WorkersTest {
 
   private final OperatorFixture fixture = new OperatorFixture();

@@ -26,14 +26,17 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Every migration first acquires the exclusive epoch lock, so no runtime transaction overlaps it.
+ * Tests that every migration first acquires the epoch lock exclusively. Runtime transactions hold
+ * this advisory lock in shared mode, so none of them can overlap a migration.
  *
- * <p>The tests share one database. Each case of the lock test migrates it by one more script.
+ * <p>The tests share one database. Each case of {@link #migration_waitsForAnOpenRuntimeTransaction}
+ * applies one more script to it.
  */
 @TestInstance(Lifecycle.PER_CLASS)
 class MigrationLockTest {
 
-  private static final String EPOCH_KEY = "7521414230330205697";
+  /** The advisory lock key that {@code durable.epoch_lock_key()} returns. */
+  private static final String EPOCH_LOCK_KEY = "7521414230330205697";
 
   private final PostgresServer server = PostgresServer.shared();
   private final String name = server.createDatabase();
@@ -59,7 +62,10 @@ class MigrationLockTest {
         .map(MigrationInfo::getScript);
   }
 
-  /** Citus cannot copy the functions to its data nodes unless the owner is a superuser. */
+  /**
+   * By default, the Citus extension copies new functions to its data nodes. That fails unless the
+   * owner is a superuser, so every script must turn the copying off.
+   */
   @ParameterizedTest
   @MethodSource("scripts")
   void script_disablesCitusDdlPropagation(String script) throws IOException {
@@ -75,36 +81,37 @@ class MigrationLockTest {
   void script_beginsWithTheLock(String script) throws IOException {
     assertThat(firstStatement(script))
         .isIn(
-            "SELECT pg_advisory_xact_lock(" + EPOCH_KEY + ");",
+            "SELECT pg_advisory_xact_lock(" + EPOCH_LOCK_KEY + ");",
             "SELECT durable.lock_exclusively(durable.epoch_lock_key(), interval '60 seconds');");
   }
 
   @ParameterizedTest
   @MethodSource("scripts")
   void migration_waitsForAnOpenRuntimeTransaction(String script) throws SQLException {
-    migrateUpTo(script);
-    String before = tables();
+    applyScriptsBefore(script);
+    String before = relationCount();
     try (Connection runtime = superuser.getConnection()) {
       runtime.setAutoCommit(false);
       try (var statement = runtime.createStatement()) {
-        statement.execute("SELECT pg_advisory_xact_lock_shared(" + EPOCH_KEY + ")");
+        statement.execute("SELECT pg_advisory_xact_lock_shared(" + EPOCH_LOCK_KEY + ")");
       }
 
       CompletableFuture<Integer> migration =
           Background.supply(() -> flyway(script).migrate().migrationsExecuted);
       awaitEpochLockWaiter();
       assertThat(migration).isNotDone();
-      assertThat(tables()).isEqualTo(before);
+      assertThat(relationCount()).isEqualTo(before);
 
       runtime.commit();
       assertThat(migration).succeedsWithin(300, SECONDS).isEqualTo(1);
     }
   }
 
-  private void migrateUpTo(String script) {
+  private void applyScriptsBefore(String script) {
     int version = Integer.parseInt(version(script));
     if (version > 1) {
-      flyway("V" + (version - 1) + "?__").migrate(); // "?" tolerates a gap in the versions
+      // With the "?" suffix, Flyway accepts a target version for which no script exists.
+      flyway("V" + (version - 1) + "?__").migrate();
     }
   }
 
@@ -132,12 +139,15 @@ class MigrationLockTest {
                           AND database = (SELECT oid FROM pg_database WHERE datname = current_database())
                           AND (classid::bigint << 32) | objid::bigint = %s
                         """
-                            .formatted(EPOCH_KEY))
+                            .formatted(EPOCH_LOCK_KEY))
                     .equals("1"));
   }
 
-  /** Flyway creates the schema and its history table before it runs the first script. */
-  private String tables() {
+  /**
+   * Counts the tables, indexes and other relations in the schema. Excludes Flyway's history table,
+   * which Flyway creates before it runs the first script.
+   */
+  private String relationCount() {
     return queryValue(
         """
         SELECT count(*) FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
@@ -145,11 +155,15 @@ class MigrationLockTest {
         """);
   }
 
+  /**
+   * Returns the first line of SQL in a script. Skips the DO block of read-only checks with which V1
+   * starts.
+   */
   private static String firstStatement(String script) throws IOException {
     try (InputStream in =
         MigrationLockTest.class.getResourceAsStream("/durable/migration/" + script)) {
       return new String(in.readAllBytes(), StandardCharsets.UTF_8)
-          .replaceFirst("(?s)DO\n\\$\\$.*?\n\\$\\$;\n", "") // V1 starts with read-only checks
+          .replaceFirst("(?s)DO\n\\$\\$.*?\n\\$\\$;\n", "")
           .lines()
           .filter(line -> !line.isBlank() && !line.startsWith("--"))
           .findFirst()

@@ -12,11 +12,18 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Operations that are denied even within a role's own scope. */
+/**
+ * Tests that each database role is denied the operations that it does not need, even on a scope
+ * that is visible to it.
+ */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class PrivilegesTest {
 
-  private static final String DENIED = "42501";
+  private static final String INSUFFICIENT_PRIVILEGE = "42501";
+
+  /** The SQLSTATE raised by the triggers that protect history rows. */
+  private static final String REJECTED_BY_TRIGGER = "55000";
+
   private static final String SET_SCOPE =
       "SELECT set_config('durable.scopes', format('{%s}', durable.scope_key('mine')), true)";
 
@@ -34,21 +41,25 @@ class PrivilegesTest {
 
   @Test
   void functions_pinTheirSearchPath() {
-    // A SQL-standard body binds its names at creation, and a SET clause would prevent inlining.
+    // Lists the functions that lack a fixed search_path. Plain functions with a SQL-standard body
+    // are exempt, because PostgreSQL resolves the names in such a body when it creates the
+    // function. Setting search_path on them would also prevent inlining.
     assertThat(
             database.queryValue(
                 """
-                SELECT coalesce(string_agg(proname, ' '), 'all') FROM pg_proc
+                SELECT coalesce(string_agg(proname, ' '), 'none') FROM pg_proc
                 WHERE pronamespace = 'durable'::regnamespace
                   AND (prosqlbody IS NULL OR prosecdef OR proconfig IS NOT NULL)
                   AND NOT coalesce(proconfig, '{}') @> ARRAY ['search_path=pg_catalog, pg_temp']
                 """))
-        .isEqualTo("all");
+        .isEqualTo("none");
   }
 
   /**
-   * Unless search_path lists it, pg_temp is searched first for types. A domain check would then run
-   * as the owner.
+   * The retention functions run with the owner's privileges. This attack shadows {@code
+   * timestamptz} with a temporary domain whose check constraint grants access to the caller. By
+   * default, PostgreSQL would find the temporary type first. The functions prevent that by listing
+   * {@code pg_temp} last in their search path.
    */
   @ParameterizedTest
   @ValueSource(
@@ -73,7 +84,7 @@ class PrivilegesTest {
 
     assertThat(SqlProbe.of(database.retention(), attack)).isEqualTo(SqlProbe.OK);
     assertThat(SqlProbe.of(database.retention(), attack, "SELECT payload FROM durable.work"))
-        .isEqualTo("42501");
+        .isEqualTo(INSUFFICIENT_PRIVILEGE);
   }
 
   @ParameterizedTest
@@ -120,7 +131,8 @@ class PrivilegesTest {
         "SET session_replication_role = replica"
       })
   void runtimeRole_isDenied(String command) {
-    assertThat(SqlProbe.of(database.runtime(), SET_SCOPE, command)).isEqualTo(DENIED);
+    assertThat(SqlProbe.of(database.runtime(), SET_SCOPE, command))
+        .isEqualTo(INSUFFICIENT_PRIVILEGE);
   }
 
   @Test
@@ -138,7 +150,7 @@ class PrivilegesTest {
     for (String table : ScopedRows.tables(database)) {
       assertThat(SqlProbe.of(database.dispatcher(), SET_SCOPE, "SELECT FROM durable." + table))
           .as(table)
-          .isEqualTo(DENIED);
+          .isEqualTo(INSUFFICIENT_PRIVILEGE);
     }
     assertThat(columnsForTheDispatcher("dispatch_queue"))
         .isEqualTo(
@@ -158,7 +170,10 @@ class PrivilegesTest {
             .formatted(view));
   }
 
-  /** History rows are removed only by the purge functions, one whole job at a time. */
+  /**
+   * Triggers keep even the owner from rewriting or truncating the history. Deleting a job's history
+   * rows remains possible, because the purge functions need to do so.
+   */
   @ParameterizedTest
   @ValueSource(
       strings = {
@@ -172,7 +187,7 @@ class PrivilegesTest {
         "DELETE FROM durable.store"
       })
   void owner_cannotRewriteHistory(String command) {
-    assertThat(SqlProbe.of(database.owner(), SET_SCOPE, command)).isEqualTo("55000");
+    assertThat(SqlProbe.of(database.owner(), SET_SCOPE, command)).isEqualTo(REJECTED_BY_TRIGGER);
   }
 
   @ParameterizedTest
@@ -192,6 +207,7 @@ class PrivilegesTest {
         "SET ROLE fence_it_owner"
       })
   void operatorRole_isDenied(String command) {
-    assertThat(SqlProbe.of(database.operator(), SET_SCOPE, command)).isEqualTo(DENIED);
+    assertThat(SqlProbe.of(database.operator(), SET_SCOPE, command))
+        .isEqualTo(INSUFFICIENT_PRIVILEGE);
   }
 }

@@ -1,9 +1,15 @@
 package dev.handofffence.schema;
 
-/** Queries the privileges of PUBLIC in the schema. */
+/**
+ * Holds the query with which tests check that the {@code durable} schema grants nothing to
+ * PostgreSQL's {@code PUBLIC} role.
+ */
 final class PublicPrivileges {
 
-  /** Returns "nothing" if there are none. */
+  /**
+   * Lists the privileges of {@code PUBLIC} (grantee 0) on the schema and its tables, views,
+   * sequences and functions. Returns "nothing" if there are none.
+   */
   static final String QUERY =
       """
       SELECT coalesce(string_agg(o.name || ' ' || g.privilege_type, ', '), 'nothing') FROM (

@@ -18,11 +18,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Runs every command on every scoped table from another scope, without a scope and with a forged
- * scope.
+ * Tests that row-level security isolates scopes in every table that has a {@code scope_key} column.
+ * A transaction may access only the scopes that it lists in the {@code durable.scopes} setting.
  *
- * <p>Besides the runtime and operator roles, the tests use a role with all table privileges. This
- * proves that row-level security denies access, rather than a missing grant.
+ * <p>Besides the runtime and operator roles, the tests use a role with all table privileges. If
+ * that role is denied access, the cause cannot be a missing grant.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class RowLevelSecurityTest {
@@ -39,6 +39,8 @@ class RowLevelSecurityTest {
   private final TestRole allPrivilegesRole = TestRole.create(database, "");
   private List<Connection> roles = List.of();
   private Connection owner;
+  private Connection runtime;
+  private Connection allPrivileges;
 
   @BeforeAll
   void setUp() throws SQLException {
@@ -48,11 +50,9 @@ class RowLevelSecurityTest {
     ScopedRows.insert(database, "mine");
     ScopedRows.insert(database, "other");
     owner = open(database.owner());
-    roles =
-        List.of(
-            open(database.runtime()),
-            open(database.operator()),
-            open(allPrivilegesRole.connections()));
+    runtime = open(database.runtime());
+    allPrivileges = open(allPrivilegesRole.connections());
+    roles = List.of(runtime, open(database.operator()), allPrivileges);
   }
 
   @AfterAll
@@ -71,12 +71,14 @@ class RowLevelSecurityTest {
     }
   }
 
+  /**
+   * Also verifies that the table has test data, without which the other tests would prove nothing.
+   * If this test fails for a new table, add a row to {@link ScopedRows}.
+   */
   @ParameterizedTest
   @MethodSource("tables")
   void ownScope_isVisible(String table) throws SQLException {
-    // Keeps the other tests from passing on empty tables. Add a row to ScopedRows for each new
-    // table.
-    assertThat(run(roles.get(2), ownKey, "SELECT * FROM durable." + table))
+    assertThat(run(allPrivileges, ownKey, "SELECT * FROM durable." + table))
         .isNotEqualTo(NO_ROWS)
         .isNotEqualTo(REFUSED);
   }
@@ -89,15 +91,15 @@ class RowLevelSecurityTest {
 
   @ParameterizedTest
   @MethodSource("tables")
-  void batch_cannotAccessUnlistedScopes(String table) throws SQLException {
+  void transactionWithSeveralScopes_cannotAccessUnlistedScopes(String table) throws SQLException {
     assertInaccessible(table, ownKey + "," + key("others") + ",0");
   }
 
   @Test
-  void batch_readsTheListedScopes() throws SQLException {
-    assertThat(run(roles.get(0), ownKey + "," + otherKey, "SELECT * FROM durable.work"))
+  void transactionWithSeveralScopes_readsTheListedScopes() throws SQLException {
+    assertThat(run(runtime, ownKey + "," + otherKey, "SELECT * FROM durable.work"))
         .isEqualTo("2 rows");
-    assertThat(run(roles.get(0), otherKey, "SELECT * FROM durable.work")).isEqualTo("1 rows");
+    assertThat(run(runtime, otherKey, "SELECT * FROM durable.work")).isEqualTo("1 rows");
   }
 
   @ParameterizedTest
@@ -153,6 +155,10 @@ class RowLevelSecurityTest {
                 + " provider provider_contract sentinel server store worker");
   }
 
+  /**
+   * Checks the primary, unique and foreign keys. The only exception is the unique constraint on a
+   * scope's name.
+   */
   @Test
   void scopeKey_isTheFirstColumnOfEveryScopedKey() {
     assertThat(
@@ -169,6 +175,10 @@ class RowLevelSecurityTest {
         .isEqualTo("scope_scope_id_key");
   }
 
+  /**
+   * Asserts that the rows of the scope "other" can be neither read nor written while {@code
+   * durable.scopes} lists the given scope keys.
+   */
   private void assertInaccessible(String table, String scopes) throws SQLException {
     String before = ScopedRows.contents(database, table);
     for (Connection role : roles) {
@@ -218,7 +228,10 @@ class RowLevelSecurityTest {
     return database.queryValue("SELECT durable.scope_key('" + scope + "')");
   }
 
-  /** Counts the affected rows. Any error other than an expected denial fails the test. */
+  /**
+   * Runs a command and returns its row count, such as "2 rows", or {@link #REFUSED} if access was
+   * denied. Any other error fails the test.
+   */
   private static String outcome(Connection connection, String command) throws SQLException {
     try (var statement = connection.createStatement()) {
       if (!statement.execute(command)) {

@@ -12,7 +12,10 @@ import java.util.TreeSet;
 import org.jooq.EnumType;
 import org.junit.jupiter.api.Test;
 
-/** The public enums match the database enum types, plus the derived values. */
+/**
+ * Tests that the public Java enums match the enum types in the database. A few Java constants have
+ * no database value, because they are derived from other columns.
+ */
 class StatesTest {
 
   @Test

@@ -27,7 +27,11 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.postgresql.ds.PGSimpleDataSource;
 
-/** A handoff is refused on a database endpoint that is not allowed. */
+/**
+ * Tests that a handoff must connect to the same database address as the queue, or to an address
+ * that was added with {@code allowEndpoint}. A proxy provides a second address for the test
+ * database.
+ */
 class AllowedEndpointTest {
 
   private static Store store;
@@ -46,7 +50,7 @@ class AllowedEndpointTest {
   }
 
   @Test
-  void endpointOfTheRuntime_isAllowed() {
+  void endpointOfTheQueue_isAllowed() {
     assertThat(handOff(store.database.runtime())).isNull();
   }
 
@@ -66,7 +70,10 @@ class AllowedEndpointTest {
             refused -> assertThat(refused.problem()).isEqualTo(Problem.STORE_MISMATCH));
   }
 
-  /** Returns the fence's exception, or null if the handoff was prepared. */
+  /**
+   * Runs a job that performs its handoff on a connection from {@code application}. Returns the
+   * exception that the handoff threw, or null if it succeeded.
+   */
   private static @Nullable Throwable handOff(DataSource application, String... allowed) {
     AtomicReference<@Nullable Throwable> thrown = new AtomicReference<>();
     WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
@@ -82,7 +89,7 @@ class AllowedEndpointTest {
                     contract,
                     work -> {
                       thrown.set(catchThrowable(() -> handOff(work.fence(), application)));
-                      return WorkExit.retryBeforeEffect("asked");
+                      return WorkExit.retryBeforeEffect("handoff_tested");
                     }));
     store.enqueue(contract);
     assertThat(worker.runOnce(1, Duration.ofMinutes(5)).attempts()).isOne();

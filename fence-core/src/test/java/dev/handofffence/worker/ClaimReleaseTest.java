@@ -15,7 +15,12 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Prefetched claims are released if no slot becomes free in time. */
+/**
+ * Tests that a worker releases prefetched claims if no slot becomes free in time.
+ *
+ * <p>The first {@link #FAST_JOBS} attempts finish immediately, which makes the worker prefetch.
+ * Later attempts block and occupy all slots.
+ */
 @Timeout(300)
 class ClaimReleaseTest {
 
@@ -24,7 +29,10 @@ class ClaimReleaseTest {
 
   private final Store store = new Store();
 
-  /** Needs no handoff, so the attempts are fast enough to trigger prefetching. */
+  /**
+   * An idempotent contract. Its attempts skip the handoff, so they are fast enough to trigger
+   * prefetching.
+   */
   private final WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
 
   private final CountDownLatch mayFinish = new CountDownLatch(1);
@@ -49,12 +57,15 @@ class ClaimReleaseTest {
       awaitPrefetchedClaimsReleased();
 
       mayFinish.countDown();
-      WorkerFixture.until(() -> count("true").equals("0"));
+      WorkerFixture.until(() -> countUnfinishedJobs("true").equals("0"));
       WorkerFixture.until(() -> worker.health().running() == 0);
     }
   }
 
-  /** The release must not wait for the next poll. */
+  /**
+   * The worker prefetches the last jobs and does not poll again during the test. It must release
+   * their claims anyway.
+   */
   @Test
   void emptyQueue_doesNotDelayTheRelease() {
     enqueue(FAST_JOBS + SLOTS + 3);
@@ -74,7 +85,7 @@ class ClaimReleaseTest {
       assertThat(worker.drain(WorkerFixture.TIMEOUT)).isTrue();
     }
 
-    assertThat(count("lease_owner IS NOT NULL")).isEqualTo("0");
+    assertThat(countUnfinishedJobs("lease_owner IS NOT NULL")).isEqualTo("0");
   }
 
   private WorkExit<String> run() throws InterruptedException {
@@ -90,10 +101,11 @@ class ClaimReleaseTest {
 
   private void awaitPrefetchedClaimsReleased() {
     WorkerFixture.until(() -> started.get() == FAST_JOBS + SLOTS);
-    WorkerFixture.until(() -> count("lease_owner IS NOT NULL").equals(String.valueOf(SLOTS)));
+    WorkerFixture.until(
+        () -> countUnfinishedJobs("lease_owner IS NOT NULL").equals(String.valueOf(SLOTS)));
   }
 
-  private String count(String condition) {
+  private String countUnfinishedJobs(String condition) {
     return store.database.queryValue("SELECT count(*) FROM durable.dispatch WHERE " + condition);
   }
 }

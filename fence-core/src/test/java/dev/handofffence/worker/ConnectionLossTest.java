@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.jdbc.datasource.AbstractDataSource;
 
-/** A worker recovers from lost database connections. */
+/** Tests that a worker recovers from lost database connections. */
 @Timeout(300)
 class ConnectionLossTest {
 
@@ -112,7 +112,7 @@ class ConnectionLossTest {
       Worker.Builder builder = newWorker(proxy);
       try (Worker worker = WorkerFixture.fastPolling(builder).start()) {
         WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
-        WireFault poll = proxy.cut(WirePoint.before(sql -> sql.contains("with recursive")));
+        WireFault poll = proxy.cut(WirePoint.before(ConnectionLossTest::isPollQuery));
         WireFault heartbeat = proxy.cut(WirePoint.after("LISTEN durable_work"));
         WorkerFixture.until(() -> poll.isReached() && heartbeat.isReached());
 
@@ -122,7 +122,10 @@ class ConnectionLossTest {
     }
   }
 
-  /** The response never arrives, and neither side resets the connection. */
+  /**
+   * The proxy withholds the response to a poll but keeps the connection open, so only a timeout can
+   * detect the failure.
+   */
   @Test
   @Tag("slow")
   void halfOpenConnection_timesOut() {
@@ -130,7 +133,7 @@ class ConnectionLossTest {
       Worker.Builder builder = newWorker(proxy);
       try (Worker worker = WorkerFixture.fastPolling(builder).start()) {
         WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
-        try (WireFault stall = proxy.hold(WirePoint.after(sql -> sql.contains("with recursive")))) {
+        try (WireFault stall = proxy.hold(WirePoint.after(ConnectionLossTest::isPollQuery))) {
           stall.awaitReached();
           WorkerFixture.untilSucceeded(store, store.enqueue(contract));
         }
@@ -139,12 +142,16 @@ class ConnectionLossTest {
     }
   }
 
+  private static boolean isPollQuery(String sql) {
+    return sql.contains("with recursive");
+  }
+
   private void assertRunsAfter(Worker worker, Runnable disconnect) {
     WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
     disconnect.run();
     WorkerFixture.untilSucceeded(store, store.enqueue(contract));
     WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
-    // Each loop reports the lost session until its own next iteration.
+    // Each of the worker's threads keeps reporting the lost session until that thread runs again.
     WorkerFixture.until(() -> worker.health().problem().isEmpty());
   }
 

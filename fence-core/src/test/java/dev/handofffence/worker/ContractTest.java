@@ -15,10 +15,14 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** A worker leaves jobs that it cannot run to other workers. */
+/**
+ * Tests how a worker handles unknown contracts and codec failures. A job that it cannot run remains
+ * available to other workers.
+ */
 class ContractTest {
 
-  private static final Body<String, String> SENDS = work -> WorkExit.succeeded("sent");
+  private static final Body<String, String> SUCCEEDING_EXECUTOR =
+      work -> WorkExit.succeeded("sent");
 
   private static Store store;
 
@@ -36,7 +40,7 @@ class ContractTest {
   void unregisteredContract_isNotClaimed() {
     WorkContract<String, String> known = Store.definition(ProviderSafety.IDEMPOTENT);
     WorkContract<String, String> unknown = Store.definition(ProviderSafety.IDEMPOTENT);
-    Worker.Builder worker = store.worker(known, SENDS);
+    Worker.Builder worker = store.worker(known, SUCCEEDING_EXECUTOR);
     UUID work = store.enqueue(unknown);
 
     assertThat(worker.runOnce(8, Duration.ofMinutes(5)))
@@ -55,11 +59,11 @@ class ContractTest {
   void executorRegisteredBetweenRuns_isUsedByTheNextRun() {
     WorkContract<String, String> first = Store.definition(ProviderSafety.IDEMPOTENT);
     WorkContract<String, String> second = Store.definition(ProviderSafety.IDEMPOTENT);
-    Worker.Builder worker = store.worker(first, SENDS);
+    Worker.Builder worker = store.worker(first, SUCCEEDING_EXECUTOR);
     worker.runOnce(8, Duration.ofMinutes(5));
     UUID work = store.enqueue(second);
 
-    worker.register(Body.executor(second, SENDS)).runOnce(8, Duration.ofMinutes(5));
+    worker.register(Body.executor(second, SUCCEEDING_EXECUTOR)).runOnce(8, Duration.ofMinutes(5));
 
     assertThat(store.state(work)).isEqualTo("succeeded");
   }
@@ -68,7 +72,7 @@ class ContractTest {
   void otherVersion_isLeftToOtherWorkers() {
     WorkContract<String, String> older = Store.definition(ProviderSafety.IDEMPOTENT);
     WorkContract<String, String> newer = older.version(2);
-    Worker.Builder oldWorker = store.worker(older, SENDS);
+    Worker.Builder oldWorker = store.worker(older, SUCCEEDING_EXECUTOR);
     UUID newWork = store.enqueue(newer);
     UUID oldWork = store.enqueue(older);
 
@@ -83,7 +87,7 @@ class ContractTest {
     WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
     UUID work = store.enqueue(contract);
 
-    runWith(contract, new UndecodableCodec("text"));
+    runWithPayloadCodec(contract, new FailingCodec("text"));
 
     assertLeftToOthers(work, "payload_undecodable");
   }
@@ -93,7 +97,7 @@ class ContractTest {
     WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
     UUID work = store.enqueue(contract);
 
-    runWith(contract, new UndecodableCodec("other"));
+    runWithPayloadCodec(contract, new FailingCodec("other"));
 
     assertLeftToOthers(work, "payload_format_unknown");
   }
@@ -104,20 +108,20 @@ class ContractTest {
     UUID work = store.enqueue(contract);
     store.database.execute("UPDATE durable.work SET payload = 'forged'::bytea");
 
-    store.worker(contract, SENDS).runOnce(8, Duration.ofMinutes(5));
+    store.worker(contract, SUCCEEDING_EXECUTOR).runOnce(8, Duration.ofMinutes(5));
 
     assertLeftToOthers(work, "payload_hash_mismatch");
   }
 
   @Test
-  void unencodableResult_succeedsWithoutIt() {
+  void unencodableResult_isDroppedAndTheJobSucceeds() {
     WorkContract<String, String> contract =
         WorkContract.of(
             "notes.unencodable",
             WorkerFixture.TEXT,
-            new UndecodableCodec("text"),
+            new FailingCodec("text"),
             ProviderSafety.MANUAL_RESOLUTION);
-    Worker.Builder worker = store.worker(contract, SENDS);
+    Worker.Builder worker = store.worker(contract, SUCCEEDING_EXECUTOR);
     UUID work = store.enqueue(contract);
 
     worker.runOnce(8, Duration.ofMinutes(5));
@@ -127,20 +131,21 @@ class ContractTest {
     assertThat(store.history(work)).endsWith("succeeded:result_unencodable");
   }
 
-  private static void runWith(WorkContract<String, String> enqueued, PayloadCodec<String> payload) {
+  private static void runWithPayloadCodec(
+      WorkContract<String, String> enqueued, PayloadCodec<String> payload) {
     WorkContract<String, String> deployed =
         WorkContract.of(enqueued.name(), payload, WorkerFixture.TEXT, ProviderSafety.IDEMPOTENT);
-    store.worker(deployed, SENDS).runOnce(8, Duration.ofMinutes(5));
+    store.worker(deployed, SUCCEEDING_EXECUTOR).runOnce(8, Duration.ofMinutes(5));
   }
 
   private static void assertLeftToOthers(UUID work, String code) {
     assertThat(store.state(work)).isEqualTo("ready");
     assertThat(store.permits(work)).isEqualTo("no_effect");
     assertThat(store.history(work)).isEqualTo("enqueued claimed no_effect:" + code);
-    assertThat(store.dispatch(work, "attempt")).as("costs no attempt").isEqualTo("0");
+    assertThat(store.dispatch(work, "attempt")).as("attempts consumed").isEqualTo("0");
   }
 
-  private record UndecodableCodec(String format) implements PayloadCodec<String> {
+  private record FailingCodec(String format) implements PayloadCodec<String> {
     @Override
     public byte[] encode(String value) {
       throw new IllegalArgumentException("cannot encode");

@@ -20,12 +20,16 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A scope with a large or high-priority backlog does not starve other scopes. */
+/**
+ * Tests that a scope with a large or high-priority backlog does not starve other scopes. Most tests
+ * insert a large backlog in one scope, and check that a short run still reaches the few jobs of
+ * another scope.
+ */
 @Timeout(300)
 class FairSchedulingTest {
 
-  private static final int FLOOD = 2_000;
-  private static final String QUIET = "quiet";
+  private static final int BACKLOG_SIZE = 2_000;
+  private static final String QUIET_SCOPE = "quiet";
 
   private static Store store;
 
@@ -40,11 +44,11 @@ class FairSchedulingTest {
   }
 
   @Test
-  void floodedScope_doesNotStarveAnother() {
+  void scopeWithALargeBacklog_doesNotStarveAnother() {
     var contract = Store.definition(ProviderSafety.IDEMPOTENT);
     Worker.Builder worker = newWorker(1, contract);
-    flood(contract, 5);
-    List<UUID> quiet = enqueue(contract, QUIET, 3);
+    insertBacklog(contract, 5);
+    List<UUID> quiet = enqueue(contract, QUIET_SCOPE, 3);
 
     worker.runOnce(16, Duration.ofMinutes(5));
 
@@ -55,8 +59,8 @@ class FairSchedulingTest {
   void highPriorityBacklog_doesNotStarveAnotherScope() {
     var contract = Store.definition(ProviderSafety.IDEMPOTENT);
     Worker.Builder worker = newWorker(4, contract);
-    flood(contract, 9);
-    UUID quiet = store.enqueue(QUIET, contract, r -> r.priority(0));
+    insertBacklog(contract, 9);
+    UUID quiet = store.enqueue(QUIET_SCOPE, contract, r -> r.priority(0));
 
     worker.runOnce(8, Duration.ofMinutes(5));
 
@@ -64,11 +68,11 @@ class FairSchedulingTest {
   }
 
   @Test
-  void floodedContract_doesNotStarveAnother() {
-    var flooded = Store.definition(ProviderSafety.IDEMPOTENT);
+  void contractWithALargeBacklog_doesNotStarveAnother() {
+    var backlogged = Store.definition(ProviderSafety.IDEMPOTENT);
     var other = Store.definition(ProviderSafety.IDEMPOTENT);
-    Worker.Builder worker = newWorker(1, flooded, other);
-    flood(flooded, 5);
+    Worker.Builder worker = newWorker(1, backlogged, other);
+    insertBacklog(backlogged, 5);
     List<UUID> quiet = enqueue(other, "flood", 3);
 
     worker.runOnce(16, Duration.ofMinutes(5));
@@ -77,25 +81,28 @@ class FairSchedulingTest {
   }
 
   @Test
-  void expiredLeaseBehindAFlood_isRecovered() throws SQLException {
+  void expiredLease_isRecoveredDespiteALargeBacklog() throws SQLException {
     var contract = Store.definition(ProviderSafety.IDEMPOTENT);
     Worker.Builder worker = newWorker(1, contract);
     UUID lost = store.enqueue(Store.SCOPE, contract, r -> r.priority(0));
     store.lease(Store.SCOPE, lost, UUID.randomUUID());
     store.expireLease(lost);
-    flood(contract, 5);
+    insertBacklog(contract, 5);
 
     assertThat(worker.runOnce(8, Duration.ofMinutes(5)).retried()).isEqualTo(1);
 
     assertThat(store.permits(lost)).startsWith("unresolved");
   }
 
-  /** Each run continues from the previous run's round-robin position. */
+  /**
+   * One {@code runOnce} call is too short to serve all scopes, so each call must continue the
+   * round-robin where the previous call stopped.
+   */
   @Test
   void everyScope_isServedAcrossRuns() {
     var contract = Store.definition(ProviderSafety.IDEMPOTENT);
     Worker.Builder worker = newWorker(4, contract);
-    flood(contract, 5);
+    insertBacklog(contract, 5);
     List<UUID> quiet =
         IntStream.range(0, 60).mapToObj(n -> enqueue(contract, "one-" + n, 1).get(0)).toList();
 
@@ -108,13 +115,13 @@ class FairSchedulingTest {
   void scopesWithOnlyFutureJobs_doNotDelayOthers() {
     var contract = Store.definition(ProviderSafety.IDEMPOTENT);
     Worker.Builder worker = newWorker(1, contract);
-    flood(contract, 5);
+    insertBacklog(contract, 5);
     WorkRows.of(store.database, contract)
         .inScopes("'later-' || n")
         .priority(9)
         .due("now() + interval '1 hour'")
         .write(500);
-    UUID quiet = enqueue(contract, QUIET, 1).get(0);
+    UUID quiet = enqueue(contract, QUIET_SCOPE, 1).get(0);
 
     worker.runOnce(40, Duration.ofMinutes(5));
 
@@ -125,7 +132,7 @@ class FairSchedulingTest {
   void futureHighPriorityJobs_doNotHideDueJobs() {
     var contract = Store.definition(ProviderSafety.IDEMPOTENT);
     Worker.Builder worker = newWorker(1, contract);
-    flood(contract, 5);
+    insertBacklog(contract, 5);
     for (int priority : List.of(9, 7, 6)) {
       WorkRows.of(store.database, contract)
           .inScopes("'quiet'")
@@ -133,7 +140,7 @@ class FairSchedulingTest {
           .due("now() + interval '1 hour'")
           .write(20);
     }
-    UUID quiet = store.enqueue(QUIET, contract, r -> r.priority(0));
+    UUID quiet = store.enqueue(QUIET_SCOPE, contract, r -> r.priority(0));
 
     worker.runOnce(8, Duration.ofMinutes(5));
 
@@ -144,7 +151,7 @@ class FairSchedulingTest {
   void highPriorityJob_isClaimedFirstAcrossScopes() {
     var contract = Store.definition(ProviderSafety.IDEMPOTENT);
     Worker.Builder worker = newWorker(2, contract);
-    flood(contract, 5, "'flood-' || n % 20");
+    insertBacklog(contract, 5, "'flood-' || n % 20");
     UUID urgent = store.enqueue("urgent", contract, r -> r.priority(9));
 
     worker.runOnce(2, Duration.ofMinutes(5));
@@ -157,20 +164,20 @@ class FairSchedulingTest {
   void lockedJobs_doNotHideTheRestOfTheirScope(int lockedJobs) throws SQLException {
     var contract = Store.definition(ProviderSafety.IDEMPOTENT);
     Worker.Builder worker = newWorker(1, contract);
-    flood(contract, 5);
-    List<UUID> head = enqueue(contract, QUIET, lockedJobs);
-    UUID behind = store.enqueue(QUIET, contract, r -> r.priority(0));
+    insertBacklog(contract, 5);
+    List<UUID> locked = enqueue(contract, QUIET_SCOPE, lockedJobs);
+    UUID unlocked = store.enqueue(QUIET_SCOPE, contract, r -> r.priority(0));
 
-    whileLocked(head, () -> worker.runOnce(400, Duration.ofMinutes(5)));
+    whileLocked(locked, () -> worker.runOnce(400, Duration.ofMinutes(5)));
 
-    assertThat(behind).matches(FairSchedulingTest::hasSucceeded);
+    assertThat(unlocked).matches(FairSchedulingTest::hasSucceeded);
   }
 
   @Test
   void lockedExpiredLeases_doNotBlockRecoveryOfOthers() throws SQLException {
     var contract = Store.definition(ProviderSafety.IDEMPOTENT);
     Worker.Builder worker = newWorker(1, contract);
-    flood(contract, 5);
+    insertBacklog(contract, 5);
     List<UUID> lost =
         IntStream.range(0, 6)
             .mapToObj(n -> store.enqueue(Store.SCOPE, contract, r -> r.priority(0)))
@@ -203,16 +210,17 @@ class FairSchedulingTest {
   }
 
   /** Inserts a backlog that is due before any job the test enqueues. */
-  private static void flood(WorkContract<String, String> contract, int priority) {
-    flood(contract, priority, "'flood'");
+  private static void insertBacklog(WorkContract<String, String> contract, int priority) {
+    insertBacklog(contract, priority, "'flood'");
   }
 
-  private static void flood(WorkContract<String, String> contract, int priority, String scope) {
+  private static void insertBacklog(
+      WorkContract<String, String> contract, int priority, String scopeSql) {
     WorkRows.of(store.database, contract)
-        .inScopes(scope)
+        .inScopes(scopeSql)
         .priority(priority)
         .due("now() - interval '1 hour' + n * interval '1 millisecond'")
-        .write(FLOOD);
+        .write(BACKLOG_SIZE);
   }
 
   private static List<UUID> enqueue(WorkContract<String, String> contract, String scope, int jobs) {

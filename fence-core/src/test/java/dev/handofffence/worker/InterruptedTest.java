@@ -15,7 +15,10 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
-/** Interrupts in executors and codecs. */
+/**
+ * Tests how a worker records an attempt whose executor or codec is interrupted, or whose executor
+ * returns null.
+ */
 class InterruptedTest {
 
   @AutoClose private final Store store = new Store();
@@ -39,7 +42,7 @@ class InterruptedTest {
   }
 
   @Test
-  void interruptedCodec_leavesTheContractAvailable() {
+  void interruptedCodec_leavesTheJobReady() {
     AtomicBoolean unused = new AtomicBoolean();
     WorkContract<String, String> interrupted =
         WorkContract.of(
@@ -58,7 +61,7 @@ class InterruptedTest {
 
   @Test
   @SuppressWarnings("NullAway") // simulates an application without null checking
-  void executorWithoutAnExit_isAmbiguous() {
+  void executorThatReturnsNull_isAmbiguous() {
     UUID work = run(context -> null, new AtomicBoolean());
 
     assertThat(store.history(work)).endsWith("suspended:no_exit");
@@ -79,10 +82,14 @@ class InterruptedTest {
 
     @Override
     public String decode(byte[] bytes) throws InterruptedException {
-      throw new InterruptedException("while the service was asked");
+      throw new InterruptedException("while decoding");
     }
   }
 
+  /**
+   * Runs one attempt and returns the job's ID. After the attempt, its thread stores its interrupt
+   * status in {@code interrupted}.
+   */
   private UUID run(Body<String, String> body, AtomicBoolean interrupted) {
     return run(defaultContract, body, interrupted);
   }

@@ -17,7 +17,10 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** Results and reconciliation for jobs enqueued under an older contract version. */
+/**
+ * Tests how a worker stores results for, and reconciles, jobs that were enqueued under an older
+ * contract version.
+ */
 class OlderVersionTest {
 
   record Receipt(String number) {}
@@ -36,8 +39,8 @@ class OlderVersionTest {
 
   @Test
   void addedResultType_isIgnoredForOldJobs() {
-    WorkContract<String, Void> old = version1("got-a-result", Void.class);
-    WorkContract<String, String> newer = version2("got-a-result", String.class);
+    WorkContract<String, Void> old = version1("added-result", Void.class);
+    WorkContract<String, String> newer = version2("added-result", String.class);
     enqueue(old);
 
     store

@@ -23,10 +23,15 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Outcomes are recorded despite executor exceptions and database errors. */
+/** Tests that a worker records outcomes despite malformed exceptions and database errors. */
 @Timeout(300)
 @Tag("slow")
 class OutcomeRecordingTest {
+
+  // PostgreSQL error codes (SQLSTATE)
+  private static final String INSUFFICIENT_PRIVILEGE = "42501";
+  private static final String RAISE_EXCEPTION = "P0001";
+  private static final String ADMIN_SHUTDOWN = "57P01";
 
   private Store store;
 
@@ -41,13 +46,13 @@ class OutcomeRecordingTest {
   }
 
   @Test
-  void exceptionThatCannotBeDescribed_isRecorded() {
+  void malformedExceptionFromTheExecutor_isRecorded() {
     var contract = Store.definition(ProviderSafety.IDEMPOTENT);
     Worker.Builder builder =
         store.worker(
             contract,
             work -> {
-              throw new UndescribableException();
+              throw new MalformedException();
             });
     UUID work = store.enqueue(contract);
 
@@ -57,7 +62,7 @@ class OutcomeRecordingTest {
   }
 
   @Test
-  void rejectionThatCannotBeDescribed_isRecordedAndFreesTheSlot() {
+  void malformedExceptionFromTheThreadPool_isRecordedAndFreesTheSlot() {
     var contract = Store.definition(ProviderSafety.IDEMPOTENT);
     AtomicBoolean rejected = new AtomicBoolean();
     Worker.Builder builder =
@@ -67,7 +72,7 @@ class OutcomeRecordingTest {
             .threadPool(
                 task -> {
                   if (rejected.compareAndSet(false, true)) {
-                    throw new UndescribableException();
+                    throw new MalformedException();
                   }
                   task.run();
                 })
@@ -82,14 +87,14 @@ class OutcomeRecordingTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"42501", "P0001"})
-  void rejectedOutcome_doesNotBlockOthers(String sqlState) throws Exception {
+  @ValueSource(strings = {INSUFFICIENT_PRIVILEGE, RAISE_EXCEPTION})
+  void failedOutcomeWrite_doesNotBlockOtherOutcomes(String sqlState) throws Exception {
     var contract = Store.definition(ProviderSafety.IDEMPOTENT);
     Worker.Builder builder =
         store.builder().concurrency(8).register(Body.executor(contract, finishingTogether(8)));
     List<UUID> jobs = IntStream.range(0, 8).mapToObj(n -> store.enqueue(contract)).toList();
     UUID failingJob = jobs.get(3);
-    rejectOutcomes("NEW.work_id = '" + failingJob + "'", sqlState);
+    failOutcomeWrites("NEW.work_id = '" + failingJob + "'", sqlState);
 
     CompletableFuture<RunResult> run =
         Background.supply(() -> builder.runOnce(8, Duration.ofMinutes(5)));
@@ -102,42 +107,42 @@ class OutcomeRecordingTest {
                     .allMatch(w -> store.state(w).equals("succeeded")));
     assertThat(store.state(failingJob)).isEqualTo("leased");
 
-    stopRejecting();
+    allowOutcomeWrites();
     assertThat(run.get().succeeded()).isEqualTo(8);
   }
 
   @Test
-  void rejectedOutcome_doesNotStopClaiming() {
+  void failedOutcomeWrite_doesNotStopClaiming() {
     var contract = Store.definition(ProviderSafety.IDEMPOTENT);
     UUID failingJob = store.enqueue(contract);
-    rejectOutcomes("NEW.work_id = '" + failingJob + "'", "P0001");
+    failOutcomeWrites("NEW.work_id = '" + failingJob + "'", RAISE_EXCEPTION);
     Worker.Builder builder = store.worker(contract, WorkerFixture.succeeding());
     try (Worker worker = builder.start()) {
-      WorkerFixture.until(() -> rejectionCount() >= 6);
+      WorkerFixture.until(() -> failedWriteCount() >= 6);
 
       List<UUID> others = IntStream.range(0, 3).mapToObj(n -> store.enqueue(contract)).toList();
       others.forEach(work -> WorkerFixture.untilSucceeded(store, work));
 
       assertThat(store.state(failingJob)).isEqualTo("leased");
-      stopRejecting();
+      allowOutcomeWrites();
       WorkerFixture.until(() -> worker.health().running() == 0);
     }
   }
 
-  /** The pending outcomes exceed one batch. */
+  /** Uses 210 jobs, so that their outcomes exceed the maximum batch size of 200. */
   @Test
-  void pendingOutcomes_surviveAnOutage() throws Exception {
+  void unwrittenOutcomes_surviveAnOutage() throws Exception {
     var contract = Store.definition(ProviderSafety.IDEMPOTENT);
     Worker.Builder builder =
         store.builder().concurrency(210).register(Body.executor(contract, finishingTogether(210)));
     IntStream.range(0, 210).forEach(n -> store.enqueue(contract));
-    rejectOutcomes("true", "57P01");
+    failOutcomeWrites("true", ADMIN_SHUTDOWN);
 
     CompletableFuture<RunResult> run =
         Background.supply(() -> builder.runOnce(210, Duration.ofMinutes(5)));
-    Awaitility.await().atMost(Duration.ofMinutes(5)).until(() -> rejectionCount() >= 2);
+    Awaitility.await().atMost(Duration.ofMinutes(5)).until(() -> failedWriteCount() >= 2);
 
-    stopRejecting();
+    allowOutcomeWrites();
     assertThat(run.get().succeeded()).isEqualTo(210);
   }
 
@@ -149,8 +154,11 @@ class OutcomeRecordingTest {
     };
   }
 
-  /** Counts rejections with a sequence, which survives rollbacks. */
-  private void rejectOutcomes(String condition, String sqlState) {
+  /**
+   * Installs a trigger that raises an error when a permit that matches the condition is marked as
+   * applied. The trigger counts its errors with a sequence, because sequences are not rolled back.
+   */
+  private void failOutcomeWrites(String condition, String sqlState) {
     store.database.execute(
         """
         CREATE SEQUENCE public.refusal;
@@ -165,17 +173,18 @@ class OutcomeRecordingTest {
             .formatted(sqlState, condition));
   }
 
-  private int rejectionCount() {
+  private int failedWriteCount() {
     return Integer.parseInt(
         store.database.queryValue(
             "SELECT CASE WHEN is_called THEN last_value ELSE 0 END FROM public.refusal"));
   }
 
-  private void stopRejecting() {
+  private void allowOutcomeWrites() {
     store.database.execute("DROP TRIGGER refuse ON durable.permit");
   }
 
-  private static final class UndescribableException extends RuntimeException {
+  /** An exception whose {@code getMessage} and {@code getCause} methods themselves throw. */
+  private static final class MalformedException extends RuntimeException {
 
     private static final long serialVersionUID = 1;
 

@@ -24,8 +24,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * With autocommit disabled in the pool, the library still commits its own transactions and restores
- * the setting.
+ * Tests the library with connection pools that have autocommit disabled. It must still commit its
+ * own transactions, and must leave autocommit disabled.
  */
 class PoolWithoutAutocommitTest {
 
@@ -76,7 +76,7 @@ class PoolWithoutAutocommitTest {
   }
 
   @Test
-  void credentials_areChecked() {
+  void storeCheckAndRoleDiagnosis_findNoProblem() {
     assertThat(WorkStore.of(runtimePool).check()).isEmpty();
     assertThat(WorkStore.of(runtimePool).diagnose(Duration.ofHours(1)))
         .noneMatch(finding -> finding.message().startsWith("Role "));

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A worker warns if its role bypasses row-level security. */
+/** Tests that a worker logs a warning if its database role bypasses row-level security. */
 @Timeout(300)
 class PrivilegedWorkerTest {
 
@@ -32,7 +32,7 @@ class PrivilegedWorkerTest {
     assertThat(workerLog(store.database.runtime())).doesNotContain(WARNING);
   }
 
-  /** Captures the log over several heartbeats. */
+  /** Runs a worker for three heartbeats and returns what it logged. */
   private String workerLog(DataSource runtimeDataSource) {
     Worker.Builder builder =
         store
@@ -41,15 +41,15 @@ class PrivilegedWorkerTest {
     try (CapturedLog log = CapturedLog.start();
         Worker worker = WorkerFixture.fastPolling(builder).start()) {
       WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
-      for (int report = 0; report < 3; report++) {
-        String last = heartbeat();
-        WorkerFixture.until(() -> !heartbeat().equals(last));
+      for (int i = 0; i < 3; i++) {
+        String last = lastHeartbeatTime();
+        WorkerFixture.until(() -> !lastHeartbeatTime().equals(last));
       }
       return log.text();
     }
   }
 
-  private String heartbeat() {
+  private String lastHeartbeatTime() {
     return store.database.queryValue("SELECT heartbeat_at FROM durable.worker");
   }
 }

@@ -29,7 +29,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Slow or failing reconcilers do not affect other jobs. */
+/**
+ * Tests the limits on when and for how long a reconciler runs, and that a slow reconciler does not
+ * delay other jobs.
+ */
 @Timeout(300)
 @Tag("slow")
 class ReconcilerLimitsTest {
@@ -56,7 +59,7 @@ class ReconcilerLimitsTest {
         store
             .builder()
             .concurrency(2)
-            .register(Body.executor(unresponsive, RETURNS_AMBIGUOUS, hanging()))
+            .register(Body.executor(unresponsive, RETURNS_AMBIGUOUS, hangingReconciler()))
             .register(Body.executor(other, WorkerFixture.succeeding()));
     for (int i = 0; i < 4; i++) {
       ambiguousJob(unresponsive);
@@ -67,8 +70,8 @@ class ReconcilerLimitsTest {
       UUID work = store.enqueue(other);
 
       Waits.until(store.database, hasSucceededSql(work));
-      WorkerFixture.until(
-          () -> worker.health().running() == reconcileCount.get()); // health lags the commit
+      // The worker updates its count of running calls shortly after the outcome commits.
+      WorkerFixture.until(() -> worker.health().running() == reconcileCount.get());
       mayReturn.countDown();
     }
   }
@@ -76,13 +79,13 @@ class ReconcilerLimitsTest {
   @Test
   void runningReconciler_isNotCalledAgainForTheSameJob() {
     WorkContract<String, String> contract = newContract();
-    Worker.Builder builder = newWorker(contract, hanging());
+    Worker.Builder builder = newWorker(contract, hangingReconciler());
     UUID work = ambiguousJob(contract);
     CompletableFuture<RunResult> first =
         Background.supply(() -> builder.runOnce(100, Duration.ofMinutes(5)));
     Waits.until(store.database, "SELECT reconcile_count = 1 FROM durable.dispatch");
 
-    makeDue(work);
+    makeReconciliationDue(work);
     assertThat(builder.runOnce(100, Duration.ofMinutes(5)).reconcilerCalls()).isZero();
 
     mayReturn.countDown();
@@ -95,13 +98,13 @@ class ReconcilerLimitsTest {
   @Test
   void reconciler_isCanceledAfterTheLeaseDuration() {
     WorkContract<String, String> contract = newContract();
-    CountDownLatch notified = new CountDownLatch(1);
+    CountDownLatch canceled = new CountDownLatch(1);
     Worker.Builder builder =
         newWorker(
             contract,
             (work, token) -> {
-              token.onCancel(notified::countDown);
-              notified.await();
+              token.onCancel(canceled::countDown);
+              canceled.await();
               return Evidence.unknown();
             });
     ambiguousJob(contract);
@@ -111,6 +114,10 @@ class ReconcilerLimitsTest {
         .returns(0, RunResult::reconciled);
   }
 
+  /**
+   * An executor that has lost its lease may still call the provider. Its worker therefore does not
+   * reconcile the job until the executor returns.
+   */
   @Test
   void runningExecutor_defersReconciliationInItsWorker() throws Exception {
     WorkContract<String, String> contract = Store.definition(ProviderSafety.RECONCILE_BEFORE_RETRY);
@@ -138,7 +145,7 @@ class ReconcilerLimitsTest {
             () -> store.worker(contract, RETURNS_AMBIGUOUS).runOnce(100, Duration.ofMinutes(5)))
         .get();
     assertThat(store.state(work[0])).isEqualTo("suspended/reconciliation_required");
-    makeDue(work[0]);
+    makeReconciliationDue(work[0]);
 
     assertThat(builder.runOnce(100, Duration.ofMinutes(5)).reconcilerCalls()).isZero();
     maySend.countDown();
@@ -148,7 +155,7 @@ class ReconcilerLimitsTest {
   }
 
   @Test
-  void floodedScope_doesNotStarveReconciliation() {
+  void scopeWithManyAmbiguousJobs_doesNotStarveAnother() {
     WorkContract<String, String> contract = newContract();
     Worker.Builder builder = newWorker(contract, returning(Evidence.unknown()));
     for (int i = 0; i < 30; i++) {
@@ -157,7 +164,7 @@ class ReconcilerLimitsTest {
     String otherScope = "tenant-b";
     UUID work = store.enqueue(otherScope, contract, request -> request);
     store.worker(contract, RETURNS_AMBIGUOUS).runOnce(100, Duration.ofMinutes(5));
-    makeDue(work);
+    makeReconciliationDue(work);
 
     builder.runOnce(10, Duration.ofMinutes(5));
 
@@ -215,7 +222,7 @@ class ReconcilerLimitsTest {
 
     assertChangedOne(store.operator().releaseAfterRestore(WorkFilter.all(), TICKET));
 
-    makeDue(work);
+    makeReconciliationDue(work);
     assertThat(builder.runOnce(100, Duration.ofMinutes(5)).reconciled()).isEqualTo(1);
     assertThat(store.state(work)).isEqualTo("succeeded");
   }
@@ -237,14 +244,14 @@ class ReconcilerLimitsTest {
 
     for (int i = 0; i < 20; i++) {
       assertThat(builder.runOnce(100, Duration.ofMinutes(5)).reconcilerCalls()).isZero();
-      makeDue(work);
+      makeReconciliationDue(work);
     }
   }
 
   @Test
   void close_abandonsAStuckReconciler() {
     WorkContract<String, String> contract = newContract();
-    Worker.Builder builder = newWorker(contract, hanging());
+    Worker.Builder builder = newWorker(contract, hangingReconciler());
     ambiguousJob(contract);
     Worker worker = builder.drainTimeout(Duration.ZERO).stopTimeout(Duration.ofMillis(300)).start();
     Waits.until(store.database, "SELECT reconcile_count = 1 FROM durable.dispatch");
@@ -258,7 +265,7 @@ class ReconcilerLimitsTest {
         .leaseDuration(SHORT_LEASE);
   }
 
-  private WorkReconciler<String, String> hanging() {
+  private WorkReconciler<String, String> hangingReconciler() {
     return (work, token) -> {
       reconcileCount.incrementAndGet();
       mayReturn.await();
@@ -275,15 +282,19 @@ class ReconcilerLimitsTest {
     return store.builder().register(Body.executor(contract, RETURNS_AMBIGUOUS, reconciler));
   }
 
+  /**
+   * Creates an ambiguous job that is due for reconciliation. The job is enqueued with a long lease,
+   * so that its attempt cannot lose the lease on a slow machine.
+   */
   private UUID ambiguousJob(WorkContract<String, String> contract) {
-    UUID work = // only the reconciler needs the short lease
+    UUID work =
         store.enqueue(contract.timeout(Duration.ofHours(1)).leaseDuration(Duration.ofHours(1)));
     store.worker(contract, RETURNS_AMBIGUOUS).runOnce(100, Duration.ofMinutes(5));
-    makeDue(work);
+    makeReconciliationDue(work);
     return work;
   }
 
-  private void makeDue(UUID work) {
+  private void makeReconciliationDue(UUID work) {
     store.change("dispatch", work, "reconcile_at = clock_timestamp() - interval '1 second'");
   }
 
@@ -291,10 +302,8 @@ class ReconcilerLimitsTest {
     return "SELECT state = 'succeeded' FROM durable.work_state WHERE work_id = '" + work + "'";
   }
 
-  @SuppressWarnings({
-    "unchecked",
-    "TypeParameterUnusedInFormals"
-  }) // throws an undeclared checked exception
+  /** Throws a checked exception without requiring the caller to declare it. */
+  @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"})
   private static <E extends Throwable> E sneakyThrow(Throwable thrown) throws E {
     throw (E) thrown;
   }

@@ -27,10 +27,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Reconcilers resolve ambiguous outcomes. */
+/**
+ * Tests when a worker calls a reconciler, and how the returned evidence changes an ambiguous job.
+ */
 class ReconcilerTest {
 
-  private static final String AMBIGUOUS = "suspended/reconciliation_required";
+  private static final String AWAITING_RECONCILIATION = "suspended/reconciliation_required";
 
   private static final Body<String, String> RETURNS_AMBIGUOUS = work -> WorkExit.ambiguous("lost");
 
@@ -49,7 +51,7 @@ class ReconcilerTest {
   @Test
   void applied_succeedsWithTheProvidersResult() {
     WorkContract<String, String> contract = newContract();
-    Worker.Builder builder = newWorker(contract, (work, token) -> Evidence.applied("no. 7"));
+    Worker.Builder builder = newWorker(contract, (work, token) -> Evidence.applied("receipt-7"));
     UUID work = ambiguousJob(builder, contract);
 
     RunResult result = builder.runOnce(100, Duration.ofMinutes(5));
@@ -63,7 +65,7 @@ class ReconcilerTest {
                 "SELECT convert_from(result, 'UTF8') FROM durable.permit WHERE work_id = '"
                     + work
                     + "'"))
-        .isEqualTo("no. 7");
+        .isEqualTo("receipt-7");
     assertThat(isReconciliationScheduled(work)).isFalse();
   }
 
@@ -129,10 +131,10 @@ class ReconcilerTest {
         .returns(1, RunResult::reconcilerCalls)
         .returns(0, RunResult::reconciled);
     assertThat(builder.runOnce(100, Duration.ofMinutes(5)).reconcilerCalls()).isZero();
-    assertThat(store.state(work)).isEqualTo(AMBIGUOUS);
+    assertThat(store.state(work)).isEqualTo(AWAITING_RECONCILIATION);
     assertThat(reconcileCount(work)).isEqualTo("1");
 
-    makeDue(work);
+    makeReconciliationDue(work);
     assertThat(builder.runOnce(100, Duration.ofMinutes(5)).reconcilerCalls()).isEqualTo(1);
   }
 
@@ -143,14 +145,14 @@ class ReconcilerTest {
         newWorker(
             contract,
             (work, token) -> {
-              throw new AssertionError("of the application");
+              throw new AssertionError("bug in the reconciler");
             });
     UUID work = ambiguousJob(builder, contract);
 
     assertThat(builder.runOnce(100, Duration.ofMinutes(5)))
         .returns(1, RunResult::reconcilerCalls)
         .returns(0, RunResult::reconciled);
-    assertThat(store.state(work)).isEqualTo(AMBIGUOUS);
+    assertThat(store.state(work)).isEqualTo(AWAITING_RECONCILIATION);
   }
 
   @Test
@@ -239,8 +241,8 @@ class ReconcilerTest {
     store.expireLease(work);
 
     builder.runOnce(100, Duration.ofMinutes(5));
-    assertThat(store.state(work)).isEqualTo(AMBIGUOUS);
-    makeDue(work);
+    assertThat(store.state(work)).isEqualTo(AWAITING_RECONCILIATION);
+    makeReconciliationDue(work);
     builder.runOnce(100, Duration.ofMinutes(5));
 
     assertThat(store.state(work)).isEqualTo("succeeded");
@@ -255,7 +257,7 @@ class ReconcilerTest {
 
     assertThat(builder.runOnce(100, Duration.ofMinutes(5)).reconcilerCalls()).isZero();
 
-    assertThat(store.state(work)).isEqualTo(AMBIGUOUS);
+    assertThat(store.state(work)).isEqualTo(AWAITING_RECONCILIATION);
   }
 
   @ParameterizedTest
@@ -270,7 +272,7 @@ class ReconcilerTest {
     UUID work = store.enqueue(contract);
     builder.runOnce(100, Duration.ofMinutes(5));
     assertThat(store.state(work)).isEqualTo("suspended/ambiguous_outcome");
-    makeDue(work);
+    makeReconciliationDue(work);
 
     builder.runOnce(100, Duration.ofMinutes(5));
 
@@ -286,18 +288,18 @@ class ReconcilerTest {
 
     assertThat(store.state(work)).isEqualTo("suspended/manual_resolution");
     assertThat(isReconciliationScheduled(work)).isFalse();
-    makeDue(work);
+    makeReconciliationDue(work);
     Worker.Builder reconciling = newWorker(contract, (job, token) -> Evidence.applied(null));
     assertThat(reconciling.runOnce(100, Duration.ofMinutes(5)).reconcilerCalls()).isZero();
   }
 
   @Test
-  void contractWithoutReconciler_isNotDiscovered() {
+  void contractWithoutReconciler_isNotPolledForReconciliation() {
     WorkContract<String, String> contract = newContract();
     Worker.Builder builder = store.worker(contract, RETURNS_AMBIGUOUS);
     UUID work = store.enqueue(contract);
     builder.runOnce(100, Duration.ofMinutes(5));
-    makeDue(work);
+    makeReconciliationDue(work);
 
     assertThat(builder.runOnce(100, Duration.ofMinutes(5)).reconcilerCalls()).isZero();
     assertThat(reconcileCount(work)).isEqualTo("0");
@@ -380,12 +382,12 @@ class ReconcilerTest {
   private static UUID ambiguousJob(Worker.Builder builder, WorkContract<String, String> contract) {
     UUID work = store.enqueue(contract);
     builder.runOnce(100, Duration.ofMinutes(5));
-    assertThat(store.state(work)).isEqualTo(AMBIGUOUS);
-    makeDue(work);
+    assertThat(store.state(work)).isEqualTo(AWAITING_RECONCILIATION);
+    makeReconciliationDue(work);
     return work;
   }
 
-  private static void makeDue(UUID work) {
+  private static void makeReconciliationDue(UUID work) {
     store.change("dispatch", work, "reconcile_at = clock_timestamp() - interval '1 second'");
   }
 

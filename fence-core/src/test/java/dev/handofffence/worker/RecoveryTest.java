@@ -17,13 +17,16 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Recovery of jobs whose worker crashed after its permit was committed. */
+/**
+ * Tests the recovery of jobs whose worker crashed after the handoff, so that the provider may have
+ * been called.
+ */
 @Timeout(300)
 class RecoveryTest {
 
   private static Store store;
 
-  private final List<UUID> sent = new CopyOnWriteArrayList<>();
+  private final List<UUID> sentProviderKeys = new CopyOnWriteArrayList<>();
 
   @BeforeAll
   static void open() {
@@ -46,7 +49,7 @@ class RecoveryTest {
     WorkerFixture.until(() -> worker.runOnce(8, Duration.ofMinutes(5)).succeeded() == 1);
 
     assertThat(store.permits(work)).isEqualTo("unresolved applied");
-    assertThat(sent).containsExactly(key);
+    assertThat(sentProviderKeys).containsExactly(key);
   }
 
   @ParameterizedTest
@@ -62,7 +65,7 @@ class RecoveryTest {
 
     assertThat(store.state(work)).isEqualTo(state);
     assertThat(store.permits(work)).isEqualTo("unresolved");
-    assertThat(sent).isEmpty();
+    assertThat(sentProviderKeys).isEmpty();
   }
 
   private static UUID jobWithLostLease(WorkContract<String, String> contract) {
@@ -76,7 +79,7 @@ class RecoveryTest {
     return store.worker(
         contract,
         work -> {
-          sent.add(work.providerKey());
+          sentProviderKeys.add(work.providerKey());
           return WorkExit.succeeded("sent");
         });
   }

@@ -13,8 +13,13 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** A missing or oversized result does not make a confirmed effect ambiguous. */
+/**
+ * Tests that a job succeeds when its executor reports success, even if the result is missing or too
+ * large to store.
+ */
 class ResultTest {
+
+  private static final int MAX_RESULT_BYTES = 1024 * 1024;
 
   private static Store store;
 
@@ -37,7 +42,7 @@ class ResultTest {
   }
 
   @Test
-  void missingResult_succeedsWithoutIt() {
+  void jobWithAMissingResult_succeeds() {
     UUID work = run(contract("text", String.class), context -> WorkExit.succeeded(null));
 
     assertThat(store.state(work)).isEqualTo("succeeded");
@@ -45,11 +50,11 @@ class ResultTest {
   }
 
   @Test
-  void oversizedResult_succeedsWithoutIt() {
+  void oversizedResult_isDroppedAndTheJobSucceeds() {
     UUID work =
         run(
             contract("large", String.class),
-            context -> WorkExit.succeeded("x".repeat(1024 * 1024 + 1)));
+            context -> WorkExit.succeeded("x".repeat(MAX_RESULT_BYTES + 1)));
 
     assertThat(store.state(work)).isEqualTo("succeeded");
     assertThat(store.history(work)).endsWith("succeeded:result_too_large");

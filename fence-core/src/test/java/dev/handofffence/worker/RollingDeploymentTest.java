@@ -21,7 +21,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Old and new workers share a store during a rolling deployment. New workers upgrade old payloads.
+ * Tests a rolling deployment, in which workers with two versions of a contract share a store. The
+ * new workers also run old jobs by upgrading their payloads.
  */
 @Timeout(300)
 class RollingDeploymentTest {
@@ -119,7 +120,7 @@ class RollingDeploymentTest {
   }
 
   @Test
-  void floodOfOneVersion_doesNotHideTheOther() {
+  void backlogOfOneVersion_doesNotStarveTheOther() {
     WorkRows.of(store.database, version1)
         .inScopes("'flood'")
         .due("now() - interval '1 hour'")

@@ -19,7 +19,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The resulting job state for each combination of exit and provider safety. */
+/**
+ * Tests how an executor's exit and the contract's provider safety determine the state, permit and
+ * history of a job.
+ */
 class RunOnceExitTest {
 
   private static Store store;
@@ -70,6 +73,9 @@ class RunOnceExitTest {
         .isEqualTo("sent");
   }
 
+  /**
+   * The last column lists the history entries that follow the claim, each as {@code event:code}.
+   */
   @ParameterizedTest
   @CsvSource({
     "IDEMPOTENT, RETRY, ready, no_effect, no_effect:busy",

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** A fence is valid only while its executor is running. */
+/** Tests that a fence is valid only while its executor is running and its lease has not expired. */
 class RunOnceFenceTest {
 
   private static Store store;
@@ -74,11 +74,16 @@ class RunOnceFenceTest {
     assertThat(application.isRecorded("lost")).isFalse();
   }
 
+  /** What a test does with the fence inside the executor. */
   private interface FenceCall {
     void accept(HandoffFence fence, UUID work) throws Exception;
   }
 
-  private UUID run(FenceCall call, String note) {
+  /**
+   * Enqueues and runs a job whose executor invokes {@code call} and then succeeds. Returns the
+   * job's ID.
+   */
+  private UUID run(FenceCall call, String result) {
     WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
     Worker.Builder worker =
         store.worker(
@@ -86,7 +91,7 @@ class RunOnceFenceTest {
             work -> {
               fences.add(work.fence());
               call.accept(work.fence(), work.id());
-              return WorkExit.succeeded(note);
+              return WorkExit.succeeded(result);
             });
     UUID work = store.enqueue(contract);
     worker.runOnce(1, Duration.ofMinutes(5));

@@ -34,11 +34,14 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Limits, ordering and concurrency of {@code runOnce}. */
+/**
+ * Tests the limits, job order, concurrency and error handling of {@link Worker.Builder#runOnce}.
+ */
 @Timeout(300)
 class RunOnceTest {
 
-  private static final Body<String, String> SENDS = work -> WorkExit.succeeded("sent");
+  private static final Body<String, String> SUCCEEDING_EXECUTOR =
+      work -> WorkExit.succeeded("sent");
 
   private static Store store;
 
@@ -53,9 +56,9 @@ class RunOnceTest {
   }
 
   @Test
-  void run_stopsAtMaxJobs() {
+  void runOnce_stopsAtMaxJobs() {
     WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
-    Worker.Builder worker = store.worker(contract, SENDS);
+    Worker.Builder worker = store.worker(contract, SUCCEEDING_EXECUTOR);
     enqueue(contract, 25);
 
     assertThat(worker.runOnce(10, Duration.ofMinutes(5)).succeeded()).isEqualTo(10);
@@ -63,11 +66,15 @@ class RunOnceTest {
     assertThat(worker.runOnce(100, Duration.ofMinutes(5)).claimed()).isZero();
   }
 
-  /** A released job, for example, is behind the previous run's cursor. */
+  /**
+   * A job can enter the queue with an old due time, for example when it is released. The next
+   * {@code runOnce} call must find it, even though the previous call has already polled past that
+   * time.
+   */
   @Test
   void jobThatWasDueBeforeTheLastRun_isFound() {
     WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
-    Worker.Builder worker = store.worker(contract, SENDS);
+    Worker.Builder worker = store.worker(contract, SUCCEEDING_EXECUTOR);
     WorkRows rows = WorkRows.of(store.database, contract).in(Store.SCOPE);
     rows.write();
     assertThat(worker.runOnce(1, Duration.ofMinutes(5)).succeeded()).isEqualTo(1);
@@ -78,7 +85,7 @@ class RunOnceTest {
   }
 
   @Test
-  void run_runsManyScopesTogether() {
+  void runOnce_servesManyScopes() {
     WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
     Set<String> seen = ConcurrentHashMap.newKeySet();
     Worker.Builder worker =
@@ -132,7 +139,10 @@ class RunOnceTest {
     assertThat(order).containsExactly(first, middle, last);
   }
 
-  /** After a crash, a prefetched permit would suspend a job that never ran. */
+  /**
+   * {@code runOnce} never prefetches, so it claims no further job while both slots are occupied. A
+   * second call on the same builder shares those slots.
+   */
   @Test
   void permits_neverExceedFreeSlots() throws Exception {
     WorkContract<String, String> contract = Store.definition(ProviderSafety.RECONCILE_BEFORE_RETRY);
@@ -167,7 +177,10 @@ class RunOnceTest {
     assertThat(run.get().succeeded()).isEqualTo(5);
   }
 
-  /** Simulates an executor that returns with its transaction still open. */
+  /**
+   * Simulates an executor that returns with its transaction still open. The transaction's row lock
+   * delays the outcome of that job only.
+   */
   @Test
   void lockedJob_doesNotBlockTheOthers() throws Exception {
     WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
@@ -195,7 +208,7 @@ class RunOnceTest {
   }
 
   @Test
-  void executorThatFailsToStartAnAttempt_isRetriedWithoutEffect() {
+  void attemptThatTheThreadPoolFailsToStart_isRetried() {
     WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
     Worker.Builder worker =
         workerWithThreadPool(
@@ -251,7 +264,10 @@ class RunOnceTest {
 
   private static Worker.Builder workerWithThreadPool(
       WorkContract<String, String> contract, Executor executor) {
-    return store.builder().threadPool(executor).register(Body.executor(contract, SENDS));
+    return store
+        .builder()
+        .threadPool(executor)
+        .register(Body.executor(contract, SUCCEEDING_EXECUTOR));
   }
 
   @Test
@@ -264,7 +280,7 @@ class RunOnceTest {
                 task -> {
                   throw new RejectedExecutionException();
                 })
-            .register(Body.executor(contract, SENDS));
+            .register(Body.executor(contract, SUCCEEDING_EXECUTOR));
     UUID work = enqueue(contract, 1).get(0);
 
     RunResult result = worker.runOnce(1, Duration.ofMinutes(5));
@@ -278,7 +294,7 @@ class RunOnceTest {
   @Test
   void jobOfAnotherEpoch_isNotClaimedUntilReleased() {
     WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
-    Worker.Builder worker = store.worker(contract, SENDS);
+    Worker.Builder worker = store.worker(contract, SUCCEEDING_EXECUTOR);
     UUID work = enqueue(contract, 1).get(0);
     store.change("dispatch", work, "epoch_no = 0");
 
@@ -308,8 +324,8 @@ class RunOnceTest {
             () ->
                 store
                     .builder()
-                    .register(Body.executor(contract, SENDS))
-                    .register(Body.executor(contract, SENDS)))
+                    .register(Body.executor(contract, SUCCEEDING_EXECUTOR))
+                    .register(Body.executor(contract, SUCCEEDING_EXECUTOR)))
         .isInstanceOf(FenceException.class)
         .hasMessageContaining("has two executors");
     assertThatThrownBy(() -> store.builder().concurrency(0))

@@ -29,14 +29,18 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Lease renewal and the events that cancel an executor's token. */
+/** Tests lease renewal, and the events that cancel an executor's {@link CancellationToken}. */
 @Timeout(300)
 @Tag("slow")
 class RunOnceTokenTest {
 
   private static final Duration SHORT_LEASE = Duration.ofSeconds(6);
 
-  private static final WirePoint RENEWAL =
+  /**
+   * The point at which the proxy intercepts a lease renewal, before the statement reaches the
+   * server.
+   */
+  private static final WirePoint BEFORE_RENEWAL =
       WirePoint.before(sql -> sql.contains("set \"lease_expires_at\""));
 
   private static Store store;
@@ -50,7 +54,7 @@ class RunOnceTokenTest {
   private final Body<String, String> body =
       context -> {
         running.countDown();
-        return awaitEnd(context.cancellation());
+        return awaitFinishOrCancellation(context.cancellation());
       };
   private Worker.Builder worker;
   private UUID work;
@@ -105,7 +109,7 @@ class RunOnceTokenTest {
   void token_isCanceledAtLeaseExpiryWhileTheRenewalHangs() throws Exception {
     try (WireProxy proxy = store.database.proxy()) {
       GatedConnections gated = connectWorkerThrough(proxy);
-      WireFault renewal = proxy.hold(RENEWAL);
+      WireFault renewal = proxy.hold(BEFORE_RENEWAL);
       CompletableFuture<RunResult> run = start(CancellationToken.none());
       gated.hold();
 
@@ -123,7 +127,7 @@ class RunOnceTokenTest {
   void hungRenewal_isRetriedOnANewConnection() throws Exception {
     try (WireProxy proxy = store.database.proxy()) {
       connectWorkerThrough(proxy);
-      WireFault renewal = proxy.hold(RENEWAL);
+      WireFault renewal = proxy.hold(BEFORE_RENEWAL);
       CompletableFuture<RunResult> run = start(CancellationToken.none());
       String initialExpiry = leaseExpiry();
 
@@ -137,7 +141,10 @@ class RunOnceTokenTest {
     }
   }
 
-  /** Gates the connections that the lease renewal thread opens. */
+  /**
+   * Replaces {@link #worker} with one that connects through the proxy. The returned data source
+   * lets a test block the connection requests of the lease renewal thread.
+   */
   private GatedConnections connectWorkerThrough(WireProxy proxy) {
     GatedConnections gated =
         new GatedConnections(
@@ -199,6 +206,7 @@ class RunOnceTokenTest {
     assertThat(store.state(work)).isEqualTo("ready");
   }
 
+  /** Calls {@code runOnce} in the background and waits until the executor is running. */
   private CompletableFuture<RunResult> start(CancellationToken token) throws InterruptedException {
     CompletableFuture<RunResult> run =
         Background.supply(() -> worker.runOnce(1, Duration.ofMinutes(5), token));
@@ -211,7 +219,8 @@ class RunOnceTokenTest {
         "SELECT lease_expires_at FROM durable.dispatch WHERE work_id = '%s'".formatted(work));
   }
 
-  private WorkExit<String> awaitEnd(CancellationToken cancellation) throws InterruptedException {
+  private WorkExit<String> awaitFinishOrCancellation(CancellationToken cancellation)
+      throws InterruptedException {
     while (!mayFinish.await(10, TimeUnit.MILLISECONDS)) {
       if (cancellation.isCancelled()) {
         return WorkExit.retryBeforeEffect("stopped");

@@ -41,9 +41,11 @@ import org.junit.jupiter.api.Timeout;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /**
- * Application, operator and driver data never appears in exception messages, toString() or logs.
- * Application exceptions pass through a redactor that omits their messages. All secret test values
- * contain "hush".
+ * Tests that data from the application, an operator or the JDBC driver never appears in exception
+ * messages, {@code toString()} or logs.
+ *
+ * <p>Every secret value in these tests contains the marker "hush", which the assertions search for.
+ * The worker's error redactor is configured to omit the messages of application exceptions.
  */
 @Timeout(300)
 class SecretsTest {
@@ -86,7 +88,7 @@ class SecretsTest {
 
   @Test
   void undecodablePayload_isNotLogged() {
-    run(contract(new FailingCodec()), sending("sent"), Runnable::run);
+    run(contract(new FailingCodec()), succeedingWith("sent"), Runnable::run);
 
     assertLogged("DUR109 payload_undecodable, java.lang.IllegalArgumentException");
   }
@@ -96,7 +98,7 @@ class SecretsTest {
     WorkContract<String, String> contract =
         WorkContract.of(
             "notes.send", WorkerFixture.TEXT, new FailingCodec(), ProviderSafety.PROVIDER_KEYED);
-    run(contract, sending("hush result"), Runnable::run);
+    run(contract, succeedingWith("hush result"), Runnable::run);
 
     assertLogged("result_unencodable, java.lang.IllegalArgumentException");
   }
@@ -105,7 +107,7 @@ class SecretsTest {
   void threadPoolRejection_logsOnlyTheExceptionClass() {
     run(
         SEND,
-        sending("sent"),
+        succeedingWith("sent"),
         task -> {
           throw new IllegalStateException("hush");
         });
@@ -117,7 +119,8 @@ class SecretsTest {
   void databaseOutage_logsOnlyTheSqlState() {
     GatedConnections connections = new GatedConnections(database.runtime(), name -> true);
     connections.refuseWith(new SQLException("hush: password of hush", "28P01"));
-    Worker.Builder builder = builder(connections).register(Body.executor(SEND, sending("sent")));
+    Worker.Builder builder =
+        builder(connections).register(Body.executor(SEND, succeedingWith("sent")));
     try (Worker worker = builder.start()) {
       Awaitility.await()
           .atMost(Duration.ofMinutes(5))
@@ -212,6 +215,7 @@ class SecretsTest {
         .hasMessageNotContaining(MARKER);
   }
 
+  /** Asserts that the log contains the expected text, but no secrets, connection details or SQL. */
   private void assertLogged(String expected) {
     assertThat(log.text())
         .contains(expected)
@@ -245,7 +249,7 @@ class SecretsTest {
     return contract.request("hush-key", "hush payload");
   }
 
-  private static Body<String, String> sending(String result) {
+  private static Body<String, String> succeedingWith(String result) {
     return work -> WorkExit.succeeded(result);
   }
 
@@ -271,7 +275,9 @@ class SecretsTest {
     return WorkContract.of(name, payload, WorkerFixture.TEXT, ProviderSafety.PROVIDER_KEYED);
   }
 
-  /** Includes its input in error messages, as many parsers do. */
+  /**
+   * A codec that always fails and, like many parsers, includes its input in the exception message.
+   */
   private static final class FailingCodec implements PayloadCodec<String> {
 
     @Override

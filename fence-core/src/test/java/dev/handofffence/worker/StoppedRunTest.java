@@ -31,14 +31,17 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.postgresql.ds.PGSimpleDataSource;
 
-/** {@code runOnce} reports an unreachable or incompatible store in its result. */
+/**
+ * Tests how {@code runOnce} handles an unreachable or incompatible store. It stops and reports the
+ * problem in {@link RunResult#stoppedBy} instead of throwing.
+ */
 @Timeout(300)
 class StoppedRunTest {
 
   private final AtomicInteger sent = new AtomicInteger();
   private final WorkContract<String, String> contract =
       Store.definition(ProviderSafety.PROVIDER_KEYED);
-  private final Body<String, String> sends =
+  private final Body<String, String> countingExecutor =
       work -> {
         sent.incrementAndGet();
         return WorkExit.succeeded("sent");
@@ -58,17 +61,17 @@ class StoppedRunTest {
   }
 
   @Test
-  void otherEpoch_doesNothing() {
+  void otherEpoch_stopsTheRun() {
     assertStopped(store.builder(store.storeId(), UUID.randomUUID()), Problem.EPOCH_MISMATCH);
   }
 
   @Test
-  void otherStore_doesNothing() {
+  void otherStore_stopsTheRun() {
     assertStopped(store.builder(UUID.randomUUID(), store.epoch()), Problem.STORE_MISMATCH);
   }
 
   @Test
-  void schemaOfANewerLibrary_doesNothing() {
+  void schemaOfANewerLibrary_stopsTheRun() {
     store.database.execute(
         "UPDATE durable.store SET schema_version = 9, min_reader_version = 9, min_writer_version = 9");
 
@@ -85,7 +88,7 @@ class StoppedRunTest {
   }
 
   @Test
-  void wrongPassword_isUnavailable() {
+  void wrongCredentials_areReportedAsStoreUnavailable() {
     DataSource wrong =
         PostgresServer.shared()
             .dataSource(store.database.name(), "no_such_role_" + UUID.randomUUID(), "wrong");
@@ -94,7 +97,7 @@ class StoppedRunTest {
   }
 
   @Test
-  void otherIsolationLevel_doesNothing() {
+  void otherIsolationLevel_stopsTheRun() {
     DataSource repeatable =
         store.database.runtimeWith("options=-c default_transaction_isolation=repeatable\\ read");
 
@@ -103,7 +106,7 @@ class StoppedRunTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"preferQueryMode=simple", "prepareThreshold=-1"})
-  void unsupportedDriverMode_doesNothingAndIsNamedInTheLog(String option) {
+  void unsupportedDriverMode_stopsTheRunAndIsLogged(String option) {
     try (CapturedLog log = CapturedLog.start()) {
       assertStopped(
           store.builder(store.database.runtimeWith(option)), Problem.TRANSACTION_REQUIRED);
@@ -173,6 +176,10 @@ class StoppedRunTest {
     assertThat(store.state(work)).isEqualTo("succeeded");
   }
 
+  /**
+   * The first {@code runOnce} call loses its connections while an attempt is still running. That
+   * attempt keeps its slot, so a second call on the same builder can use only the other slot.
+   */
   @Test
   void failedRun_keepsTheSlotsOfRunningAttempts() throws Exception {
     AtomicInteger running = new AtomicInteger();
@@ -201,11 +208,12 @@ class StoppedRunTest {
     try (CapturedLog log = CapturedLog.start()) {
       Background<RunResult> first =
           Background.start(() -> worker.runOnce(9, Duration.ofMinutes(5)));
+      // Either claiming or recording an outcome can be the first to hit a terminated connection.
       Awaitility.await()
           .atMost(Duration.ofMinutes(5))
           .until(
-              () -> // either the claim thread or the outcome writer fails first
-              log.text().contains("runOnce stopped")
+              () ->
+                  log.text().contains("runOnce stopped")
                       || log.text().contains("Recording outcomes failed"));
       enqueue(4);
 
@@ -257,7 +265,7 @@ class StoppedRunTest {
   }
 
   private Worker.Builder newWorker(Worker.Builder builder) {
-    return builder.register(Body.executor(contract, sends));
+    return builder.register(Body.executor(contract, countingExecutor));
   }
 
   private void killSessions() {

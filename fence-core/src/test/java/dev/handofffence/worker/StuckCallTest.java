@@ -35,7 +35,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A stuck application call occupies only its own slot and is never duplicated in the worker. */
+/**
+ * Tests a worker whose executor, codec, reconciler or completion callback does not return. Such a
+ * stuck call occupies only its own slot, and the worker does not repeat the call while it is
+ * running.
+ */
 @Timeout(300)
 @Tag("slow")
 class StuckCallTest {
@@ -61,7 +65,8 @@ class StuckCallTest {
     Worker.Builder builder = store.worker(contract, WorkerFixture.succeeding());
     try (Worker worker = WorkerFixture.fastPolling(builder).start()) {
       WorkerFixture.until(() -> jobs.stream().filter(this::hasSucceeded).count() == 7);
-      WorkerFixture.until(() -> worker.health().running() == 1); // health lags the commit
+      // The worker updates its count of running calls shortly after the outcomes commit.
+      WorkerFixture.until(() -> worker.health().running() == 1);
       mayReturn.countDown();
     }
   }
@@ -71,7 +76,7 @@ class StuckCallTest {
     WorkContract<String, String> contract = WorkerFixture.shortLease(ProviderSafety.IDEMPOTENT);
     UUID work = store.enqueue(contract);
     Worker.Builder builder =
-        store.builder().concurrency(2).register(Body.executor(contract, unresponsive()));
+        store.builder().concurrency(2).register(Body.executor(contract, hangingExecutor()));
     try (Worker worker = WorkerFixture.fastPolling(builder).start()) {
       WorkerFixture.until(() -> calls.get() == 1);
       store.expireLease(work);
@@ -95,7 +100,7 @@ class StuckCallTest {
     WorkContract<String, String> contract = WorkerFixture.shortLease(ProviderSafety.IDEMPOTENT);
     UUID work = store.enqueue(contract);
     Worker.Builder builder =
-        store.builder().concurrency(1).register(Body.executor(contract, unresponsive()));
+        store.builder().concurrency(1).register(Body.executor(contract, hangingExecutor()));
     try (Worker worker =
         WorkerFixture.fastPolling(builder).stallThreshold(Duration.ofSeconds(1)).start()) {
       WorkerFixture.until(() -> calls.get() == 1);
@@ -113,9 +118,9 @@ class StuckCallTest {
         WorkerFixture.shortLease(ProviderSafety.MANUAL_RESOLUTION);
     UUID work = store.enqueue(contract);
     Queue<Runnable> queued = new ConcurrentLinkedQueue<>();
-    Worker.Builder unresponsive = store.worker(contract, WorkerFixture.succeeding()).concurrency(1);
+    Worker.Builder builder = store.worker(contract, WorkerFixture.succeeding()).concurrency(1);
     try (Worker worker =
-        WorkerFixture.fastPolling(unresponsive.threadPool(queued::add))
+        WorkerFixture.fastPolling(builder.threadPool(queued::add))
             .stallThreshold(Duration.ofSeconds(1))
             .start()) {
       WorkerFixture.until(() -> isStuck(worker.health()));
@@ -136,7 +141,7 @@ class StuckCallTest {
     Body<String, String> failing =
         work -> {
           if (calls.getAndIncrement() == 0) {
-            throw new IllegalStateException("the first one");
+            throw new IllegalStateException("the first call fails");
           }
           return WorkExit.succeeded("sent");
         };
@@ -178,6 +183,10 @@ class StuckCallTest {
     }
   }
 
+  /**
+   * A replacement for {@code System.err} that throws when the worker logs a failure of an executor
+   * or the thread pool.
+   */
   private static final class FailingLog extends PrintStream {
 
     FailingLog() {
@@ -197,7 +206,8 @@ class StuckCallTest {
     WorkContract<String, String> contract = WorkerFixture.shortLease(ProviderSafety.IDEMPOTENT);
     UUID work = store.enqueue(contract);
     Worker worker =
-        WorkerFixture.fastPolling(store.builder().register(Body.executor(contract, unresponsive())))
+        WorkerFixture.fastPolling(
+                store.builder().register(Body.executor(contract, hangingExecutor())))
             .drainTimeout(Duration.ZERO)
             .stopTimeout(Duration.ofMillis(100))
             .start();
@@ -208,11 +218,15 @@ class StuckCallTest {
     lengthenLeases();
     Worker.Builder other = store.worker(contract, WorkerFixture.succeeding());
     WorkerFixture.until(() -> other.runOnce(1, Duration.ofMinutes(5)).succeeded() == 1);
-    assertThat(store.permits(work)) // an attempt that starts too late is postponed
-        .matches("(no_effect )*unresolved applied");
+    // On a slow machine, the first worker may have postponed attempts that it could not start in
+    // time. Each of them leaves a no_effect permit.
+    assertThat(store.permits(work)).matches("(no_effect )*unresolved applied");
   }
 
-  /** Ensures that only the first worker loses its lease. */
+  /**
+   * Sets the lease duration of future claims to one hour, so that the test's second worker cannot
+   * lose its lease.
+   */
   private void lengthenLeases() {
     store.database.executeWithoutTriggers(
         "UPDATE durable.contract SET lease_duration = interval '1 hour'");
@@ -261,22 +275,22 @@ class StuckCallTest {
       WorkerFixture.until(() -> calls.get() == 1);
       UUID second = store.enqueue(executor.contract());
 
-      WorkerFixture.until(() -> executor.notified.contains(second));
+      WorkerFixture.until(() -> executor.completedJobs.contains(second));
 
       Optional<String> expectedDetail = Optional.of("1 completion callbacks are stuck");
       WorkerFixture.until(() -> worker.health().detail().equals(expectedDetail));
       assertThat(hasSucceeded(first)).isTrue();
       mayReturn.countDown();
       WorkerFixture.until(() -> worker.health().problem().isEmpty());
-      WorkerFixture.until(() -> executor.notified.contains(first));
+      WorkerFixture.until(() -> executor.completedJobs.contains(first));
     }
   }
 
-  /** Blocks in its first completion callback. */
+  /** An executor whose first completion callback blocks and ignores interrupts. */
   private final class HangingCallback
       implements WorkExecutor<String, String>, WorkCompletionHandler<String, String> {
 
-    private final List<UUID> notified = new CopyOnWriteArrayList<>();
+    private final List<UUID> completedJobs = new CopyOnWriteArrayList<>();
     private final WorkContract<String, String> contract =
         WorkerFixture.shortLease(ProviderSafety.IDEMPOTENT).notifyOnCompletion();
 
@@ -296,7 +310,7 @@ class StuckCallTest {
         Background.run(() -> WorkerFixture.until(() -> mayReturn.getCount() == 0))
             .join(); // ignores interrupts
       }
-      notified.add(work.id());
+      completedJobs.add(work.id());
     }
   }
 
@@ -306,14 +320,15 @@ class StuckCallTest {
   }
 
   /**
-   * Otherwise an outage longer than a lease would make liveness probes restart all busy workers.
+   * A database outage that outlasts a lease makes all running attempts count as stuck. If workers
+   * reported {@code STALLED} immediately, liveness probes would then restart every busy worker.
    */
   @Test
   void stuckSlots_doNotStallTheWorkerBeforeTheThreshold() {
     WorkContract<String, String> contract = WorkerFixture.shortLease(ProviderSafety.IDEMPOTENT);
     UUID work = store.enqueue(contract);
     Worker.Builder builder =
-        store.builder().concurrency(1).register(Body.executor(contract, unresponsive()));
+        store.builder().concurrency(1).register(Body.executor(contract, hangingExecutor()));
     try (Worker worker =
         WorkerFixture.fastPolling(builder).stallThreshold(Duration.ofHours(1)).start()) {
       WorkerFixture.until(() -> calls.get() == 1);
@@ -327,7 +342,7 @@ class StuckCallTest {
     }
   }
 
-  private Body<String, String> unresponsive() {
+  private Body<String, String> hangingExecutor() {
     return work -> {
       calls.incrementAndGet();
       mayReturn.await();
@@ -335,7 +350,7 @@ class StuckCallTest {
     };
   }
 
-  /** Blocks in its first decode call. */
+  /** A codec whose first {@code decode} call blocks. */
   private final class HangingCodec implements PayloadCodec<String> {
 
     @Override

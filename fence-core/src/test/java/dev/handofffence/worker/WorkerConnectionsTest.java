@@ -28,7 +28,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A worker holds dedicated connections and claims nothing while one is missing. */
+/**
+ * Tests how a worker uses its connection pool. It holds up to three connections for its own use,
+ * and claims no jobs while it cannot obtain the connections that it needs.
+ */
 @Timeout(300)
 class WorkerConnectionsTest {
 
@@ -92,6 +95,10 @@ class WorkerConnectionsTest {
     assertThat(store.history(work)).isEqualTo("enqueued claimed succeeded");
   }
 
+  /**
+   * The recommended size is 11: three connections for the worker and one for each of its eight
+   * slots.
+   */
   @Test
   void undersizedPool_logsAWarning() {
     try (CapturedLog log = CapturedLog.start();
@@ -102,6 +109,10 @@ class WorkerConnectionsTest {
     }
   }
 
+  /**
+   * The default concurrency is at most a third of the pool size, which leaves connections for the
+   * application.
+   */
   @Test
   void defaultWorker_holdsTwoConnectionsWhenIdleAndLeavesAReserve() {
     List<UUID> jobs = Stream.generate(() -> store.enqueue(contract)).limit(20).toList();
@@ -135,6 +146,10 @@ class WorkerConnectionsTest {
     }
   }
 
+  /**
+   * Beyond the first ten slots, the recommended pool size grows by one connection for every four
+   * slots. It is 35 for 100 slots and 60 for 200.
+   */
   @Test
   void highConcurrency_doesNotNeedOneConnectionPerSlot() {
     try (CapturedLog log = CapturedLog.start();
@@ -158,7 +173,10 @@ class WorkerConnectionsTest {
     }
   }
 
-  /** Retries, because the pool's timeout is short and a busy machine connects slowly. */
+  /**
+   * Borrows a connection. Retries after a timeout, because connecting on a busy machine can take
+   * longer than the pool allows.
+   */
   private static Connection connect(HikariDataSource pool) throws SQLException {
     while (true) {
       try {

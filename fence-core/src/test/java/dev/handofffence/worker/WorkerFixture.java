@@ -35,12 +35,18 @@ final class WorkerFixture {
         .drainTimeout(TIMEOUT);
   }
 
-  /** Polls once an hour, so only a notification can wake the worker in time. */
+  /**
+   * Configures a worker to poll once an hour, so that a test cannot pass merely because of a
+   * periodic poll.
+   */
   static Worker.Builder hourlyPolling(Worker.Builder builder) {
     return fastPolling(builder).pollInterval(NEVER, NEVER);
   }
 
-  /** Closes the worker and returns whether all its calls finished in time. */
+  /**
+   * Closes the worker and returns whether its running executors and other application calls
+   * finished before the shutdown timed out.
+   */
   static boolean closesCleanly(Worker worker) {
     worker.close();
     return worker.drain(Duration.ZERO);
@@ -61,12 +67,16 @@ final class WorkerFixture {
     return work -> WorkExit.succeeded("sent");
   }
 
-  /** Provides executors that block until they are released or canceled. */
+  /**
+   * Provides executors that count down {@code running} when they start, and then block until the
+   * test counts down {@code mayFinish}.
+   */
   static final class BlockingExecutors {
 
     final CountDownLatch running = new CountDownLatch(1);
     final CountDownLatch mayFinish = new CountDownLatch(1);
 
+    /** Returns an executor that also stops waiting when its token is canceled. */
     Body<String, String> cancelable() {
       return work -> {
         CancellationToken.Registration registration =
@@ -90,6 +100,7 @@ final class WorkerFixture {
     }
   }
 
+  /** Waits until the condition is true, and fails after {@link #TIMEOUT}. */
   static void until(Callable<Boolean> condition) {
     Awaitility.await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(20)).until(condition);
   }
@@ -102,7 +113,10 @@ final class WorkerFixture {
     untilState(worker, WorkerHealth.State.HEALTHY);
   }
 
-  /** Tests one snapshot at a time, because health can change between two calls. */
+  /**
+   * Waits until the worker's health matches the condition. Use this method to check several
+   * properties together, because two calls of {@code health()} can return different values.
+   */
   static void untilHealth(Worker worker, Predicate<WorkerHealth> condition) {
     until(() -> condition.test(worker.health()));
   }
@@ -111,7 +125,10 @@ final class WorkerFixture {
     until(() -> store.state(work).equals("succeeded"));
   }
 
-  /** Waits until a worker requests notifications. */
+  /**
+   * Waits until a worker has marked itself as idle. From then on, enqueueing a job sends that
+   * worker a notification.
+   */
   static void untilIdle(Store store) {
     until(() -> isTrue(store, "SELECT count(*) > 0 FROM durable.worker WHERE idle_until > now()"));
   }

@@ -20,12 +20,17 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Health states and recovery from each failure. */
+/**
+ * Tests the health state that a worker reports for each kind of failure, and its recovery when the
+ * failure ends.
+ */
 @Timeout(300)
 class WorkerHealthTest {
 
   @AutoClose private final Store store = new Store();
   private final WorkContract<String, String> contract = WorkerFixture.keyed();
+
+  /** The worker's data source. Tests can make its connection requests block or fail. */
   private final GatedConnections connections =
       new GatedConnections(store.database.runtime(), name -> true);
 
@@ -109,8 +114,9 @@ class WorkerHealthTest {
             .stallThreshold(Duration.ofMillis(100))
             .start()) {
       WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
-      String heartbeat = heartbeat();
-      WorkerFixture.until(() -> !heartbeat().equals(heartbeat)); // exceeds the stall threshold
+      String heartbeat = lastHeartbeatTime();
+      // Wait for the next heartbeat. The heartbeat interval is longer than the stall threshold.
+      WorkerFixture.until(() -> !lastHeartbeatTime().equals(heartbeat));
 
       assertThat(worker.health().detail().orElse("")).doesNotContain("claims");
       WorkerFixture.untilHealthy(worker);
@@ -120,13 +126,13 @@ class WorkerHealthTest {
   @Test
   void exhaustedPool_makesTheWorkerTemporarilyUnavailable() {
     connections.refuseWith(new SQLTransientConnectionException("request timed out"));
-    assertUnavailableUntilOpen();
+    assertUnavailableUntilConnectionsSucceed();
   }
 
   @Test
-  void poolSpecificException_makesTheWorkerTemporarilyUnavailable() {
+  void serverThatIsStartingUp_makesTheWorkerTemporarilyUnavailable() {
     connections.refuseWith(new SQLException("starting up", "57P03"));
-    assertUnavailableUntilOpen();
+    assertUnavailableUntilConnectionsSucceed();
   }
 
   @Test
@@ -157,7 +163,7 @@ class WorkerHealthTest {
     }
   }
 
-  private void assertUnavailableUntilOpen() {
+  private void assertUnavailableUntilConnectionsSucceed() {
     Worker.Builder builder = newWorker();
     try (Worker worker = WorkerFixture.fastPolling(builder).start()) {
       WorkerFixture.untilState(worker, WorkerHealth.State.UNAVAILABLE);
@@ -223,7 +229,10 @@ class WorkerHealthTest {
     }
   }
 
-  /** The state must not fall back to NOT_STARTED between heartbeats. */
+  /**
+   * Requires 50 consecutive {@code INCOMPATIBLE} readings, to show that the state does not fall
+   * back to {@code NOT_STARTED} between heartbeats.
+   */
   @Test
   void workerOfAnotherStore_staysIncompatible() {
     Worker.Builder builder =
@@ -252,7 +261,7 @@ class WorkerHealthTest {
     }
   }
 
-  private String heartbeat() {
+  private String lastHeartbeatTime() {
     return store.database.queryValue("SELECT heartbeat_at FROM durable.worker");
   }
 

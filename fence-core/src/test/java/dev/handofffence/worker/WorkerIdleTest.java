@@ -10,11 +10,15 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A worker requests notifications only while it is idle. */
+/**
+ * Tests that a worker requests notifications of new jobs only while it is idle. It requests them by
+ * setting its idle marker, the {@code idle_until} column of its row in {@code durable.worker}.
+ */
 @Timeout(300)
 class WorkerIdleTest {
 
-  private static final String IS_BUSY = "SELECT bool_and(idle_until IS NULL) FROM durable.worker";
+  private static final String NO_WORKER_IS_IDLE =
+      "SELECT bool_and(idle_until IS NULL) FROM durable.worker";
 
   @AutoClose private final Store store = new Store();
   private final WorkContract<String, String> contract = WorkerFixture.keyed();
@@ -34,6 +38,10 @@ class WorkerIdleTest {
     }
   }
 
+  /**
+   * A trigger blocks the worker just before it sets its idle marker. No notification is sent for a
+   * job that is enqueued at this point, so the worker must poll again after setting the marker.
+   */
   @Test
   void jobEnqueuedBetweenPollAndIdleMarker_isFoundImmediately() throws Exception {
     store.database.execute(
@@ -43,12 +51,12 @@ class WorkerIdleTest {
         CREATE TRIGGER wait BEFORE UPDATE ON durable.worker FOR EACH ROW
           WHEN (NEW.idle_until IS NOT NULL) EXECUTE FUNCTION public.wait();
         """);
-    try (CallerSession gate = CallerSession.open(store.database.superuser())) {
-      gate.execute("SELECT pg_advisory_xact_lock(42)");
+    try (CallerSession lockHolder = CallerSession.open(store.database.superuser())) {
+      lockHolder.execute("SELECT pg_advisory_xact_lock(42)");
       try (Worker worker = WorkerFixture.hourlyPolling(newWorker()).start()) {
         Waits.untilWaiting(store.database, 1);
         UUID work = store.enqueue(contract);
-        gate.commit();
+        lockHolder.commit();
 
         WorkerFixture.untilSucceeded(store, work);
         WorkerFixture.untilHealthy(worker);
@@ -66,7 +74,7 @@ class WorkerIdleTest {
       WorkerFixture.untilIdle(store);
       UUID first = store.enqueue(contract);
       UUID second = store.enqueue(contract);
-      WorkerFixture.until(() -> store.database.queryValue(IS_BUSY).equals("t"));
+      WorkerFixture.until(() -> store.database.queryValue(NO_WORKER_IS_IDLE).equals("t"));
       blocking.mayFinish.countDown();
 
       WorkerFixture.untilSucceeded(store, first);
@@ -76,7 +84,11 @@ class WorkerIdleTest {
     }
   }
 
-  /** PostgreSQL serializes the commits of transactions that call NOTIFY. */
+  /**
+   * PostgreSQL commits transactions that call NOTIFY one at a time, which slows down enqueueing
+   * under load. A worker that receives many notifications therefore clears its idle marker for a
+   * while and polls instead.
+   */
   @Test
   void notificationBurst_switchesToPollingTemporarily() {
     try (Worker worker = WorkerFixture.fastPolling(newWorker()).start()) {
@@ -86,7 +98,7 @@ class WorkerIdleTest {
           () -> {
             store.database.execute(
                 "DO $$ BEGIN FOR i IN 1..20 LOOP PERFORM pg_notify('durable_work', i::text); END LOOP; END $$");
-            return store.database.queryValue(IS_BUSY).equals("t");
+            return store.database.queryValue(NO_WORKER_IS_IDLE).equals("t");
           });
       WorkerFixture.untilSucceeded(store, store.enqueue(contract));
       WorkerFixture.untilIdle(store);
@@ -98,16 +110,19 @@ class WorkerIdleTest {
   void drainingWorker_isNotNotified() {
     try (Worker worker = WorkerFixture.hourlyPolling(newWorker()).start()) {
       WorkerFixture.untilIdle(store);
-      requestDrain("now()");
+      setDrainRequestedAt("now()");
 
-      WorkerFixture.until(() -> store.database.queryValue(IS_BUSY).equals("t"));
-      requestDrain("NULL");
+      WorkerFixture.until(() -> store.database.queryValue(NO_WORKER_IS_IDLE).equals("t"));
+      setDrainRequestedAt("NULL");
       WorkerFixture.untilIdle(store);
       WorkerFixture.untilHealthy(worker);
     }
   }
 
-  /** The idle marker has expired, so the enqueue sends no notification. */
+  /**
+   * A row lock blocks the heartbeat until the idle marker expires, so enqueueing sends no
+   * notification. The worker must poll as soon as the heartbeat resumes.
+   */
   @Test
   void jobEnqueuedDuringABlockedHeartbeat_isFoundImmediately() throws Exception {
     try (Worker worker = WorkerFixture.hourlyPolling(newWorker()).start();
@@ -141,8 +156,8 @@ class WorkerIdleTest {
     }
   }
 
-  private void requestDrain(String at) {
-    store.database.execute("UPDATE durable.worker SET drain_requested_at = " + at);
+  private void setDrainRequestedAt(String sqlValue) {
+    store.database.execute("UPDATE durable.worker SET drain_requested_at = " + sqlValue);
   }
 
   private Worker.Builder newWorker() {

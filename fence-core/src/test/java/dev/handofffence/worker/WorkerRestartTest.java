@@ -33,7 +33,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** No job is lost or duplicated when the server crashes and restarts under load. */
+/**
+ * Tests that no job is lost or duplicated when the database server crashes and restarts under load.
+ */
 @Tag("slow")
 @Timeout(300)
 class WorkerRestartTest {
@@ -52,10 +54,12 @@ class WorkerRestartTest {
   @AutoClose private final PostgresServer server = PostgresServer.startDurable();
   private final DurableDatabase database = DurableDatabase.create(server);
 
-  /** Effects, deduplicated by provider key. */
+  /**
+   * The effects that the simulated provider has carried out. It deduplicates them by provider key.
+   */
   private final Map<String, String> effects = new ConcurrentHashMap<>();
 
-  private final AtomicInteger calls = new AtomicInteger();
+  private final AtomicInteger providerCalls = new AtomicInteger();
 
   @Test
   void serverRestart_losesAndDuplicatesNoJob() {
@@ -92,7 +96,7 @@ class WorkerRestartTest {
                 "SELECT count(*) FROM (SELECT FROM durable.permit WHERE state = 'applied' GROUP BY scope_key, work_id HAVING count(*) > 1) AS twice"))
         .as("jobs that succeeded twice")
         .isZero();
-    assertThat(calls.get())
+    assertThat(providerCalls.get())
         .as("provider calls, each of which needs a permit")
         .isLessThanOrEqualTo(count("SELECT count(*) FROM durable.permit"));
   }
@@ -121,7 +125,7 @@ class WorkerRestartTest {
         .register(Body.executor(SEND, this::execute));
   }
 
-  /** Sends only after the handoff transaction has committed. */
+  /** Runs one attempt: performs the handoff, commits it, and then calls the provider. */
   private WorkExit<String> execute(WorkContext<String, String> work) {
     String key = work.providerKey().toString();
     try (Connection transaction = database.runtime().getConnection()) {
@@ -130,7 +134,7 @@ class WorkerRestartTest {
           work.fence()
               .execute(
                   transaction,
-                  (connection, token) -> prepare(connection, key),
+                  (connection, token) -> authorize(connection, key),
                   work.cancellation());
       if (!handoff.isSuccess()) {
         return WorkExit.retryBeforeEffect("refused");
@@ -143,14 +147,17 @@ class WorkerRestartTest {
     return WorkExit.succeeded("sent");
   }
 
-  /** Repeating the handoff is safe, because the provider deduplicates by key. */
-  private static boolean prepare(Connection transaction, String key) throws SQLException {
+  /**
+   * The handoff callback, which records the call in the application's ledger. It also authorizes
+   * repeated calls, because the provider deduplicates them by key.
+   */
+  private static boolean authorize(Connection transaction, String key) throws SQLException {
     ApplicationSchema.record(transaction, key);
     return true;
   }
 
   private void send(String key) {
-    calls.incrementAndGet();
+    providerCalls.incrementAndGet();
     effects.putIfAbsent(key, "done");
   }
 

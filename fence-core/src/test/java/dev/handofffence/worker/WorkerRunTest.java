@@ -14,7 +14,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A background worker with the default settings. */
+/** Tests that a background worker with the default polling settings runs jobs and retries them. */
 @Timeout(300)
 class WorkerRunTest {
 
@@ -76,7 +76,8 @@ class WorkerRunTest {
     try (Worker worker = builder.start()) {
       WorkerFixture.until(() -> blocking.running.getCount() == 0);
       WorkerFixture.untilSucceeded(store, store.enqueue(contract));
-      WorkerFixture.until(() -> worker.health().running() == 1); // health lags the commit
+      // The worker updates its count of running calls shortly after the outcome commits.
+      WorkerFixture.until(() -> worker.health().running() == 1);
       blocking.mayFinish.countDown();
       WorkerFixture.untilSucceeded(store, running);
       WorkerFixture.until(() -> worker.health().running() == 0);

@@ -13,12 +13,15 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 import org.postgresql.ds.PGSimpleDataSource;
 
-/** Validation errors name the public parameter and need no database. */
+/**
+ * Tests the validation of worker settings. Each error names the invalid parameter and is thrown
+ * before the worker connects to the database.
+ */
 class WorkerSettingsTest {
 
   private static final Duration SECOND = Duration.ofSeconds(1);
 
-  private final Worker.Builder builder = unreachableWorker();
+  private final Worker.Builder builder = workerWithUnreachableDatabase();
 
   @Test
   void settingOutOfRange_isRejectedByName() {
@@ -42,8 +45,12 @@ class WorkerSettingsTest {
     assertInvalid(() -> builder.runOnce(1, Duration.ofSeconds(Long.MAX_VALUE)), "maxTime must be");
   }
 
+  /**
+   * {@code STORE_UNAVAILABLE} shows that the arguments passed validation and the worker tried to
+   * connect.
+   */
   @Test
-  void runLimits_areInclusive() {
+  void runOnce_acceptsItsMinimumAndMaximumArguments() {
     builder.register(Body.executor(WorkerFixture.keyed(), WorkerFixture.succeeding()));
 
     assertThat(builder.runOnce(1, Duration.ofMillis(1)).stoppedBy())
@@ -64,7 +71,7 @@ class WorkerSettingsTest {
         .hasMessageContainingAll("DUR100", message);
   }
 
-  private static Worker.Builder unreachableWorker() {
+  private static Worker.Builder workerWithUnreachableDatabase() {
     PGSimpleDataSource source = new PGSimpleDataSource();
     source.setUrl("jdbc:postgresql://127.0.0.1:1/unreachable");
     return Worker.builder(

@@ -14,15 +14,20 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Draining and closing a worker always return. */
+/**
+ * Tests {@link Worker#drain} and {@link Worker#close}. Both must return even if an executor or the
+ * data source hangs.
+ */
 @Timeout(300)
 class WorkerStopTest {
 
-  private static final Duration SHORT = Duration.ofMillis(100);
+  private static final Duration SHORT_TIMEOUT = Duration.ofMillis(100);
 
   private final Store store = Store.unpooled();
   private final WorkContract<String, String> contract = WorkerFixture.keyed();
   private final WorkerFixture.BlockingExecutors blocking = new WorkerFixture.BlockingExecutors();
+
+  /** The worker's data source. Tests can make its connection requests block. */
   private final GatedConnections connections =
       new GatedConnections(store.database.runtime(), name -> true);
 
@@ -42,9 +47,9 @@ class WorkerStopTest {
   void drain_stopsClaimingAndWaitsForAttempts() {
     Worker.Builder builder = newWorker();
     UUID running = store.enqueue(contract);
-    Worker worker = startRunning(builder);
+    Worker worker = startAndAwaitAttempt(builder);
 
-    assertThat(worker.drain(SHORT)).isFalse();
+    assertThat(worker.drain(SHORT_TIMEOUT)).isFalse();
     assertThat(worker.health().state()).isEqualTo(WorkerHealth.State.DRAINING);
     UUID late = store.enqueue(contract);
     blocking.mayFinish.countDown();
@@ -64,7 +69,8 @@ class WorkerStopTest {
     Worker.Builder builder = newWorker();
     UUID work = store.enqueue(contract);
     Worker worker =
-        startRunning(builder.drainTimeout(Duration.ZERO).stopTimeout(WorkerFixture.TIMEOUT));
+        startAndAwaitAttempt(
+            builder.drainTimeout(Duration.ZERO).stopTimeout(WorkerFixture.TIMEOUT));
 
     assertThat(WorkerFixture.closesCleanly(worker)).isTrue();
 
@@ -77,7 +83,8 @@ class WorkerStopTest {
     Worker.Builder builder =
         store.builder().register(Body.executor(contract, blocking.ignoringCancellation()));
     UUID work = store.enqueue(contract);
-    Worker worker = startRunning(builder.drainTimeout(Duration.ZERO).stopTimeout(SHORT));
+    Worker worker =
+        startAndAwaitAttempt(builder.drainTimeout(Duration.ZERO).stopTimeout(SHORT_TIMEOUT));
 
     assertThat(WorkerFixture.closesCleanly(worker)).isFalse();
 
@@ -91,7 +98,7 @@ class WorkerStopTest {
   void close_drainsThenCancels() {
     Worker.Builder builder = newWorker();
     UUID work = store.enqueue(contract);
-    Worker worker = WorkerFixture.fastPolling(builder).drainTimeout(SHORT).start();
+    Worker worker = WorkerFixture.fastPolling(builder).drainTimeout(SHORT_TIMEOUT).start();
     WorkerFixture.until(() -> blocking.running.getCount() == 0);
 
     worker.close();
@@ -102,10 +109,10 @@ class WorkerStopTest {
   }
 
   @Test
-  void close_isUninterruptibleAndPreservesTheFlag() {
+  void close_isUninterruptibleAndPreservesTheInterruptStatus() {
     Worker.Builder builder = newWorker();
     UUID work = store.enqueue(contract);
-    Worker worker = startRunning(builder.drainTimeout(WorkerFixture.TIMEOUT));
+    Worker worker = startAndAwaitAttempt(builder.drainTimeout(WorkerFixture.TIMEOUT));
     CompletableFuture<Boolean> interrupted =
         Background.supply(
             () -> {
@@ -125,7 +132,7 @@ class WorkerStopTest {
     connections.hold();
     Worker worker =
         WorkerFixture.fastPolling(newWorker())
-            .drainTimeout(SHORT)
+            .drainTimeout(SHORT_TIMEOUT)
             .stopTimeout(Duration.ZERO)
             .start();
 
@@ -162,8 +169,8 @@ class WorkerStopTest {
       store.database.execute("UPDATE durable.worker SET drain_requested_at = clock_timestamp()");
       WorkerFixture.untilState(worker, WorkerHealth.State.DRAINING);
       UUID work = store.enqueue(contract);
-      String heartbeat = heartbeat();
-      WorkerFixture.until(() -> !heartbeat().equals(heartbeat));
+      String heartbeat = lastHeartbeatTime();
+      WorkerFixture.until(() -> !lastHeartbeatTime().equals(heartbeat));
       assertThat(store.state(work)).isEqualTo("ready");
 
       store.database.execute("UPDATE durable.worker SET drain_requested_at = NULL");
@@ -173,7 +180,7 @@ class WorkerStopTest {
     }
   }
 
-  private String heartbeat() {
+  private String lastHeartbeatTime() {
     return store.database.queryValue("SELECT heartbeat_at FROM durable.worker");
   }
 
@@ -181,7 +188,7 @@ class WorkerStopTest {
     return store.builder(connections).register(Body.executor(contract, blocking.cancelable()));
   }
 
-  private Worker startRunning(Worker.Builder builder) {
+  private Worker startAndAwaitAttempt(Worker.Builder builder) {
     Worker worker = builder.start();
     WorkerFixture.until(() -> blocking.running.getCount() == 0);
     return worker;

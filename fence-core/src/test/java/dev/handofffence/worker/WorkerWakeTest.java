@@ -21,11 +21,14 @@ import org.junit.jupiter.api.Timeout;
 import org.postgresql.PGConnection;
 import org.postgresql.PGNotification;
 
-/** Notifications reduce latency but are not required for correctness. */
+/**
+ * Tests how PostgreSQL notifications (LISTEN and NOTIFY) wake an idle worker. They only reduce
+ * latency: a job still runs if its notification is lost or notifications are disabled.
+ */
 @Timeout(300)
 class WorkerWakeTest {
 
-  private static final String LISTENERS =
+  private static final String COUNT_LISTENERS =
       "SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND btrim(query, E'\\n') = 'LISTEN durable_work'";
 
   @AutoClose private final Store store = Store.unpooled();
@@ -44,7 +47,9 @@ class WorkerWakeTest {
     }
   }
 
-  /** Scheduling a retry sends no notification. */
+  /**
+   * Scheduling a retry sends no notification, so the worker must wake itself when the retry is due.
+   */
   @Test
   void retry_wakesAnIdleWorker() {
     AtomicInteger attempts = new AtomicInteger();
@@ -150,8 +155,8 @@ class WorkerWakeTest {
         store.builder(connections).register(Body.executor(contract, WorkerFixture.succeeding()));
 
     try (Worker worker = WorkerFixture.fastPolling(builder).start()) {
-      WorkerFixture.until(() -> store.database.queryValue(LISTENERS).equals("1"));
-      connections.refuseWith(new SQLException("no more", "08006"));
+      WorkerFixture.until(() -> store.database.queryValue(COUNT_LISTENERS).equals("1"));
+      connections.refuseWith(new SQLException("connection refused", "08006"));
       killListener();
       WorkerFixture.untilState(worker, WorkerHealth.State.UNAVAILABLE);
 
@@ -159,7 +164,7 @@ class WorkerWakeTest {
       assertThat(store.state(work)).isEqualTo("ready");
 
       connections.open();
-      WorkerFixture.until(() -> store.database.queryValue(LISTENERS).equals("1"));
+      WorkerFixture.until(() -> store.database.queryValue(COUNT_LISTENERS).equals("1"));
       WorkerFixture.untilSucceeded(store, work);
       WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
     }
@@ -174,7 +179,7 @@ class WorkerWakeTest {
 
     try (Worker worker = WorkerFixture.hourlyPolling(builder).start()) {
       WorkerFixture.untilIdle(store);
-      connections.refuseWith(new SQLException("no more", "08006"));
+      connections.refuseWith(new SQLException("connection refused", "08006"));
       killListener();
       WorkerFixture.untilState(worker, WorkerHealth.State.UNAVAILABLE);
       UUID work = store.enqueue(contract);
@@ -191,13 +196,16 @@ class WorkerWakeTest {
     try (Worker worker = WorkerFixture.fastPolling(builder).useNotifications(false).start()) {
       WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
       WorkerFixture.untilSucceeded(store, store.enqueue(contract));
-      assertThat(store.database.queryValue(LISTENERS)).isEqualTo("0");
+      assertThat(store.database.queryValue(COUNT_LISTENERS)).isEqualTo("0");
       assertThat(store.database.queryValue("SELECT count(idle_until) FROM durable.worker"))
           .isEqualTo("0");
     }
   }
 
-  /** Retries, because the session shows a different query during a heartbeat. */
+  /**
+   * Terminates the worker's listening session, which it identifies by the session's latest query.
+   * Retries until it finds the session, because that query is different during a heartbeat.
+   */
   private void killListener() {
     WorkerFixture.until(
         () ->

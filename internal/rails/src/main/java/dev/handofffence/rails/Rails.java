@@ -20,7 +20,7 @@ final class Rails {
           + "RunOnceExitTest,RunOnceFenceTest,RunOnceTest,RunOnceTokenTest,ClaimRaceTest,StoppedRunTest,"
           + "ConnectionLossTest,ContractTest,TransitionTest,OutcomeRecordingTest,OverdueTest,ShopTest,"
           + "TenantsTest,WorkerWakeTest#workerWithoutNotifications_polls,"
-          + "!StoppedRunTest#otherIsolationLevel_doesNothing,"
+          + "!StoppedRunTest#otherIsolationLevel_stopsTheRun,"
           + "!StoppedRunTest#failedRun_keepsTheSlotsOfRunningAttempts,"
           + "!ConnectionLossTest#readOnlyServer_causesAReconnect,"
           + "!ConnectionLossTest#close_succeedsDuringAnOutage";
