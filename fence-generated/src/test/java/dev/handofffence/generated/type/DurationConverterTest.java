@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+/** Tests the conversion between {@link Duration} and jOOQ's type for PostgreSQL intervals. */
 class DurationConverterTest {
 
   private final DurationConverter converter = new DurationConverter();
@@ -22,7 +23,7 @@ class DurationConverterTest {
   }
 
   @Test
-  void days_areNotFoldedIntoMonths() {
+  void days_areNotConvertedToMonths() {
     assertThat(converter.to(Duration.ofDays(45)))
         .returns(0, YearToSecond::getMonths)
         .returns(45, YearToSecond::getDays)
@@ -30,7 +31,7 @@ class DurationConverterTest {
   }
 
   @Test
-  void month_isRefused() {
+  void intervalWithMonths_cannotBeConverted() {
     YearToSecond month = new YearToSecond(new YearToMonth(0, 1), new DayToSecond());
 
     assertThatThrownBy(() -> converter.from(month))

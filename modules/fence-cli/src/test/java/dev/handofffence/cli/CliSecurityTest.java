@@ -13,7 +13,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** TLS settings, credentials, stored text and erasure. */
+/**
+ * Verifies that the CLI honors TLS settings, does not leak passwords, escapes stored text and
+ * erases data on request.
+ */
 class CliSecurityTest {
   private static final WorkContract<String, String> CHARGE =
       WorkContract.of("charge", String.class, String.class, ProviderSafety.PROVIDER_KEYED);
@@ -74,6 +77,11 @@ class CliSecurityTest {
         .contains("spring.datasource.url=" + address + "?targetServerType=primary&sslmode=prefer");
   }
 
+  /**
+   * {@code fence init} prints a password only for a role that it creates. A failed run must
+   * therefore leave no new roles behind, or their passwords would never be printed. In the role
+   * names, {@code %p} stands for the role prefix.
+   */
   @ParameterizedTest
   @ValueSource(strings = {"%p_runtime", "%p_viewer"})
   void failedInit_leavesNoRoleWithAnUnknownPassword(String role) {
@@ -87,32 +95,33 @@ class CliSecurityTest {
   }
 
   @Test
-  void storedText_cannotForgeOutput() {
+  void controlCharactersInStoredText_doNotReachTheTerminal() {
     queue.enqueueAndCommit(CHARGE.request("order-1", "a note"));
-    String override = Character.toString(0x202e);
-    SHELL.fence("work", "cancel", "order-1", "--reason", "x\033[2J\233\nforged" + override);
+    String rightToLeftOverride = Character.toString(0x202e);
+    SHELL.fence(
+        "work", "cancel", "order-1", "--reason", "x\033[2J\233\nforged" + rightToLeftOverride);
 
     assertThat(SHELL.fence("work", "show", "order-1").out())
         .contains("forged")
-        .doesNotContain("\033", "\233", "\nforged", override);
+        .doesNotContain("\033", "\233", "\nforged", rightToLeftOverride);
     assertThat(SHELL.fence("work", "show", "order-1", "--json").out())
         .contains("forged")
-        .doesNotContain("\033", "\233", override);
+        .doesNotContain("\033", "\233", rightToLeftOverride);
   }
 
   @Test
   void erase_removesAFinishedJobAndThenADisabledScope() {
     WorkQueue acme = queue.scope("acme");
     acme.enqueueAndCommit(CHARGE.request("order-2", "a note"));
-    String job = "erase job order-2 --scope acme --contract charge --reason request";
-    String[] scope = {"erase", "scope", "acme", "--reason", "request"};
-    assertThat(SHELL.fence(job.split(" ")).err()).contains("DUR425", "not finished");
+    String eraseJob = "erase job order-2 --scope acme --contract charge --reason request";
+    String[] eraseScope = {"erase", "scope", "acme", "--reason", "request"};
+    assertThat(SHELL.fence(eraseJob.split(" ")).err()).contains("DUR425", "not finished");
     acme.cancel(CHARGE, "order-2");
 
-    assertThat(SHELL.fence(job.split(" ")).exit()).isEqualTo(ExitCode.OK);
-    assertThat(SHELL.fence(scope).err()).contains("DUR425", "not disabled");
+    assertThat(SHELL.fence(eraseJob.split(" ")).exit()).isEqualTo(ExitCode.OK);
+    assertThat(SHELL.fence(eraseScope).err()).contains("DUR425", "not disabled");
     SHELL.fence("scopes", "disable", "--yes", "acme", "--reason", "left");
-    assertThat(SHELL.fence(scope).out()).containsPattern("erased +1");
-    assertThat(SHELL.fence(job.split(" ")).exit()).isEqualTo(ExitCode.NO_MATCH);
+    assertThat(SHELL.fence(eraseScope).out()).containsPattern("erased +1");
+    assertThat(SHELL.fence(eraseJob.split(" ")).exit()).isEqualTo(ExitCode.NO_MATCH);
   }
 }

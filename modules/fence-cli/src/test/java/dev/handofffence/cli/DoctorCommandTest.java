@@ -41,7 +41,11 @@ class DoctorCommandTest {
     assertThat(findings()).isEmpty();
   }
 
-  /** The last column selects the fix: the suggested SQL or {@code fence migrate}. */
+  /**
+   * Each row has a statement that breaks the configuration, part of the expected message, and the
+   * kind of fix that the doctor suggests: SQL or {@code fence migrate}. In the statements, {@code
+   * %p} stands for the role prefix and {@code %d} for the database name.
+   */
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
@@ -78,7 +82,8 @@ class DoctorCommandTest {
 
   @ParameterizedTest
   @CsvSource({"0, 1s", "2s, 2s", "30s, 0"})
-  void recommendedTimeout_fitsTheOtherTimeout(String lock, String statement) throws IOException {
+  void suggestedFix_keepsTheLockTimeoutBelowTheStatementTimeout(String lock, String statement)
+      throws IOException {
     setTimeouts(lock, statement);
     try {
       SHELL.sql(findings().get(0).get("fix").asText().replaceFirst(";.*", ""));
@@ -184,13 +189,17 @@ class DoctorCommandTest {
     }
   }
 
-  /** Ignores durability settings, which test servers turn off. */
+  /** Runs {@code fence doctor} and returns its findings. */
   private static List<JsonNode> findings(String... extraArguments) throws IOException {
     List<String> arguments = new ArrayList<>(List.of("doctor", "--json"));
     arguments.addAll(List.of(extraArguments));
     return findings(SHELL.fence(arguments.toArray(String[]::new)));
   }
 
+  /**
+   * Parses the doctor's output. Omits the findings about {@code fsync} and {@code
+   * full_page_writes}, because test servers turn these settings off on purpose.
+   */
   private static List<JsonNode> findings(Shell.Result result) throws IOException {
     List<JsonNode> findings = new ArrayList<>();
     JSON.readTree(result.out())

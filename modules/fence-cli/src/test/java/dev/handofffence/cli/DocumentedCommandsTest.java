@@ -14,12 +14,18 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Parses every command in the documentation. */
+/** Verifies that the CLI can parse every {@code fence} command line in the documentation. */
 class DocumentedCommandsTest {
 
   private static final Path PAGES = Path.of("../../docs");
+
+  /**
+   * Matches a command line, which may start with environment variables. Group 1 is the arguments.
+   */
   private static final Pattern COMMAND =
       Pattern.compile("^(?:\\w+=\\S+ )*fence ([^#\n]+)", Pattern.MULTILINE);
+
+  /** Matches one argument, either quoted (group 1) or unquoted (group 2). */
   private static final Pattern WORD = Pattern.compile("\"([^\"]*)\"|(\\S+)");
 
   @Test

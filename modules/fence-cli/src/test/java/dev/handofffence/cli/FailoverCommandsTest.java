@@ -6,19 +6,16 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.testing.PostgresServer;
-import org.jooq.SQLDialect;
-import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
+/** Tests the subcommands of {@code fence failover}. */
 class FailoverCommandsTest {
   @AutoClose private final Shell shell = new Shell();
 
   @Test
   void failover_isListedAndAcknowledged() {
-    assertThat(shell.init().exit()).isEqualTo(ExitCode.OK);
-    DSL.using(PostgresServer.shared().superuser(shell.database), SQLDialect.POSTGRES)
-        .execute("UPDATE durable.server SET timeline = 0");
+    initAndRestore();
 
     assertThat(shell.fence("failover", "configure").exit()).isEqualTo(ExitCode.USAGE);
     run("configure --synchronous=false --sentinel=true");
@@ -65,7 +62,10 @@ class FailoverCommandsTest {
     assertThat(shell.fence(acknowledge).err()).isEmpty();
   }
 
-  /** Creates the store, and simulates a restore by changing the timeline that it has recorded. */
+  /**
+   * Creates the store and simulates a restore. To do so, it changes the PostgreSQL timeline ID that
+   * the store has recorded, so that the ID differs from the server's.
+   */
   private void initAndRestore() {
     assertThat(shell.init().exit()).isEqualTo(ExitCode.OK);
     shell.sql("UPDATE durable.server SET timeline = 0");
@@ -79,6 +79,9 @@ class FailoverCommandsTest {
         .enqueueAndCommit(charge.request(key, "10 EUR"));
   }
 
+  /**
+   * Runs a subcommand of {@code fence failover}, asserts that it succeeds and returns its output.
+   */
   private String run(String arguments) {
     var result = shell.fence(("failover " + arguments).split(" "));
     assertThat(result.exit()).as(result.toString()).isEqualTo(ExitCode.OK);

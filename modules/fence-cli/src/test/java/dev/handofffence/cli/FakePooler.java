@@ -9,9 +9,13 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 
-/** Imitates a connection pooler by rewriting backend process IDs. */
+/**
+ * A TCP proxy that looks like a connection pooler to {@code fence doctor}. Like PgBouncer, it sends
+ * the client a made-up backend process ID instead of the real one.
+ */
 final class FakePooler implements AutoCloseable {
 
+  /** The type of the PostgreSQL protocol message that contains the backend process ID. */
   private static final int BACKEND_KEY_DATA = 'K';
 
   private final ServerSocket listener;
@@ -41,7 +45,7 @@ final class FakePooler implements AutoCloseable {
               try {
                 relay.run();
               } catch (IOException e) {
-                // closed
+                // The socket was closed, so there is nothing left to relay.
               }
             });
     thread.setDaemon(true);
@@ -72,7 +76,8 @@ final class FakePooler implements AutoCloseable {
       int length = in.readInt();
       byte[] body = in.readNBytes(length - Integer.BYTES);
       if (type == BACKEND_KEY_DATA) {
-        body[0] = 1; // outside the range of real process IDs
+        // Setting the most significant byte yields an ID that no real process has.
+        body[0] = 1;
       }
       out.writeByte(type);
       out.writeInt(length);

@@ -38,7 +38,9 @@ class FenceTest {
       WorkContract.of("charge-card", String.class, String.class, ProviderSafety.MANUAL_RESOLUTION);
   private static final Shell SHELL = new Shell();
 
-  /** Exits as ambiguous if the payload is "lost", and fails otherwise. */
+  /**
+   * An executor that reports an ambiguous outcome if the payload is "lost", and fails otherwise.
+   */
   private record Charge() implements WorkExecutor<String, String> {
     @Override
     public WorkContract<String, String> contract() {
@@ -63,7 +65,7 @@ class FenceTest {
     SHELL.close();
   }
 
-  private static void run(String key, String payload) {
+  private static void enqueueAndRun(String key, String payload) {
     WorkQueue queue = WorkQueue.of(PostgresServer.shared().superuser(SHELL.database));
     queue.enqueueAndCommit(CHARGE.request(key, payload));
     Worker.builder(queue).register(new Charge()).runOnce(10, Duration.ofMinutes(5));
@@ -87,7 +89,7 @@ class FenceTest {
   }
 
   @Test
-  void jobThatArrivesDuringThePrompt_isNotChanged() {
+  void jobEnqueuedDuringTheConfirmationPrompt_isNotChanged() {
     WorkQueue queue =
         WorkQueue.of(PostgresServer.shared().superuser(SHELL.database)).scope("prompt");
     queue.enqueueAndCommit(CHARGE.request("previewed", "a note"));
@@ -126,6 +128,7 @@ class FenceTest {
     }
   }
 
+  /** An executor whose jobs succeed, but whose completion callback always throws. */
   private record Receipt()
       implements WorkExecutor<String, String>, WorkCompletionHandler<String, String> {
     @Override
@@ -186,9 +189,9 @@ class FenceTest {
   }
 
   @Test
-  void truncatedList_printsANotice() {
-    run("batch-1", "lost");
-    run("batch-2", "lost");
+  void truncatedList_printsAWarning() {
+    enqueueAndRun("batch-1", "lost");
+    enqueueAndRun("batch-2", "lost");
 
     Shell.Result truncated = SHELL.fence("work", "list", "--key-prefix", "batch-", "--limit", "1");
     assertThat(truncated.out()).contains("batch-2", "NEEDS_ATTENTION").doesNotContain("batch-1");
@@ -205,7 +208,7 @@ class FenceTest {
   }
 
   @Test
-  void resultWithNotApplied_isAUsageError() {
+  void resultOptionCombinedWithNotApplied_isAUsageError() {
     assertThat(
             SHELL
                 .fence(
@@ -216,7 +219,7 @@ class FenceTest {
 
   @Test
   void ambiguousJob_isFoundByKeyAndResolved() {
-    run("order-4711", "lost");
+    enqueueAndRun("order-4711", "lost");
 
     assertThat(SHELL.fence("work", "list", "--state", "needs_attention").out())
         .contains("order-4711")
@@ -253,8 +256,8 @@ class FenceTest {
 
   @Test
   void failedJobs_areRetriedAfterADryRun() throws IOException {
-    run("order-1", "refused");
-    run("order-2", "refused");
+    enqueueAndRun("order-1", "refused");
+    enqueueAndRun("order-2", "refused");
     String[] retry = {
       "work",
       "retry",
@@ -315,8 +318,8 @@ class FenceTest {
   }
 
   @Test
-  void commandWithoutAFilter_requiresAll() {
-    Shell.Result result = SHELL.fence("work", "cancel", "--reason", "a slip of the finger");
+  void commandWithoutAFilter_requiresTheAllOption() {
+    Shell.Result result = SHELL.fence("work", "cancel", "--reason", "a mistake");
 
     assertThat(result.exit()).isEqualTo(ExitCode.USAGE);
     assertThat(result.err()).contains("--all");
@@ -369,7 +372,7 @@ class FenceTest {
   }
 
   @Test
-  void everyCommand_hasHelpAndCompletion() {
+  void everyCommand_hasHelpAndShellCompletion() {
     assertThat(Shell.run(Map.of(), "work", "resolve", "--help").out()).contains("--not-applied");
     assertThat(Shell.run(Map.of(), "completion").out()).contains("retention").contains("resolve");
     assertThat(Shell.run(Map.of()).out()).contains("doctor");

@@ -12,15 +12,23 @@ import java.util.UUID;
 import java.util.function.UnaryOperator;
 import org.postgresql.ds.PGSimpleDataSource;
 
-/** Runs the CLI against a dedicated database with its own roles. */
+/**
+ * A test fixture that runs CLI commands in the current JVM. Each instance has its own database and
+ * roles, which {@link #close} drops.
+ */
 final class Shell implements AutoCloseable {
 
   private static final List<String> ROLES =
       List.of("owner", "runtime", "dispatcher", "operator", "retention", "viewer");
 
+  /**
+   * The prefix of the role names. It is random because all databases on a server share their roles.
+   */
   final String prefix = "cli_" + UUID.randomUUID().toString().substring(0, 8);
+
   final String database = PostgresServer.shared().createDatabase();
 
+  /** A command's exit code, standard output and standard error. */
   record Result(int exit, String out, String err) {}
 
   /** Runs a command as a superuser. */
@@ -28,6 +36,9 @@ final class Shell implements AutoCloseable {
     return run(environment(), arguments);
   }
 
+  /**
+   * Returns the environment variables that make the CLI connect to this database as a superuser.
+   */
   Map<String, String> environment() {
     PGSimpleDataSource superuser = (PGSimpleDataSource) PostgresServer.shared().superuser(database);
     Map<String, String> environment = new HashMap<>();
@@ -45,6 +56,10 @@ final class Shell implements AutoCloseable {
     return run(environment, prompt -> "", arguments);
   }
 
+  /**
+   * Runs a command. The {@code terminal} function receives each prompt and returns the user's
+   * input.
+   */
   static Result run(
       Map<String, String> environment, UnaryOperator<String> terminal, String... arguments) {
     StringWriter out = new StringWriter();
@@ -80,8 +95,10 @@ final class Shell implements AutoCloseable {
   @Override
   public void close() {
     PostgresServer.shared().dropDatabase(database);
-    String empty = PostgresServer.shared().createDatabase();
-    try (Connection connection = PostgresServer.shared().superuser(empty).getConnection();
+    // Dropping the roles requires a connection, and the test's database no longer exists.
+    String temporaryDatabase = PostgresServer.shared().createDatabase();
+    try (Connection connection =
+            PostgresServer.shared().superuser(temporaryDatabase).getConnection();
         var statement = connection.createStatement()) {
       for (String role : ROLES) {
         statement.execute("DROP ROLE IF EXISTS " + prefix + "_" + role);
@@ -89,6 +106,6 @@ final class Shell implements AutoCloseable {
     } catch (SQLException e) {
       throw new IllegalStateException(e);
     }
-    PostgresServer.shared().dropDatabase(empty);
+    PostgresServer.shared().dropDatabase(temporaryDatabase);
   }
 }

@@ -19,10 +19,15 @@ import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
+/** Tests the output of {@code fence stats}. */
 class StatsCommandTest {
 
   private final Shell shell = new Shell();
 
+  /**
+   * An executor that reports a temporary error for order-1 and a declined card for all other
+   * orders.
+   */
   private record Charge(WorkContract<String, String> contract)
       implements WorkExecutor<String, String> {
     @Override

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+/** Runs the code generator on a sample Maven module in a temporary directory. */
 class MigratedSchemaGeneratorTest {
 
   @TempDir Path module;
@@ -36,7 +37,7 @@ class MigratedSchemaGeneratorTest {
         migrations.resolve("V1__shop.sql"),
         """
         CREATE TABLE orders (id uuid PRIMARY KEY);
-        -- The library's schema is there when the application's migrations run.
+        -- The library's schema already exists when the application's migrations run.
         CREATE VIEW paid AS SELECT o.id FROM orders o JOIN durable.work_status w ON w.key = o.id::text;
         INSERT INTO orders SELECT gen_random_uuid() WHERE '${owner}' <> 'shop';
         """);
@@ -46,9 +47,9 @@ class MigratedSchemaGeneratorTest {
   void types_coverTheApplicationSchemaAndThePublicSqlApi() throws Exception {
     generate();
 
-    assertThat(names("tables")).containsExactly("Orders.java", "Paid.java", "records");
-    assertThat(names("durable/tables")).containsExactly("WorkStatus.java", "records");
-    assertThat(names("durable/routines")).containsExactly("ReadScope.java");
+    assertThat(generatedFileNames("tables")).containsExactly("Orders.java", "Paid.java", "records");
+    assertThat(generatedFileNames("durable/tables")).containsExactly("WorkStatus.java", "records");
+    assertThat(generatedFileNames("durable/routines")).containsExactly("ReadScope.java");
     assertThat(Files.readString(generated.resolve("durable/tables/WorkStatus.java")))
         .contains("TableField<WorkStatusRecord, WorkState> STATE");
   }
@@ -58,17 +59,17 @@ class MigratedSchemaGeneratorTest {
   void types_areRegeneratedOnlyAfterAChange() throws Exception {
     generate();
     Path orders = generated.resolve("tables/Orders.java");
-    Files.writeString(orders, "left alone");
+    Files.writeString(orders, "not regenerated");
 
     generate();
-    assertThat(orders).hasContent("left alone");
+    assertThat(orders).hasContent("not regenerated");
 
     Files.writeString(migrations.resolve("V2__payment.sql"), "ALTER TABLE orders ADD payment text");
     generate();
     assertThat(orders).content().contains("PAYMENT");
   }
 
-  private List<String> names(String folder) throws IOException {
+  private List<String> generatedFileNames(String folder) throws IOException {
     try (Stream<Path> files = Files.list(generated.resolve(folder))) {
       return files.map(file -> file.getFileName().toString()).sorted().toList();
     }

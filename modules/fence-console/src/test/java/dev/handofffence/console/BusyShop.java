@@ -10,7 +10,10 @@ import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExit;
 import java.time.Duration;
 
-/** Sample data for every page, including very long names. */
+/**
+ * Fills a store with sample jobs and workers for the browser tests. Some names are very long in
+ * order to test the page layout.
+ */
 final class BusyShop {
 
   private static final WorkContract<String, String> REFUND =
@@ -33,26 +36,31 @@ final class BusyShop {
     return WorkContract.of(name, String.class, String.class, safety);
   }
 
-  static void open(ConsoleFixture fixture) {
-    run(fixture, SHIPMENT, "acme", "order-4690", ambiguous("connection_reset"));
-    run(fixture, INVOICE, "acme", LONG_KEY, failedWithoutEffect("address_is_not_deliverable"));
+  static void populate(ConsoleFixture fixture) {
+    enqueueAndRun(fixture, SHIPMENT, "acme", "order-4690", ambiguous("connection_reset"));
+    enqueueAndRun(
+        fixture, INVOICE, "acme", LONG_KEY, failedWithoutEffect("address_is_not_deliverable"));
     fixture.queue().scope("acme").enqueueAndCommit(SHIPMENT.request("order-4713", "2 parcels"));
     fixture.advanceTime(Duration.ofHours(3));
-    run(fixture, ConsoleFixture.CHARGE, "acme", "order-4712", failedWithoutEffect("card_declined"));
-    run(fixture, ConsoleFixture.CHARGE, "globex", "order-88", failedWithoutEffect("card_declined"));
-    run(fixture, ConsoleFixture.CHARGE, "acme", "order-4711", retryBeforeEffect("provider_503"));
+    enqueueAndRun(
+        fixture, ConsoleFixture.CHARGE, "acme", "order-4712", failedWithoutEffect("card_declined"));
+    enqueueAndRun(
+        fixture, ConsoleFixture.CHARGE, "globex", "order-88", failedWithoutEffect("card_declined"));
+    enqueueAndRun(
+        fixture, ConsoleFixture.CHARGE, "acme", "order-4711", retryBeforeEffect("provider_503"));
     fixture.advanceTime(Duration.ofSeconds(31));
     fixture.runDue(ConsoleFixture.CHARGE, ambiguous("timeout"));
     fixture.advanceTime(Duration.ofMinutes(17));
-    run(fixture, ConsoleFixture.CHARGE, "globex", "order-89", succeeded("ch_3PqX"));
-    run(fixture, REFUND, "globex", "refund-17", retryBeforeEffect("provider_503"));
-    worker(fixture, "shop-7d9f-kx2pq", "8 seconds", "NULL", "NULL");
-    worker(fixture, "shop-7d9f-m4t8z", "9 minutes", "NULL", "NULL");
-    worker(fixture, "shop-6c1b-w0r5n", "4 seconds", "now()", "NULL");
-    worker(fixture, "billing-batch.eu-central-1.compute.internal", "3 hours", "NULL", "now()");
+    enqueueAndRun(fixture, ConsoleFixture.CHARGE, "globex", "order-89", succeeded("ch_3PqX"));
+    enqueueAndRun(fixture, REFUND, "globex", "refund-17", retryBeforeEffect("provider_503"));
+    insertWorker(fixture, "shop-7d9f-kx2pq", "8 seconds", "NULL", "NULL");
+    insertWorker(fixture, "shop-7d9f-m4t8z", "9 minutes", "NULL", "NULL");
+    insertWorker(fixture, "shop-6c1b-w0r5n", "4 seconds", "now()", "NULL");
+    insertWorker(
+        fixture, "billing-batch.eu-central-1.compute.internal", "3 hours", "NULL", "now()");
   }
 
-  private static void run(
+  private static void enqueueAndRun(
       ConsoleFixture fixture,
       WorkContract<String, String> contract,
       String scope,
@@ -65,14 +73,22 @@ final class BusyShop {
     fixture.runDue(contract, exit);
   }
 
-  private static void worker(
-      ConsoleFixture fixture, String name, String heartbeatAge, String drained, String stopped) {
+  /**
+   * Inserts a worker row. The last two arguments are SQL expressions, such as {@code now()} or
+   * {@code NULL}.
+   */
+  private static void insertWorker(
+      ConsoleFixture fixture,
+      String name,
+      String heartbeatAge,
+      String drainRequestedAt,
+      String stoppedAt) {
     fixture.sql(
         """
         INSERT INTO durable.worker (worker_id, display_name, epoch, started_at, heartbeat_at, drain_requested_at, stopped_at)
         SELECT gen_random_uuid(), '%s', active_epoch, now() - interval '5 hours', now() - interval '%s', %s, %s
         FROM durable.store
         """
-            .formatted(name, heartbeatAge, drained, stopped));
+            .formatted(name, heartbeatAge, drainRequestedAt, stoppedAt));
   }
 }

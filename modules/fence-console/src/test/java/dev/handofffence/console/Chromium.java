@@ -17,12 +17,14 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Assumptions;
 
 /**
- * Drives the installed Chromium with Playwright and the installed Node.js. Tests are skipped if
- * either is missing, unless {@code -Dfence.browser} is {@code required} or the path of a browser.
+ * Controls a locally installed Chromium through Playwright, which also requires Node.js.
+ *
+ * <p>By default, a browser test is skipped if either program is missing. To make it fail instead,
+ * set the system property {@code fence.browser} to {@code required} or to the path of a browser.
  */
 final class Chromium implements AutoCloseable {
 
-  private static final String SETTING = System.getProperty("fence.browser", "");
+  private static final String BROWSER_PROPERTY = System.getProperty("fence.browser", "");
   private static final int MIN_NODE_VERSION = 20;
   private static final double TIMEOUT_MILLIS = 300_000;
 
@@ -36,14 +38,14 @@ final class Chromium implements AutoCloseable {
 
   static Chromium start() {
     Path executable =
-        SETTING.isEmpty() || SETTING.equals("required")
+        BROWSER_PROPERTY.isEmpty() || BROWSER_PROPERTY.equals("required")
             ? onPath("chromium", "chromium-browser", "google-chrome")
-                .orElseGet(() -> skip("Chromium"))
-            : Path.of(SETTING);
+                .orElseGet(() -> skipOrFail("Chromium"))
+            : Path.of(BROWSER_PROPERTY);
     Path node =
         onPath("node", "node.exe")
             .filter(Chromium::isNewEnough)
-            .orElseGet(() -> skip("Node.js " + MIN_NODE_VERSION + " or newer"));
+            .orElseGet(() -> skipOrFail("Node.js " + MIN_NODE_VERSION + " or newer"));
     PlaywrightAssertions.setDefaultAssertionTimeout(TIMEOUT_MILLIS);
     Playwright playwright =
         Playwright.create(
@@ -64,9 +66,9 @@ final class Chromium implements AutoCloseable {
                     .setArgs(List.of("--disable-background-networking", "--disable-gpu"))));
   }
 
-  private static Path skip(String missing) {
+  private static Path skipOrFail(String missing) {
     String message = "The console's browser tests need " + missing + " on the PATH";
-    if (!SETTING.isEmpty()) {
+    if (!BROWSER_PROPERTY.isEmpty()) {
       throw new IllegalStateException(message);
     }
     System.out.println(message + " and were skipped.");

@@ -43,19 +43,26 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import javax.sql.DataSource;
 
-/** A store with restricted roles, a console mounted at a base path, and an HTTP client. */
+/**
+ * A test fixture that provides a store with restricted roles, a running console and an HTTP client.
+ *
+ * <p>A request names its user in the {@code X-User} header. The user vera has read-only access,
+ * anna can also change jobs, and olga can change jobs and read their payloads.
+ */
 final class ConsoleFixture implements AutoCloseable {
 
   static final WorkContract<String, String> CHARGE =
       WorkContract.of("charge-card", String.class, String.class, ProviderSafety.MANUAL_RESOLUTION);
 
+  /** The URL path under which the console is served. */
   static final String BASE = "/admin/fence";
+
   private static final int MAX_POOL_SIZE = 50;
   private static final String PASSWORD = "only-for-tests";
-  private static final List<String> SERVICES =
+  private static final List<String> ROLE_SUFFIXES =
       List.of("runtime", "dispatcher", "operator", "viewer");
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
-  private static final Pattern FIELD =
+  private static final Pattern HIDDEN_FIELD =
       Pattern.compile("<input type=\"hidden\" name=\"([^\"]*)\" value=\"([^\"]*)\">");
 
   private final PostgresServer server = PostgresServer.shared();
@@ -81,9 +88,8 @@ final class ConsoleFixture implements AutoCloseable {
 
   private ConsoleFixture(boolean pooled) {
     this.pooled = pooled;
-    SERVICES.forEach(
-        service ->
-            sql("CREATE ROLE %s_%s LOGIN PASSWORD '%s'".formatted(prefix, service, PASSWORD)));
+    ROLE_SUFFIXES.forEach(
+        suffix -> sql("CREATE ROLE %s_%s LOGIN PASSWORD '%s'".formatted(prefix, suffix, PASSWORD)));
     WorkStore.of(server.superuser(database))
         .roles(
             DatabaseRoles.of(prefix + "_runtime", prefix + "_dispatcher", prefix + "_operator")
@@ -119,8 +125,8 @@ final class ConsoleFixture implements AutoCloseable {
     };
   }
 
-  private DataSource dataSource(String service) {
-    return poolIfEnabled(service, server.dataSource(database, prefix + "_" + service, PASSWORD));
+  private DataSource dataSource(String suffix) {
+    return poolIfEnabled(suffix, server.dataSource(database, prefix + "_" + suffix, PASSWORD));
   }
 
   private DataSource poolIfEnabled(String role, DataSource source) {
@@ -149,10 +155,14 @@ final class ConsoleFixture implements AutoCloseable {
     return run(key, "a note", ambiguous("timeout"));
   }
 
-  UUID failed(String key) {
+  /** Enqueues a job and makes it fail with the code {@code card_declined}. */
+  UUID failedJob(String key) {
     return run(key, "a note", failedWithoutEffect("card_declined"));
   }
 
+  /**
+   * Enqueues a job, runs it with an executor that returns the given exit, and returns the job's ID.
+   */
   UUID run(String key, String payload, WorkExit<String> exit) {
     UUID work = queue().enqueueAndCommit(CHARGE.request(key, payload)).workId();
     runDue(CHARGE, exit);
@@ -160,7 +170,7 @@ final class ConsoleFixture implements AutoCloseable {
   }
 
   /** Rotates the epoch, as after a restore. */
-  void restore() {
+  void rotateEpoch() {
     WorkStore.of(server.superuser(database)).rotateEpoch("olga", "restored the backup");
   }
 
@@ -168,6 +178,7 @@ final class ConsoleFixture implements AutoCloseable {
     return WorkQueue.of(poolIfEnabled("superuser", server.superuser(database)));
   }
 
+  /** Runs up to ten of the contract's due jobs with an executor that returns the given exit. */
   void runDue(WorkContract<String, String> contract, WorkExit<String> exit) {
     Worker.builder(queue())
         .register(new FixedExitExecutor(contract, exit))
@@ -248,7 +259,8 @@ final class ConsoleFixture implements AutoCloseable {
     String body = page.body();
     int begin = body.indexOf(marker);
     Matcher field =
-        FIELD.matcher(begin < 0 ? "" : body.substring(begin, body.indexOf("</form>", begin)));
+        HIDDEN_FIELD.matcher(
+            begin < 0 ? "" : body.substring(begin, body.indexOf("</form>", begin)));
     Map<String, String> fields = new LinkedHashMap<>();
     while (field.find()) {
       fields.put(field.group(1), field.group(2).replace("&amp;", "&"));
@@ -256,7 +268,7 @@ final class ConsoleFixture implements AutoCloseable {
     return fields;
   }
 
-  /** Moves all job timestamps into the past. */
+  /** Simulates the passage of time by moving the timestamps of all jobs into the past. */
   void advanceTime(Duration time) {
     String shift = " - interval '" + time.toSeconds() + " seconds'";
     Map<String, List<String>> timestampColumns =
@@ -271,6 +283,7 @@ final class ConsoleFixture implements AutoCloseable {
             List.of("granted_at", "settled_at"),
             "work_event",
             List.of("recorded_at"));
+    // The replica setting disables triggers for this session.
     StringBuilder update = new StringBuilder("SET session_replication_role = replica;");
     timestampColumns.forEach(
         (table, columns) ->
@@ -290,21 +303,25 @@ final class ConsoleFixture implements AutoCloseable {
     return "http://localhost:" + console.address().getPort() + BASE + path;
   }
 
-  /** Inserts succeeded copies of an existing job. Rebuilds the indexes afterward for speed. */
-  void writeSucceeded(int count) {
+  /**
+   * Inserts copies of an existing job and records them as succeeded. Their IDs are version 7 UUIDs,
+   * one millisecond apart. To speed up the inserts, this method drops the primary keys and unique
+   * constraints first and recreates them afterward.
+   */
+  void insertSucceededJobs(int count) {
     sql(
         """
         ALTER TABLE durable.work SET (autovacuum_enabled = off);
         ALTER TABLE durable.permit SET (autovacuum_enabled = off);
         CREATE TEMP TABLE keys AS
-            SELECT conrelid::regclass AS of_table, conname AS key, pg_get_constraintdef(oid) AS definition
+            SELECT conrelid::regclass AS table_name, conname AS key, pg_get_constraintdef(oid) AS definition
             FROM pg_constraint
             WHERE conrelid IN ('durable.work'::regclass, 'durable.permit'::regclass) AND contype IN ('p', 'u');
         DO $$
         DECLARE k record;
         BEGIN
             FOR k IN SELECT * FROM keys LOOP
-                EXECUTE format('ALTER TABLE %%s DROP CONSTRAINT %%I', k.of_table, k.key);
+                EXECUTE format('ALTER TABLE %%s DROP CONSTRAINT %%I', k.table_name, k.key);
             END LOOP;
             CREATE TEMP TABLE finished AS
                 SELECT w.scope_key, w.contract_key, w.contract_name, w.fingerprint, w.payload, w.enqueued_at, n,
@@ -320,7 +337,7 @@ final class ConsoleFixture implements AutoCloseable {
                 SELECT enqueued_at, enqueued_at, scope_key, 1, 1, 1, 'applied', work_id, work_id
                 FROM finished;
             FOR k IN SELECT * FROM keys LOOP
-                EXECUTE format('ALTER TABLE %%s ADD CONSTRAINT %%I %%s', k.of_table, k.key, k.definition);
+                EXECUTE format('ALTER TABLE %%s ADD CONSTRAINT %%I %%s', k.table_name, k.key, k.definition);
             END LOOP;
             REINDEX INDEX durable.work_idempotency_key_key; -- the one unique key that is not a constraint
         END $$
@@ -328,8 +345,8 @@ final class ConsoleFixture implements AutoCloseable {
             .formatted(count));
   }
 
-  /** Inserts jobs suspended as contract_unavailable. */
-  void writeSuspended(int count) {
+  /** Inserts jobs that are suspended with the code {@code contract_unavailable}. */
+  void insertSuspendedJobs(int count) {
     WorkQueue.of(server.superuser(database)).enqueueAndCommit(CHARGE.request("sample", "a note"));
     sql(
         """
@@ -347,8 +364,9 @@ final class ConsoleFixture implements AutoCloseable {
             .formatted(count));
   }
 
-  void awaitLockedSession() {
-    await(() -> sessions("wait_event_type = 'Lock'") > 0);
+  /** Waits until a database session is blocked on a lock. */
+  void awaitBlockedSession() {
+    await(() -> countOtherSessions("wait_event_type = 'Lock'") > 0);
   }
 
   String operatorUrl() {
@@ -362,15 +380,16 @@ final class ConsoleFixture implements AutoCloseable {
   }
 
   /** Returns the total number of buffer accesses in the durable schema. */
-  long buffers() {
-    await(() -> sessions("backend_type = 'client backend'") == 0); // flushes statistics
+  long bufferAccesses() {
+    // A session flushes its statistics when it ends, so wait for all other sessions to end.
+    await(() -> countOtherSessions("backend_type = 'client backend'") == 0);
     return Long.parseLong(
         query(
             "SELECT sum(heap_blks_hit + heap_blks_read + coalesce(idx_blks_hit + idx_blks_read, 0))"
                 + " FROM pg_statio_user_tables WHERE schemaname = 'durable'"));
   }
 
-  private int sessions(String filter) {
+  private int countOtherSessions(String filter) {
     return Integer.parseInt(
         query(
             "SELECT count(*) FROM pg_stat_activity WHERE datname = current_database()"
@@ -386,6 +405,7 @@ final class ConsoleFixture implements AutoCloseable {
     }
   }
 
+  /** Runs a query as a superuser and returns the first column of its first row. */
   String query(String query) {
     try (Connection connection = connect();
         var statement = connection.createStatement();
@@ -416,8 +436,8 @@ final class ConsoleFixture implements AutoCloseable {
   }
 
   private String roles() {
-    return SERVICES.stream()
-        .map(service -> prefix + "_" + service)
+    return ROLE_SUFFIXES.stream()
+        .map(suffix -> prefix + "_" + suffix)
         .collect(Collectors.joining(", "));
   }
 }

@@ -2,9 +2,9 @@ package dev.handofffence.console;
 
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
 import static dev.handofffence.console.Locators.button;
-import static dev.handofffence.console.Locators.choice;
 import static dev.handofffence.console.Locators.field;
 import static dev.handofffence.console.Locators.link;
+import static dev.handofffence.console.Locators.radioButton;
 import static org.assertj.core.api.Assertions.fail;
 
 import com.microsoft.playwright.Browser;
@@ -22,7 +22,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** End-to-end and accessibility tests in a real browser. */
+/**
+ * Tests the console's workflows and accessibility in a real browser. The user vera has read-only
+ * access, anna can also change jobs, and olga can change jobs and read their payloads.
+ */
 @Tag("slow")
 class ConsoleInBrowserTest {
 
@@ -31,14 +34,14 @@ class ConsoleInBrowserTest {
   private static Chromium chromium;
   private static ConsoleFixture fixture;
 
-  /** Shared by read-only tests, because opening a context is slow. */
+  /** The browser page that the read-only tests share, because opening a browser context is slow. */
   private static Page sharedPage;
 
   @BeforeAll
   static void open() {
     chromium = Chromium.start();
     fixture = new ConsoleFixture();
-    BusyShop.open(fixture);
+    BusyShop.populate(fixture);
     sharedPage = open("olga", options().setBypassCSP(true)).newPage();
   }
 
@@ -52,17 +55,17 @@ class ConsoleInBrowserTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void ambiguousJob_isFoundByKeyAndResolved(boolean hasScripts) {
-    String key = hasScripts ? "order-5001" : "order-5002";
+  void ambiguousJob_isFoundByKeyAndResolved(boolean javaScriptEnabled) {
+    String key = javaScriptEnabled ? "order-5001" : "order-5002";
     fixture.ambiguousJob(key);
-    try (BrowserContext context = open("anna", options().setJavaScriptEnabled(hasScripts))) {
+    try (BrowserContext context = open("anna", options().setJavaScriptEnabled(javaScriptEnabled))) {
       Page page = context.newPage();
       page.navigate(fixture.url("/?refresh=off"));
       field(page, "Key or ID").fill(key);
       button(page, "Find").click();
       assertThat(page.locator(".situation")).containsText("must be resolved manually");
 
-      choice(page, "The effect happened").check();
+      radioButton(page, "The effect happened").check();
       field(page, "Provider result").fill("ch_17");
       field(page, "Reason").fill("The charge is in the dashboard");
       button(page, "Apply").click();
@@ -81,7 +84,7 @@ class ConsoleInBrowserTest {
       page.keyboard().press("Enter");
       assertThat(page.locator(".situation")).containsText("must be resolved manually");
 
-      tabTo(page, choice(page, "The effect happened"));
+      tabTo(page, radioButton(page, "The effect happened"));
       page.keyboard().press("Space");
       type(page, field(page, "Provider result"), "ch_17");
       type(page, field(page, "Reason"), "The charge is in the dashboard");
@@ -98,13 +101,13 @@ class ConsoleInBrowserTest {
     try (BrowserContext context = open("anna", options().setBypassCSP(true))) {
       Page page = context.newPage();
       page.navigate(fixture.url("/work?q=order-5004"));
-      choice(page, "The effect happened").check();
+      radioButton(page, "The effect happened").check();
       field(page, "Reason").fill("The charge is in the dashboard");
       button(page, "Apply").click();
 
       assertThat(page.getByRole(AriaRole.STATUS)).containsText("enter the provider result");
       assertThat(field(page, "Reason")).hasValue("The charge is in the dashboard");
-      PageChecks.at(page, "refused");
+      PageChecks.verify(page, "refused");
       field(page, "Provider result").fill("ch_17");
       button(page, "Apply").click();
       assertResolved(page);
@@ -149,7 +152,7 @@ class ConsoleInBrowserTest {
   void everyPage_isAccessible(String name, String path) {
     sharedPage.navigate(fixture.url(path));
     sharedPage.locator("details").all().forEach(Locator::click);
-    PageChecks.at(sharedPage, name);
+    PageChecks.verify(sharedPage, name);
   }
 
   @Test
@@ -159,12 +162,12 @@ class ConsoleInBrowserTest {
       Page page = context.newPage();
       for (String name : List.of("attention", "contracts", "workers")) {
         page.navigate(empty.url("/" + name));
-        PageChecks.at(page, "empty-" + name);
+        PageChecks.verify(page, "empty-" + name);
       }
       page.navigate(fixture.url("/work?q=order-4711"));
-      PageChecks.at(page, "viewer");
+      PageChecks.verify(page, "viewer");
       page.navigate(fixture.url("/workers"));
-      PageChecks.at(page, "viewer-workers");
+      PageChecks.verify(page, "viewer-workers");
     }
   }
 
@@ -174,16 +177,16 @@ class ConsoleInBrowserTest {
       Page page = context.newPage();
       page.navigate(fixture.url("/attention"));
       link(page, "failures of the last hour").click();
-      PageChecks.at(page, "many");
+      PageChecks.verify(page, "bulk");
 
-      choice(page, "Retry jobs").check();
+      radioButton(page, "Retry jobs").check();
       field(page, "Reason").fill("The provider accepts cards again");
       button(page, "Preview all matches").click();
-      PageChecks.at(page, "many-preview");
+      PageChecks.verify(page, "bulk-preview");
 
       button(page, "Retry jobs").click();
       assertThat(page.getByRole(AriaRole.STATUS)).containsText("changed");
-      PageChecks.at(page, "many-done");
+      PageChecks.verify(page, "bulk-done");
     }
   }
 
@@ -192,19 +195,19 @@ class ConsoleInBrowserTest {
     try (ConsoleFixture restored = new ConsoleFixture();
         BrowserContext context = open("anna", options().setBypassCSP(true))) {
       restored.queue().enqueueAndCommit(ConsoleFixture.CHARGE.request("order-1", "a note"));
-      restored.restore();
+      restored.rotateEpoch();
       Page page = context.newPage();
       page.navigate(restored.url("/?refresh=off"));
       link(page, "Workers").click();
       link(page, "rotate the epoch").click();
-      PageChecks.at(page, "restored");
+      PageChecks.verify(page, "restored");
 
-      choice(page, "Yes").check();
-      field(page, "Reason").fill("The provider has been asked");
+      radioButton(page, "Yes").check();
+      field(page, "Reason").fill("Checked with the provider");
       button(page, "Release").click();
 
       assertThat(page.getByRole(AriaRole.STATUS)).hasText("1 job released");
-      PageChecks.at(page, "released");
+      PageChecks.verify(page, "released");
     }
   }
 

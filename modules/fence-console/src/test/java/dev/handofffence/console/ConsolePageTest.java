@@ -14,13 +14,14 @@ import org.junit.jupiter.api.io.TempDir;
 /** Compiles the example in docs/console.md. */
 class ConsolePageTest {
 
-  private static final Pattern FILE =
+  private static final Pattern EXAMPLE_CODE_BLOCK =
       Pattern.compile(
           "^```java (ConsoleMain.java)\n(.*?)^```$", Pattern.MULTILINE | Pattern.DOTALL);
 
   @Test
   void documentedExample_compiles(@TempDir Path folder) throws IOException {
-    Matcher example = FILE.matcher(Files.readString(Path.of("../../docs/console.md")));
+    Matcher example =
+        EXAMPLE_CODE_BLOCK.matcher(Files.readString(Path.of("../../docs/console.md")));
     assertThat(example.find()).isTrue();
     Path file = Files.writeString(folder.resolve(example.group(1)), example.group(2));
 

@@ -11,12 +11,17 @@ import java.util.Optional;
 import java.util.Set;
 import org.postgresql.ds.PGSimpleDataSource;
 
-/** A console in a separate JVM. All instances share the form secret. */
+/**
+ * Runs the console in a separate JVM, so that a test can kill it. All of these processes sign their
+ * forms with the same secret, so a form from one process can be submitted to another.
+ */
 record ConsoleProcess(Process process, int port) implements AutoCloseable {
 
   private static final byte[] SECRET = "the same in each of the processes".getBytes(UTF_8);
 
-  /** Serves the store at the given JDBC URL and prints the port. */
+  /**
+   * Starts a console for the JDBC URL in the first argument, and prints the console's HTTP port.
+   */
   public static void main(String[] arguments) throws IOException {
     PGSimpleDataSource operator = new PGSimpleDataSource();
     operator.setUrl(arguments[0]);

@@ -17,6 +17,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+/**
+ * Tests how the console's built-in HTTP server handles untrusted host names and stalled clients.
+ */
 class ConsoleServerTest {
   @AutoClose private final ConsoleServer server;
 
@@ -41,7 +44,7 @@ class ConsoleServerTest {
     "127.0.0.1.evil.example, 403",
     "'', 403"
   })
-  void host_mustBeAllowed(String host, int status) throws IOException {
+  void hostHeader_mustNameLoopbackOrAConfiguredHost(String host, int status) throws IOException {
     assertThat(get(host)).startsWith("HTTP/1.1 " + status);
   }
 

@@ -13,7 +13,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests the console over HTTP, with restricted database roles. */
+/**
+ * Tests the console over HTTP, with restricted database roles. The user vera has read-only access,
+ * anna can also change jobs, and olga can change jobs and read their payloads.
+ */
 class FenceConsoleTest {
 
   private static final ConsoleFixture FIXTURE = new ConsoleFixture();
@@ -46,7 +49,7 @@ class FenceConsoleTest {
 
   @Test
   void doubleClick_appliesOnce() {
-    UUID work = FIXTURE.failed("order-double");
+    UUID work = FIXTURE.failedJob("order-double");
     Map<String, String> form = actionForm(FIXTURE.get("anna", "/work/" + work), "retry");
 
     assertThat(FIXTURE.post("anna", "/work/" + work, form).statusCode()).isEqualTo(303);
@@ -59,7 +62,7 @@ class FenceConsoleTest {
 
   @Test
   void replayedForm_changesNothing() {
-    UUID work = FIXTURE.failed("order-replay");
+    UUID work = FIXTURE.failedJob("order-replay");
     Map<String, String> used = actionForm(FIXTURE.get("anna", "/work/" + work), "retry");
     FIXTURE.post("anna", "/work/" + work, used);
     cancel(work);
@@ -73,7 +76,7 @@ class FenceConsoleTest {
 
   @Test
   void staleForm_isRejectedWithTheCurrentState() {
-    UUID work = FIXTURE.failed("order-stale");
+    UUID work = FIXTURE.failedJob("order-stale");
     Map<String, String> stale = actionForm(FIXTURE.get("anna", "/work/" + work), "retry");
     FIXTURE.post(
         "anna", "/work/" + work, actionForm(FIXTURE.get("anna", "/work/" + work), "retry"));
@@ -88,12 +91,12 @@ class FenceConsoleTest {
   }
 
   @Test
-  void releaseForm_doesNotCoverALaterRotation() {
+  void releaseForm_isInvalidAfterAnotherEpochRotation() {
     try (ConsoleFixture fixture = new ConsoleFixture()) {
       fixture.queue().enqueueAndCommit(ConsoleFixture.CHARGE.request("order-1", "a note"));
-      fixture.restore();
+      fixture.rotateEpoch();
       Map<String, String> outdated = releaseForm(fixture);
-      fixture.restore();
+      fixture.rotateEpoch();
 
       assertThat(fixture.post("anna", "/store", outdated).statusCode()).isEqualTo(403);
       assertThat(fixture.post("anna", "/store", releaseForm(fixture)).body())
@@ -109,7 +112,7 @@ class FenceConsoleTest {
 
   @Test
   void forgedForm_isRefused() {
-    UUID work = FIXTURE.failed("order-forged");
+    UUID work = FIXTURE.failedJob("order-forged");
     Map<String, String> form = actionForm(FIXTURE.get("anna", "/work/" + work), "retry");
 
     for (String field : List.of("token", "revision", "commandId", "issued")) {
@@ -136,7 +139,7 @@ class FenceConsoleTest {
         "Origin=null"
       })
   void crossSiteForm_isRefused(String header) {
-    UUID work = FIXTURE.failed("order-" + header.replaceAll("[^A-Za-z]", ""));
+    UUID work = FIXTURE.failedJob("order-" + header.replaceAll("[^A-Za-z]", ""));
     Map<String, String> form = actionForm(FIXTURE.get("anna", "/work/" + work), "retry");
 
     assertThat(FIXTURE.post("anna", "/work/" + work, form, header.split("=", 2)).statusCode())
@@ -145,7 +148,7 @@ class FenceConsoleTest {
 
   @Test
   void postByAViewer_isRefusedByConsoleAndDatabase() {
-    UUID work = FIXTURE.failed("order-viewer");
+    UUID work = FIXTURE.failedJob("order-viewer");
     assertThat(FIXTURE.get("vera", "/work/" + work).body())
         .contains("You have read-only access")
         .doesNotContain("<form class=\"actions\"");
@@ -192,7 +195,7 @@ class FenceConsoleTest {
 
   @Test
   void markupInAReason_isEscaped() {
-    UUID work = FIXTURE.failed("order-reason");
+    UUID work = FIXTURE.failedJob("order-reason");
     Map<String, String> form = actionForm(FIXTURE.get("anna", "/work/" + work), "retry");
     form.put("reason", "<img src=x onerror=alert(1)>");
 
@@ -206,8 +209,8 @@ class FenceConsoleTest {
 
   @Test
   void bulkAction_isAppliedAfterAPreview() {
-    FIXTURE.failed("order-many-1");
-    FIXTURE.failed("order-many-2");
+    FIXTURE.failedJob("order-many-1");
+    FIXTURE.failedJob("order-many-2");
     String search = "/work?state=failed&code=card_declined&contract=charge-card";
     Map<String, String> form = actionForm(FIXTURE.get("anna", search), "retry");
     HttpResponse<String> preview = FIXTURE.post("anna", "/work", form);
@@ -216,21 +219,25 @@ class FenceConsoleTest {
         .isEqualTo(303);
 
     Map<String, String> confirmed = ConsoleFixture.form(preview);
-    FIXTURE.failed("order-many-late");
+    FIXTURE.failedJob("order-many-late");
     assertThat(FIXTURE.post("anna", "/work", confirmed).body()).contains("changed");
 
     assertThat(FIXTURE.get("anna", search).body())
         .contains("order-many-late")
         .doesNotContain("order-many-1", "order-many-2");
+
+    // The confirmation form is signed, so its action, job list and filter cannot be altered.
     for (Map<String, String> change :
         List.of(Map.of("action", "cancel"), Map.of("jobs", UUID.randomUUID() + "*1*default"))) {
-      Map<String, String> forged = new java.util.HashMap<>(confirmed);
+      Map<String, String> forged = new HashMap<>(confirmed);
       forged.putAll(change);
       assertThat(FIXTURE.post("anna", "/work", forged).statusCode()).isEqualTo(403);
     }
-    Map<String, String> wider = new java.util.HashMap<>(confirmed);
-    wider.remove("code");
-    assertThat(FIXTURE.post("anna", "/work", wider).statusCode()).isEqualTo(403);
+    Map<String, String> widerFilter = new HashMap<>(confirmed);
+    widerFilter.remove("code");
+    assertThat(FIXTURE.post("anna", "/work", widerFilter).statusCode()).isEqualTo(403);
+
+    // Cancel the retried jobs, so that they do not run during other tests.
     FIXTURE.post(
         "anna",
         "/work",
@@ -297,6 +304,10 @@ class FenceConsoleTest {
         "anna", "/work/" + work, actionForm(FIXTURE.get("anna", "/work/" + work), "cancel"));
   }
 
+  /**
+   * Returns the page's form, filled in for an action. The extra fields are alternating names and
+   * values.
+   */
   private static Map<String, String> actionForm(
       HttpResponse<String> page, String action, String... extraFields) {
     Map<String, String> form = ConsoleFixture.form(page);

@@ -16,7 +16,11 @@ import java.time.Duration;
 import java.util.List;
 import org.jooq.DSLContext;
 
-/** A provider outage with a lost response, a decline, a failing callback and a conflict. */
+/**
+ * Creates the jobs that an operator might find after a provider outage. They include a lost
+ * response, a declined payout, a failing completion callback and a conflict. This class is also the
+ * executor of these jobs, and each job's payload selects its outcome.
+ */
 final class Incident
     implements WorkExecutor<String, String>, WorkCompletionHandler<String, String> {
 
@@ -26,8 +30,8 @@ final class Incident
 
   static void create(ConsoleFixture fixture) {
     WorkQueue queue = fixture.queue();
-    for (String cause : List.of("lost", "paid", "declined", "outage", "pending", "conflict")) {
-      queue.enqueueAndCommit(PAYOUT.request("payout-" + cause, cause));
+    for (String scenario : List.of("lost", "paid", "declined", "outage", "pending", "conflict")) {
+      queue.enqueueAndCommit(PAYOUT.request("payout-" + scenario, scenario));
     }
     Worker.Builder worker = Worker.builder(queue).register(new Incident());
     worker.runOnce(6, Duration.ofMinutes(5));
@@ -37,6 +41,7 @@ final class Incident
     queue.enqueueAndCommit(PAYOUT.request("payout-recent-outage", "outage"));
     queue.enqueueAndCommit(PAYOUT.request("payout-recent-decline", "declined"));
     worker.runOnce(6, Duration.ofMinutes(5));
+    // This job was rejected, so reporting it as applied creates a conflict.
     queue.complete(PAYOUT, "payout-conflict", "po_82", Evidence.applied("po_82"));
     queue.enqueueAndCommit(PAYOUT.request("payout-later", "paid").delay(Duration.ofDays(1)));
   }

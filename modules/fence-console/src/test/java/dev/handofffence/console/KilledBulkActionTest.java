@@ -13,7 +13,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Kills the console in the middle of a bulk action. */
+/**
+ * Kills the console in the middle of a bulk command, and verifies that resubmitting the form
+ * completes the command.
+ */
 @Tag("slow")
 class KilledBulkActionTest {
 
@@ -29,11 +32,12 @@ class KilledBulkActionTest {
 
   @Test
   void resubmittedForm_resumesAndChangesEachJobOnce() throws IOException, SQLException {
-    fixture.writeSuspended(JOBS);
+    fixture.insertSuspendedJobs(JOBS);
     Map<String, String> form;
     try (ConsoleProcess first = ConsoleProcess.start(fixture.operatorUrl());
         Connection lockHolder = fixture.connect()) {
       form = confirmationForm(first);
+      // Lock some of the jobs, so that the command blocks before it has changed them all.
       lockHolder.setAutoCommit(false);
       lockHolder
           .createStatement()
@@ -43,7 +47,7 @@ class KilledBulkActionTest {
                   + " LIMIT 1 FOR UPDATE");
       CompletableFuture<?> request =
           CompletableFuture.runAsync(() -> fixture.post(first.port(), "anna", "/work", form));
-      fixture.awaitLockedSession();
+      fixture.awaitBlockedSession();
 
       first.kill();
 
@@ -70,10 +74,11 @@ class KilledBulkActionTest {
 
   /** Returns the confirmation form of the preview page. */
   private Map<String, String> confirmationForm(ConsoleProcess console) {
-    Map<String, String> choice = ConsoleFixture.form(fixture.get(console.port(), "anna", SEARCH));
-    choice.put("action", "retry");
-    choice.put("reason", "the new version can read them");
-    HttpResponse<String> preview = fixture.post(console.port(), "anna", "/work", choice);
+    Map<String, String> actionForm =
+        ConsoleFixture.form(fixture.get(console.port(), "anna", SEARCH));
+    actionForm.put("action", "retry");
+    actionForm.put("reason", "fixed the payload decoder");
+    HttpResponse<String> preview = fixture.post(console.port(), "anna", "/work", actionForm);
     assertThat(preview.body()).contains("10,000 jobs would change");
     return ConsoleFixture.form(preview);
   }

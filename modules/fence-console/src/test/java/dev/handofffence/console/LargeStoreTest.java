@@ -9,9 +9,13 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Verifies that the cost of a page does not depend on the number of finished jobs. */
+/**
+ * Verifies that the database reads for a console page stay within a fixed limit, even if the store
+ * has many finished jobs.
+ */
 class LargeStoreTest {
 
+  /** The maximum number of PostgreSQL buffer accesses for one HTTP request. */
   private static final int MAX_BUFFERS = 700;
 
   private final ConsoleFixture fixture = ConsoleFixture.unpooled();
@@ -35,9 +39,9 @@ class LargeStoreTest {
 
   private void assertBoundedReads(int finished) {
     UUID suspended = fixture.ambiguousJob("order-ambiguous");
-    fixture.failed("order-failed");
-    fixture.writeSucceeded(finished);
-    assertBoundedReads("just grown to " + finished, suspended);
+    fixture.failedJob("order-failed");
+    fixture.insertSucceededJobs(finished);
+    assertBoundedReads("before ANALYZE, with " + finished + " finished jobs", suspended);
     fixture.sql("VACUUM ANALYZE");
     assertBoundedReads("after ANALYZE", suspended);
   }
@@ -62,9 +66,9 @@ class LargeStoreTest {
             "/contracts",
             "/workers",
             "/store")) {
-      long before = fixture.buffers();
+      long before = fixture.bufferAccesses();
       HttpResponse<String> response = fixture.get("olga", page);
-      long buffersRead = fixture.buffers() - before;
+      long buffersRead = fixture.bufferAccesses() - before;
 
       assertThat(response.statusCode()).as(page).isIn(200, 303);
       assertThat(buffersRead).as("%s: %s", stage, page).isBetween(1L, (long) MAX_BUFFERS);

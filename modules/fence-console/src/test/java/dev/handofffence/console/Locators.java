@@ -5,7 +5,7 @@ import com.microsoft.playwright.Page;
 import com.microsoft.playwright.options.AriaRole;
 import java.util.regex.Pattern;
 
-/** Finds elements by role and label, as a user does. */
+/** Playwright locators that find page elements by their ARIA role or label. */
 final class Locators {
 
   private Locators() {}
@@ -18,7 +18,7 @@ final class Locators {
     return page.getByLabel(label, new Page.GetByLabelOptions().setExact(true));
   }
 
-  static Locator choice(Page page, String labelPrefix) {
+  static Locator radioButton(Page page, String labelPrefix) {
     return page.getByRole(
         AriaRole.RADIO, new Page.GetByRoleOptions().setName(Pattern.compile("^" + labelPrefix)));
   }

@@ -1,9 +1,9 @@
 package dev.handofffence.console;
 
 import static dev.handofffence.console.Locators.button;
-import static dev.handofffence.console.Locators.choice;
 import static dev.handofffence.console.Locators.field;
 import static dev.handofffence.console.Locators.link;
+import static dev.handofffence.console.Locators.radioButton;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.microsoft.playwright.Browser;
@@ -28,12 +28,17 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 
-/** An operator can answer each question about an incident by opening at most two pages. */
+/**
+ * Follows an on-call operator through the console during an incident. The operator must be able to
+ * answer each typical question, such as whether a payout happened, by opening at most two pages.
+ *
+ * <p>The tests share and modify the jobs that {@link Incident} creates, so their order matters.
+ */
 @Tag("slow")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class OnCallInBrowserTest {
 
-  private static final WorkContract<String, String> SLOW =
+  private static final WorkContract<String, String> EXPORT =
       WorkContract.of("export", String.class, String.class, ProviderSafety.IDEMPOTENT)
           .timeout(Duration.ofMinutes(10));
 
@@ -64,15 +69,15 @@ class OnCallInBrowserTest {
   }
 
   @BeforeEach
-  void home() {
+  void openOverview() {
     page.navigate(fixture.url("/?refresh=off"));
   }
 
   @Test
   @Order(1)
-  void whatIsStuckAndSinceWhen() {
-    tab("Needs attention");
-    PageChecks.at(page, "incident");
+  void attentionPage_showsWhichJobsAreStuckAndForHowLong() {
+    openTab("Needs attention");
+    PageChecks.verify(page, "incident");
     assertThat(text("main"))
         .containsSubsequence(
             "payout-conflict", "Retrying", "Completion callback", "account_closed");
@@ -80,17 +85,17 @@ class OnCallInBrowserTest {
 
     link(page, "1 call").click();
     assertThat(text("main")).contains("payout-paid", "IllegalStateException");
-    PageChecks.at(page, "calls");
+    PageChecks.verify(page, "calls");
     submit("Retry now");
     assertThat(text(".notice")).isEqualTo("1 call is due now");
   }
 
   @Test
   @Order(2)
-  void didTheEffectHappen() {
+  void jobPage_showsWhetherTheEffectHappened() {
     find("payout-lost");
     page.getByText("Stack trace").first().click();
-    PageChecks.at(page, "retrying");
+    PageChecks.verify(page, "retrying");
     assertThat(text(".effect")).contains("Unknown", "retrying", "Backing off until");
     assertThat(text(".attempt"))
         .contains("No response from <bank>")
@@ -105,14 +110,14 @@ class OnCallInBrowserTest {
     assertThat(text(".effect h2 strong")).isEqualTo("No");
     find("payout-pending");
     assertThat(text(".effect")).contains("Unknown", "po_18", "until");
-    assertThat(choice(page, "Retry now").count()).isZero();
+    assertThat(radioButton(page, "Retry now").count()).isZero();
   }
 
   @Test
-  void lastHour_isRetriedWithoutItsRejections() {
-    tab("Needs attention");
+  void bulkRetryOfRecentFailures_skipsRejectedJobs() {
+    openTab("Needs attention");
     link(page, "failures of the last hour").click();
-    choice(page, "Retry jobs").check();
+    radioButton(page, "Retry jobs").check();
     submit("Preview all matches");
     assertThat(text("section"))
         .contains("1 job would change", "provider_503")
@@ -124,29 +129,29 @@ class OnCallInBrowserTest {
   @Test
   @Order(4)
   void provider_isPausedLimitedAndResumed() {
-    tab("Providers");
+    openTab("Providers");
     form("Pause").locator("[name=jobs]").selectOption("provider:send-payout");
     submit("Pause");
     form("Set limit").locator("[name=jobs]").selectOption("provider:send-payout");
     field(page, "Concurrency").fill("3");
     submit("Set limit");
-    PageChecks.at(page, "providers");
+    PageChecks.verify(page, "providers");
     assertThat(text("main")).contains("Paused by olga", "3 concurrent (override)");
     find("payout-lost");
     assertThat(text(".effect")).contains("Paused until an operator resumes it");
-    tab("Providers");
+    openTab("Providers");
     submit("Resume");
     assertThat(text("main")).contains("Resumed.").doesNotContain("Paused");
   }
 
   @Test
   @Order(3)
-  void prefixSearch_changesOnlyTheSelectedRows() {
+  void bulkActionAfterAPrefixSearch_changesOnlyTheSelectedRows() {
     find("payout-");
     field(page, "Select payout-later").check();
-    PageChecks.at(page, "selection");
+    PageChecks.verify(page, "selection");
     assertThat(text("tr:has(:checked)")).contains("scheduled", "until");
-    choice(page, "Cancel jobs").check();
+    radioButton(page, "Cancel jobs").check();
     submit("Preview selected jobs");
     button(page, "Cancel jobs").click();
     assertThat(text(".notice")).isEqualTo("1 job changed");
@@ -156,11 +161,11 @@ class OnCallInBrowserTest {
 
   @Test
   @Order(5)
-  void isTheBacklogShrinking() {
+  void overview_showsThatTheBacklogIsShrinking() {
     fixture.queue().enqueueAndCommit(ConsoleFixture.CHARGE.request("order-waiting", "a note"));
     fixture.sql("DELETE FROM durable.backlog_sample; SELECT durable.sample_backlog()");
     fixture.runDue(ConsoleFixture.CHARGE, WorkExit.succeeded("ch_1"));
-    home();
+    openOverview();
 
     assertThat(text("#backlog-trend")).contains("Shrinking");
   }
@@ -168,7 +173,7 @@ class OnCallInBrowserTest {
   @Test
   void conflict_isAcknowledgedAndTheEffectIsStillShown() {
     find("payout-conflict");
-    PageChecks.at(page, "conflict");
+    PageChecks.verify(page, "conflict");
     submit("Acknowledge");
     assertThat(text(".effect")).contains("Yes", "failed", "po_82");
     assertThat(page.locator(".alert").count()).isZero();
@@ -178,11 +183,11 @@ class OnCallInBrowserTest {
   void runningJob_namesItsWorker() throws Exception {
     CompletableFuture<Void> started = new CompletableFuture<>();
     CompletableFuture<WorkExit<String>> response = new CompletableFuture<>();
-    fixture.queue().enqueueAndCommit(SLOW.request("order-hung", "a note"));
+    fixture.queue().enqueueAndCommit(EXPORT.request("order-hung", "a note"));
     Worker worker =
         Worker.builder(fixture.queue())
             .name("shop-1")
-            .register(new Hanging(started, response))
+            .register(new BlockingExecutor(started, response))
             .start();
     try {
       started.get(5, TimeUnit.MINUTES);
@@ -198,17 +203,18 @@ class OnCallInBrowserTest {
   @Test
   @Order(Integer.MAX_VALUE)
   void failover_isReviewed() {
+    // Simulate a failover by changing the recorded PostgreSQL timeline ID.
     fixture.sql("UPDATE durable.server SET timeline = 0");
-    fixture.failed("order-after-failover");
-    tab("Needs attention");
+    fixture.failedJob("order-after-failover");
+    openTab("Needs attention");
     link(page, "Review the failover").click();
-    PageChecks.at(page, "failover");
-    choice(page, "Nothing was lost").check();
+    PageChecks.verify(page, "failover");
+    radioButton(page, "Nothing was lost").check();
     submit("Acknowledge");
     assertThat(text("table")).contains("None", "olga: INC-42");
   }
 
-  private static void tab(String name) {
+  private static void openTab(String name) {
     page.locator("header nav").getByText(name).click();
     page.waitForLoadState();
   }
@@ -234,12 +240,12 @@ class OnCallInBrowserTest {
     return page.locator(selector).first().innerText();
   }
 
-  private record Hanging(
+  private record BlockingExecutor(
       CompletableFuture<Void> started, CompletableFuture<WorkExit<String>> response)
       implements WorkExecutor<String, String> {
     @Override
     public WorkContract<String, String> contract() {
-      return SLOW;
+      return EXPORT;
     }
 
     @Override

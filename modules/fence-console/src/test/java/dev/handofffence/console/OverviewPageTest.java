@@ -11,6 +11,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+/** Tests the console's overview page, which shows the backlog and recent failures. */
 class OverviewPageTest {
 
   private final ConsoleFixture fixture = ConsoleFixture.unpooled();
@@ -21,7 +22,7 @@ class OverviewPageTest {
   }
 
   @Test
-  void outage_isShownWithItsAgeAboveDeclines() {
+  void outage_isShownWithItsDuration_andListedBeforeDeclinedAttempts() {
     startOutage();
 
     assertThat(fixture.get("vera", "/").body())
@@ -52,8 +53,8 @@ class OverviewPageTest {
   @Tag("slow")
   void bufferReads_doNotGrowWithFinishedJobs() {
     startOutage();
-    long baseline = buffers();
-    fixture.writeSucceeded(20_000);
+    long baseline = bufferAccessesOfOneRequest();
+    fixture.insertSucceededJobs(20_000);
     fixture.sql(
         """
         SET session_replication_role = replica;
@@ -61,12 +62,14 @@ class OverviewPageTest {
         WHERE idempotency_key ~ '^finished-.*[0-4]$'
         """);
 
-    assertThat(buffers()).as("deeper indexes add a few reads").isBetween(1L, baseline + 20);
+    assertThat(bufferAccessesOfOneRequest())
+        .as("deeper indexes add a few reads")
+        .isBetween(1L, baseline + 20);
   }
 
   @Test
   @Tag("slow")
-  void controls_keepEachOthersSettingsAndAreAccessible() {
+  void changingOneControl_keepsTheOtherSettings_andThePageIsAccessible() {
     startOutage();
     try (Chromium chromium = Chromium.start()) {
       Page page =
@@ -86,19 +89,23 @@ class OverviewPageTest {
       page.waitForURL(url -> url.contains("contract=charge-card"));
 
       assertThat(page.url()).contains("period=day", "refresh=off");
-      PageChecks.at(page, "overview");
+      PageChecks.verify(page, "overview");
     }
   }
 
-  private long buffers() {
-    long before = fixture.buffers();
+  private long bufferAccessesOfOneRequest() {
+    long before = fixture.bufferAccesses();
     assertThat(fixture.get("olga", "/").statusCode()).isEqualTo(200);
-    return fixture.buffers() - before;
+    return fixture.bufferAccesses() - before;
   }
 
+  /**
+   * Creates two declined jobs, and one job that received an HTTP 503 three hours ago and awaits a
+   * retry.
+   */
   private void startOutage() {
-    fixture.failed("order-1");
-    fixture.failed("order-failed");
+    fixture.failedJob("order-1");
+    fixture.failedJob("order-failed");
     fixture.sql("SELECT durable.sample_backlog()");
     fixture.run("order-3", "a note", WorkExit.retryBeforeEffect("http_503"));
     fixture.advanceTime(Duration.ofHours(3));

@@ -18,7 +18,10 @@ final class PageChecks {
 
   static final Path SCREENSHOTS = Path.of("target/screenshots");
 
-  /** Width 640 is a desktop at 200% zoom; 320 is a phone or a desktop at 400%. */
+  /**
+   * A viewport width in pixels and a color scheme. A width of 640 corresponds to a desktop browser
+   * at 200% zoom. A width of 320 corresponds to a phone, or to 400% zoom.
+   */
   private record View(int width, ColorScheme scheme) {}
 
   private static final List<View> VIEWS =
@@ -30,18 +33,23 @@ final class PageChecks {
 
   private static final int HEIGHT = 640;
 
+  /** The source code of axe-core, a JavaScript library that finds accessibility violations. */
   private static final String AXE = axe();
 
   private static final String FIND_VIOLATIONS =
       """
       axe.run({resultTypes: ['violations']}).then(found => found.violations.map(
-          fault => fault.help + ': ' + fault.nodes.map(node => node.html).join(' ')))
+          violation => violation.help + ': ' + violation.nodes.map(node => node.html).join(' ')))
       """;
 
   private PageChecks() {}
 
-  /** Checks a page with axe and saves screenshots. */
-  static void at(Page page, String name) {
+  /**
+   * Asserts for each view that the page has no accessibility violations and does not scroll
+   * horizontally. Also saves a screenshot of each view, with a file name that starts with {@code
+   * name}.
+   */
+  static void verify(Page page, String name) {
     page.evaluate(AXE);
     for (View view : VIEWS) {
       page.emulateMedia(new Page.EmulateMediaOptions().setColorScheme(view.scheme()));

@@ -11,6 +11,10 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+/**
+ * Tests the console page for recurring schedules. The user vera has read-only access, and anna can
+ * make changes.
+ */
 class SchedulesPageTest {
   @AutoClose private final ConsoleFixture console = new ConsoleFixture();
 
@@ -46,7 +50,7 @@ class SchedulesPageTest {
                       .setBypassCSP(true))
               .newPage();
       page.navigate(console.url("/schedules"));
-      PageChecks.at(page, "schedules");
+      PageChecks.verify(page, "schedules");
     }
   }
 

@@ -21,7 +21,11 @@ import java.util.Map;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
-/** The console explains why a job waits, and lets an operator end or move the wait. */
+/**
+ * Verifies that the console explains why a job is waiting, and lets an operator resume or
+ * reschedule it. The user vera has read-only access, anna can also change jobs, and olga can
+ * additionally read payloads and exception messages.
+ */
 class WaitingJobsTest {
 
   @AutoClose private final ConsoleFixture console = new ConsoleFixture();
@@ -101,6 +105,7 @@ class WaitingJobsTest {
     assertThat(console.query("SELECT reconcile_at <= now() FROM durable.dispatch")).isEqualTo("t");
   }
 
+  /** Simulates a provider outage: every attempt is ambiguous, and the reconciler always throws. */
   private record Outage(WorkContract<String, String> contract)
       implements WorkExecutor<String, String>, WorkReconciler<String, String> {
     @Override
@@ -121,7 +126,7 @@ class WaitingJobsTest {
         .runOnce(10, Duration.ofMinutes(5));
   }
 
-  /** Returns the path of the new job's page. */
+  /** Enqueues a job and returns the URL path of its page. */
   private String enqueue(WorkContract<String, String> contract, String key) {
     return WorkPage.PATH + console.queue().enqueueAndCommit(contract.request(key, "")).workId();
   }

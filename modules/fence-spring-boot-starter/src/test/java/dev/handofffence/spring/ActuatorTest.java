@@ -133,19 +133,22 @@ class ActuatorTest {
     bank.isDown = true;
     orders.create("unpaid", 1);
     orders.create("withdrawn", 3);
-    Set<String> seen = new HashSet<>();
-    Eventually.that( // running retries are not counted
+    Set<String> seenSamples = new HashSet<>();
+    // A job does not count as retrying while an attempt is running. Poll the metrics, and then the
+    // endpoint, until a request arrives between two attempts.
+    Eventually.that(
         () -> {
           Map<String, Double> now = samples();
           assertThat(now).containsKeys(RETRYING, RETRIED);
-          seen.addAll(now.keySet());
+          seenSamples.addAll(now.keySet());
         });
     assertThat(json("fence").at("/workers/0/name").asText()).isNotBlank();
-    Eventually.that( // absent while a retry is running
+    Eventually.that(
         () ->
             assertThat(json("fence").at("/retrying/0").toString())
                 .contains("\"charge-card\"", "\"IllegalStateException\""));
 
+    // The next handoff is denied. Because earlier attempts were ambiguous, the job is suspended.
     database.update("update customer set may_charge = false where id = 3");
     Eventually.that(() -> assertThat(samples()).containsEntry(SUSPENDED, 1.0));
     bank.isDown = false;
@@ -156,13 +159,14 @@ class ActuatorTest {
                 .containsEntry(SUSPENDED, 1.0)
                 .doesNotContainKey(RETRYING));
 
-    seen.addAll(samples().keySet());
-    assertThat(seen.stream().map(ActuatorTest::meter).distinct())
+    seenSamples.addAll(samples().keySet());
+    assertThat(seenSamples.stream().map(ActuatorTest::meter).distinct())
         .containsExactlyInAnyOrderElementsOf(METERS);
-    assertThat(seen.stream().flatMap(ActuatorTest::labels))
+    assertThat(seenSamples.stream().flatMap(ActuatorTest::labels))
         .containsOnly("contract", "code", "outcome", "le");
   }
 
+  /** Returns the name of a sample's meter, without the labels and the histogram suffix. */
   private static String meter(String sample) {
     return sample.replaceAll("(_bucket|_count|_sum|_max)?(\\{.*)?$", "");
   }

@@ -12,7 +12,10 @@ import org.postgresql.ds.PGSimpleDataSource;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.core.env.MapPropertySource;
 
-/** The dependency alone does not break an application that cannot use it. */
+/**
+ * Verifies that the auto-configuration creates no beans if it is disabled or the application has no
+ * DataSource.
+ */
 class BackOffTest {
 
   @Test

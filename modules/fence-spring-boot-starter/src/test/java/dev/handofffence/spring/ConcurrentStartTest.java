@@ -13,7 +13,10 @@ import org.springframework.context.ConfigurableApplicationContext;
 /** Starts two application instances concurrently on an empty database. */
 class ConcurrentStartTest {
 
-  /** Increase for a stress test: {@code -Dfence.test.rounds=20}. */
+  /**
+   * How often the test repeats the concurrent start. For a stress test, pass {@code
+   * -Dfence.test.rounds=20}.
+   */
   private static final int ROUNDS = Integer.getInteger("fence.test.rounds", 1);
 
   @Test

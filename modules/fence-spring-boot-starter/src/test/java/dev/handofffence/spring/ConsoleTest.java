@@ -52,7 +52,7 @@ class ConsoleTest {
   private static final TestDatabase DATABASE = TestDatabase.create();
   private static final String BASE = "/shop/admin/fence";
   private static final String ANONYMOUS = "";
-  private static final Pattern FIELD =
+  private static final Pattern HIDDEN_FIELD =
       Pattern.compile("<input type=\"hidden\" name=\"([^\"]*)\" value=\"([^\"]*)\">");
 
   private static ConfigurableApplicationContext application;
@@ -60,7 +60,10 @@ class ConsoleTest {
   private final HttpClient httpClient =
       HttpClient.newBuilder().cookieHandler(new CookieManager()).build();
 
-  /** Permits all requests so that the console's own access check is tested. */
+  /**
+   * An application in which Spring Security permits all requests, so that only the console's own
+   * access check applies.
+   */
   @EnableAutoConfiguration
   @EnableWebSecurity
   static class Application {
@@ -173,6 +176,9 @@ class ConsoleTest {
     assertThat(suggestedFix(Map.of(setting, value))).contains(fix);
   }
 
+  /**
+   * Configures the console with invalid settings and returns the fix that the exception suggests.
+   */
   private static String suggestedFix(Map<String, String> settings) {
     Map<String, String> all = new HashMap<>(Map.of("fence.console.path", "/admin/fence"));
     all.putAll(settings);
@@ -245,7 +251,10 @@ class ConsoleTest {
   /** Returns the page's form, filled in to cancel the job. */
   private static Map<String, String> form(HttpResponse<String> page) {
     Map<String, String> form = new HashMap<>();
-    FIELD.matcher(page.body()).results().forEach(field -> form.put(field.group(1), field.group(2)));
+    HIDDEN_FIELD
+        .matcher(page.body())
+        .results()
+        .forEach(field -> form.put(field.group(1), field.group(2)));
     form.put("action", "cancel");
     form.put("reason", "ordered by mistake");
     return form;

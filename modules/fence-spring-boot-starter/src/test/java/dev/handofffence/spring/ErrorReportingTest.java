@@ -21,7 +21,10 @@ import org.junit.jupiter.api.Test;
 import org.slf4j.MDC;
 import org.springframework.context.annotation.Bean;
 
-/** Tests the MDC with Logback, and the redactor bean with Spring transactions. */
+/**
+ * Verifies that a worker sets and restores the logging context (MDC), and that an {@link
+ * ErrorRedactor} bean is applied to stored errors.
+ */
 class ErrorReportingTest {
 
   static class Redaction {
@@ -31,6 +34,11 @@ class ErrorReportingTest {
     }
   }
 
+  /**
+   * An executor that returns MDC values as its result. Its completion callback catches an SQL
+   * error, which leaves the transaction aborted. The callback therefore fails, and the worker
+   * stores an error.
+   */
   static class ErrorSwallowingExecutor extends Ping
       implements WorkCompletionHandler<String, String> {
     @Override

@@ -31,7 +31,8 @@ class FailureAnalysisTest {
     return Objects.requireNonNull(analysis, () -> "no analysis of " + failure);
   }
 
-  private static FailureAnalysis startWith(Map<String, Object> settings, Class<?>... beans) {
+  private static FailureAnalysis analyzeFailedStartup(
+      Map<String, Object> settings, Class<?>... beans) {
     return analyze(catchThrowable(() -> SmallContext.start(DATABASE, settings, beans).close()));
   }
 
@@ -57,7 +58,8 @@ class FailureAnalysisTest {
 
   @Test
   void transactionalExecutor_isNamedInTheError() {
-    FailureAnalysis analysis = startWith(DEPLOY, OneDatabase.class, TransactionalExecutor.class);
+    FailureAnalysis analysis =
+        analyzeFailedStartup(DEPLOY, OneDatabase.class, TransactionalExecutor.class);
     assertThat(analysis.getDescription())
         .contains("'chargeCard'")
         .contains(TransactionalExecutor.class.getName())
@@ -79,18 +81,18 @@ class FailureAnalysisTest {
   }
 
   @Test
-  void severalDatabases_needAName() {
-    assertThat(startWith(DEPLOY, TwoDatabases.class).getAction())
+  void multipleDataSources_suggestSelectingOne() {
+    assertThat(analyzeFailedStartup(DEPLOY, TwoDatabases.class).getAction())
         .startsWith("Set fence.datasource");
   }
 
   @Test
-  void otherDatabase_suggestsDisabling() {
+  void unsupportedDatabase_suggestsDisablingTheStarter() {
     assertThat(analyze(new FenceException(Problem.UNSUPPORTED_DATABASE)).getAction())
         .contains("fence.enabled=false");
   }
 
-  static class NoManager {
+  static class NoTransactionManager {
 
     @Bean
     DataSource dataSource(TestDatabase database) {
@@ -100,7 +102,7 @@ class FailureAnalysisTest {
 
   @Test
   void missingTransactionManager_isNamedInTheError() {
-    assertThat(startWith(DEPLOY, NoManager.class, Ping.class).getAction())
+    assertThat(analyzeFailedStartup(DEPLOY, NoTransactionManager.class, Ping.class).getAction())
         .startsWith("Define a JdbcTransactionManager");
   }
 
@@ -108,12 +110,12 @@ class FailureAnalysisTest {
   void ownerWithoutOtherRoles_isRejected() {
     Map<String, Object> settings =
         Map.of("fence.schema.mode", "deploy", "fence.owner.username", "x");
-    assertThat(startWith(settings, OneDatabase.class).getAction())
+    assertThat(analyzeFailedStartup(settings, OneDatabase.class).getAction())
         .contains("fence.dispatcher.username");
   }
 
   @Test
-  void incompatibleJooq_suggestsBothFixes() {
+  void incompatibleJooq_suggestsNewerJavaOrOlderJooq() {
     Throwable failure =
         new BeanCreationException(
             "workQueue",

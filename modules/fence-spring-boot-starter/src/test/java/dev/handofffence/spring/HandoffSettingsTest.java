@@ -16,9 +16,15 @@ import org.jooq.impl.DSL;
 import org.junit.jupiter.api.Test;
 import org.springframework.context.annotation.Bean;
 
-/** Timeout properties and the listeners of the application's DSLContext apply to handoffs. */
+/**
+ * Verifies that a handoff uses the {@code fence.handoff.*} timeouts and invokes the listeners of
+ * the application's DSLContext.
+ */
 class HandoffSettingsTest {
 
+  /**
+   * Records the timeouts that apply during its handoff, and the SQL that a jOOQ listener observes.
+   */
   static class RecordingExecutor extends Ping {
     final List<String> sql = new CopyOnWriteArrayList<>();
     final List<Object> timeouts = new CopyOnWriteArrayList<>();

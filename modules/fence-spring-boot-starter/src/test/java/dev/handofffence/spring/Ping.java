@@ -7,7 +7,9 @@ import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import org.springframework.stereotype.Component;
 
-/** An executor that uses no application tables. */
+/**
+ * A minimal executor for tests. It needs no application tables and always authorizes its handoff.
+ */
 @Component
 class Ping implements WorkExecutor<String, String> {
 

@@ -11,6 +11,10 @@ import org.flywaydb.core.Flyway;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+/**
+ * Verifies that the starter works with a store that the application has migrated by calling Flyway
+ * directly.
+ */
 class PlainFlywayTest {
 
   @ParameterizedTest

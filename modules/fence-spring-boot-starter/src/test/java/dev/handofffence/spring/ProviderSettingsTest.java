@@ -20,6 +20,10 @@ import org.junit.jupiter.api.Test;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.jdbc.core.JdbcTemplate;
 
+/**
+ * Tests the {@code fence.providers.*} properties, which override the provider limits that are set
+ * in code.
+ */
 class ProviderSettingsTest {
 
   private final TestDatabase database = TestDatabase.create();

@@ -11,7 +11,7 @@ import java.util.Map;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 
-/** Tests a setup with a restricted database role for each service. */
+/** Tests the starter with separate owner, dispatcher, operator and retention roles. */
 class RestrictedRolesTest {
 
   private static final TestDatabase DATABASE = TestDatabase.create();
@@ -31,7 +31,7 @@ class RestrictedRolesTest {
   }
 
   @Test
-  void eachRole_isGrantedAndUsed() {
+  void jobRuns_withoutAdditionalDataSourceBeans() {
     try (var context = SmallContext.start(DATABASE, settings(), OneDatabase.class, Ping.class)) {
       WorkQueue queue = context.getBean(WorkQueue.class);
       queue.enqueueAndCommit(Ping.CONTRACT.request("one", "1"));

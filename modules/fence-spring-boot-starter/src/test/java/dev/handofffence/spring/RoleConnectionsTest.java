@@ -19,7 +19,10 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 
-/** Additional roles connect with the application's driver settings and their own credentials. */
+/**
+ * Tests how the starter connects as an additional database role, such as the operator. It must
+ * combine that role's credentials with the driver settings of the application's DataSource.
+ */
 class RoleConnectionsTest {
 
   private static final TestDatabase DATABASE = TestDatabase.create();
@@ -36,7 +39,8 @@ class RoleConnectionsTest {
   void poolProperties_areInheritedThroughAWrapper() {
     try (HikariDataSource pool = pool()) {
       pool.setJdbcUrl(URL + "?user=" + DATABASE.username() + "&password=test&connectTimeout=300");
-      assertThat(session(new LazyConnectionDataSourceProxy(pool), null)).isEqualTo(ROLE + " shop");
+      assertThat(describeSession(new LazyConnectionDataSourceProxy(pool), null))
+          .isEqualTo(ROLE + " shop");
     }
   }
 
@@ -45,7 +49,7 @@ class RoleConnectionsTest {
     try (HikariDataSource pool = pool()) {
       pool.setJdbcUrl(URL);
       pool.addDataSourceProperty("sslmode", "verify-full");
-      assertThatThrownBy(() -> session(pool, null)).hasStackTraceContaining("SSL");
+      assertThatThrownBy(() -> describeSession(pool, null)).hasStackTraceContaining("SSL");
     }
   }
 
@@ -54,17 +58,17 @@ class RoleConnectionsTest {
     try (HikariDataSource pool = pool()) {
       pool.setDataSourceClassName(PGSimpleDataSource.class.getName());
       pool.addDataSourceProperty("url", URL);
-      assertThat(session(pool, null)).isEqualTo(ROLE + " shop");
+      assertThat(describeSession(pool, null)).isEqualTo(ROLE + " shop");
     }
   }
 
   @Test
   void unknownPool_needsAnExplicitUrl() {
     DataSource unknown = new SingleConnectionDataSource(URL, true);
-    assertThatThrownBy(() -> session(unknown, null))
+    assertThatThrownBy(() -> describeSession(unknown, null))
         .isInstanceOfSatisfying(
             SetupException.class, e -> assertThat(e.fix()).contains("fence.role-url"));
-    assertThat(session(unknown, URL + "?ApplicationName=shop")).isEqualTo(ROLE + " shop");
+    assertThat(describeSession(unknown, URL + "?ApplicationName=shop")).isEqualTo(ROLE + " shop");
   }
 
   private static HikariDataSource pool() {
@@ -73,7 +77,8 @@ class RoleConnectionsTest {
     return pool;
   }
 
-  private static @Nullable String session(DataSource source, @Nullable String roleUrl) {
+  /** Connects as {@link #ROLE} and returns the session's user name and application name. */
+  private static @Nullable String describeSession(DataSource source, @Nullable String roleUrl) {
     var beans = new StaticListableBeanFactory(Map.of("dataSource", source));
     var settings =
         new MapConfigurationPropertySource(

@@ -12,6 +12,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.springframework.context.annotation.Bean;
 
+/** Verifies that the starter registers {@link Schedule} beans and runs their jobs. */
 class ScheduleBeanTest {
   static class Schedules {
     @Bean

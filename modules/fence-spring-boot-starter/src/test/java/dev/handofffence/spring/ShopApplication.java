@@ -25,7 +25,7 @@ import org.springframework.transaction.annotation.Transactional;
 
 /** A sample application with orders, a payment executor and a provider that counts calls. */
 @SpringBootApplication
-@ComponentScan(useDefaultFilters = false) // tests import what they need
+@ComponentScan(useDefaultFilters = false) // avoids picking up other tests' beans
 @Import({
   ShopApplication.Orders.class,
   ShopApplication.ChargeCard.class,
@@ -35,6 +35,7 @@ class ShopApplication {
 
   record Charge(String orderId, int customerId) {}
 
+  /** A fake payment provider that counts the charges for each provider key. */
   @Component
   static class Bank {
 

@@ -10,7 +10,10 @@ import org.springframework.core.env.MapPropertySource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
 
-/** A minimal application context that starts quickly. */
+/**
+ * Starts a Spring context with only the given beans and the starter's core and tracing
+ * configuration. This is faster than starting a Spring Boot application.
+ */
 final class SmallContext {
 
   private SmallContext() {}
@@ -36,8 +39,8 @@ final class SmallContext {
     context.getEnvironment().getPropertySources().addFirst(new MapPropertySource("test", settings));
     context.getBeanFactory().setConversionService(new ApplicationConversionService());
     context.registerBean(TestDatabase.class, () -> database);
-    for (Class<?> each : beans) {
-      context.register(each);
+    for (Class<?> bean : beans) {
+      context.register(bean);
     }
     context.register(FenceAutoConfiguration.class, TracingAutoConfiguration.class);
     try {

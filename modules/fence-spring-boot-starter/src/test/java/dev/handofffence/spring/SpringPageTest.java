@@ -23,16 +23,24 @@ import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.SpringApplication;
 import org.springframework.context.ConfigurableApplicationContext;
 
-/** Runs the application in docs/spring.md and compiles the bean in docs/console.md. */
+/**
+ * Runs the tutorial application from docs/spring.md, and compiles the example bean from
+ * docs/console.md.
+ */
 class SpringPageTest {
 
   private static final Path PAGES = Path.of("../..", "docs");
-  private static final Pattern FILE =
+
+  /**
+   * Matches a Markdown code block that is labeled with a file name. Group 1 is the name, and group
+   * 2 is the code.
+   */
+  private static final Pattern CODE_BLOCK =
       Pattern.compile("^```\\w+ (\\S+)\n(.*?)^```$", Pattern.MULTILINE | Pattern.DOTALL);
 
   @Test
   void tutorial_chargesACard(@TempDir Path folder) throws Exception {
-    assertThat(write("spring.md", folder)).isEqualTo(3);
+    assertThat(extractFiles("spring.md", folder)).isEqualTo(3);
     Path classes = Files.createDirectory(folder.resolve("classes"));
     compile(folder.resolve("src/main/java/shop/Shop.java"), classes);
 
@@ -62,14 +70,17 @@ class SpringPageTest {
 
   @Test
   void consoleBean_compiles(@TempDir Path folder) throws IOException {
-    write("console.md", folder);
+    extractFiles("console.md", folder);
     compile(folder.resolve("ConsoleAccess.java"), folder);
   }
 
-  /** Writes the page's files and returns their number. */
-  private static int write(String page, Path folder) throws IOException {
+  /**
+   * Writes each labeled code block of a page to a file in the folder, and returns the number of
+   * files.
+   */
+  private static int extractFiles(String page, Path folder) throws IOException {
     int files = 0;
-    for (Matcher block = FILE.matcher(Files.readString(PAGES.resolve(page)));
+    for (Matcher block = CODE_BLOCK.matcher(Files.readString(PAGES.resolve(page)));
         block.find();
         files++) {
       Path file = folder.resolve(block.group(1));
@@ -84,7 +95,10 @@ class SpringPageTest {
     assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments)).isZero();
   }
 
-  /** Disables Flyway because the test class path contains unrelated migrations. */
+  /**
+   * Starts the tutorial application. Flyway is disabled because the test class path contains
+   * unrelated migrations.
+   */
   private static ConfigurableApplicationContext start(Path folder, ClassLoader loader)
       throws ReflectiveOperationException {
     Class<?> shop = loader.loadClass("shop.Shop");

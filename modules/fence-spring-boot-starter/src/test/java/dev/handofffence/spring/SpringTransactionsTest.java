@@ -23,7 +23,10 @@ import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
 import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
 
-/** Tests the transaction integration with JPA, which also requires flushing. */
+/**
+ * Tests {@link SpringTransactions} with a JPA transaction manager. JPA is the harder case, because
+ * changed entities reach the database only when they are flushed.
+ */
 class SpringTransactionsTest {
 
   private static final TestDatabase DATABASE = TestDatabase.create();
@@ -52,7 +55,7 @@ class SpringTransactionsTest {
     return Objects.requireNonNull(factory.getObject());
   }
 
-  private void write(String text) {
+  private void persistNote(String text) {
     Note note = new Note();
     note.text = text;
     EntityManager entityManager =
@@ -69,7 +72,7 @@ class SpringTransactionsTest {
     int rowCount =
         transactions.inNewTransaction(
             tx -> {
-              write("flushed");
+              persistNote("flushed");
               assertThat(count(tx, "flushed")).isZero();
               transactions.flush(tx);
               return count(tx, "flushed");
@@ -79,6 +82,7 @@ class SpringTransactionsTest {
 
   @Test
   void applicationConfiguration_isNotModified() {
+    // Spring's transaction status must be stored in a copy of the jOOQ configuration.
     assertThat(transactions.<Integer>inNewTransaction(tx -> tx.data().size())).isEqualTo(1);
     assertThat(configuration.data()).isEmpty();
   }

@@ -20,7 +20,10 @@ import org.springframework.boot.SpringApplication;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.dao.DataIntegrityViolationException;
 
-/** Tests the starter with minimal configuration. */
+/**
+ * Tests the starter with minimal configuration. In the test data, customer 1 has authorized
+ * charges, customer 2 has not, and no other customer exists.
+ */
 class StarterTest {
 
   private static final TestDatabase DATABASE = TestDatabase.create();

@@ -36,7 +36,10 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.context.event.EventListener;
 
-/** Sends SIGTERM to an application during a provider call. */
+/**
+ * Sends SIGTERM to an application during a provider call, and verifies that the outcome is recorded
+ * before the process exits.
+ */
 @Tag("slow")
 class TerminationTest {
 
@@ -50,7 +53,7 @@ class TerminationTest {
         WorkContract.of("pay-out", String.class, String.class, ProviderSafety.MANUAL_RESOLUTION);
 
     @Value("${provider}")
-    private String provider = "";
+    private String providerUrl = "";
 
     public static void main(String[] arguments) {
       SpringApplication.run(Application.class, arguments)
@@ -73,7 +76,10 @@ class TerminationTest {
       };
     }
 
-    /** Releases the provider's response once shutdown is waiting for the worker. */
+    /**
+     * Notifies the fake provider as soon as the worker is draining. Only then does the provider
+     * respond to the payout request.
+     */
     @EventListener
     void closing(ContextClosedEvent event) {
       Worker worker = event.getApplicationContext().getBean(Worker.class);
@@ -102,7 +108,8 @@ class TerminationTest {
     private String callProvider(String path) throws IOException, InterruptedException {
       return HttpClient.newHttpClient()
           .send(
-              HttpRequest.newBuilder(URI.create(provider + path)).build(), BodyHandlers.ofString())
+              HttpRequest.newBuilder(URI.create(providerUrl + path)).build(),
+              BodyHandlers.ofString())
           .body();
     }
   }
@@ -112,7 +119,7 @@ class TerminationTest {
     TestDatabase database = TestDatabase.create();
     CountDownLatch sending = new CountDownLatch(1);
     CountDownLatch closing = new CountDownLatch(1);
-    HttpServer provider = provider(sending, closing);
+    HttpServer provider = startProvider(sending, closing);
     Process application = start(database, provider.getAddress().getPort());
     try {
       assertThat(sending.await(TIMEOUT_SECONDS, TimeUnit.SECONDS)).isTrue();
@@ -130,8 +137,11 @@ class TerminationTest {
         .isEqualTo(WorkState.SUCCEEDED);
   }
 
-  /** Delays the payment response until the application is shutting down. */
-  private static HttpServer provider(CountDownLatch sending, CountDownLatch closing)
+  /**
+   * Starts a fake provider that delays its response to the payout until it receives a request for
+   * {@code /closing}.
+   */
+  private static HttpServer startProvider(CountDownLatch sending, CountDownLatch closing)
       throws IOException {
     HttpServer server =
         HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
@@ -161,7 +171,7 @@ class TerminationTest {
     }
   }
 
-  private static Process start(TestDatabase database, int provider) throws IOException {
+  private static Process start(TestDatabase database, int providerPort) throws IOException {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"));
@@ -174,7 +184,7 @@ class TerminationTest {
                 "--spring.main.keep-alive=true",
                 "--spring.flyway.enabled=false",
                 "--fence.schema.mode=deploy",
-                "--provider=http://localhost:" + provider)));
+                "--provider=http://localhost:" + providerPort)));
     return new ProcessBuilder(command).inheritIO().start();
   }
 }

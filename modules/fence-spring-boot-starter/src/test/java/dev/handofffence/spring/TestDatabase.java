@@ -7,12 +7,12 @@ import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 
-/** An empty database owned by an ordinary role, as on a managed PostgreSQL service. */
+/** An empty test database whose owner is not a superuser, as on a managed PostgreSQL service. */
 record TestDatabase(String name) {
 
   static final String PASSWORD = "test";
 
-  private static final List<String> SECURITY =
+  private static final List<String> SECURITY_AUTO_CONFIGURATIONS =
       List.of(
           "org.springframework.boot.autoconfigure.security.servlet.SecurityAutoConfiguration",
           "org.springframework.boot.autoconfigure.security.servlet.UserDetailsServiceAutoConfiguration",
@@ -29,7 +29,10 @@ record TestDatabase(String name) {
     return "fence_spring_app";
   }
 
-  /** Tolerates an existing role, because roles are shared across the cluster. */
+  /**
+   * Creates a role unless it exists. Another test may have created it, because all databases on a
+   * server share their roles.
+   */
   void createRole(String role) {
     execute(
         "do $$ begin create role "
@@ -50,8 +53,9 @@ record TestDatabase(String name) {
   }
 
   /**
-   * Returns the application arguments for this database, followed by the given ones. Disables
-   * Spring Security, which only the console test needs.
+   * Returns the command-line arguments that connect a Spring Boot application to this database,
+   * followed by the given arguments. They also disable Spring Security, which only the console test
+   * needs.
    */
   String[] settings(String... others) {
     List<String> all =
@@ -61,7 +65,7 @@ record TestDatabase(String name) {
                 "--spring.datasource.username=" + username(),
                 "--spring.datasource.password=" + PASSWORD,
                 "--spring.main.banner-mode=off",
-                "--spring.autoconfigure.exclude=" + String.join(",", SECURITY),
+                "--spring.autoconfigure.exclude=" + String.join(",", SECURITY_AUTO_CONFIGURATIONS),
                 "--logging.level.root=warn"));
     all.addAll(List.of(others));
     return all.toArray(String[]::new);

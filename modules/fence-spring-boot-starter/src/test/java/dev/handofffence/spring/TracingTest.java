@@ -17,13 +17,14 @@ import org.springframework.context.annotation.Bean;
 /** Tests the OpenTelemetry auto-configuration. */
 class TracingTest {
 
-  private static final String TRACE = "0af7651916cd43dd8448eb211c80319c";
+  private static final String TRACE_ID = "0af7651916cd43dd8448eb211c80319c";
 
   static class Telemetry {
 
     @Bean
     OpenTelemetry openTelemetry() {
-      return OpenTelemetry.noop(); // propagates the current trace
+      // The no-op implementation is enough, because its spans keep the current trace ID.
+      return OpenTelemetry.noop();
     }
   }
 
@@ -38,13 +39,13 @@ class TracingTest {
       Span request =
           Span.wrap(
               SpanContext.create(
-                  TRACE, "b7ad6b7169203331", TraceFlags.getSampled(), TraceState.getDefault()));
+                  TRACE_ID, "b7ad6b7169203331", TraceFlags.getSampled(), TraceState.getDefault()));
       try (Scope current = request.makeCurrent()) {
         assertThat(current).isNotNull();
         queue.enqueueAndCommit(Ping.CONTRACT.request("one", "1"));
       }
       assertThat(queue.find(Ping.CONTRACT, "one").orElseThrow().headers().get("traceparent"))
-          .contains(TRACE);
+          .contains(TRACE_ID);
     }
   }
 }

@@ -44,13 +44,21 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** No write is silently lost, whatever the transaction manager, pool setting and phase. */
+/**
+ * Enqueues and cancels jobs in each phase of a Spring transaction, such as before and after the
+ * commit. Each call must join the transaction, commit separately or throw. It must never be lost
+ * silently.
+ */
 class TransactionPhasesTest {
 
   private static final TestDatabase DATABASE = TestDatabase.create();
   private static final Map<Setup, AnnotationConfigApplicationContext> CONTEXTS =
       new EnumMap<>(Setup.class);
 
+  /**
+   * The type of transaction manager. {@code MANUAL_COMMIT} means that the connection pool turns
+   * auto-commit off.
+   */
   enum Setup {
     JDBC,
     JDBC_MANUAL_COMMIT,
@@ -68,6 +76,7 @@ class TransactionPhasesTest {
       return pool;
     }
 
+    /** A transaction manager for a second DataSource, which the queue does not use. */
     @Bean
     PlatformTransactionManager otherManager(TestDatabase database) {
       return new JdbcTransactionManager(new OneDatabase().dataSource(database));
@@ -160,7 +169,7 @@ class TransactionPhasesTest {
 
   @ParameterizedTest
   @EnumSource
-  void boundConnectionWithoutItsOwnTransaction_isNotJoined(Setup setup) {
+  void threadBoundConnectionWithoutASpringTransaction_isNotJoined(Setup setup) {
     this.setup = setup;
     queue().enqueueAllAndCommit(List.of(request("other"), request("supports")));
     transaction("otherManager")
@@ -179,7 +188,7 @@ class TransactionPhasesTest {
 
   @ParameterizedTest
   @EnumSource
-  void innerTransactions_leaveTheOuterOneJoinable(Setup setup) {
+  void outerTransaction_isStillJoinedAfterInnerTransactions(Setup setup) {
     this.setup = setup;
     transaction("manager")
         .executeWithoutResult(
@@ -198,7 +207,7 @@ class TransactionPhasesTest {
 
   @ParameterizedTest
   @EnumSource
-  void serializationFailure_isTranslated(Setup setup) {
+  void serializationFailure_isTranslatedToASpringException(Setup setup) {
     this.setup = setup;
     queue().enqueueAndCommit(request("first"));
     TransactionTemplate serializable = transaction("manager");
@@ -243,6 +252,7 @@ class TransactionPhasesTest {
                       TransactionSynchronizationManager.registerSynchronization(
                           recordTo(events, decision));
                       if (decision.equals("refused")) {
+                        // Expire the lease, so that the fence refuses the handoff.
                         DATABASE.execute(
                             "update durable.dispatch set lease_expires_at = now() where state = 'leased'");
                       }
@@ -294,9 +304,17 @@ class TransactionPhasesTest {
     };
   }
 
-  /** Spring swallows failures after completion, so {@link #assertWritten} checks the last steps. */
+  /**
+   * Uses the queue at a time when there is no transaction to join. First asserts that a plain
+   * enqueue throws, and then makes three writes that commit separately.
+   *
+   * <p>Spring only logs an assertion that fails in {@code afterCompletion}. Such a failure skips
+   * the three writes, so {@link #assertWritten} detects it.
+   */
   private void writeOutsideATransaction(String key) {
-    new JdbcTemplate(source()).execute("select 1"); // binds a connection and may send BEGIN
+    // This query can bind a connection to the thread. With auto-commit off, it also begins a
+    // database transaction that Spring does not manage.
+    new JdbcTemplate(source()).execute("select 1");
     Configuration jooq =
         DSL.using(new TransactionAwareDataSourceProxy(source()), SQLDialect.POSTGRES)
             .configuration();

@@ -7,7 +7,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 
-/** A stub listener event. */
+/**
+ * A {@link WorkListener.Event} for a made-up job, so that tests can call a listener without running
+ * a worker.
+ */
 record StubEvent(
     int attempt, Optional<WorkState> state, Optional<String> code, Map<String, String> headers)
     implements WorkListener.Event {

@@ -36,11 +36,14 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** Checks the Prometheus output against the dashboard and the alert rules. */
+/**
+ * Tests the metrics that are exported to Prometheus, and verifies that the Grafana dashboard and
+ * the alert rules refer only to those metrics.
+ */
 class WorkMetricsTest {
 
   private static final Path MONITORING = Path.of("monitoring");
-  private static final Pattern NAME = Pattern.compile("\\bfence_[a-z_]+");
+  private static final Pattern METRIC_NAME = Pattern.compile("\\bfence_[a-z_]+");
 
   private final PrometheusMeterRegistry registry =
       new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
@@ -179,6 +182,7 @@ class WorkMetricsTest {
     for (int i = 0; i < 1_000; i++) {
       metrics.onOutcomeRecorded(StubEvent.failure("customer_" + i));
     }
+    // The first 100 codes get a counter each. The rest share the counter for "other".
     assertThat(registry.find(WorkMetrics.ATTEMPTS).counters()).hasSize(101);
     assertThat(registry.get(WorkMetrics.ATTEMPTS).tag("code", "other").counter().count())
         .isEqualTo(900);
@@ -187,15 +191,18 @@ class WorkMetricsTest {
   @Test
   void dashboardAndAlerts_referenceOnlyExistingMeters() throws IOException {
     emitAllEvents();
-    Set<String> exported = names(registry.scrape());
+    Set<String> exported = metricNames(registry.scrape());
     for (String file : List.of("grafana-dashboard.json", "prometheus-alerts.yml")) {
-      Set<String> referenced = names(Files.readString(MONITORING.resolve(file)));
+      Set<String> referenced = metricNames(Files.readString(MONITORING.resolve(file)));
       assertThat(exported).as(file).containsAll(referenced);
       assertThat(referenced).as(file).hasSize(16);
     }
   }
 
-  /** The gauge reads only the contract name of the job. */
+  /**
+   * Returns a conflict whose job is a stub. The stub supports only the contract name, which is all
+   * that the gauge reads.
+   */
   private static WorkConflict conflict() {
     WorkView job =
         (WorkView)
@@ -213,8 +220,9 @@ class WorkMetricsTest {
         Optional.empty());
   }
 
-  private static Set<String> names(String text) {
-    return NAME.matcher(text)
+  private static Set<String> metricNames(String text) {
+    return METRIC_NAME
+        .matcher(text)
         .results()
         .map(MatchResult::group)
         .collect(Collectors.toCollection(TreeSet::new));

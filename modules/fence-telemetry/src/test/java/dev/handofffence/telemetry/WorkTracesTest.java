@@ -17,7 +17,10 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** Tests how attempt traces relate to the enqueueing trace. */
+/**
+ * Tests the spans of an attempt, and how they are connected to the trace in which the job was
+ * enqueued.
+ */
 class WorkTracesTest {
 
   private final InMemorySpanExporter exporter = InMemorySpanExporter.create();
@@ -43,7 +46,8 @@ class WorkTracesTest {
     }
   }
 
-  private static void run(
+  /** Calls the listener as a worker would during one attempt. An empty code means success. */
+  private static void simulateAttempt(
       WorkTraces traces, int attempt, String code, Map<String, String> headers) {
     StubEvent event =
         new StubEvent(
@@ -53,6 +57,7 @@ class WorkTracesTest {
     traces.onAttemptFinished(event);
   }
 
+  /** Returns the most recently finished span with the given name. */
   private SpanData span(String name) {
     return exporter.getFinishedSpanItems().stream()
         .filter(span -> span.getName().equals(name))
@@ -61,9 +66,9 @@ class WorkTracesTest {
   }
 
   @Test
-  void attempt_hasALinkToItsRequest() {
+  void attemptSpan_linksToTheEnqueueSpan() {
     WorkTraces traces = WorkTraces.linked(telemetry);
-    run(traces, 1, "", enqueue(traces));
+    simulateAttempt(traces, 1, "", enqueue(traces));
     SpanData send = span("send charge-card");
     SpanData process = span("process charge-card");
     assertThat(send.getParentSpanId()).isEqualTo(span("checkout").getSpanId());
@@ -77,11 +82,11 @@ class WorkTracesTest {
   void firstAttempt_continuesTheTraceIfConfigured() {
     WorkTraces traces = WorkTraces.continued(telemetry);
     Map<String, String> headers = enqueue(traces);
-    run(traces, 1, "provider_503", headers);
+    simulateAttempt(traces, 1, "provider_503", headers);
     SpanData send = span("send charge-card");
     assertThat(span("process charge-card").getParentSpanId()).isEqualTo(send.getSpanId());
     assertThat(span("process charge-card").getStatus().getStatusCode()).isEqualTo(StatusCode.ERROR);
-    run(traces, 2, "", headers);
+    simulateAttempt(traces, 2, "", headers);
     assertThat(span("process charge-card").getTraceId()).isNotEqualTo(send.getTraceId());
     assertThat(span("process charge-card").getLinks()).hasSize(1);
   }
@@ -99,7 +104,7 @@ class WorkTracesTest {
 
   @Test
   void jobWithoutTraceContext_startsANewTrace() {
-    run(WorkTraces.linked(telemetry), 1, "", Map.of());
+    simulateAttempt(WorkTraces.linked(telemetry), 1, "", Map.of());
     assertThat(span("process charge-card").getLinks()).isEmpty();
   }
 }

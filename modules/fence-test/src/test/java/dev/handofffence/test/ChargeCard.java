@@ -12,7 +12,10 @@ import dev.handofffence.WorkExit;
 import java.util.UUID;
 import org.jooq.DSLContext;
 
-/** An example executor with a ledger and a completion callback. */
+/**
+ * An example executor that charges a card. Its handoff checks the customer's authorization and
+ * records the charge in a ledger table. Its completion callback updates the order.
+ */
 final class ChargeCard
     implements WorkExecutor<ChargeCard.Charge, String>,
         WorkCompletionHandler<ChargeCard.Charge, String> {
@@ -29,7 +32,7 @@ final class ChargeCard
 
   record Charge(UUID orderId, int customerId, long cents) {}
 
-  /** The application's client of its provider. */
+  /** The application's client for the payment provider's API. */
   interface PaymentProvider {
     String charge(UUID key, Charge charge);
 
@@ -46,7 +49,7 @@ final class ChargeCard
 
   @Override
   public WorkExit<String> execute(WorkContext<Charge, String> work) {
-    return work.handOff(tx -> mayCharge(tx, work.payload()) && record(tx, work))
+    return work.handOff(tx -> mayCharge(tx, work.payload()) && recordInLedger(tx, work))
         .ifDenied(failedWithoutEffect("not_authorized"))
         .ifThrown(PaymentProvider.Declined.class, e -> failedWithoutEffect("card_declined"))
         .thenSend(key -> provider.charge(key, work.payload()));
@@ -58,7 +61,7 @@ final class ChargeCard
         .get(0, Boolean.class);
   }
 
-  private static boolean record(DSLContext tx, WorkContext<Charge, String> work) {
+  private static boolean recordInLedger(DSLContext tx, WorkContext<Charge, String> work) {
     tx.execute(
         "insert into charge values (?, ?) on conflict do nothing",
         work.providerKey(),

@@ -12,7 +12,10 @@ import org.jooq.DSLContext;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The tests that an application writes; docs/testing.md shows them. */
+/**
+ * Examples of how an application tests its executor, quoted in docs/testing.md. In the test data,
+ * customer 4711 has authorized charges and customer 4712 has not.
+ */
 @FenceTest
 class ChargeCardTest {
 

@@ -35,7 +35,10 @@ import org.jooq.exception.DataAccessException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Verifies correct executors and one faulty executor per detectable mistake. */
+/**
+ * Tests {@link TestWorker#verifyFailureModes}. It must accept correct executors, and report the
+ * right {@link Mistake} for each deliberately faulty one.
+ */
 @FenceTest
 final class FailureModesTest {
 
@@ -67,24 +70,30 @@ final class FailureModesTest {
     }
   }
 
-  private void check(WorkExecutor<String, String> executor) {
+  private void verifyFailureModes(WorkExecutor<String, String> executor) {
     worker.register(executor);
     worker.verifyFailureModes(executor.contract().request("order-1", "a card"), bank);
   }
 
   private void assertSafe(Execution execution) {
-    assertThatCode(() -> check(new Executor(CONTRACT, execution))).doesNotThrowAnyException();
+    assertThatCode(() -> verifyFailureModes(new Executor(CONTRACT, execution)))
+        .doesNotThrowAnyException();
   }
 
-  private void assertMistake(Mistake mistake, String when, Execution execution) {
-    assertThatThrownBy(() -> check(new Executor(CONTRACT, execution)))
+  /**
+   * Asserts that verification fails, and that its message names the mistake and the scenario that
+   * revealed it.
+   */
+  private void assertMistake(Mistake mistake, String scenario, Execution execution) {
+    assertThatThrownBy(() -> verifyFailureModes(new Executor(CONTRACT, execution)))
         .isInstanceOf(AssertionError.class)
         .message()
         .satisfies(
             message ->
                 assertThat(normalizeWhitespace(message))
                     .contains(
-                        mistake.symptom() + " Seen when " + when + ":", "Fix: " + mistake.fix()));
+                        mistake.symptom() + " Seen when " + scenario + ":",
+                        "Fix: " + mistake.fix()));
   }
 
   @Test
@@ -96,7 +105,7 @@ final class FailureModesTest {
   void manualResolutionExecutor_passes() {
     assertThatCode(
             () ->
-                check(
+                verifyFailureModes(
                     new Executor(
                         contract(ProviderSafety.MANUAL_RESOLUTION),
                         work -> work.handOff(tx -> true).thenSend(bank::call))))
@@ -107,7 +116,7 @@ final class FailureModesTest {
   void idempotentExecutor_needsNoHandoff() {
     assertThatCode(
             () ->
-                check(
+                verifyFailureModes(
                     new Executor(
                         contract(ProviderSafety.IDEMPOTENT),
                         work -> succeeded(bank.call(UUID.randomUUID())))))
@@ -119,12 +128,16 @@ final class FailureModesTest {
   void executorWithItsOwnTransactions_passes() {
     assertSafe(
         work ->
-            handedOff(work) && !work.cancellation().isCancelled()
+            tryHandoff(work) && !work.cancellation().isCancelled()
                 ? succeeded(bank.call(work.providerKey()))
                 : retryBeforeEffect("not_handed_off"));
   }
 
-  private boolean handedOff(WorkContext<String, String> work) {
+  /**
+   * Calls the fence directly in a new transaction, and returns whether a prepared handoff was
+   * committed.
+   */
+  private boolean tryHandoff(WorkContext<String, String> work) {
     try {
       OperationResult<HandoffResult> response =
           db.transactionResult(
@@ -139,8 +152,7 @@ final class FailureModesTest {
     }
   }
 
-  /** An executor with a reconciler. */
-  private record Reconciled(Execution execution, Function<UUID, Evidence<String>> response)
+  private record ReconcilingExecutor(Execution execution, Function<UUID, Evidence<String>> response)
       implements WorkExecutor<String, String>, WorkReconciler<String, String> {
 
     @Override
@@ -161,19 +173,19 @@ final class FailureModesTest {
 
   @Test
   void executorWithReconciler_passes() {
-    Reconciled executor =
-        new Reconciled(
+    ReconcilingExecutor executor =
+        new ReconcilingExecutor(
             work -> work.handOff(tx -> true).thenSend(bank::call),
             key -> bank.effects().contains(key) ? Evidence.applied("ch_1") : Evidence.notApplied());
-    assertThatCode(() -> check(executor)).doesNotThrowAnyException();
+    assertThatCode(() -> verifyFailureModes(executor)).doesNotThrowAnyException();
   }
 
   @Test
-  void reconcilerThatGuesses_isDetected() {
-    Reconciled executor =
-        new Reconciled(
+  void reconcilerThatAlwaysReportsNotApplied_isDetected() {
+    ReconcilingExecutor executor =
+        new ReconcilingExecutor(
             work -> work.handOff(tx -> true).thenSend(bank::call), key -> Evidence.notApplied());
-    assertThatThrownBy(() -> check(executor))
+    assertThatThrownBy(() -> verifyFailureModes(executor))
         .hasMessageContaining(Mistake.REPEATED_EFFECT.symptom())
         .hasMessageContaining("the provider's response was lost");
   }
@@ -227,7 +239,7 @@ final class FailureModesTest {
                 work.handOff(tx -> true)
                     .ifThrown(SocketTimeoutException.class, e -> failedWithoutEffect("timeout"))
                     .thenSend(bank::call));
-    assertThatThrownBy(() -> check(executor))
+    assertThatThrownBy(() -> verifyFailureModes(executor))
         .satisfies(
             e -> assertThat(Files.readString(TestingPageTest.PAGE)).contains(e.getMessage()));
   }
@@ -276,7 +288,7 @@ final class FailureModesTest {
 
   @Test
   @Tag("slow")
-  void ledgerRowTreatedAsDenial_isDetected() {
+  void denyingARetryBecauseItsLedgerRowExists_isDetected() {
     assertMistake(
         Mistake.RETRY_DENIED,
         "another worker took over between commit and send",
@@ -294,7 +306,7 @@ final class FailureModesTest {
   @Test
   @Tag("slow")
   void executorWithoutKey_isSafeWithManualResolution() {
-    check(
+    verifyFailureModes(
         new Executor(
             contract(ProviderSafety.MANUAL_RESOLUTION),
             work -> work.handOff(tx -> true).thenSend(key -> bank.call())));
@@ -318,22 +330,27 @@ final class FailureModesTest {
             CONTRACT,
             work ->
                 work.handOff(tx -> true).thenSend(key -> bank.callWith(key, UUID.randomUUID())));
-    assertThatThrownBy(() -> check(executor))
+    assertThatThrownBy(() -> verifyFailureModes(executor))
         .hasMessageContainingAll(
             Mistake.CHANGED_PARAMETERS.symptom(), Mistake.KEY_EXPIRED.symptom());
   }
 
   @Test
   void retrySchedule_chargesTwiceOnlyIfTheWindowExceedsTheKeyLifetime() {
-    var dunning =
+    // The fake provider remembers a key for one day. The "unsafe" job wrongly assumes seven days.
+    var retriedAfterThreeDays =
         CONTRACT.retryPolicy(RetryPolicy.schedule(List.of(Duration.ZERO, Duration.ofDays(3))));
-    worker.register(new Executor(dunning, work -> work.handOff(tx -> true).thenSend(bank::call)));
+    worker.register(
+        new Executor(retriedAfterThreeDays, work -> work.handOff(tx -> true).thenSend(bank::call)));
     bank.dropResponse();
     bank.dropResponse();
-    UUID safe = worker.run(dunning.request("safe", "a card")).providerKey();
+    UUID safe = worker.run(retriedAfterThreeDays.request("safe", "a card")).providerKey();
     UUID unsafe =
         worker
-            .run(dunning.idempotencyWindow(Duration.ofDays(7)).request("unsafe", "a card"))
+            .run(
+                retriedAfterThreeDays
+                    .idempotencyWindow(Duration.ofDays(7))
+                    .request("unsafe", "a card"))
             .providerKey();
     worker.advance(Duration.ofDays(4));
     assertThat(bank.effects()).containsExactly(safe, unsafe, unsafe);
@@ -355,7 +372,8 @@ final class FailureModesTest {
 
   @Test
   void failingCompletionCallback_isDetected() {
-    assertThatThrownBy(() -> check(new BrokenCallback(CONTRACT.notifyOnCompletion(), bank)))
+    assertThatThrownBy(
+            () -> verifyFailureModes(new BrokenCallback(CONTRACT.notifyOnCompletion(), bank)))
         .hasMessageContaining(Mistake.COMPLETION_FAILED.symptom())
         .hasStackTraceContaining("no such order");
   }
@@ -365,7 +383,7 @@ final class FailureModesTest {
   }
 
   @Test
-  void mappingOfABaseException_requiresMayThrow() {
+  void ifThrownWithAnAbstractException_failsWithAHintToCallMayThrow() {
     Executor executor =
         new Executor(
             CONTRACT,
@@ -373,7 +391,7 @@ final class FailureModesTest {
                 work.handOff(tx -> true)
                     .ifThrown(ClientException.class, e -> failedWithoutEffect("failed"))
                     .thenSend(bank::call));
-    assertThatThrownBy(() -> check(executor))
+    assertThatThrownBy(() -> verifyFailureModes(executor))
         .hasMessageContainingAll("ifThrown(ClientException)", "mayThrow");
   }
 
@@ -387,19 +405,19 @@ final class FailureModesTest {
 
   @Test
   @Tag("slow")
-  void ignoredToken_isDetected() {
+  void ignoredCancellationToken_isDetected() {
     assertMistake(
         Mistake.IGNORED_TOKEN,
         "the token was canceled between commit and send",
         work ->
-            handedOff(work)
+            tryHandoff(work)
                 ? succeeded(bank.call(work.providerKey()))
                 : retryBeforeEffect("not_handed_off"));
   }
 
   @Test
   @Tag("slow")
-  void stateInAField_isDetected() {
+  void mutableStateSharedBetweenJobs_isDetected() {
     UUID[] field = new UUID[1];
     assertMistake(
         Mistake.SHARED_STATE,
@@ -425,15 +443,17 @@ final class FailureModesTest {
   }
 
   @Test
-  void requestThatFailsWithoutFaults_isRefused() {
+  void requestThatFailsWithoutInjectedFaults_cannotBeVerified() {
     Executor denied =
         new Executor(CONTRACT, work -> work.handOff(tx -> false).thenSend(bank::call));
-    assertThatThrownBy(() -> check(denied)).hasMessageEndingWith("this one is FAILED (denied)");
+    assertThatThrownBy(() -> verifyFailureModes(denied))
+        .hasMessageEndingWith("this one is FAILED (denied)");
   }
 
   @Test
-  void executorOfAnotherProvider_isRefused() {
+  void executorThatNeverCallsTheFakeProvider_cannotBeVerified() {
     Executor other = new Executor(CONTRACT, work -> work.handOff(tx -> true).thenSend(key -> ""));
-    assertThatThrownBy(() -> check(other)).hasMessageContaining("has not called this FakeProvider");
+    assertThatThrownBy(() -> verifyFailureModes(other))
+        .hasMessageContaining("has not called this FakeProvider");
   }
 }

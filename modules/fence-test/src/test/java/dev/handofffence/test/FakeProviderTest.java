@@ -9,9 +9,14 @@ import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
+/** Tests how {@link FakeProvider} deduplicates calls by idempotency key and simulates failures. */
 final class FakeProviderTest {
 
+  /**
+   * Numbers the responses from 1, so that a replayed response can be distinguished from a new one.
+   */
   private final AtomicInteger responses = new AtomicInteger();
+
   private final UUID key = UUID.randomUUID();
 
   @Test
@@ -27,7 +32,7 @@ final class FakeProviderTest {
   @Test
   void unkeyedProvider_hasAnEffectForEachCall() {
     FakeProvider<Integer> provider = FakeProvider.unkeyed(responses::incrementAndGet);
-    assertThat(provider.call(key) + provider.call(key)).isEqualTo(3);
+    assertThat(provider.call(key) + provider.call(key)).isEqualTo(1 + 2);
     assertThat(provider.effects()).containsExactly(key, key);
   }
 
@@ -67,7 +72,7 @@ final class FakeProviderTest {
   }
 
   @Test
-  void changedParameters_areRefused() {
+  void sameKeyWithDifferentParameters_throws() {
     FakeProvider<Integer> provider = FakeProvider.returning(responses::incrementAndGet);
     provider.callWith(key, "visa");
     assertThatThrownBy(() -> provider.callWith(key, "amex"))
@@ -80,7 +85,7 @@ final class FakeProviderTest {
     FakeProvider<Integer> provider = FakeProvider.returning(responses::incrementAndGet);
     provider.failBefore(new IOException());
     assertThatThrownBy(provider::call).isInstanceOf(IOException.class);
-    assertThat(provider.call() + provider.call()).isEqualTo(3);
+    assertThat(provider.call() + provider.call()).isEqualTo(1 + 2);
   }
 
   @Test

@@ -3,6 +3,10 @@ package dev.handofffence.test;
 import dev.handofffence.testing.PublicApi;
 import org.junit.jupiter.api.Test;
 
+/**
+ * Detects unintended changes to this module's public API by comparing it with a checked-in
+ * snapshot.
+ */
 class PublicApiTest {
 
   @Test

@@ -12,6 +12,10 @@ import org.jooq.DSLContext;
 import org.jooq.exception.DataAccessException;
 import org.junit.jupiter.api.Test;
 
+/**
+ * Verifies that {@code @FenceTest(restrictedRoles = true)} runs a test with only the privileges of
+ * the runtime role.
+ */
 @FenceTest(restrictedRoles = true)
 final class RestrictedRolesTest {
 

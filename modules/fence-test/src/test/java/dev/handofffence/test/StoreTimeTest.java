@@ -16,6 +16,9 @@ import javax.sql.DataSource;
 import org.jooq.DSLContext;
 import org.junit.jupiter.api.Test;
 
+/**
+ * Tests {@link StoreTime}, which simulates the passage of time by shifting the store's timestamps.
+ */
 @FenceTest(migrations = {})
 final class StoreTimeTest {
 
@@ -24,8 +27,13 @@ final class StoreTimeTest {
   private static final List<String> KEYS =
       List.of("old-epoch", "new-epoch", "pending-before", "pending-after");
 
+  /**
+   * A canceled job's effect is reported as unknown if an epoch rotation or a pending outcome was
+   * recorded after the job finished. Advancing the time must therefore preserve the order of these
+   * timestamps.
+   */
   @Test
-  void advance_keepsTheEffectOfFinishedJobs(DataSource database, DSLContext db) {
+  void advance_doesNotChangeTheReportedEffectOfFinishedJobs(DataSource database, DSLContext db) {
     enqueueAndCancel(database, "old-epoch");
     WorkStore.of(database).rotateEpoch("olga", "restore");
     KEYS.stream().skip(1).forEach(key -> enqueueAndCancel(database, key));

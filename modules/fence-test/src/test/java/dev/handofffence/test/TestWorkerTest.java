@@ -24,6 +24,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 
+/** Tests how {@link TestWorker} runs jobs, lists them and simulates the passage of time. */
 @FenceTest(migrations = {})
 final class TestWorkerTest {
 
@@ -59,7 +60,7 @@ final class TestWorkerTest {
     worker.register(new SendMail(provider));
   }
 
-  private void failBefore(int times) {
+  private void failNextCalls(int times) {
     for (int i = 0; i < times; i++) {
       provider.failBefore(new UnsupportedOperationException());
     }
@@ -71,7 +72,7 @@ final class TestWorkerTest {
 
   @Test
   void scheduledRetries_runOnTime() {
-    failBefore(2);
+    failNextCalls(2);
     RetryPolicy policy =
         RetryPolicy.schedule(List.of(Duration.ZERO, Duration.ofMinutes(10), Duration.ofHours(3)));
     Work<String, String> work = worker.run(CONTRACT.request("mail-1", "hello").retryPolicy(policy));
@@ -84,14 +85,15 @@ final class TestWorkerTest {
 
   @Test
   void advance_runsAllRetriesInTheInterval() {
-    failBefore(100);
+    failNextCalls(100);
     worker.run(CONTRACT.request("mail-1", "hello"));
     worker.advance(Duration.ofHours(1));
-    // after 1, 3, 7 ... 1023 seconds, and then every 15 minutes
+    // The backoff doubles from 1 second up to a maximum of 15 minutes. The first attempt is thus
+    // followed by ten retries within 1,023 seconds, and by two more in the rest of the hour.
     assertThat(queue.find(CONTRACT, "mail-1").orElseThrow().attempt()).isEqualTo(13);
   }
 
-  private WorkContract<String, String> registerLimited() {
+  private WorkContract<String, String> registerRateLimitedExecutor() {
     WorkContract<String, String> limited =
         CONTRACT.provider(Provider.named("smtp").limit(Limit.rate(4, Duration.ofDays(1))));
     worker.register(
@@ -110,13 +112,13 @@ final class TestWorkerTest {
   }
 
   @Test
-  void failureModes_canBeVerifiedDespiteALimit() {
-    worker.verifyFailureModes(registerLimited().request("mail-1", "hello"), provider);
+  void failureModes_canBeVerifiedDespiteARateLimit() {
+    worker.verifyFailureModes(registerRateLimitedExecutor().request("mail-1", "hello"), provider);
   }
 
   @Test
   void advance_runsABacklogAtTheRateLimit() {
-    WorkContract<String, String> limited = registerLimited();
+    WorkContract<String, String> limited = registerRateLimitedExecutor();
     for (int i = 0; i < 6; i++) {
       queue.enqueueAndCommit(limited.request("mail-" + i, "hello"));
     }

@@ -17,7 +17,10 @@ final class TestingPageTest {
 
   private static final Path SOURCES = Path.of("src/test/java/dev/handofffence/test");
 
-  /** Matches a Java block and the name of its source file. */
+  /**
+   * Matches a Java code block in Markdown. Group 1 is the name of the quoted file, and group 2 is
+   * the code.
+   */
   private static final Pattern BLOCK =
       Pattern.compile("^```java (\\S+)\n(.*?)^```$", Pattern.MULTILINE | Pattern.DOTALL);
 

@@ -21,14 +21,20 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * A correct executor and reconciler.
+ * The executor and reconciler of the soak test. It uses the library correctly, and simulates the
+ * provider failures and worker crashes that each {@link Order} specifies.
  *
- * @param pause blocks each attempt once, at its order's stall point; empty for a healthy worker
+ * @param pause a callback that blocks an attempt to simulate a stalled worker, or empty for a
+ *     healthy worker. {@link Order#stall} determines whether it runs before the handoff or at the
+ *     end of the attempt.
  */
 record Charge(WorkContract<String, String> contract, Shop shop, Optional<Runnable> pause)
     implements WorkExecutor<String, String>, WorkReconciler<String, String> {
 
-  /** Long enough that only simulated time expires a lease. */
+  /**
+   * The lease duration. It is so long that a lease expires only when the test advances the
+   * simulated time.
+   */
   static final Duration LEASE = Duration.ofMinutes(30);
 
   static WorkContract<String, String> contract(ProviderSafety safety) {
@@ -53,7 +59,7 @@ record Charge(WorkContract<String, String> contract, Shop shop, Optional<Runnabl
       pause.ifPresent(Runnable::run);
     }
     if (exit instanceof WorkExit.Succeeded<?> && shop.isCurrentJob(order, work.id())) {
-      order.confirmed = true;
+      order.successReported = true;
     }
     return exit;
   }
@@ -85,6 +91,10 @@ record Charge(WorkContract<String, String> contract, Shop shop, Optional<Runnabl
         : WorkExit.succeeded(receipt);
   }
 
+  /**
+   * Simulates a crash by throwing, if this is a stalled worker and the order specifies a crash at
+   * this point.
+   */
   private void crashAt(Stall point, Order order) {
     if (pause.isPresent() && order.stall == point) {
       throw new IllegalStateException("crashed");

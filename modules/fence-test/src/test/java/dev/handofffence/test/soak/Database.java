@@ -11,21 +11,29 @@ import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 import org.postgresql.ds.PGSimpleDataSource;
 
-/** A primary that can be replaced by a streaming standby, behind one connection pool. */
+/**
+ * The PostgreSQL servers of the soak test: a primary and, before a failover, a streaming standby.
+ * The connection pool always connects to the current primary.
+ */
 final class Database implements AutoCloseable {
 
-  private static final String SHIFT =
+  /**
+   * A query that generates the UPDATE statements for {@link #advanceTime}. It skips the two
+   * statistics tables, whose primary keys contain a timestamp and could collide during the update.
+   */
+  private static final String GENERATE_TIMESTAMP_UPDATES =
       """
       SELECT string_agg(format('UPDATE %s SET %s', name, assignments), ';')
       FROM (SELECT c.oid::regclass AS name, string_agg(format('%1$I = %1$I - interval %2$L', attname, ?::text), ', ') AS assignments
             FROM pg_class c JOIN pg_attribute ON attrelid = c.oid
             WHERE relnamespace = 'durable'::regnamespace AND relkind = 'r' AND relpersistence = 'p'
               AND atttypid = 'timestamptz'::regtype AND attgenerated = ''
-              AND relname NOT IN ('attempt_rollup', 'backlog_sample') -- shifted keys would collide
+              AND relname NOT IN ('attempt_rollup', 'backlog_sample')
             GROUP BY 1) s
       """;
 
-  private static final String CLEAR =
+  /** A query that generates a TRUNCATE statement for all tables that have a job ID column. */
+  private static final String GENERATE_TRUNCATE =
       """
       SELECT 'TRUNCATE ' || string_agg(c.oid::regclass::text, ', ')
       FROM pg_class c JOIN pg_attribute ON attrelid = c.oid
@@ -49,11 +57,11 @@ final class Database implements AutoCloseable {
 
   /** Simulates elapsed time by moving every stored timestamp into the past. */
   void advanceTime(Duration time) {
-    executeGenerated(SHIFT, time.toString());
+    executeGenerated(GENERATE_TIMESTAMP_UPDATES, time.toString());
   }
 
   void deleteJobs() {
-    executeGenerated(CLEAR);
+    executeGenerated(GENERATE_TRUNCATE);
   }
 
   void awaitHeartbeat() {
@@ -65,25 +73,26 @@ final class Database implements AutoCloseable {
   void startStandby(boolean synchronous) {
     standby = Optional.of(primary.startStandby(Map.of()));
     if (synchronous) {
-      set(primary, "synchronous_standby_names = '*'");
+      alterSystem(primary, "synchronous_standby_names = '*'");
       await(primary, "EXISTS (SELECT FROM pg_stat_replication WHERE sync_state = 'sync')");
     }
   }
 
   /** Lets the standby catch up and disconnects it. A failover will lose all later commits. */
-  void cutReplication() {
+  void stopReplication() {
     sql(primary).fetch("SELECT pg_logical_emit_message(true, 'soak', 'flush')");
     Object position = sql(primary).fetchValue("SELECT pg_current_wal_flush_lsn()::text");
     PostgresCluster replica = standby.orElseThrow();
     await(replica, "pg_last_wal_replay_lsn() >= '" + position + "'");
-    set(replica, "primary_conninfo = ''");
+    alterSystem(replica, "primary_conninfo = ''");
     await(replica, "NOT EXISTS (SELECT FROM pg_stat_wal_receiver)");
   }
 
   /**
    * Crashes the primary and promotes the standby.
    *
-   * @param lag the simulated time that the standby has not seen
+   * @param lag the simulated time since replication stopped. The standby missed those calls of
+   *     {@link #advanceTime}, so its timestamps are shifted after the promotion.
    */
   void failOver(Duration lag) {
     primary.close();
@@ -101,7 +110,10 @@ final class Database implements AutoCloseable {
     pool.getHikariPoolMXBean().softEvictConnections();
   }
 
-  /** Bypasses the triggers that keep the history append-only. */
+  /**
+   * Runs a query that returns SQL, and then executes that SQL. Triggers are disabled, because they
+   * would reject changes to the append-only tables.
+   */
   private void executeGenerated(String query, Object... binds) {
     sql(primary)
         .transaction(
@@ -112,7 +124,7 @@ final class Database implements AutoCloseable {
                             + tx.dsl().fetchValue(query, binds)));
   }
 
-  private static void set(PostgresCluster server, String setting) {
+  private static void alterSystem(PostgresCluster server, String setting) {
     sql(server).execute("ALTER SYSTEM SET " + setting);
     server.run("pg_ctl", "reload");
   }

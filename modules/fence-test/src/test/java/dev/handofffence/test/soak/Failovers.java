@@ -10,16 +10,27 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 
-/** Replaces the primary, and records which documented limits apply to which orders afterward. */
+/**
+ * Performs the failovers of the soak test. When a failover loses commits, this class also updates
+ * the expected state of each order and records any {@link KnownLimit} that now applies to it.
+ *
+ * <p>Each {@code traffic} argument simulates application activity, such as enqueueing and running
+ * jobs.
+ */
 record Failovers(Shop shop, Operator operator) {
 
-  /** Allows for the attempt timeout and for the real time that a round takes. */
-  private static final Duration HALF_WINDOW = Duration.ofHours(11);
+  /**
+   * The age of a charge beyond which {@link KnownLimit#OLD_KEY_WITHOUT_RECONCILER} applies. The
+   * documented age is half the idempotency window, or about 12 hours. One hour is subtracted to
+   * allow for the attempt timeout and for the real time that passes during the test.
+   */
+  private static final Duration OLD_KEY_AGE = Duration.ofHours(11);
 
-  /** An order as the standby last saw it. */
-  private record Replicated(
-      WorkView job, int charges, boolean confirmed, OptionalInt cancellation) {}
+  /** The state of an order at the time when replication stopped. */
+  private record OrderSnapshot(
+      WorkView job, int charges, boolean successReported, OptionalInt chargesAtCancellation) {}
 
+  /** Promotes a synchronous standby, and checks that the failover is acknowledged automatically. */
   void synchronous(Runnable traffic) {
     WorkStore store = WorkStore.of(shop.database.pool);
     shop.database.startStandby(true);
@@ -27,92 +38,96 @@ record Failovers(Shop shop, Operator operator) {
     traffic.run();
     failOver("synchronous", Duration.ZERO);
     shop.runWorker();
-    if (latest().acknowledgedAt().isEmpty()) {
+    if (latestFailover().acknowledgedAt().isEmpty()) {
       throw new AssertionError(Oracle.VIOLATION + "a synchronous failover needs an operator");
     }
     store.declareSynchronousReplication(false);
   }
 
-  /** Promotes an asynchronous standby that has every commit, which the operator confirms later. */
+  /**
+   * Promotes an asynchronous standby that has received every commit. After some traffic, the
+   * operator confirms that no data was lost.
+   */
   void lossless(Runnable traffic) {
     shop.database.startStandby(false);
-    shop.database.cutReplication();
+    shop.database.stopReplication();
     failOver("lossless", Duration.ZERO);
     shop.orders.forEach(order -> order.survivedAsynchronousFailover = true);
     shop.runWorker();
     traffic.run();
     shop.log("no data loss is confirmed");
-    shop.operator.confirmNoDataLoss(latest().id(), Operator.AUDIT);
+    shop.operator.confirmNoDataLoss(latestFailover().id(), Operator.AUDIT);
   }
 
   /**
-   * Loses all commits of the given traffic. Clients then repeat their lost enqueues, and workers
-   * return after the downtime.
+   * Stops replication, runs the traffic and promotes the standby, so that everything the traffic
+   * committed is lost. The lost jobs are then enqueued again, and a worker runs after the given
+   * downtime.
    */
   void lossy(Duration downtime, Runnable traffic) {
     shop.database.startStandby(false);
-    shop.database.cutReplication();
+    shop.database.stopReplication();
     shop.log("replication stops");
-    Duration cutAt = shop.now;
-    Map<String, Replicated> replicated = new HashMap<>();
+    Duration replicationStoppedAt = shop.now;
+    Map<String, OrderSnapshot> replicated = new HashMap<>();
     shop.jobs()
         .forEach(
             (key, job) -> {
               Order order = shop.order(key);
               replicated.put(
                   key,
-                  new Replicated(
-                      job, order.charges(), order.confirmed, order.chargesAtCancellation));
+                  new OrderSnapshot(
+                      job, order.charges(), order.successReported, order.chargesAtCancellation));
             });
     operator.retried.clear();
     traffic.run();
-    failOver("lossy", shop.now.minus(cutAt));
+    failOver("lossy", shop.now.minus(replicationStoppedAt));
     for (Order order : shop.orders) {
       order.survivedAsynchronousFailover = true;
-      Replicated snapshot = replicated.get(order.key);
+      OrderSnapshot snapshot = replicated.get(order.key);
       if (snapshot == null) {
         repeatEnqueue(order);
       } else {
-        rewind(order, snapshot);
+        resetToSnapshot(order, snapshot);
       }
     }
     shop.advanceTime(downtime);
     shop.runWorker();
     new Oracle(shop).check();
-    if (latest().acknowledgedAt().isPresent()) {
+    if (latestFailover().acknowledgedAt().isPresent()) {
       throw new AssertionError(Oracle.VIOLATION + "a lossy failover was not reported");
     }
-    shop.operator.acknowledgeFailover(latest().id(), Operator.AUDIT);
+    shop.operator.acknowledgeFailover(latestFailover().id(), Operator.AUDIT);
   }
 
   private void repeatEnqueue(Order order) {
-    order.confirmed = false;
+    order.successReported = false;
     order.chargesAtCancellation = OptionalInt.empty();
     if (order.charges() > 0) {
-      limitOfRepeat(order)
+      limitThatAllowsASecondCharge(order)
           .ifPresent(
               limit -> {
                 order.limits.add(limit);
-                order.excusedCharges++;
+                order.allowedExtraCharges++;
               });
       shop.count("charged, lost and repeated " + order.safety, 1);
     }
     shop.enqueue(order);
   }
 
-  private Optional<KnownLimit> limitOfRepeat(Order order) {
+  private Optional<KnownLimit> limitThatAllowsASecondCharge(Order order) {
     if (order.safety == ProviderSafety.MANUAL_RESOLUTION) {
       return Optional.of(KnownLimit.LOST_MANUAL_ENQUEUE);
     }
-    boolean isOld = shop.now.minus(order.chargedAt).compareTo(HALF_WINDOW) > 0;
+    boolean isOld = shop.now.minus(order.chargedAt).compareTo(OLD_KEY_AGE) > 0;
     return order.safety == ProviderSafety.PROVIDER_KEYED && !shop.reconcilesKeyedJobs && isOld
         ? Optional.of(KnownLimit.OLD_KEY_WITHOUT_RECONCILER)
         : Optional.empty();
   }
 
-  private void rewind(Order order, Replicated snapshot) {
-    order.confirmed = snapshot.confirmed;
-    order.chargesAtCancellation = snapshot.cancellation;
+  private void resetToSnapshot(Order order, OrderSnapshot snapshot) {
+    order.successReported = snapshot.successReported;
+    order.chargesAtCancellation = snapshot.chargesAtCancellation;
     if (order.charges() > snapshot.charges
         && operator.retried.contains(order.key)
         && snapshot.job.state().isTerminal()) {
@@ -125,11 +140,12 @@ record Failovers(Shop shop, Operator operator) {
     shop.count("failovers, " + kind, 1);
     shop.database.failOver(lag);
     if (!kind.equals("synchronous")) {
+      // For keyed jobs, the replay period lasts at most 12 hours.
       shop.replayPeriodEnd = shop.now.plusHours(12);
     }
   }
 
-  private FailoverView latest() {
+  private FailoverView latestFailover() {
     return shop.operator.failovers().stream()
         .findFirst()
         .orElseThrow(() -> new AssertionError(Oracle.VIOLATION + "a failover was not detected"));

@@ -1,13 +1,24 @@
 package dev.handofffence.test.soak;
 
-/** The lost commits whose consequences docs/high-availability.md lists. */
+/**
+ * The cases in which a failover that loses commits can cause a second charge or a wrong final
+ * state. They are documented in docs/high-availability.md, so the soak test tolerates them.
+ */
 enum KnownLimit {
-  /** A {@code MANUAL_RESOLUTION} job was charged and lost, and the client enqueued it again. */
+  /**
+   * A {@code MANUAL_RESOLUTION} job charged the customer. A failover then lost the job, and the
+   * application enqueued it again.
+   */
   LOST_MANUAL_ENQUEUE,
   /**
-   * A keyed job without a reconciler was lost, and repeated over half a window after its charge.
+   * A keyed job without a reconciler charged the customer, and a failover then lost the job. By the
+   * time the application enqueued it again, more than half the idempotency window had passed. The
+   * provider may therefore forget the key before the new job runs.
    */
   OLD_KEY_WITHOUT_RECONCILER,
-  /** A failed job was charged after an operator's retry, and both were lost. */
+  /**
+   * An operator retried a failed job, which then charged the customer. A failover lost both the
+   * retry command and the attempt, so the job appears failed again.
+   */
   LOST_RETRY
 }

@@ -6,17 +6,19 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Charges orders under failovers, expiring keys, late outcomes and a random operator, and checks
- * the result against the provider's ledger.
+ * A long-running randomized test that charges orders and compares the store with the provider's
+ * ledger. It injects failovers, expired idempotency keys, late outcomes and random operator
+ * commands.
  *
  * <p>Run it with {@code mvn -Psoak -pl modules/fence-test -am -Dtest=LedgerSoak -Dsoak.minutes=15}.
- * {@code -Dsoak.seed} starts with the random choices of an earlier round.
+ * Each {@link Round} prints its random seed. To repeat a round's random choices, pass that seed as
+ * {@code -Dsoak.seed}.
  */
 @Timeout(value = 1, unit = TimeUnit.DAYS) // soak.minutes sets the duration
 class LedgerSoak {
 
   @Test
-  void ledger_staysWithinTheDocumentedLimits() {
+  void store_matchesTheProviderLedger_exceptInDocumentedCases() {
     double minutes = Double.parseDouble(System.getProperty("soak.minutes", "15"));
     new Simulation(Simulation.configuredSeed(), Duration.ofSeconds((long) (minutes * 60))).run();
   }

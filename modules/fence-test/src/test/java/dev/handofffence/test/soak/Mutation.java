@@ -10,7 +10,10 @@ import java.time.Duration;
 import java.util.List;
 import javax.tools.ToolProvider;
 
-/** A change that removes one protection from fence-core or its schema. */
+/**
+ * A deliberate bug that disables one safety check in fence-core or in its schema. {@link
+ * MutationSoak} verifies that the soak test detects each of these bugs.
+ */
 enum Mutation {
   NO_IDEMPOTENCY_WINDOW(
       "dispatch/TimeLimitsSql",
@@ -19,7 +22,7 @@ enum Mutation {
   NO_HANDOFF_RECORD(
       "dispatch/HandoffRecordSql", "handoffs.eq(inline(0))", "handoffs.lt(inline(0))"),
   LATE_EVIDENCE_DISCARDED("operator/OutcomeRecorder", "next == NextState.LATE &&", "false &&"),
-  CONFIRMATION_NOT_BOUND(
+  BULK_COMMAND_IGNORES_PREVIEWED_REVISION(
       "operator/BulkCommand", "OptionalLong.of(work.revision())", "OptionalLong.empty()"),
   BULK_RETRY_SKIPS_NOTHING("operator/CommandSpec", "if (filter.namesJobs())", "if (true)"),
   RANDOM_PROVIDER_KEY("store/ProviderKey", "storeId.toString()", "UUID.randomUUID().toString()"),
@@ -37,17 +40,25 @@ enum Mutation {
   private final String original;
   private final String replacement;
 
+  /** Creates a mutation that runs an SQL statement after the schema has been deployed. */
   Mutation(String schemaChange) {
     this("", "", schemaChange);
   }
 
+  /**
+   * Creates a mutation that replaces text in a source file. The name is relative to {@link
+   * #SOURCES}.
+   */
   Mutation(String name, String original, String replacement) {
     this.file = name + ".java";
     this.original = original;
     this.replacement = replacement;
   }
 
-  /** Compiles the changed class into an empty directory and returns one round that uses it. */
+  /**
+   * Returns a task that runs one round of the soak test with this mutation. If the mutation changes
+   * a source file, the changed file is compiled into the given directory, which must be empty.
+   */
   Runnable simulation(Path directory, long seed) throws IOException, ReflectiveOperationException {
     if (original.isEmpty()) {
       return () -> new Simulation(seed, Duration.ZERO).run(List.of(replacement));
@@ -75,7 +86,10 @@ enum Mutation {
             .newInstance(seed, Duration.ZERO);
   }
 
-  /** Loads a separate copy of this project's classes, and prefers those in a directory. */
+  /**
+   * Loads a separate copy of this project's classes. Mutated classes in the given directory take
+   * precedence over the class path.
+   */
   private static final class Loader extends ClassLoader {
 
     private final Path directory;

@@ -14,8 +14,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Shows that one round of {@link LedgerSoak} fails when a protection is removed. {@code
- * -Dsoak.mutation} selects mutations by a regular expression.
+ * Verifies that {@link LedgerSoak} can find bugs: a single {@link Round} must fail for each {@link
+ * Mutation} of the library. To run only some mutations, set {@code -Dsoak.mutation} to a regular
+ * expression that matches their names.
  */
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 class MutationSoak {

@@ -13,12 +13,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** An operator who reads the ledger correctly, but uses broad filters and confirms old previews. */
+/**
+ * Simulates a careless operator in the soak test. The operator resolves ambiguous jobs correctly,
+ * using the provider's ledger. However, the operator also retries jobs with overly broad filters,
+ * and confirms bulk commands whose preview is out of date.
+ */
 final class Operator {
 
   static final AuditInfo AUDIT = AuditInfo.reason("soak").actor("operator");
 
-  /** The jobs that a retry has changed, by key. */
+  /** The keys of the jobs that this operator has retried. */
   final Set<String> retried = new HashSet<>();
 
   private final Shop shop;
@@ -30,11 +34,11 @@ final class Operator {
     this.oracle = new Oracle(shop);
   }
 
-  void act() {
+  void runRandomCommand() {
     switch (shop.random.nextInt(6)) {
       case 0 -> retryAll(randomFilter());
       case 1 -> preview(randomFilter());
-      case 2 -> confirm();
+      case 2 -> confirmPreview();
       case 3 ->
           shop.jobs().values().stream()
               .filter(job -> shop.random.nextBoolean())
@@ -63,6 +67,10 @@ final class Operator {
     }
   }
 
+  /**
+   * Runs three bulk commands as dry runs and checks that they change nothing. Saves the preview of
+   * the retry for {@link #confirmPreview}.
+   */
   void preview(WorkFilter filter) {
     WorkOperator dryRun = shop.operator.dryRun();
     Runnable commands =
@@ -75,18 +83,25 @@ final class Operator {
         .forEach(job -> oracle.require(false, shop.order(job.key()), "changed by a dry run"));
   }
 
-  void confirm() {
+  /**
+   * Retries the jobs in the last preview, and checks that the command skips any job that has
+   * changed since then.
+   */
+  void confirmPreview() {
     for (WorkView job :
         changedBy(() -> shop.operator.retry(WorkFilter.exactly(previewed), AUDIT))) {
       oracle.require(
           previewed.contains(new WorkRevision(job.scope(), job.workId(), job.revision())),
           shop.order(job.key()),
-          "changed without approval");
+          "retried although this revision was not in the preview");
       recordRetry(job);
     }
   }
 
-  /** Retries one job without looking at the ledger. The store must refuse if that is unsafe. */
+  /**
+   * Retries one job without checking the provider's ledger. The library must refuse a retry that is
+   * unsafe.
+   */
   void retry(WorkView job) {
     Order order = shop.order(job.key());
     if (job.state() != WorkState.SUCCEEDED
@@ -115,7 +130,7 @@ final class Operator {
     shop.order(job.key()).retried = true;
   }
 
-  /** Returns the previous state of the jobs that a command changes. */
+  /** Runs a command and returns the jobs that it changed, as they were before the command. */
   private List<WorkView> changedBy(Runnable command) {
     Map<String, WorkView> before = shop.jobs();
     command.run();

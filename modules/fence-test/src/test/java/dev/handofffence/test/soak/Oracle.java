@@ -14,13 +14,20 @@ import java.util.Set;
 import java.util.StringJoiner;
 import java.util.stream.Collectors;
 
-/** Compares what the store reports with the provider's ledger of each order. */
+/**
+ * The test oracle of the soak test. For each order, it compares the job's state with the charges in
+ * the provider's ledger, and throws an {@link AssertionError} if a guarantee was violated.
+ */
 record Oracle(Shop shop) {
 
+  /** The message prefix that distinguishes a violated guarantee from other test failures. */
   static final String VIOLATION = "Violation: ";
 
-  /** The database clock also advances in real time. */
-  private static final Duration CLOCK_DRIFT = Duration.ofMinutes(15);
+  /**
+   * How early a job may appear to start. The test's clock counts only simulated time, whereas the
+   * database clock also advances in real time.
+   */
+  private static final Duration CLOCK_TOLERANCE = Duration.ofMinutes(15);
 
   void check() {
     Set<String> conflicts =
@@ -39,7 +46,7 @@ record Oracle(Shop shop) {
   private void checkLedger(Order order) {
     int charges = order.charges();
     require(
-        order.safety == ProviderSafety.IDEMPOTENT || charges <= 1 + order.excusedCharges,
+        order.safety == ProviderSafety.IDEMPOTENT || charges <= 1 + order.allowedExtraCharges,
         order,
         "charged twice");
     require(
@@ -52,7 +59,7 @@ record Oracle(Shop shop) {
         order,
         "charged after a cancellation");
     require(
-        charges == 0 || shop.now.plus(CLOCK_DRIFT).compareTo(order.startTime) >= 0,
+        charges == 0 || shop.now.plus(CLOCK_TOLERANCE).compareTo(order.startTime) >= 0,
         order,
         "charged before its start time");
   }
@@ -62,16 +69,18 @@ record Oracle(Shop shop) {
     boolean leased = job.state() == WorkState.LEASED;
     require(!succeeded || order.charges() > 0, order, "succeeded without a charge");
     require(
-        !isUnsuccessfulDespiteCharge(order, job) || isDocumented(order, job),
+        !isUnsuccessfulDespiteCharge(order, job) || isExplainedByKnownLimit(order, job),
         order,
         "charged, but recorded as having no effect");
     require(
-        !order.confirmed || succeeded || leased || order.hasConflict,
+        !order.successReported || succeeded || leased || order.hasConflict,
         order,
         "a reported success was discarded");
     require(!order.hasConflict || order.charges() > 0, order, "a conflict without a charge");
     require(job.state() != WorkState.FAILED || order.attempted, order, "failed without an attempt");
-    // Idempotent jobs need no handoff, and new reconciled jobs are ambiguous after a failover.
+    // The next check skips two kinds of jobs that can be ambiguous without a handoff. IDEMPOTENT
+    // jobs may omit the handoff, and RECONCILE_BEFORE_RETRY jobs start out as ambiguous if they
+    // are enqueued in a replay period.
     if (order.safety == ProviderSafety.PROVIDER_KEYED
         || order.safety == ProviderSafety.MANUAL_RESOLUTION) {
       require(
@@ -81,6 +90,10 @@ record Oracle(Shop shop) {
     }
   }
 
+  /**
+   * Returns whether the library has reason to assume that a failover lost an attempt for this
+   * order.
+   */
   private static boolean mayHaveLostAttempt(Order order) {
     return order.survivedAsynchronousFailover
         || (order.enqueuedInReplayPeriod
@@ -88,10 +101,11 @@ record Oracle(Shop shop) {
   }
 
   /**
-   * Returns whether a known limit explains the wrong final state. The store must still report a
-   * possible effect, unless the provider rejected an expired key.
+   * Returns whether a {@link KnownLimit} explains why a job is failed or canceled although its
+   * order was charged. Even then, the store must report that the effect may have happened. The only
+   * exception is a repeated job that the provider rejected after it had forgotten the key.
    */
-  private boolean isDocumented(Order order, WorkView job) {
+  private boolean isExplainedByKnownLimit(Order order, WorkView job) {
     return (order.limits.contains(KnownLimit.OLD_KEY_WITHOUT_RECONCILER) && job.rejected())
         || (!order.limits.isEmpty() && shop.operator.details(job).effect() != Effect.NO);
   }
@@ -103,7 +117,10 @@ record Oracle(Shop shop) {
         && !order.hasConflict;
   }
 
-  /** Checks that every order was paid or canceled, and counts those that hit a documented limit. */
+  /**
+   * Checks at the end of a round that every job has finished, and counts the orders that a {@link
+   * KnownLimit} affected.
+   */
   void checkFinished() {
     for (WorkView job : shop.jobs().values()) {
       Order order = shop.order(job.key());
@@ -126,6 +143,10 @@ record Oracle(Shop shop) {
     }
   }
 
+  /**
+   * Returns whether a job needs no more retries: it succeeded, or it finished with a conflict or
+   * after a cancellation.
+   */
   boolean isFinished(WorkView job) {
     Order order = shop.order(job.key());
     return job.state() == WorkState.SUCCEEDED
@@ -133,6 +154,10 @@ record Oracle(Shop shop) {
             && (order.hasConflict || order.chargesAtCancellation.isPresent()));
   }
 
+  /**
+   * Fails the test if the condition is false. The message includes the order's log and the job's
+   * history.
+   */
   void require(boolean condition, Order order, String violation) {
     if (condition) {
       return;

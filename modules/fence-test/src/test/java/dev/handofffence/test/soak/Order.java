@@ -13,56 +13,82 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Supplier;
 
-/** One business operation. Its ledger counts every charge, whatever job or key caused it. */
+/**
+ * An order that the soak test charges, with the faults to inject and the events observed so far.
+ * Each order has its own fake provider. Duplicate charges are therefore counted even if they come
+ * from different jobs or use different provider keys.
+ */
 final class Order {
 
-  /** What happens to a call of the provider. */
+  /** The simulated result of one provider call. */
   enum Response {
     OK,
     UNREACHABLE,
     LOST_REQUEST,
     LOST_RESPONSE,
+    /**
+     * The provider makes the charge but returns an error, which it stores for the idempotency key.
+     */
     STORED_ERROR,
     DECLINED,
     PENDING
   }
 
-  /** The point at which a worker stops until its lease has expired. */
+  /** What happens to an attempt for this order if a {@link StalledWorker} runs it. */
   enum Stall {
+    /** The attempt blocks before its handoff. */
     BEFORE_HANDOFF,
+    /** The attempt throws between the handoff and the provider call, and then blocks. */
     CRASH_BEFORE_SEND,
+    /** The attempt throws after the provider call, and then blocks. */
     CRASH_AFTER_SEND,
+    /** The attempt calls the provider, and blocks before it reports the outcome. */
     SLOW_RESPONSE
   }
 
   final String key;
   final ProviderSafety safety;
+
+  /** The job's start time on the simulated clock, {@link Shop#now}. */
   final Duration startTime;
+
   final FakeProvider<String> provider;
 
   /** The responses to the next calls. Later calls succeed. */
   final Queue<Response> responses = new ConcurrentLinkedQueue<>();
 
-  /** The documented limits that apply because commits of this order were lost. */
+  /**
+   * The exceptions to the usual guarantees that apply to this order because a failover lost
+   * commits.
+   */
   final Set<KnownLimit> limits = EnumSet.noneOf(KnownLimit.class);
 
   volatile Stall stall = Stall.SLOW_RESPONSE;
+
+  /** Whether the handoff callback currently denies the charge. */
   volatile boolean denied;
+
   volatile boolean attempted;
   volatile boolean handedOff;
 
-  /** Whether an attempt or a webhook has reported the receipt. */
-  volatile boolean confirmed;
+  /** Whether an attempt or a webhook has reported a successful charge to the library. */
+  volatile boolean successReported;
 
+  /** The simulated time of the first charge. */
   volatile Duration chargedAt = Duration.ZERO;
 
   boolean survivedAsynchronousFailover;
   boolean enqueuedInReplayPeriod;
   boolean retried;
   boolean hasConflict;
-  int excusedCharges;
 
-  /** The number of charges when the application canceled the job, if it did. */
+  /** The number of duplicate charges that the test tolerates because of {@link #limits}. */
+  int allowedExtraCharges;
+
+  /**
+   * The number of charges at the time when the application canceled the job. Empty if the job was
+   * not canceled.
+   */
   OptionalInt chargesAtCancellation = OptionalInt.empty();
 
   Order(String key, ProviderSafety safety, Duration startTime) {

@@ -15,12 +15,20 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Runs every fault scenario once, in random order and among random events, then finishes all jobs.
+ * One iteration of the soak test. It runs each fault scenario once, in random order and with random
+ * traffic in between. It then stops injecting faults and checks that all jobs can finish.
  */
 final class Round {
 
-  private static final List<ProviderSafety> SAFETIES = List.of(ProviderSafety.values());
-  private static final List<Integer> MINUTES = List.of(1, 35, 35, 180, 720, 1_350, 1_500, 4_400);
+  private static final List<ProviderSafety> SAFETY_MODES = List.of(ProviderSafety.values());
+
+  /**
+   * The delays to pick from at random. They lie on both sides of the lease duration (30 minutes)
+   * and of the time for which the provider remembers a key (1,440 minutes).
+   */
+  private static final List<Integer> DELAYS_IN_MINUTES =
+      List.of(1, 35, 35, 180, 720, 1_350, 1_500, 4_400);
+
   private static final int MAX_DAYS_TO_FINISH = 12;
 
   private final Shop shop;
@@ -49,15 +57,20 @@ final class Round {
     Collections.shuffle(scenarios, shop.random);
     for (Runnable scenario : scenarios) {
       traffic();
-      shop.advanceTime(Duration.ofHours(1)); // in a replay period, new jobs might not be due
+      // Skip the first hour of any replay period, in which new jobs might not run immediately.
+      shop.advanceTime(Duration.ofHours(1));
       scenario.run();
       oracle.check();
     }
     finish();
   }
 
+  /**
+   * Loses the response to a charge, and lets the provider forget the key before the job can be
+   * retried.
+   */
   private void expiredKey() {
-    Order order = shop.place(PROVIDER_KEYED, Response.LOST_RESPONSE);
+    Order order = shop.createOrder(PROVIDER_KEYED, Response.LOST_RESPONSE);
     shop.runWorker();
     shop.advanceTime(Duration.ofHours(25));
     if (shop.random.nextBoolean()) {
@@ -68,43 +81,54 @@ final class Round {
     shop.runWorker();
   }
 
+  /**
+   * Stalls attempts until their leases have expired, so that they report late outcomes. In the
+   * meantime, the operator resolves one of the jobs incorrectly.
+   */
   private void lateOutcomes() {
+    // Run all due jobs first, so that the stalled worker claims only the new ones. The second call
+    // runs the jobs that reconcilers resolved as not applied during the first.
     shop.runWorker();
-    shop.runWorker(); // runs the jobs that reconcilers resolved as not applied
+    shop.runWorker();
     for (Stall stall : Stall.values()) {
-      shop.place(MANUAL_RESOLUTION).stall = stall;
+      shop.createOrder(MANUAL_RESOLUTION).stall = stall;
     }
-    Order misjudged = shop.place(MANUAL_RESOLUTION);
+    Order wronglyResolved = shop.createOrder(MANUAL_RESOLUTION);
     whileStalled(
         Stall.values().length + 1,
         () -> {
           expireLeases();
           oracle.check();
           shop.operator.resolve(
-              WorkFilter.byKey(misjudged.key), Evidence.rejected("mistake"), Operator.AUDIT);
+              WorkFilter.byKey(wronglyResolved.key), Evidence.rejected("mistake"), Operator.AUDIT);
         });
   }
 
+  /**
+   * Retries all jobs in bulk. This must not start a delayed job, or a job that was canceled after
+   * the preview.
+   */
   private void carelessRetry() {
-    shop.schedule(PROVIDER_KEYED, Duration.ofDays(3));
-    Order canceled = shop.place(PROVIDER_KEYED, Response.UNREACHABLE);
+    shop.createDelayedOrder(PROVIDER_KEYED, Duration.ofDays(3));
+    Order canceled = shop.createOrder(PROVIDER_KEYED, Response.UNREACHABLE);
     shop.runWorker();
     operator.preview(WorkFilter.all());
     shop.cancel(canceled);
-    operator.confirm();
+    operator.confirmPreview();
     operator.retryAll(WorkFilter.all());
     shop.runWorker();
   }
 
+  /** Performs a failover that loses attempts, new jobs and an operator's retry. */
   private void lostCommits() {
-    Order delayed = shop.place(shop.pickRandom(SAFETIES), Response.UNREACHABLE);
+    Order delayed = shop.createOrder(shop.pickRandom(SAFETY_MODES), Response.UNREACHABLE);
     shop.runWorker();
-    SAFETIES.forEach(shop::place);
-    Order revoked = shop.place(shop.pickRandom(SAFETIES));
+    SAFETY_MODES.forEach(shop::createOrder);
+    Order revoked = shop.createOrder(shop.pickRandom(SAFETY_MODES));
     failovers.lossy(
         Duration.ZERO,
         () -> {
-          SAFETIES.forEach(shop::place);
+          SAFETY_MODES.forEach(shop::createOrder);
           operator.retry(shop.job(delayed));
           shop.runWorker();
           traffic();
@@ -113,15 +137,16 @@ final class Round {
   }
 
   /**
-   * Clients repeat jobs that a failover lost. When workers return, the provider has forgotten the
-   * keys, although the new jobs are younger than the idempotency window.
+   * Performs a failover that loses jobs after they have run, so that the application enqueues them
+   * again. When a worker next runs, the new jobs are only 20 hours old. However, the original
+   * charges are 25 hours old, so the provider has forgotten their keys.
    */
   private void lostEnqueues() {
     failovers.lossy(
         Duration.ofHours(20),
         () -> {
-          SAFETIES.forEach(shop::place);
-          List<Order> revoked = SAFETIES.stream().map(shop::place).toList();
+          SAFETY_MODES.forEach(shop::createOrder);
+          List<Order> revoked = SAFETY_MODES.stream().map(shop::createOrder).toList();
           shop.runWorker();
           revoked.forEach(order -> order.denied = true);
           shop.advanceTime(Duration.ofHours(5));
@@ -130,15 +155,17 @@ final class Round {
 
   /** Interrupts running attempts with a random outage. */
   private void outage() {
-    SAFETIES.forEach(this::placeRandom);
-    SAFETIES.forEach(this::placeRandom);
+    SAFETY_MODES.forEach(this::createRandomOrder);
+    SAFETY_MODES.forEach(this::createRandomOrder);
     whileStalled(
         6,
         () -> {
           switch (shop.random.nextInt(5)) {
             case 0 -> failovers.synchronous(this::traffic);
             case 1 -> failovers.lossless(this::traffic);
-            case 2 -> failovers.lossy(Duration.ofMinutes(shop.pickRandom(MINUTES)), this::traffic);
+            case 2 ->
+                failovers.lossy(
+                    Duration.ofMinutes(shop.pickRandom(DELAYS_IN_MINUTES)), this::traffic);
             case 3 -> {
               shop.log("the server crashes");
               shop.count("server crashes", 1);
@@ -150,6 +177,7 @@ final class Round {
         });
   }
 
+  /** Runs the given events while a worker has the given number of blocked attempts. */
   private void whileStalled(int attempts, Runnable events) {
     shop.log("a worker stalls");
     StalledWorker worker = new StalledWorker(shop, attempts);
@@ -166,8 +194,12 @@ final class Round {
     shop.runWorker();
   }
 
+  /**
+   * Creates random orders, and then performs random actions and checks the guarantees after each.
+   * An action on a single order picks a recent one.
+   */
   private void traffic() {
-    SAFETIES.forEach(this::placeRandom);
+    SAFETY_MODES.forEach(this::createRandomOrder);
     for (int step = 0; step < 8; step++) {
       Order order =
           shop.pickRandom(
@@ -177,23 +209,26 @@ final class Round {
         case 1 -> shop.deliverWebhook(order);
         case 2 -> order.denied = !order.denied;
         case 3 ->
-            shop.schedule(shop.pickRandom(SAFETIES), Duration.ofMinutes(shop.pickRandom(MINUTES)));
-        case 4, 5 -> shop.advanceTime(Duration.ofMinutes(shop.pickRandom(MINUTES)));
-        case 6, 7, 8, 9 -> operator.act();
+            shop.createDelayedOrder(
+                shop.pickRandom(SAFETY_MODES),
+                Duration.ofMinutes(shop.pickRandom(DELAYS_IN_MINUTES)));
+        case 4, 5 -> shop.advanceTime(Duration.ofMinutes(shop.pickRandom(DELAYS_IN_MINUTES)));
+        case 6, 7, 8, 9 -> operator.runRandomCommand();
         default -> shop.runWorker();
       }
       oracle.check();
     }
   }
 
-  private void placeRandom(ProviderSafety safety) {
+  private void createRandomOrder(ProviderSafety safety) {
     Response[] responses =
         Stream.generate(() -> shop.pickRandom(List.of(Response.values())))
             .limit(1L + shop.random.nextInt(3))
             .toArray(Response[]::new);
-    shop.place(safety, responses).stall = shop.pickRandom(List.of(Stall.values()));
+    shop.createOrder(safety, responses).stall = shop.pickRandom(List.of(Stall.values()));
   }
 
+  /** Stops injecting faults, and resolves and retries jobs until all of them have finished. */
   private void finish() {
     shop.log("the faults end");
     for (Order order : shop.orders) {

@@ -25,7 +25,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** The application during one round: its orders, queue, clock and workers. */
+/**
+ * The simulated application in one {@link Round} of the soak test. It creates orders, enqueues
+ * their charges, runs workers and keeps the simulated clock.
+ */
 final class Shop {
 
   private static final List<RetryPolicy> POLICIES =
@@ -41,11 +44,16 @@ final class Shop {
   final Random random;
   final List<Order> orders = new CopyOnWriteArrayList<>();
   final Queue<String> log = new ConcurrentLinkedQueue<>();
+
+  /** The simulated clock: the time since the start of the round. */
   volatile Duration now = Duration.ZERO;
+
   Duration replayPeriodEnd = Duration.ZERO;
   final boolean reconcilesKeyedJobs;
 
+  /** Event counts by name, which are summed over all rounds for the final report. */
   private final Map<String, Long> totals;
+
   private final Map<String, UUID> jobIds = new ConcurrentHashMap<>();
   private final Worker.Builder healthyWorker;
 
@@ -59,6 +67,10 @@ final class Shop {
     this.healthyWorker = worker(Optional.empty()).concurrency(3);
   }
 
+  /**
+   * Configures a worker for all contracts. If {@code pause} is present, each attempt calls it to
+   * simulate a stall.
+   */
   Worker.Builder worker(Optional<Runnable> pause) {
     Worker.Builder worker = Worker.builder(queue);
     for (ProviderSafety safety : ProviderSafety.values()) {
@@ -69,7 +81,10 @@ final class Shop {
     return worker;
   }
 
-  /** Declares the reconcilers with a heartbeat, which {@code runOnce} does not send. */
+  /**
+   * Runs a background worker until it has sent a heartbeat. The heartbeat records which contracts
+   * have a reconciler. The rest of the test uses {@code runOnce}, which sends no heartbeats.
+   */
   void registerWorker() {
     log(reconcilesKeyedJobs ? "keyed jobs have a reconciler" : "keyed jobs have no reconciler");
     Worker worker = worker(Optional.empty()).start();
@@ -94,13 +109,14 @@ final class Shop {
     now = now.plus(time);
   }
 
-  Order place(ProviderSafety safety, Response... responses) {
-    Order order = schedule(safety, Duration.ZERO);
+  /** Creates an order that is due immediately. Its first provider calls get the given responses. */
+  Order createOrder(ProviderSafety safety, Response... responses) {
+    Order order = createDelayedOrder(safety, Duration.ZERO);
     order.responses.addAll(List.of(responses));
     return order;
   }
 
-  Order schedule(ProviderSafety safety, Duration delay) {
+  Order createDelayedOrder(ProviderSafety safety, Duration delay) {
     Order order = new Order("order-%03d".formatted(orders.size()), safety, now.plus(delay));
     order.enqueuedInReplayPeriod = now.compareTo(replayPeriodEnd) < 0;
     orders.add(order);
@@ -109,7 +125,7 @@ final class Shop {
     return order;
   }
 
-  /** Sends the client's request, which may be a repeat. */
+  /** Enqueues the order's job, either for the first time or after a failover has lost it. */
   void enqueue(Order order) {
     log(order.key + " is enqueued");
     WorkRequest<String, String> request = order.contract().request(order.key, "19.99 EUR");
@@ -122,6 +138,7 @@ final class Shop {
     jobIds.put(order.key, queue.enqueueAndCommit(request).workId());
   }
 
+  /** Returns whether this is the order's latest job, as opposed to one that a failover lost. */
   boolean isCurrentJob(Order order, UUID job) {
     return job.equals(jobIds.get(order.key));
   }
@@ -140,7 +157,7 @@ final class Shop {
           queue.complete(
               order.contract(), order.key, order.receipt(), Evidence.applied(order.receipt()));
       log(order.key + " gets a webhook: " + status);
-      order.confirmed = true;
+      order.successReported = true;
       count("webhooks", 1);
     }
   }

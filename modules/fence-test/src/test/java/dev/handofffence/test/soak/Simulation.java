@@ -13,12 +13,17 @@ import java.util.concurrent.locks.LockSupport;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 
-/** Runs at least one round on a new database. Public so that a {@link Mutation} can load it. */
-public record Simulation(long seed, Duration time) implements Runnable {
+/**
+ * Runs the soak test on a new database. It repeats {@link Round} until the given duration has
+ * passed, and always runs it at least once.
+ *
+ * <p>This record is public because {@link Mutation} instantiates it through another class loader.
+ */
+public record Simulation(long seed, Duration duration) implements Runnable {
 
   static final Duration TIMEOUT = Duration.ofMinutes(2);
 
-  /** Leaves processor time for other work. */
+  /** The pause between rounds, which leaves CPU time for other processes on the machine. */
   private static final Duration PAUSE = Duration.ofSeconds(2);
 
   static long configuredSeed() {
@@ -47,7 +52,7 @@ public record Simulation(long seed, Duration time) implements Runnable {
         database.advanceTime(Duration.ofDays(1)); // ends the replay period
 
         LockSupport.parkNanos(PAUSE.toNanos());
-      } while (System.nanoTime() - start < time.toNanos());
+      } while (System.nanoTime() - start < duration.toNanos());
     }
     totals.forEach((name, total) -> report(name + ": " + total));
   }

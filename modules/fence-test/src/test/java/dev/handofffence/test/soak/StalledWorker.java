@@ -13,7 +13,10 @@ final class StalledWorker {
   private final CompletableFuture<Boolean> resumed = new CompletableFuture<>();
   private final CompletableFuture<RunResult> run;
 
-  /** Returns when the given number of attempts have stalled. That many jobs must be due. */
+  /**
+   * Starts the worker and waits until the given number of attempts are blocked. The caller must
+   * ensure that at least that many jobs are due.
+   */
   StalledWorker(Shop shop, int attempts) {
     AtomicInteger remaining = new AtomicInteger(attempts);
     CompletableFuture<Boolean> stalled = new CompletableFuture<>();
