@@ -121,6 +121,19 @@ class CommandIdentityTest {
   }
 
   @Test
+  void sameIdWithAnEmptyResultInsteadOfNone_isRefused() {
+    UUID work =
+        fixture.jobAt(Stage.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
+    WorkFilter filter = jobFilter(scope, work);
+    AuditInfo audit = TICKET.commandId("INC-3");
+    assertChangedOne(fixture.operator().resolve(filter, Evidence.applied(null), audit));
+
+    assertRefused(
+        fixture.operator().resolve(filter, Evidence.applied(""), audit),
+        Problem.IDEMPOTENCY_CONFLICT);
+  }
+
+  @Test
   void sameIdInAnotherScope_isAnotherCommand() {
     AuditInfo audit = TICKET.commandId("INC-4");
 

@@ -25,11 +25,12 @@ import org.jspecify.annotations.Nullable;
  * 7). {@link CommandBatch} executes it.
  *
  * @param kind the name of the command in the audit records
+ * @param decision the change to apply to each job
  * @param filter how the caller selected the jobs
  * @param code the job's code if the command finishes it
  * @param result the result of the effect, or null if there is none
- * @param wasRestored whether commits of earlier epochs may have been lost; only a release can rule
- *     this out
+ * @param wasRestored whether a restore may have lost commits of earlier epochs. It is false only
+ *     for a release in which the operator states that there was no restore.
  * @param startTime the new start time; used only by a reschedule
  */
 record CommandSpec(
@@ -82,7 +83,7 @@ record CommandSpec(
 
   /** Returns the identity under which this command is stored. */
   Command toCommand(StoreIdentity store, AuditInfo audit) {
-    String resultHex = result == null ? "" : HexFormat.of().formatHex(result.bytes());
+    String resultHex = result == null ? "none" : HexFormat.of().formatHex(result.bytes());
     String arguments =
         decision + " " + wasRestored + " " + startTime + " " + code + " " + resultHex;
     return new Command(store, kind, audit, arguments);
@@ -99,7 +100,10 @@ record CommandSpec(
         .set(WorkUpdateSql.START_TIME, startTime.toString());
   }
 
-  /** Returns the set of jobs to search, unless the filter allows a smaller one. */
+  /**
+   * Returns the set of jobs to search by default. A filter by ID, key or state can narrow the
+   * search.
+   */
   Candidates candidates() {
     return switch (decision) {
       case CANCELED, RESCHEDULED -> Candidates.UNFINISHED;
@@ -141,7 +145,7 @@ record CommandSpec(
 
   /**
    * Whether the filter is specific enough to start this job. Canceled, rejected and scheduled jobs
-   * were stopped or delayed on purpose, so the filter must ask for them explicitly.
+   * were stopped or delayed on purpose, so the filter must select them explicitly.
    */
   private boolean isRequested(LockedWork work) {
     if (filter.namesJobs()) {
