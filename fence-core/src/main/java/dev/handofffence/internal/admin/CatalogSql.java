@@ -11,8 +11,8 @@ import org.jooq.QueryPart;
 import org.jooq.impl.SQLDataType;
 
 /**
- * System catalog queries. Objects are matched by name, because a {@code regclass} cast fails if the
- * schema is missing or inaccessible.
+ * Queries the system catalog for the objects in the {@code durable} schema. Objects are matched by
+ * name, because a {@code regclass} cast fails if the schema is missing or inaccessible.
  */
 final class CatalogSql {
 
@@ -32,8 +32,8 @@ final class CatalogSql {
 
   /**
    * Describes manual changes to row-level security, triggers and the {@code security_invoker}
-   * option of views. The excluded views are meant to show all scopes, so they run with the owner's
-   * privileges.
+   * option of views. The query skips the views that show all scopes, because they must run with the
+   * owner's privileges.
    */
   static final Statement DISABLED_PROTECTIONS =
       textQuery(

@@ -41,7 +41,10 @@ public final class DefaultWorkStore implements WorkStore {
     return this;
   }
 
-  /** Applies the migrations. Without Flyway, the JVM cannot even load {@link Migration}. */
+  /**
+   * Applies the migrations. Flyway is an optional dependency. If it is missing, loading the class
+   * {@link Migration} fails, so the error has to be caught here.
+   */
   private void migrate(MigrationHistorySql history) {
     try {
       Migration.run(dataSource, history);

@@ -22,8 +22,8 @@ import org.postgresql.PGConnection;
 final class Doctor {
 
   /**
-   * The minimum connection limit: four for the worker itself, one for polling and one for a
-   * handoff.
+   * The number of connections that a worker needs to run one attempt: four for its background
+   * tasks, one for polling and one for the handoff.
    */
   private static final int MIN_WORKER_CONNECTIONS = 6;
 
@@ -146,7 +146,11 @@ final class Doctor {
     }
   }
 
-  /** Detects a pooler by comparing the pid reported to the driver with the backend pid. */
+  /**
+   * Reports prepared statements that a connection pooler such as PgBouncer may not support. A
+   * pooler is present if the process ID that the driver received on connecting differs from that of
+   * the server process.
+   */
   private void checkPooler() throws SQLException {
     PGConnection driver = connection.unwrap(PGConnection.class);
     long backendPid = RoundTrip.query(connection, DoctorSql.BACKEND).get(0).get(DoctorSql.PID);

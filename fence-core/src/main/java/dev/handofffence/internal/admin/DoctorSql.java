@@ -163,7 +163,7 @@ final class DoctorSql {
                       .where(DISPATCH_QUEUE.STATE.eq(DSL.inline(DispatchState.ready)))
                       .and(DISPATCH_QUEUE.EPOCH_NO.lt(STORE.EPOCH_NO))));
 
-  /** The backend pid of this session. */
+  /** Reads the ID of the server process that handles this session. */
   static final Statement BACKEND =
       Statement.ofRows(resultQuery("select pg_backend_pid()::bigint as pid").coerce(PID));
 

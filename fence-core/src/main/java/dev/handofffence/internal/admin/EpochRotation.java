@@ -18,7 +18,10 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import javax.sql.DataSource;
 
-/** Replaces the active epoch with a compare-and-swap. */
+/**
+ * Rotates the epoch of a store. The update is a compare-and-swap, so it fails if another rotation
+ * commits first.
+ */
 final class EpochRotation {
   private static final String LOCK_NOT_AVAILABLE = "55P03";
 

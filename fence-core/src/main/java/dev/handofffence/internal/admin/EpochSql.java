@@ -25,7 +25,10 @@ final class EpochSql {
   static final Param<String> ACTOR = param("actor", SQLDataType.VARCHAR);
   static final Param<String> REASON = param("reason", SQLDataType.VARCHAR);
 
-  /** Replaces the expected epoch under the exclusive epoch lock, then reads the store row. */
+  /**
+   * Acquires the epoch lock exclusively, and activates the next epoch if the expected one is still
+   * active. It then reads the store row, so that the caller can see whether the rotation happened.
+   */
   static final Script ROTATE =
       Script.of(
           Statement.of(select(StoreSql.durableCommit())),

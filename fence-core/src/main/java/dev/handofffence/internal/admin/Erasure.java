@@ -33,6 +33,7 @@ final class Erasure {
             .set(RetentionSql.REASON, reason);
   }
 
+  /** Erases a job, and returns whether the job exists. */
   boolean eraseWork(String contract, String key) {
     binds
         .set(RetentionSql.CONTRACT, Identifiers.check("contract", contract))
@@ -40,6 +41,7 @@ final class Erasure {
     return call(RetentionSql.ERASE_WORK, ERASED_WORK.REFUSAL).isPresent();
   }
 
+  /** Erases the scope in batches, and returns the number of erased jobs. */
   long eraseScope() {
     long erased = 0;
     UUID lastWorkId = new UUID(0, 0);

@@ -16,6 +16,7 @@ import javax.sql.DataSource;
 final class FailoverDetection {
   private FailoverDetection() {}
 
+  /** Runs a script of {@link ReplicationSql} that turns a setting on or off. */
   static void configure(DataSource owner, Script setting, boolean enabled) {
     SchemaInspection.of(owner).requireUsable();
     Binds binds = new Binds().set(ReplicationSql.ENABLED, enabled);
@@ -24,8 +25,8 @@ final class FailoverDetection {
   }
 
   /**
-   * Reports unsafe replication settings and failovers that need attention. The query for a pending
-   * failover runs last, because it fails for any role other than the owner.
+   * Reports unsafe replication settings and failovers that need attention. The query for an
+   * unrecorded failover runs last, because only the owner, operator and viewer roles may run it.
    */
   static void diagnose(Connection connection, Findings findings) throws SQLException {
     diagnoseSettings(RoundTrip.query(connection, ReplicationSql.SETTINGS).single(), findings);

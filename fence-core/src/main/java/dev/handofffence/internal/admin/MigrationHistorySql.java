@@ -30,8 +30,8 @@ record MigrationHistorySql(String schema, String table) {
   private static final Field<String> DESCRIPTION = field(name("description"), String.class);
 
   /**
-   * Finds tables that have Flyway's columns. A table outside the library's schema must be readable
-   * and belong to the library's schema owner.
+   * Finds tables that have Flyway's columns. A table outside the {@code durable} schema counts only
+   * if it is readable and has the same owner as that schema.
    */
   private static final Statement CANDIDATES =
       Statement.ofRows(

@@ -24,8 +24,8 @@ final class ReplicationSql {
   static final Param<Boolean> ENABLED = param("enabled", SQLDataType.BOOLEAN);
 
   /**
-   * Runs before a setting is changed. It detects and handles any failover that has already
-   * happened, so that the new setting cannot hide that failover.
+   * Detects and handles any failover that has already happened. This statement runs before a
+   * setting is changed, so that the new setting cannot hide that failover.
    */
   private static final Statement PREAMBLE =
       Statement.of(select(StoreSql.durableCommit(), StoreSql.EPOCH_LOCK, ServerSql.CHECK));

@@ -23,7 +23,10 @@ import java.util.concurrent.TimeUnit;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
-/** Purges workers, then finished jobs, then expired keys, one batch per transaction. */
+/**
+ * Applies a retention policy in three phases: it deletes the records of old workers, purges
+ * finished jobs, and deletes expired keys. Each batch of rows is a separate transaction.
+ */
 final class Retention {
   private static final int BATCH_SIZE = 1_000;
   private static final UUID MIN_ID = new UUID(0, 0);

@@ -21,14 +21,21 @@ import org.jooq.impl.SQLDataType;
 final class RetentionSql {
 
   static final Param<Long> TTL_SECONDS = param("ttl_seconds", SQLDataType.BIGINT);
+
+  /** The lowest scope key that a batch may select. */
   static final Param<Long> FROM_SCOPE = param("from_scope", SQLDataType.BIGINT);
+
+  /** The job ID after which a batch starts. */
   static final Param<UUID> AFTER_WORK = param("after_work", SQLDataType.UUID);
+
   static final Param<Integer> MAX_ROWS = param("max_rows", SQLDataType.INTEGER);
   static final Param<String[]> STATES = param("states", SQLDataType.CLOB.array());
 
+  /** The function call that purges a batch of finished jobs. */
   static final RemoveFinishedWork WORK =
       REMOVE_FINISHED_WORK(TTL_SECONDS, STATES, FROM_SCOPE, AFTER_WORK, MAX_ROWS);
 
+  /** The function call that deletes a batch of tombstones and old operator commands. */
   static final RemoveExpiredKeys KEYS =
       REMOVE_EXPIRED_KEYS(TTL_SECONDS, FROM_SCOPE, AFTER_WORK, MAX_ROWS);
 

@@ -45,7 +45,10 @@ final class RoleGrantsSql {
 
   private RoleGrantsSql() {}
 
-  /** Returns the roles of the previous deployment; empty for a single-role store. */
+  /**
+   * Returns the service roles of the previous deployment, or empty if the store uses only the owner
+   * role.
+   */
   static Optional<DatabaseRoles> currentRoles(DataSource owner) {
     Map<String, String> names = new HashMap<>();
     OwnerConnection.with(owner, "Finding the roles", ServiceRolesSql::find)

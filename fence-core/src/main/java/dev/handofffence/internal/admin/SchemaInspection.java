@@ -56,7 +56,7 @@ record SchemaInspection(
     return new SchemaInspection(Optional.of(store), problem, details);
   }
 
-  /** Returns the store row, or throws DUR400 to DUR403. */
+  /** Returns the store row, or throws if the schema is missing, incompatible or altered. */
   StoreRecord requireUsable() {
     if (problem.isPresent()) {
       throw new FenceException(

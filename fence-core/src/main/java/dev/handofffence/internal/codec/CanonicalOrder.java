@@ -37,7 +37,11 @@ record CanonicalOrder(Function<Object, String> json) {
         .toList();
   }
 
-  /** Returns a sort key. The prefix keeps other types from colliding with strings. */
+  /**
+   * Returns the text by which a value is sorted. A string is used as it is. Any other value is
+   * converted to JSON and prefixed with a NUL character, so that the number 1 differs from the
+   * string "1".
+   */
   private String sortKey(Object value) {
     return value instanceof String string ? string : '\0' + json.apply(value);
   }

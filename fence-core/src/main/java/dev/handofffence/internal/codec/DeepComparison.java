@@ -51,7 +51,7 @@ final class DeepComparison {
     }
     ancestors.put(value, copy);
     String difference = compareContent(value, copy);
-    if (difference == null && hasOwnFields(value, copy)) {
+    if (difference == null && shouldCompareFields(value, copy)) {
       difference = compareFields(value, copy);
     }
     ancestors.remove(value);
@@ -75,7 +75,7 @@ final class DeepComparison {
    * usually implementation details. They are compared only if its class extends a concrete JDK
    * collection, because any field that such a subclass adds is application data.
    */
-  private static boolean hasOwnFields(Object value, Object copy) {
+  private static boolean shouldCompareFields(Object value, Object copy) {
     if (value.getClass() != copy.getClass()) {
       return false;
     }
@@ -87,6 +87,7 @@ final class DeepComparison {
         || (base != Object.class && !Modifier.isAbstract(base.getModifiers()));
   }
 
+  /** Compares the elements of two containers, or the values of two scalars. */
   private @Nullable String compareContent(Object value, Object copy) throws IllegalAccessException {
     if (value instanceof Map<?, ?> map) {
       return compareUnordered(entries(map), entries((Map<?, ?>) copy));

@@ -70,6 +70,7 @@ final class Jackson2RequiredProperties extends DelegatingDeserializer {
     return super.deserialize(buffer.asParserOnFirstToken(), context);
   }
 
+  /** Returns the bean's required properties, which are cached after the first call. */
   private List<SettableBeanProperty> required(DeserializationContext context) {
     List<SettableBeanProperty> properties = required;
     if (properties == null) {

@@ -66,6 +66,7 @@ final class Jackson3Codec<T> implements JsonCodec<T> {
         .build();
   }
 
+  /** Lifts the parser's size limits so that every payload that was enqueued can be read. */
   private static JsonFactory factory() {
     return JsonFactory.builderWithJackson2Defaults()
         .streamReadConstraints(
@@ -124,6 +125,7 @@ final class Jackson3Codec<T> implements JsonCodec<T> {
     return JsonCodec.requireValue(mapper.readValue(bytes, type));
   }
 
+  /** Writes a locale that is a map key in the format of Jackson 2, such as {@code en_US}. */
   private static final class LocaleKey extends ValueSerializer<Locale> {
     @Override
     public void serialize(Locale key, JsonGenerator json, SerializationContext context) {

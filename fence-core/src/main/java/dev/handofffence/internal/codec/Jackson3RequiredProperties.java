@@ -66,6 +66,7 @@ final class Jackson3RequiredProperties extends DelegatingDeserializer {
     return super.deserialize(buffer.asParserOnFirstToken(context), context);
   }
 
+  /** Returns the bean's required properties, which are cached after the first call. */
   private List<SettableBeanProperty> required(DeserializationContext context) {
     List<SettableBeanProperty> properties = required;
     if (properties == null) {

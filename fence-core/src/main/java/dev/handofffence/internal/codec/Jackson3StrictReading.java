@@ -29,6 +29,7 @@ final class Jackson3StrictReading extends ValueDeserializerModifier {
 
   @Serial private static final long serialVersionUID = 1L;
 
+  /** Serializes a value in the same way as the codec. */
   private final transient Function<Object, String> json;
 
   /** Maps each builder class to the class that it builds. */
@@ -98,7 +99,7 @@ final class Jackson3StrictReading extends ValueDeserializerModifier {
       return new ScalarDeserializer(deserializer);
     }
 
-    /** Skips the check for a property with an explicit {@code JsonFormat}. */
+    /** Uses Jackson's own deserializer for a property that has an explicit {@code JsonFormat}. */
     @Override
     public ValueDeserializer<?> createContextual(
         DeserializationContext context, @Nullable BeanProperty property) {

@@ -92,8 +92,8 @@ public final class PayloadCodecs {
   }
 
   /**
-   * Encodes UTF-8 and rejects unpaired surrogates. Decoding the result to detect them is faster
-   * than using a {@code CharsetEncoder}.
+   * Encodes UTF-8 and rejects unpaired surrogates. To detect them, it decodes the bytes again,
+   * which is faster than using a {@code CharsetEncoder}.
    */
   private static byte[] encodeText(String value) throws CharacterCodingException {
     byte[] bytes = value.getBytes(StandardCharsets.UTF_8);

@@ -49,6 +49,6 @@ final class PayloadFields {
     return (field.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) == 0
         && !field.isSynthetic()
         && !field.isAnnotationPresent(JsonIgnore.class)
-        && !field.getType().getName().equals("kotlin.Lazy");
+        && !field.getType().getName().equals("kotlin.Lazy"); // only caches a computed value
   }
 }

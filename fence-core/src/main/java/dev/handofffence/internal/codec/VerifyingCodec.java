@@ -5,7 +5,10 @@ import dev.handofffence.PayloadCodec;
 import dev.handofffence.Problem;
 import org.jspecify.annotations.Nullable;
 
-/** Decodes every value that it encodes, and rejects the value unless the copy is equivalent. */
+/**
+ * Wraps a JSON codec to detect data that would be lost in serialization. After encoding a value, it
+ * decodes the bytes again. If the copy differs from the original, it rejects the value.
+ */
 final class VerifyingCodec<T> implements PayloadCodec<T> {
 
   private final String typeName;

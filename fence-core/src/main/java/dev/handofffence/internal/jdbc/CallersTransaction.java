@@ -29,9 +29,9 @@ public final class CallersTransaction {
   }
 
   /**
-   * Returns whether a jOOQ configuration is bound to the connection that was acquired from it.
-   * Inside a transaction, a second request returns the same connection. Outside a transaction, the
-   * pool returns a different one.
+   * Returns whether a jOOQ configuration is bound to the connection that was acquired from it. To
+   * find out, it acquires a second connection. Inside a transaction, it gets the same connection
+   * again. Outside a transaction, the pool returns a different one.
    */
   public static boolean isPinned(Configuration configuration, Connection acquired)
       throws SQLException {

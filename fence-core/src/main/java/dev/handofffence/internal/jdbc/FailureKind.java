@@ -20,7 +20,7 @@ public enum FailureKind {
   /** Any other failure, such as a bug or a modified schema. */
   OTHER(null);
 
-  /** Guards against cyclic cause chains. */
+  /** The maximum number of causes to examine. A chain of causes can be cyclic. */
   private static final int MAX_CAUSE_DEPTH = 20;
 
   private final @Nullable Problem problem;
@@ -43,7 +43,10 @@ public enum FailureKind {
     }
   }
 
-  /** Returns the problem that stops a worker run, or empty if only one operation is affected. */
+  /**
+   * Returns the problem to report if this kind of failure makes the whole store unusable. Returns
+   * empty if it affects only one operation.
+   */
   public Optional<Problem> problem() {
     return Optional.ofNullable(problem);
   }

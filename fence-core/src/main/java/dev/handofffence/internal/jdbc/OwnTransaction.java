@@ -5,7 +5,10 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import javax.sql.DataSource;
 
-/** A library-managed transaction that spans several round trips. */
+/**
+ * Runs a transaction that the library itself begins and commits, as opposed to an application's
+ * transaction. It can span several round trips.
+ */
 public final class OwnTransaction {
 
   private OwnTransaction() {}

@@ -112,7 +112,7 @@ public final class StoreConnection implements AutoCloseable {
    * Runs one round trip for a component that does not own this connection. If the connection was
    * closed before the call, it is closed again afterward.
    */
-  @SuppressWarnings("try") // the resource is only closed
+  @SuppressWarnings("try") // the body does not use the resource
   public <T> T borrow(SqlFunction<T> statements) throws SQLException {
     lock.lock();
     try (StoreConnection unused = isOpen() ? null : this) {
@@ -207,7 +207,10 @@ public final class StoreConnection implements AutoCloseable {
     return new UnusableStoreException(Problem.TRANSACTION_REQUIRED, detail);
   }
 
-  /** Obtains a connection. Converts the unchecked exception of a pool that fails to start. */
+  /**
+   * Obtains a connection. A pool that fails to start throws an unchecked exception, which is
+   * wrapped in an {@link SQLException}.
+   */
   private Connection connect() throws SQLException {
     try {
       return source.getConnection();

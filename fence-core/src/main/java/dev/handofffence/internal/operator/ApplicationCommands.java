@@ -14,8 +14,8 @@ import java.util.OptionalLong;
 import java.util.UUID;
 
 /**
- * The commands that an application issues with the runtime role. The transaction must hold the
- * epoch and scope locks and have made the scope visible to row-level security.
+ * The commands that an application issues with the runtime role. The transaction must already hold
+ * the epoch and scope locks. It must also have declared the scope for row-level security.
  */
 public record ApplicationCommands(Connection transaction, StoreIdentity store, String scope) {
 
@@ -24,7 +24,7 @@ public record ApplicationCommands(Connection transaction, StoreIdentity store, S
     execute(CommandSpec.cancel(WorkFilter.byId(workId)), workId, "canceled by the application");
   }
 
-  /** Moves the next attempt of a ready job. */
+  /** Changes the start time of a ready job. */
   public RescheduleResult reschedule(UUID workId, Instant startTime) throws SQLException {
     CommandSpec spec = CommandSpec.reschedule(WorkFilter.byId(workId), startTime);
     CommandResult result = execute(spec, workId, "rescheduled to " + startTime);

@@ -53,7 +53,8 @@ final class BulkCommand {
     Search search = Search.of(context, spec.filter(), spec.candidates());
     boolean hasResult = spec.result() != null;
     if (hasResult && !spec.filter().namesJobs() && totalChanged(command, search) > 0) {
-      // The result has already been given to one job. The filter may match another job by now.
+      // An earlier call with this command ID has stored the result for one job. Stop here,
+      // because the filter may now match a different job, which must not get the same result.
       return CommandResult.of(context.dryRun() ? 0 : 1, Map.of());
     }
     return run(
@@ -70,7 +71,7 @@ final class BulkCommand {
         });
   }
 
-  /** Makes the failing completion callbacks and reconcilers of the matching jobs due. */
+  /** Schedules an immediate retry of the failing calls of the matching jobs. */
   CommandResult retryCalls(WorkFilter filter) {
     Command command = context.command("retry_call", audit);
     Search search = Search.of(context, filter, Candidates.FAILING_CALL);

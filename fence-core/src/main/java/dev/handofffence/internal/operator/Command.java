@@ -30,8 +30,8 @@ import java.util.UUID;
  * The identity of an operator command, which makes the command idempotent (protocol section 7).
  *
  * <p>The command ID and a fingerprint of the arguments are stored for each job or setting that the
- * command changes. A repeat with the same ID skips those targets. If its fingerprint differs, it is
- * reported as DUR102.
+ * command changes. A later command with the same ID skips those jobs and settings. If the later
+ * command has a different fingerprint, it is refused with DUR102.
  *
  * @param store the store and epoch in which the command must run
  * @param kind the name of the command in the audit records, such as {@code retry}
@@ -89,7 +89,8 @@ record Command(StoreIdentity store, String kind, AuditInfo audit, String argumen
    * Returns the jobs for which this command ID has not been stored yet.
    *
    * @param results the results of {@link #read}
-   * @param refused updated to count the jobs for which the ID was stored with other arguments
+   * @param refused the refusal counts; this method adds each job for which the ID was already used
+   *     with different arguments
    */
   Set<UUID> remainingJobs(Results results, List<UUID> jobs, Map<Problem, Long> refused) {
     Map<String, UUID> remaining = new HashMap<>();
@@ -104,7 +105,8 @@ record Command(StoreIdentity store, String kind, AuditInfo audit, String argumen
   }
 
   /**
-   * Returns the number of changes that a command for a setting made, if it has already run.
+   * Returns how many changes this command made when it first ran, or empty if it has not run.
+   * Applies only to commands that were bound with {@link #bindSetting}.
    *
    * @param results the results of {@link #read}
    * @throws FenceException DUR102 if it ran with other arguments

@@ -50,8 +50,8 @@ record CommandBatch(CommandSpec spec, Command command, String scope, Map<UUID, O
   /**
    * Executes the command in an open transaction.
    *
-   * @param lock locks the jobs, after locking the epoch and the scope if the transaction has not
-   *     done so
+   * @param lock the script that locks the jobs. It must first lock the epoch and the scope, unless
+   *     the transaction already holds those locks.
    */
   CommandResult execute(Connection transaction, Script lock) throws SQLException {
     List<LockedWork> eligible = new ArrayList<>();

@@ -63,6 +63,8 @@ final class CommandSql {
       ArrayColumn.of("target", "command_id", SQLDataType.VARCHAR, Target::commandId);
   static final ArrayColumn<Target, UUID> WORK_IDS =
       ArrayColumn.of("target", "work_id", SQLDataType.UUID, Target::workId);
+
+  /** The targets of a command, which are bound as arrays and queried as a table. */
   static final ArrayTable<Target> TARGETS = new ArrayTable<>(List.of(COMMAND_IDS, WORK_IDS));
 
   static final Field<Boolean> IS_VALID_JSON =
@@ -70,14 +72,14 @@ final class CommandSql {
           .as("valid_json");
 
   /**
-   * Validates the result that an operator has entered. PostgreSQL parses it, because a JSON library
-   * is optional.
+   * Validates the result that an operator has entered. PostgreSQL parses the text, because the
+   * application may have no JSON library.
    */
   static final Statement VALIDATE_JSON = Statement.ofRows(select(IS_VALID_JSON));
 
   /**
-   * The maximum wait for a lock. It allows for an open handoff, which locks its job until the
-   * application commits.
+   * The maximum wait for a lock. It is long enough to wait for a handoff in progress, which keeps
+   * its job locked until the application commits.
    */
   private static final String LOCK_TIMEOUT = "10s";
 
@@ -98,6 +100,7 @@ final class CommandSql {
   static final Script LOCK_SCOPE =
       Script.of(Statement.of(select(SessionSettings.lockShared(SCOPE_KEY))));
 
+  /** Reads the audit records that already exist for this command ID and its targets. */
   static final Statement PREVIOUS_COMMANDS = previousCommands();
 
   private static final Statement SCOPE_STATE =

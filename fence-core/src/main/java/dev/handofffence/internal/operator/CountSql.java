@@ -140,11 +140,16 @@ final class CountSql {
         status == WorkStatus.RETRYING && failingFor != null ? failingFor : Duration.ZERO);
   }
 
-  /** Adds the counts that two batches of scopes returned for the same group. */
-  static WorkCount add(WorkCount a, WorkCount b) {
-    Duration age = Collections.max(List.of(a.age(), b.age()));
-    Duration failingFor = Collections.max(List.of(a.failingFor(), b.failingFor()));
+  /** Combines two counts with the same contract, status and code. */
+  static WorkCount add(WorkCount first, WorkCount second) {
+    Duration age = Collections.max(List.of(first.age(), second.age()));
+    Duration failingFor = Collections.max(List.of(first.failingFor(), second.failingFor()));
     return new WorkCount(
-        a.contract(), a.status(), a.code(), a.count() + b.count(), age, failingFor);
+        first.contract(),
+        first.status(),
+        first.code(),
+        first.count() + second.count(),
+        age,
+        failingFor);
   }
 }

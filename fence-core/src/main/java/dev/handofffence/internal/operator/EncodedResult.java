@@ -12,8 +12,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A job result that was supplied with evidence, in encoded form. It also knows which result formats
- * can decode it, because the job's format is read only later.
+ * A job result that was supplied with evidence, in encoded form. The result is encoded before the
+ * job is read from the database. Callers must therefore use {@link #isCompatible} to check it
+ * against the job's result format.
  */
 final class EncodedResult {
 
@@ -36,9 +37,10 @@ final class EncodedResult {
     } else if (result instanceof String text) {
       Arguments.length("result", text, 0, Integer.MAX_VALUE);
       Set<String> incompatible = isJson.test(text) ? Set.of() : Set.of(JSON);
-      return new EncodedResult(text.getBytes(StandardCharsets.UTF_8), isNoneOf(incompatible));
+      return new EncodedResult(
+          text.getBytes(StandardCharsets.UTF_8), anyFormatExcept(incompatible));
     } else if (result instanceof byte[] bytes) {
-      return new EncodedResult(bytes.clone(), isNoneOf(Set.of(TEXT, JSON)));
+      return new EncodedResult(bytes.clone(), anyFormatExcept(Set.of(TEXT, JSON)));
     }
     return new EncodedResult(json(result), JSON::equals);
   }
@@ -54,7 +56,8 @@ final class EncodedResult {
     return bytes == null ? null : new EncodedResult(bytes, format -> true);
   }
 
-  private static Predicate<String> isNoneOf(Set<String> incompatible) {
+  /** Accepts every format that can hold a result, except the given ones. */
+  private static Predicate<String> anyFormatExcept(Set<String> incompatible) {
     return format -> !format.equals(PayloadCodecs.NONE) && !incompatible.contains(format);
   }
 

@@ -51,8 +51,8 @@ final class FailingCallSql {
   static final Statement CALLS = calls();
 
   /**
-   * Makes the calls of the jobs in {@link CommandSql#TARGETS} due now, and adds a history entry to
-   * each job. Returns the IDs of the changed jobs.
+   * Schedules an immediate retry of the calls of the jobs in {@link CommandSql#TARGETS}, and adds a
+   * history entry to each job. Returns the IDs of the changed jobs.
    */
   static final Statement RETRY = retry();
 
@@ -106,8 +106,9 @@ final class FailingCallSql {
   }
 
   /**
-   * Sets a future due time to now. Skips locked rows, such as the event of a running callback. The
-   * update finds the rows by their physical location ({@code ctid}), so it needs no join.
+   * Sets a future due time to now. Skips locked rows, such as the completion event of a running
+   * callback. The update finds the rows by their physical location ({@code ctid}), so it needs no
+   * join.
    */
   private static ResultQuery<?> makeDue(Table<?> table, Field<UUID> workId, Field<Instant> dueAt) {
     Field<Object> ctid = named("ctid", SQLDataType.OTHER);

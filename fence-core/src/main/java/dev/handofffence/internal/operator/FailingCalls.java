@@ -50,8 +50,8 @@ record FailingCalls(OperatorContext context) {
   }
 
   /**
-   * Makes the failing calls of some jobs due, in one transaction. Ignores jobs without a failing
-   * call.
+   * Schedules an immediate retry of the failing calls of the given jobs, in one transaction.
+   * Ignores jobs without a failing call.
    *
    * @param preview in a dry run, receives each job that would change and its contract name
    */
@@ -88,7 +88,7 @@ record FailingCalls(OperatorContext context) {
   }
 
   private Rows readCalls(String scope, Stream<UUID> ids) {
-    // A query has no command ID.
+    // The query uses only the job IDs of the targets, so the command IDs are left empty.
     List<CommandSql.Target> targets = ids.map(id -> new CommandSql.Target("", id)).toList();
     Binds binds = CommandSql.TARGETS.bind(OperatorSql.binds(scope), targets);
     return context.query(OperatorSql.USE_SCOPE, FailingCallSql.CALLS, binds);

@@ -48,6 +48,10 @@ record Failovers(OperatorContext context) {
     }
   }
 
+  /**
+   * Records that a failover lost no data, and returns the number of jobs that are no longer
+   * ambiguous.
+   */
   long confirmNoDataLoss(int id, AuditInfo audit) {
     Binds binds = bindExisting(id, audit);
     if (context.dryRun()) {
@@ -56,7 +60,8 @@ record Failovers(OperatorContext context) {
     Results confirmed = execute(FailoverSql.CONFIRM_NO_DATA_LOSS, binds);
     long cleared =
         confirmed.of(FailoverSql.CONFIRM_NO_DATA_LOSS).single().get(FailoverSql.CLEARED_JOBS);
-    // The remaining jobs were suspended by an attempt or a cancellation, and must be resolved.
+    // The statement skips suspended jobs that have a cancellation request or that ended an
+    // attempt after the failover. Resolve those jobs as not applied.
     WorkFilter suspended =
         WorkFilter.exactly(context.query(FailoverSql.AMBIGUOUS, binds).map(FailoverSql::job));
     CommandSpec resolve =
@@ -65,8 +70,8 @@ record Failovers(OperatorContext context) {
   }
 
   /**
-   * Pauses all claims, and waits up to half of the pause for the running attempts to finish.
-   * Returns whether they did.
+   * Pauses all claims for the given duration, and waits for the running attempts to finish. Returns
+   * false if they are still running after half of that duration.
    */
   boolean prepareSwitchover(Duration pause, BooleanSupplier isDrained) {
     Arguments.between("pause", pause, Duration.ofSeconds(1), Duration.ofHours(1));
@@ -87,6 +92,7 @@ record Failovers(OperatorContext context) {
     return true;
   }
 
+  /** Binds the parameters of a failover command, or throws if the failover does not exist. */
   private Binds bindExisting(int id, AuditInfo audit) {
     if (list().stream().noneMatch(failover -> failover.id() == id)) {
       throw Arguments.invalid(

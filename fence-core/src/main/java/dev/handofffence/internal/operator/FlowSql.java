@@ -41,8 +41,8 @@ import org.jooq.impl.SQLDataType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads and changes pauses and limit overrides. Each script that changes one returns a row if it
- * had an effect.
+ * Reads and changes pauses and limit overrides. The scripts that write return a row if they changed
+ * anything.
  *
  * <p>The target of a command consists of a provider name, a contract name and a scope key. An empty
  * name or the scope key 0 means "any".

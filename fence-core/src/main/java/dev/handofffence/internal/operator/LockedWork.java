@@ -10,7 +10,8 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A job as a command reads it after locking its rows. A dry run reads the same data without locks.
+ * The state of a job, which a command reads after locking the job's rows. A dry run reads the same
+ * data without locks.
  *
  * @param hasOldEpoch whether the job is unfinished and has not been released since the last epoch
  *     rotation
@@ -32,8 +33,8 @@ record LockedWork(WorkView view, boolean hasOldEpoch, Instant now, boolean hasAp
   }
 
   /**
-   * Returns the earliest start after a retry. A ready job is due immediately; any other job keeps
-   * its requested start time.
+   * Returns the earliest time at which the job could start if an operator retried it now. A ready
+   * job is due immediately; any other job keeps its requested start time.
    */
   Instant retryTime() {
     return is(WorkState.READY) ? now : view.notBefore().orElse(now);
@@ -71,7 +72,7 @@ record LockedWork(WorkView view, boolean hasOldEpoch, Instant now, boolean hasAp
         || view.suspendReason().orElse(null) == SuspendReason.AWAITING_OUTCOME;
   }
 
-  /** Whether the job is suspended for a reason that a release removes. */
+  /** Whether the job is suspended until an operator releases it. */
   boolean awaitsRelease() {
     SuspendReason reason = view.suspendReason().orElse(null);
     return reason == SuspendReason.CONTRACT_UNAVAILABLE || reason == SuspendReason.EPOCH_CHANGED;

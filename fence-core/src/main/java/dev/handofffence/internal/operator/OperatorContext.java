@@ -135,7 +135,7 @@ record OperatorContext(DataSource dataSource, boolean dryRun, Consumer<CommandRe
   /**
    * Runs {@code begin} and {@code update} as one transaction, in a single round trip.
    *
-   * @param operation the subject of error messages
+   * @param operation names the operation in error messages
    */
   Results update(String operation, Script begin, Statement update, Binds binds) {
     Script script = begin.then(Script.of(update));

@@ -32,8 +32,8 @@ import org.jooq.impl.SQLDataType;
 /**
  * The parameters, expressions and conversions that the statements of this package share.
  *
- * <p>Row-level security hides all jobs until a transaction declares which scopes it uses. A query
- * therefore follows either {@link #USE_SCOPE} or {@link #USE_SCOPE_BATCH}.
+ * <p>Row-level security hides all jobs until a transaction declares which scopes it uses. Each
+ * query must therefore be preceded by either {@link #USE_SCOPE} or {@link #USE_SCOPE_BATCH}.
  */
 final class OperatorSql {
 

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param source who reported it: {@code application}, {@code reconciler} or {@code worker}
  * @param claim the stale claim, if a worker is the source
  * @param reference the provider's ID of the operation, if known
- * @param timeout how long a pending outcome may take; otherwise zero
+ * @param timeout how long to wait for the final outcome if this one is pending; otherwise zero
  */
 record Outcome(
     Kind kind,
@@ -50,7 +50,10 @@ record Outcome(
         Duration.ZERO);
   }
 
-  /** Converts a late success or a late pending outcome. */
+  /**
+   * Converts the outcome of an attempt that no longer owns its job. The outcome must be succeeded
+   * or pending.
+   */
   static Outcome of(AttemptOutcome late) {
     return new Outcome(
         late.exit() == Exit.SUCCEEDED ? Kind.APPLIED : Kind.PENDING,

@@ -123,7 +123,10 @@ public record OutcomeRecorder(StoreIdentity store, String scope, Outcome outcome
     return LockTimeouts.inTransaction(runtime, OPERATION, tx -> record(tx, begin(), work));
   }
 
-  /** Records the outcome in a transaction that holds the epoch lock and has set the scope. */
+  /**
+   * Records the outcome in a transaction that holds the epoch lock and has declared the scope for
+   * row-level security.
+   */
   public OutcomeStatus record(Connection transaction, UUID work) throws SQLException {
     return record(transaction, new RoundTrip(), work);
   }
@@ -172,6 +175,7 @@ public record OutcomeRecorder(StoreIdentity store, String scope, Outcome outcome
         .set(WorkUpdateSql.START_TIME, Instant.EPOCH.toString());
   }
 
+  /** Returns the result to store, or null if there is none or the job cannot hold one. */
   private byte @Nullable [] result(LockedWork work) {
     EncodedResult result = outcome.result();
     String format = work.view().resultFormat();
@@ -183,6 +187,7 @@ public record OutcomeRecorder(StoreIdentity store, String scope, Outcome outcome
     return result.bytes();
   }
 
+  /** Builds the statements that store the outcome, record any conflict and update the job. */
   private static RoundTrip writes(Binds binds, LockedWork work, OutcomeRules rules) {
     RoundTrip writes = new RoundTrip().add(OutcomeSql.INSERT, binds);
     WorkConflict.Kind conflict = rules.conflict();

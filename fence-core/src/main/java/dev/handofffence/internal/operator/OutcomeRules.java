@@ -39,7 +39,10 @@ final class OutcomeRules {
   /** The last permit that matches the outcome's claim or reference. */
   private final Optional<Row> matchingPermit;
 
-  /** Expects the permits and outcomes oldest first. */
+  /**
+   * Creates the rules for a new outcome. The job's permits and earlier outcomes must be sorted
+   * oldest first.
+   */
   OutcomeRules(Outcome outcome, LockedWork work, List<Row> permits, List<Row> earlier) {
     this.outcome = outcome;
     this.work = work;
@@ -162,6 +165,7 @@ final class OutcomeRules {
             && !Arrays.equals(result.get(), outcome.result().bytes()));
   }
 
+  /** Returns the reference of the operation that is recorded as applied, if it is known. */
   private Optional<String> appliedReference() {
     return Stream.concat(
             earlier(Outcome.Kind.APPLIED).map(row -> row.get(OUTCOME.REFERENCE)),
@@ -180,12 +184,14 @@ final class OutcomeRules {
     } else if (rejection().isEmpty()) {
       return outcome.kind() == Outcome.Kind.APPLIED ? Decision.APPLIED : Decision.ACCEPTED;
     }
+    // The job can fail only if the rejection applies to every attempt that is still unresolved.
     boolean coversAllUnresolved =
         permits(PermitState.unresolved)
             .allMatch(permit -> matches(permit) || (isKeyed() && !isOtherOperation(permit)));
     if (coversAllUnresolved && rejectsOperationOfLostPermit()) {
-      // Unless the provider deduplicates, other lost attempts may have had an effect, so the job
-      // must not fail. ACCEPTED suspends it instead, because a rejection has a timeout of zero.
+      // The failover may have lost other attempts too. If the provider deduplicates, the rejection
+      // applies to all of them, so the job fails. Otherwise one of them may have had an effect.
+      // ACCEPTED then makes the job pending with a timeout of zero, which suspends it immediately.
       return isKeyed() ? Decision.FAILED : Decision.ACCEPTED;
     }
     return matchingPermitIs(PermitState.unresolved) && coversAllUnresolved ? Decision.FAILED : null;

@@ -87,8 +87,8 @@ final class OutcomeSql {
               .orderBy(OUTCOME.ENTRY));
 
   /**
-   * Finds a job by its provider key. The scope condition is wrapped in IS TRUE, so that the planner
-   * cannot choose to scan the scope.
+   * Finds a job by its provider key. Wrapping the scope condition in IS TRUE keeps the planner from
+   * using it for an index scan of all jobs in the scope.
    */
   static final Statement FIND_BY_PROVIDER_KEY =
       Statement.ofRows(

@@ -80,13 +80,14 @@ final class ReconciliationSql {
   private static final int MAX_DOUBLINGS = 40;
 
   /**
-   * When a job that is suspended now is first reconciled. The delay is at least one lease duration,
-   * so that a worker that still runs the job notices the lost lease first.
+   * The time of the first reconciliation of a newly suspended job. A worker may still be running
+   * the job. The delay is therefore at least one lease duration, which gives that worker time to
+   * notice that it has lost the lease.
    */
   static final Field<Instant> FIRST_RECONCILE_AT =
       Times.plus(NOW, greatest(CONTRACT.RETRY_INITIAL, CONTRACT.LEASE_DURATION));
 
-  /** The position of the visited scope, starting at 1. */
+  /** The position of a scope among those that one poll visits, starting at 1. */
   static final Field<Integer> SCOPE_POSITION = named("number", SQLDataType.INTEGER);
 
   static final Statement DUE_WORK = find();
@@ -167,7 +168,10 @@ final class ReconciliationSql {
             .limit(ROW_LIMIT));
   }
 
-  /** Selects the first queue entries, with one index scan per contract. */
+  /**
+   * Selects up to {@code limit} jobs per contract that await reconciliation, with one index scan
+   * per contract.
+   */
   private static SelectLimitStep<?> firstPerContract(
       Table<?> contracts, Condition condition, Field<?> order, int limit) {
     Table<?> entry =

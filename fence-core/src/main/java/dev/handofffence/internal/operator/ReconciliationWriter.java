@@ -15,12 +15,18 @@ import java.util.Set;
 import java.util.UUID;
 import javax.sql.DataSource;
 
-/** Records reconciler results as commands, using the runtime role. Thread-safe. */
+/**
+ * Stores the evidence that a reconciler has returned. The evidence is applied and audited like an
+ * operator command, but with the runtime role. Thread-safe.
+ */
 public record ReconciliationWriter(StoreIdentity store, DataSource runtime) {
 
   private static final String ACTOR = "reconciler";
 
-  /** The refusals that mean that the job changed while its reconciler was running. */
+  /**
+   * The problems with which a command is refused if the job changed while its reconciler was
+   * running.
+   */
   private static final Set<Problem> JOB_CHANGED =
       Set.of(Problem.WORK_TERMINAL, Problem.REVISION_CONFLICT, Problem.IDEMPOTENCY_CONFLICT);
 

@@ -40,7 +40,7 @@ import org.jooq.Condition;
 /** Lists and disables scopes. */
 final class ScopeAdminSql {
 
-  /** Reads the page of scopes whose names follow the bound scope name. */
+  /** Reads one page of scopes in name order, starting after the name in the scope ID parameter. */
   static final Statement LIST =
       Statement.ofRows(
           select(ALL_SCOPES.fields())
@@ -50,7 +50,7 @@ final class ScopeAdminSql {
               .limit(ROW_LIMIT));
 
   /**
-   * Takes the scope's advisory lock exclusively, waiting up to {@link StoreSql#LOCK_TIMEOUT}.
+   * Acquires the scope's advisory lock exclusively, waiting up to {@link StoreSql#LOCK_TIMEOUT}.
    * Enqueues, handoffs and commands share that lock, so none is in progress afterward.
    *
    * <p>Also locks the scope row, which counts as a write. The commit therefore waits for the
@@ -72,8 +72,9 @@ final class ScopeAdminSql {
   static final Statement SUSPEND_ALL = suspendAll();
 
   /**
-   * Disables the scope and suspends its jobs. Permits are settled in a separate statement, whose
-   * snapshot includes any claim that the previous statement waited for.
+   * Disables the scope and suspends its jobs. Suspending a job may have to wait for a concurrent
+   * claim. The permits are settled in a separate statement, so that the permit of such a claim is
+   * visible.
    */
   static final Script DISABLE = Script.of(disable(), SUSPEND_ALL, settlePermits());
 

@@ -27,12 +27,12 @@ import org.jspecify.annotations.Nullable;
 record Search(
     OperatorContext context, WorkFilter filter, List<Long> scopeKeys, Candidates candidates) {
 
-  /** The maximum number of candidates that a list examines in a single scope. */
+  /** The maximum number of candidates that {@link #list} examines if it searches only one scope. */
   private static final int SINGLE_SCOPE_SCAN_LIMIT = 20_000;
 
   /**
-   * The maximum for a batch of scopes. It is lower, because the query may read this many rows from
-   * each scope.
+   * The maximum number of candidates for a batch of several scopes. This limit is lower, because
+   * the query may read this many rows from each scope.
    */
   private static final int MULTI_SCOPE_SCAN_LIMIT = 2_000;
 
@@ -45,15 +45,18 @@ record Search(
   /** The matches in a page of candidates, and the cursor of the next page if there is one. */
   private record Page(List<WorkView> matches, @Nullable UUID next) {
 
-    /** Returns each match once. A job with two failing calls is a candidate twice. */
+    /**
+     * Returns each match once. A job appears twice in a page if both its completion callback and
+     * its reconciler are failing.
+     */
     List<WorkRevision> revisions() {
       return matches.stream().map(Search::toRevision).distinct().toList();
     }
   }
 
   /**
-   * Creates a search of the default candidates, or of those that the filter's ID, key or state
-   * selects.
+   * Creates a search. It examines the default candidates, unless the filter's ID, key or state
+   * identifies a more specific set.
    */
   static Search of(OperatorContext context, WorkFilter filter, Candidates defaults) {
     return new Search(context, filter, context.scopeKeys(filter), candidates(filter, defaults));
@@ -79,8 +82,9 @@ record Search(
   }
 
   /**
-   * Lists matches, newest first. The search of each batch of scopes stops when it has found {@code
-   * limit} jobs or reached the scan limit, so the caller must truncate the result.
+   * Lists matches, newest first. Each batch of scopes is searched until it yields {@code limit}
+   * jobs or reaches the scan limit. The combined result can exceed {@code limit}, so the caller
+   * must truncate it.
    */
   static Stream<WorkView> list(
       OperatorContext context, WorkFilter filter, Candidates defaults, int limit) {

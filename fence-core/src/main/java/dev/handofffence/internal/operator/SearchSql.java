@@ -93,7 +93,7 @@ final class SearchSql {
 
   private static final int MAX_PREFIX_MATCHES = 1_000;
 
-  /** The value of a filter condition that is not set, because bind values cannot be null. */
+  /** The bind value that stands for an unset filter condition. Bind values cannot be null. */
   private static final String ANY = "";
 
   /** The cursor: a page contains only jobs with a lower ID. Job IDs increase with time. */

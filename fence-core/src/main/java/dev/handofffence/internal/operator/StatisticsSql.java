@@ -169,7 +169,10 @@ final class StatisticsSql {
         row.get(LATEST_JOB));
   }
 
-  /** Groups the unsuccessful attempts by cause, in the order of {@link WorkStatistics#errors}. */
+  /**
+   * Groups the unsuccessful attempts by contract, kind, code and exception class. The groups are
+   * sorted as {@link WorkStatistics#errors} describes.
+   */
   private static Statement causes() {
     List<Field<?>> cause =
         List.of(
@@ -193,8 +196,8 @@ final class StatisticsSql {
   }
 
   /**
-   * Selects the backlog of each sampled bucket. It is zero if the bucket has rows only for other
-   * contracts.
+   * Selects the backlog of each sampled bucket. If a bucket has no row for the selected contract,
+   * its backlog is zero.
    */
   private static Statement samples(Condition condition) {
     return Statement.ofRows(

@@ -13,7 +13,7 @@ import java.util.Optional;
 /** The stored payload, result and headers of a job. */
 record StoredContent(Row row) implements WorkContent {
 
-  /** Returns empty for a purged job. */
+  /** Returns the content in a row, or empty if the job has been purged. */
   static Optional<WorkContent> of(Row row) {
     return row.get(WORK.PAYLOAD) == null ? Optional.empty() : Optional.of(new StoredContent(row));
   }
@@ -43,7 +43,7 @@ record StoredContent(Row row) implements WorkContent {
     return Headers.of(row.get(WORK.HEADERS));
   }
 
-  /** Omits application data. */
+  /** Returns only the payload format, because the content is application data. */
   @Override
   public String toString() {
     return "WorkContent[" + payloadFormat() + "]";

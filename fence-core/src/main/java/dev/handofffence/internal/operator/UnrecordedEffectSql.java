@@ -42,9 +42,9 @@ final class UnrecordedEffectSql {
   private UnrecordedEffectSql() {}
 
   /**
-   * Whether the job finished before the last epoch rotation, so that a restore may have lost a
-   * later retry. The clock of a restored server may be behind, so the epoch of the job's permits is
-   * compared as well as the time.
+   * Whether the job finished before the last epoch rotation. If so, an operator may have retried
+   * the job, and a restore may have lost that retry. The clock of a restored server may be behind,
+   * so the epoch of the job's permits is compared as well as the time.
    */
   private static Condition finishedInEarlierEpoch() {
     return WORK.FINISHED_AT
@@ -58,7 +58,7 @@ final class UnrecordedEffectSql {
    * Whether a failover may have lost an attempt for this request. There are two cases. If the job
    * finished before the failover, a later retry may have been lost. If the job was enqueued in the
    * replay period, it may repeat a lost job. The second case matters only for manual resolution,
-   * because other jobs are checked when they are enqueued.
+   * because the jobs of other contracts are already marked as ambiguous when they are enqueued.
    */
   static Condition mayHaveLostAttempt() {
     Field<Instant> replayEnd = Times.plusSeconds(FAILOVER.DETECTED_AT, inline(REPLAY_SECONDS));

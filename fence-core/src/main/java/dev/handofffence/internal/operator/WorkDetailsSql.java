@@ -141,8 +141,8 @@ final class WorkDetailsSql {
   }
 
   /**
-   * Derives the effect from both the state and the outcomes, because a late outcome does not change
-   * the state of a finished job.
+   * Determines whether the job's effect has happened. The reported outcomes are considered as well
+   * as the job's state, because a late outcome does not change the state of a finished job.
    */
   private static Effect effect(WorkView work, Results results) {
     Rows outcomes = results.of(OUTCOMES);
@@ -194,7 +194,10 @@ final class WorkDetailsSql {
         Optional.ofNullable(row.get(WORK_HISTORY.REASON)));
   }
 
-  /** Selects the job's newest rows of a table, including the columns that define their order. */
+  /**
+   * Selects the newest rows that a table has for the job. The result contains the sort columns and
+   * the extra columns.
+   */
   private static Statement latestRows(
       Table<?> table, List<Field<?>> order, List<Field<?>> extraColumns) {
     return Statement.ofRows(

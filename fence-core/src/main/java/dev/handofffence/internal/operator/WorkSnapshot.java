@@ -40,7 +40,7 @@ record WorkSnapshot(
     Optional<Instant> cancelRequestedAt)
     implements WorkView {
 
-  /** Omits the scope and key, which may identify a customer. */
+  /** Describes the job without its scope and key, which may identify a customer. */
   @Override
   public String toString() {
     return "WorkView["

@@ -67,7 +67,10 @@ import org.jooq.impl.SQLDataType;
  */
 final class WorkUpdateSql {
 
-  /** The encoded result. It is wrapped in an array with one element, because it may be null. */
+  /**
+   * The encoded result. The result may be null but a bind value may not, so it is wrapped in an
+   * array with one element.
+   */
   static final Param<byte[][]> RESULT_ARRAY = param("result", SQLDataType.BLOB.array());
 
   private static final Field<UUID> UNNESTED_ID =
@@ -103,8 +106,8 @@ final class WorkUpdateSql {
   static final Field<byte[]> RESULT = field("({0})[1]", SQLDataType.BLOB, RESULT_ARRAY);
 
   /**
-   * How far the lease generation skips ahead of attempts that a failover may have lost. The SQL
-   * function {@code mark_ambiguous} uses the same value.
+   * The number of lease generations to skip after a failover, so that a new claim does not reuse
+   * the generation of a lost claim. The SQL function {@code mark_ambiguous} uses the same value.
    */
   private static final int LOST_GENERATION_MARGIN = 1_000;
 

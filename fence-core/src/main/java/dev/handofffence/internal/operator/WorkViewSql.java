@@ -36,19 +36,26 @@ import org.jooq.impl.SQLDataType;
 final class WorkViewSql {
 
   /**
-   * The start of the current statement. Unlike the clock, it gives the same status each time that a
-   * statement evaluates one.
+   * The start time of the current statement. A statement may compute a job's status several times,
+   * and a fixed time ensures that the results agree.
    */
   private static final Field<Instant> STATEMENT_TIME =
       SessionSettings.function("statement_timestamp", SQLDataType.INSTANT);
 
-  /** The final code or the latest attempt code; null for a job that succeeded. */
+  /**
+   * The code with which the job finished, or else the latest code of its attempts. It is null for a
+   * job that succeeded.
+   */
   static final Field<String> CODE =
       when(
               WORK_STATE.STATE.ne(inline("succeeded")),
               coalesce(WORK_STATE.CODE, fromLatestPermit(PERMIT.CODE, PERMIT.CODE.isNotNull())))
           .as("code");
 
+  /**
+   * When the job finished or was suspended. For any other job, this is the last change of its
+   * latest permit, or else the enqueue time.
+   */
   static final Field<Instant> CHANGED_AT =
       coalesce(
               WORK_STATE.FINISHED_AT,
