@@ -94,6 +94,7 @@ public final class CancellationSource implements AutoCloseable {
     registrations.forEach(CancellationToken.Registration::close);
   }
 
+  /** The token of a source. It holds the registered actions until it is canceled. */
   static final class Token implements CancellationToken {
 
     private final Set<Action> actions = new LinkedHashSet<>();

@@ -11,19 +11,19 @@ final class ExitCodes {
 
   private static final int MAX_LENGTH = 200;
   private static final Pattern INVALID_CHARACTER = Pattern.compile("[^A-Za-z0-9._:-]");
-  private static final String NONE = "unspecified";
+  private static final String DEFAULT_CODE = "unspecified";
   private static final Duration MIN_DELAY = Duration.ofMillis(100);
   private static final Duration MAX_DELAY = Duration.ofDays(3_660);
 
   private ExitCodes() {}
 
   /**
-   * Converts any string to a valid code. This method never throws, because an exception in an
-   * executor would replace the outcome that it was reporting with an ambiguous one.
+   * Converts any string to a valid code. This method never throws. An executor calls it while
+   * reporting an outcome, and an exception would make that outcome ambiguous.
    */
   static String sanitize(@Nullable String code) {
     if (code == null || code.isEmpty()) {
-      return NONE;
+      return DEFAULT_CODE;
     }
     String truncated = code.substring(0, Math.min(code.length(), MAX_LENGTH));
     return INVALID_CHARACTER.matcher(truncated).replaceAll("_");

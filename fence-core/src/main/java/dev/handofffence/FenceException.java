@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
  * causes.
  *
  * <p>The message normally consists of the problem's code, its summary, an optional detail and its
- * fix. The summary and the fix are omitted if the detail is a complete sentence that ends with a
- * period, or if it describes an {@linkplain Problem#INVALID_REQUEST invalid argument}.
+ * fix. The message has only the code and the detail in two cases: the detail ends with a period, or
+ * the problem is an {@linkplain Problem#INVALID_REQUEST invalid argument}.
  *
  * <p>The message never contains payloads, keys, scopes, SQL or server messages. The cause may
  * contain them.

@@ -6,8 +6,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A pending handoff, created by {@link WorkContext#handOff}. Nothing runs until {@code thenSend} is
- * called (protocol section 6).
+ * A handoff that has not run yet, created by {@link WorkContext#handOff}. Nothing runs until {@code
+ * thenSend} or {@code thenSubmit} is called (protocol section 6).
  *
  * <pre>{@code
  * return work.handOff(tx -> orders.markCharging(tx, work.key()))

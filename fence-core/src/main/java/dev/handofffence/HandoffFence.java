@@ -20,8 +20,8 @@ import org.jooq.Configuration;
  *
  * <p><b>Transactions.</b> A prepared handoff is provisional until you commit. Call the provider
  * only after {@link #requireCommitted} returns. The fence never begins, commits, rolls back or
- * closes your transaction, and its locks are held until the transaction completes. Call it before
- * acquiring application locks.
+ * closes your transaction, and its locks are held until the transaction completes. Call the fence
+ * before acquiring application locks.
  *
  * <p><b>Durability.</b> A prepared handoff inserts a handoff record and raises {@code
  * synchronous_commit} to at least {@code on} until your transaction ends. Do not lower it again. If
@@ -33,8 +33,8 @@ import org.jooq.Configuration;
  * 0, because a stalled process could then block its job indefinitely.
  *
  * <p><b>jOOQ.</b> Your {@link org.jooq.ExecuteListener}s and SQL logging see each round trip as one
- * query. They cannot rewrite or veto it, and their runtime exceptions are logged and ignored. Other
- * jOOQ settings apply only to the callback.
+ * query. Listeners cannot rewrite or block these queries, and their runtime exceptions are logged
+ * and ignored. Other jOOQ settings apply only to the callback.
  *
  * <p><b>Cost.</b> Each call uses two round trips and two savepoints. PostgreSQL's subtransaction
  * cache overflows after about 30 calls in one transaction, and the fence logs a warning about it.
@@ -60,7 +60,8 @@ public interface HandoffFence {
    * @param authorizeAndRecordHandoff called at most once, with the same transaction and token; must
    *     return true only after checking authorization and recording the handoff
    * @param cancellation a token that aborts lock waits and running statements
-   * @return a success with the callback's decision, or the first failed check of protocol section 6
+   * @return a success with the callback's decision, or a failure that names the first check that
+   *     failed (protocol section 6)
    * @throws X if the callback fails; rethrown unchanged after its writes are rolled back
    * @throws IllegalStateException if another call on this fence is in progress
    * @throws FenceException DUR101 or DUR115 if the transaction is unsuitable; it is left unchanged
@@ -87,7 +88,8 @@ public interface HandoffFence {
    * @param authorizeAndRecordHandoff called at most once, with the same transaction and token; must
    *     return true only after checking authorization and recording the handoff
    * @param cancellation a token that aborts lock waits and running statements
-   * @return a success with the callback's decision, or the first failed check of protocol section 6
+   * @return a success with the callback's decision, or a failure that names the first check that
+   *     failed (protocol section 6)
    * @throws X if the callback fails; rethrown unchanged after its writes are rolled back
    * @throws IllegalStateException if another call on this fence is in progress
    * @throws FenceException DUR101 or DUR115 if the transaction is unsuitable; it is left unchanged

@@ -16,8 +16,8 @@ public interface PayloadCodec<T> {
    *
    * @param value the payload or result
    * @return the bytes to store
-   * @throws Exception if encoding fails; for a payload the request is rejected with DUR100, and for
-   *     a result the outcome becomes ambiguous
+   * @throws Exception if encoding fails. If the value is a payload, the request is rejected with
+   *     DUR100. If it is the result of an attempt, the job succeeds without a result
    */
   byte[] encode(T value) throws Exception;
 

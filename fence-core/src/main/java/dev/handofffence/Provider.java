@@ -93,9 +93,9 @@ public final class Provider {
 
   /**
    * Stops claiming jobs after consecutive failed sends. A send has failed if it ends in a retry or
-   * an ambiguous outcome. After the cooldown, one job runs as a probe, which does not count toward
-   * its attempt limit. If the probe fails, the cooldown doubles, up to 15 minutes. Default: no
-   * circuit breaker.
+   * an ambiguous outcome. After the cooldown, one job runs as a probe, without using up one of the
+   * job's attempts. If the probe fails, the cooldown doubles, up to 15 minutes. Default: no circuit
+   * breaker.
    *
    * @param failureThreshold the number of consecutive failures, 1 to 10,000
    * @param cooldown the time until the first probe, 100 ms to 15 minutes

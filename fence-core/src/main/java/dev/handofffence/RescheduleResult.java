@@ -2,7 +2,7 @@ package dev.handofffence;
 
 /** The outcome of {@link WorkQueue#reschedule}. Only {@link #RESCHEDULED} changes the job. */
 public enum RescheduleResult {
-  /** No attempt starts before the new time. */
+  /** The job was rescheduled. No attempt starts before the new time. */
   RESCHEDULED,
   /** An attempt has started, or the job is waiting for an outcome or an operator. */
   NOT_READY,

@@ -107,7 +107,8 @@ public final class RetryPolicy {
   }
 
   /**
-   * Sets the exponential backoff. With a {@link #schedule}, it applies only after a lost lease.
+   * Sets the exponential backoff. A policy created with {@link #schedule} uses the backoff only
+   * after a lost lease.
    *
    * @param initialDelay the delay before the first retry, at least 1 ms; default: 1 second
    * @param maxDelay the maximum delay, from {@code initialDelay} to 366 days; default: 15 minutes
@@ -122,8 +123,8 @@ public final class RetryPolicy {
 
   /**
    * Shortens each backoff delay by a random fraction, so that jobs that failed together do not
-   * retry together. Schedules, snoozes and {@code Retry-After} delays are not affected. Default:
-   * 0.2.
+   * retry together. Retry schedules, snoozes and {@code Retry-After} delays are not affected.
+   * Default: 0.2.
    *
    * @param jitter the maximum fraction, from 0 (exact delays) to 1
    * @return a copy with this setting

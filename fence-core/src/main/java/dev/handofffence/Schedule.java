@@ -18,7 +18,8 @@ import java.util.Optional;
  * }</pre>
  *
  * <p>If a schedule is part of your code, declare it on the worker. If it is application data, store
- * it with {@link WorkQueue#schedule}. A job's key is the name, {@code @} and the planned time.
+ * it with {@link WorkQueue#schedule}. The key of each job consists of the schedule's name, an
+ * {@code @} sign and the planned time.
  */
 public final class Schedule {
   /** The job header that contains the planned time as an ISO 8601 instant. */
@@ -35,7 +36,7 @@ public final class Schedule {
     LATEST,
     /** Enqueues every run. The jobs may execute concurrently. */
     ALL,
-    /** Like {@link #LATEST}, but also skips that run if it is more than one minute late. */
+    /** Enqueues the most recent run if it is at most one minute late, and skips all other runs. */
     NONE
   }
 
@@ -43,7 +44,7 @@ public final class Schedule {
   public enum Overlap {
     /** Enqueues the run. */
     ALLOW,
-    /** Skips the run. A retrying, pending or suspended job is unfinished. */
+    /** Skips the run. Retrying, pending and suspended jobs also count as unfinished. */
     SKIP
   }
 
@@ -123,8 +124,8 @@ public final class Schedule {
   }
 
   /**
-   * Sets the earliest planned time, which is also the origin of an interval. Times that have passed
-   * when the schedule is stored do not fire. Default: 1970-01-01T00:00Z.
+   * Sets the earliest planned time. A fixed-rate schedule also counts its intervals from this time.
+   * No jobs are enqueued for times before the schedule was stored. Default: 1970-01-01T00:00Z.
    *
    * @param start an instant in the years 1970 to 2999; truncated to seconds
    * @return a copy with this setting

@@ -15,8 +15,8 @@ public interface TransactionRunner {
 
   /**
    * Runs the body in a new transaction, commits and releases the connection. Rolls back if the body
-   * throws. The body sets the isolation level to READ COMMITTED, which fails if the runner has
-   * already executed a query at another level.
+   * throws. The library sets the isolation level to READ COMMITTED inside the body, so the runner
+   * must not execute a query at another level first.
    *
    * @param <T> the body's result type
    * @param body the code to run

@@ -152,8 +152,8 @@ public final class WorkContract<P, R> {
   }
 
   /**
-   * Sets the maximum duration of an attempt, including the provider call. A longer lease duration
-   * is reduced to this value. Default: 1 hour.
+   * Sets the maximum duration of an attempt, including the provider call. If the lease duration is
+   * longer than this timeout, it is reduced to match. Default: 1 hour.
    *
    * @param timeout 100 ms to 30 days, and shorter than the idempotency window, if any
    * @return a copy with this setting
@@ -219,7 +219,7 @@ public final class WorkContract<P, R> {
 
   /**
    * Assigns this contract to a provider. Unlike other settings, this also affects jobs that are
-   * already enqueued. Default: the contract is its own provider and has no limits.
+   * already enqueued. Default: a provider that has the contract's name and no limits.
    *
    * @param provider the provider whose limits and circuit breaker apply
    * @return a copy with this setting

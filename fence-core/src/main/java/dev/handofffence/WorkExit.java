@@ -43,7 +43,7 @@ public sealed interface WorkExit<R> {
   /**
    * Reports that this attempt had no effect and that the job should run again after a delay. A
    * snooze uses neither an attempt nor the retry budget, so only a deadline limits how often a job
-   * can snooze. If the delay reaches the deadline, the job fails immediately.
+   * can snooze. If the delay would end at or after the deadline, the job fails immediately.
    *
    * @param <R> the result type
    * @param code the reason to record in the job history
@@ -56,9 +56,9 @@ public sealed interface WorkExit<R> {
 
   /**
    * Reports that the provider refused the request without an effect and asked for a delay, as with
-   * HTTP 429 and {@code Retry-After}. The job waits as after {@link #snooze}. All other jobs of the
-   * same {@link Provider} are held for the same time, up to one hour. If the contract declares no
-   * provider, the hold applies to the jobs of that contract.
+   * HTTP 429 and {@code Retry-After}. The job is delayed in the same way as by {@link #snooze}. All
+   * other jobs of the same {@link Provider} are held for the same time, up to one hour. If the
+   * contract declares no provider, the hold applies to the jobs of that contract.
    *
    * @param <R> the result type
    * @param code the reason to record in the job history
@@ -107,9 +107,9 @@ public sealed interface WorkExit<R> {
   }
 
   /**
-   * Reports an ambiguous outcome that a retry cannot resolve, such as an error that the provider
-   * replays for this key. The job is suspended for the reconciler or an operator, whatever its
-   * provider safety.
+   * Reports an ambiguous outcome that a retry cannot resolve, such as a server error that the
+   * provider returns for every request with this idempotency key. The job is suspended for the
+   * reconciler or an operator, regardless of the contract's {@link ProviderSafety}.
    *
    * @param <R> the result type
    * @param code the reason to record in the job history

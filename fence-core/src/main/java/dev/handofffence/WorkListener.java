@@ -98,14 +98,17 @@ public interface WorkListener {
     Optional<String> code();
 
     /**
-     * {@return the exception of the attempt or call, if any} It is a copy if the {@link
-     * ErrorRedactor} changed a message.
+     * {@return the exception of the attempt or call, if any} If the {@link ErrorRedactor} changed a
+     * message, this is a redacted copy of the exception.
      */
     default Optional<Throwable> error() {
       return Optional.empty();
     }
 
-    /** {@return the duration of the phase that this event completes} */
+    /**
+     * {@return the duration of the phase that has just ended, such as the wait for a worker or the
+     * attempt}
+     */
     Duration duration();
 
     /** {@return the job's headers} */

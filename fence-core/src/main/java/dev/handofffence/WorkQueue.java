@@ -63,7 +63,7 @@ public interface WorkQueue {
    * Returns a view that joins a jOOQ transaction. Its changes commit or roll back with that
    * transaction.
    *
-   * @param transaction an open transaction, not the outer configuration that started it
+   * @param transaction the configuration that jOOQ passes to the transaction callback
    * @return a view that is valid until the transaction completes
    */
   WorkQueue in(Configuration transaction);
@@ -89,8 +89,8 @@ public interface WorkQueue {
 
   /**
    * Enqueues a job in the current transaction, in one round trip. The current transaction is the
-   * one passed to {@link #in}, or else {@link TransactionRunner#current}. It remains usable if the
-   * request is rejected.
+   * one passed to {@link #in}, or else {@link TransactionRunner#current}. The transaction remains
+   * usable if the request is rejected.
    *
    * @param request the job to enqueue
    * @return the new or existing job
@@ -166,10 +166,10 @@ public interface WorkQueue {
    * commits its own if there is none. A replaced schedule keeps its paused state and any run that
    * is already due.
    *
-   * <p>Any worker with an executor for the contract fires the schedule <b>until it is deleted</b>.
-   * Use this for application data, such as subscriptions. For a schedule that is defined in code,
-   * use {@code Worker.Builder.schedule} instead. Such a schedule stops firing when you remove it
-   * from the code.
+   * <p>The schedule fires <b>until it is deleted</b>, on any worker that has an executor for its
+   * contract. Use this for application data, such as subscriptions. For a schedule that is defined
+   * in code, use {@code Worker.Builder.schedule} instead. Such a schedule stops firing when you
+   * remove it from the code.
    *
    * @param schedule the schedule
    * @throws FenceException if the payload is invalid (DUR100) or the scope is disabled
@@ -327,7 +327,7 @@ public interface WorkQueue {
 
     /**
      * Sets the maximum encoded size of a payload or result. A larger payload is rejected with
-     * DUR100, and a job with a larger result succeeds without it. Default: 1 MiB.
+     * DUR100, and a larger result is discarded although its job still succeeds. Default: 1 MiB.
      *
      * @param maxPayloadBytes 1 to 67,108,864 (64 MiB)
      * @return this builder

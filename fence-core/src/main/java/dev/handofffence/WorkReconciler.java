@@ -4,8 +4,8 @@ package dev.handofffence;
  * Resolves an ambiguous outcome by querying the provider (protocol section 7). Implement it on the
  * executor.
  *
- * <p>Workers call the reconciler for a suspended job, with backoff, until the outcome is known. It
- * must not cause the effect, and may be called concurrently for the same job.
+ * <p>Workers call the reconciler for a suspended job, with backoff, until the outcome is known. A
+ * reconciler must not cause the effect, and may be called concurrently for the same job.
  *
  * @param <P> the payload type
  * @param <R> the result type
@@ -17,7 +17,7 @@ public interface WorkReconciler<P, R> {
    *
    * @param work the suspended job
    * @param cancellation canceled when the worker stops or the call exceeds the lease duration
-   * @return the finding, or {@link Evidence#unknown} to try again later
+   * @return the outcome at the provider, or {@link Evidence#unknown} to try again later
    * @throws Exception if the query fails; it is retried later
    */
   Evidence<R> reconcile(Work<P, R> work, CancellationToken cancellation) throws Exception;

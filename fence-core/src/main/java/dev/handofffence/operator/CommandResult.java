@@ -41,7 +41,9 @@ public final class CommandResult {
     return new CommandResult(changed, refused, Objects.requireNonNull(preview, "preview"));
   }
 
-  /** {@return the jobs that a dry run would change; no jobs for any other result} */
+  /**
+   * {@return the jobs that the command would change; empty unless this is the result of a dry run}
+   */
   public Preview preview() {
     return preview;
   }

@@ -5,7 +5,8 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * The failed attempts of a contract with the same cause. Contains no exception messages.
+ * A summary of one contract's attempts that failed for the same reason, as listed in {@link
+ * WorkStatistics}. Contains no exception messages.
  *
  * @param contract the contract name
  * @param code the code of the attempts. Up to 50 causes are stored per contract and time bucket;
@@ -13,12 +14,12 @@ import java.util.UUID;
  * @param exceptionClass the class of the exception, if there was one
  * @param declined whether the executor reported a rejection or a permanent failure, as opposed to a
  *     retryable or ambiguous error
- * @param attempts the number of attempts in the period
+ * @param attempts the number of attempts in the period that the statistics cover
  * @param firstAt the first occurrence. It can precede the period if the cause has recurred at least
  *     every 15 minutes since then
  * @param lastAt the last occurrence
- * @param latestWorkId a recently affected job, for {@link WorkOperator#errors}; it may have been
- *     removed
+ * @param latestWorkId the ID of a recently affected job. Unless that job has been removed, {@link
+ *     WorkOperator#errors} returns its exceptions
  */
 public record ErrorGroup(
     String contract,

@@ -1,6 +1,6 @@
 package dev.handofffence.operator;
 
-/** The application code that failed. */
+/** The kind of application component that threw an exception or timed out. */
 public enum ErrorSource {
   /** An executor, including its handoff callback, provider call and codecs. */
   ATTEMPT,

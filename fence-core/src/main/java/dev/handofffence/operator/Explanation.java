@@ -8,13 +8,14 @@ import java.util.Optional;
  * Why a job has its {@linkplain WorkView#status() status}, and how long it waits.
  *
  * @param text an English phrase for display; the wording may change in any release
- * @param until when the wait ends, by the database clock; empty if the job does not wait for a time
+ * @param until when the wait ends, by the database clock; empty if the job is not waiting or the
+ *     end is unknown
  */
 public record Explanation(String text, Optional<Instant> until) {
 
   /**
-   * Explains a job. If it waits for both its due time and flow control, the longer wait is
-   * reported.
+   * Explains the status of a job. If the job waits for both its due time and flow control, the
+   * longer wait is reported.
    *
    * @param work the job
    * @param flow the result of {@link WorkOperator#waiting} for the job
@@ -44,6 +45,10 @@ public record Explanation(String text, Optional<Instant> until) {
     return new Explanation(text, wait.until());
   }
 
+  /**
+   * Returns whether flow control delays the job beyond its due time. A concurrency limit has no
+   * known end, so it counts only once the job is due.
+   */
   private static boolean outlastsDueTime(FlowWait wait, WorkView work) {
     if (wait.reason() == FlowWait.Reason.CONCURRENCY_LIMIT) {
       return work.isDue();
@@ -73,7 +78,8 @@ public record Explanation(String text, Optional<Instant> until) {
   }
 
   /**
-   * Whether an operator has ruled out the effect. The job still has its original suspend reason.
+   * Returns whether the job was suspended as ambiguous and has since been resolved as not applied.
+   * Such a job keeps its original suspend reason, which no longer explains why it waits.
    */
   private static boolean isResolved(WorkView work) {
     return !work.ambiguous()

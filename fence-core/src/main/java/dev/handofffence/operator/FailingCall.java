@@ -5,11 +5,12 @@ import java.util.Optional;
 
 /**
  * A completion callback or reconciler that threw or timed out in one of its last two calls. A
- * callback is also failing if it was claimed three times or has been due for five minutes.
+ * callback also counts as failing if workers have claimed it three times without completing it, or
+ * if it has been due for five minutes.
  *
  * @param work the job
  * @param source {@link ErrorSource#CALLBACK} or {@link ErrorSource#RECONCILER}
- * @param calls how often a worker has claimed the call
+ * @param calls how many times workers have claimed this callback or reconciler in order to run it
  * @param dueAt when the next call is due, by the database clock
  * @param exceptionClass the class of the last exception; empty if no worker has reported one
  */

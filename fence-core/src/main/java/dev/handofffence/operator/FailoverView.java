@@ -35,7 +35,10 @@ public interface FailoverView {
   /** {@return the operator who acknowledged the failover, if any} */
   Optional<String> actor();
 
-  /** {@return the operator's reason, or why none was needed} */
+  /**
+   * {@return the operator's reason for acknowledging the failover, or why no acknowledgment was
+   * needed}
+   */
   Optional<String> reason();
 
   /** The kind of change. */
@@ -43,8 +46,8 @@ public interface FailoverView {
     /** A streaming standby was promoted. */
     PROMOTION,
     /**
-     * The timeline changed through point-in-time recovery, or a promotion that cannot be
-     * distinguished from it.
+     * The WAL timeline changed because of a point-in-time recovery. This kind is also reported for
+     * a promotion that cannot be distinguished from such a recovery.
      */
     RECOVERY,
     /** The store was copied, for example by a dump, logical replication or {@code pg_upgrade}. */

@@ -6,8 +6,8 @@ import dev.handofffence.internal.validation.Arguments;
 import java.util.Optional;
 
 /**
- * The jobs that a pause or a limit applies to: a provider, a contract or a scope, or one scope
- * within a provider or contract.
+ * The jobs that a pause or a limit applies to. A target selects the jobs of a provider, a contract
+ * or a scope. A provider or contract can also be restricted to one scope.
  *
  * @param provider the provider name, or empty for any
  * @param contract the contract name, or empty for any
@@ -37,8 +37,8 @@ public record FlowTarget(
   }
 
   /**
-   * Selects the jobs of a provider. A contract without a declared provider is its own provider,
-   * with the same name.
+   * Selects the jobs of a provider. If a contract declares no provider, the contract's name serves
+   * as the provider name.
    *
    * @param name the provider name
    * @return the target

@@ -5,14 +5,14 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A snapshot of a provider, or of one scope within it.
+ * A snapshot of a provider's flow control state, either for all scopes together or for one scope.
  *
- * @param target the provider name, and the scope if this snapshot describes only one
+ * @param target the provider name, and the scope if this snapshot describes a single scope
  * @param contracts the names of the provider's contracts
  * @param limit the effective limit of the target
  * @param overridden whether an operator has overridden the declared limit
  * @param running the number of leased jobs
- * @param waiting why no job of the target can be claimed now, or empty if one can
+ * @param waiting why flow control is blocking the target's jobs; empty if they can be claimed
  */
 public record ProviderView(
     FlowTarget target,

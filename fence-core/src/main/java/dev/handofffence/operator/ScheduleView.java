@@ -11,7 +11,8 @@ import java.util.UUID;
  * @param name the name
  * @param contract the contract of its jobs
  * @param timing the cron expression with its time zone, or the interval
- * @param declared whether a worker declared it; false if the application stored it
+ * @param declared true if the schedule is declared in code on a worker; false if the application
+ *     stored it with {@code WorkQueue.schedule}
  * @param status the current status
  * @param nextRunAt the next planned time
  * @param lastRunAt the planned time of the last job

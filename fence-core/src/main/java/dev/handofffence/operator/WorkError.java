@@ -6,9 +6,9 @@ import java.time.Instant;
  * A stored exception. Its message and stack trace are application data, like {@link WorkContent}.
  *
  * @param recordedAt when it was stored, by the database clock
- * @param source the code that threw it
- * @param number the lease generation of the attempt, or the number of the callback or reconciler
- *     call, starting at 1
+ * @param source the kind of component that threw it
+ * @param number identifies the failed call. For an attempt, this is its lease generation. Calls of
+ *     a completion callback or reconciler are numbered from 1
  * @param exceptionClass the fully qualified class name
  * @param message the redacted message, up to 1,000 characters; empty if there is none
  * @param stackTrace the redacted stack trace with causes: up to 30 lines per exception and 16,000

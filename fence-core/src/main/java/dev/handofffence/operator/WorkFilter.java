@@ -114,7 +114,8 @@ public final class WorkFilter {
   }
 
   /**
-   * Matches jobs with a status. Replaces the state condition with the corresponding state.
+   * Matches jobs with a status. Each status implies a state, so this replaces any condition set by
+   * {@link #withState}.
    *
    * @param status the status
    * @return a copy with this condition
@@ -126,8 +127,8 @@ public final class WorkFilter {
 
   /**
    * Matches idempotency keys that start with a prefix, which is case-sensitive and has no
-   * wildcards. Commands apply to all matches. If the filter allows succeeded jobs, {@link
-   * WorkOperator#list} searches only the 1,000 highest matching keys of each scope.
+   * wildcards. Commands apply to all matches. If the filter can match succeeded jobs, {@link
+   * WorkOperator#list} searches at most 1,000 matching keys per scope, in descending key order.
    *
    * @param prefix 1 to 200 printable characters
    * @return a copy with this condition
@@ -289,7 +290,8 @@ public final class WorkFilter {
   }
 
   /**
-   * The conditions of a filter. Only a new copy is modified, before a filter is created from it.
+   * The conditions of a filter. They never change after the filter is created, because {@link
+   * #with} modifies a copy.
    */
   private static final class Criteria {
     @Nullable String key;

@@ -4,8 +4,8 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * An entry in a job's history: a state change, an operator command, an outcome from a webhook or a
- * stale claim, or a conflict.
+ * An entry in a job's history: a state change, an operator command, a webhook outcome, a late
+ * outcome or a conflict.
  *
  * @param recordedAt when the event occurred, by the database clock
  * @param event the event type, such as {@code claimed}

@@ -27,8 +27,9 @@ import javax.sql.DataSource;
  *
  * <p>A command applies to every job that matches its filter, in transactions of up to 500 jobs. To
  * resume an interrupted command, repeat it with the same {@link AuditInfo#commandId(String) command
- * ID}. Jobs that do not meet its preconditions are counted in {@link CommandResult#refused}. A
- * command throws DUR132 and changes nothing if its filter has a key that matches several jobs.
+ * ID}. Jobs that do not meet the command's preconditions are counted in {@link
+ * CommandResult#refused}. A command throws DUR132 and changes nothing if its filter has a key that
+ * matches several jobs.
  *
  * <p>Thread-safe. Each transaction uses its own connection. Methods that access the database throw
  * {@link FenceException} DUR103 if it is unreachable, and DUR4xx if its schema is incompatible.
@@ -151,8 +152,8 @@ public interface WorkOperator {
 
   /**
    * Gives ready, suspended, failed or canceled jobs a new retry budget and at least one attempt. A
-   * ready job becomes due immediately; any other job keeps a future {@linkplain
-   * WorkView#notBefore() start time}. The provider key does not change.
+   * ready job becomes due immediately; any other job still waits for its {@linkplain
+   * WorkView#notBefore() start time}, if that is in the future. The provider key does not change.
    *
    * <p>Unless the filter {@linkplain WorkFilter#namesJobs() identifies individual jobs}, the
    * following jobs are skipped (DUR131):
@@ -190,8 +191,9 @@ public interface WorkOperator {
 
   /**
    * Records whether ambiguous effects happened. If the effect was applied, the job succeeds. If it
-   * was rejected, the job fails. Otherwise it is retried as its contract allows; with {@link
-   * ProviderSafety#MANUAL_RESOLUTION} it stays suspended until an operator retries or cancels it.
+   * was rejected, the job fails. If it was not applied, the job is retried as its contract allows.
+   * With {@link ProviderSafety#MANUAL_RESOLUTION}, such a job instead stays suspended until an
+   * operator retries or cancels it.
    *
    * @param filter the jobs to resolve
    * @param evidence the outcome at the provider; a string result must be valid JSON if the contract
@@ -204,8 +206,8 @@ public interface WorkOperator {
   CommandResult resolve(WorkFilter filter, Evidence<?> evidence, AuditInfo audit);
 
   /**
-   * Cancels unfinished jobs. If an effect may have happened, the request is recorded and the job
-   * finishes once the outcome is known.
+   * Cancels unfinished jobs. If an effect may have happened, the cancellation request is recorded
+   * and the job finishes once the outcome is known.
    *
    * @param filter the jobs to cancel
    * @param audit the reason, actor and command ID
@@ -290,7 +292,8 @@ public interface WorkOperator {
 
   /**
    * Removes the pause with exactly this target; overlapping pauses remain. For a provider, also
-   * closes the circuit and ends a {@code Retry-After} hold. Workers notice within about a second.
+   * closes the circuit and ends a {@code Retry-After} hold. Workers see the change within about a
+   * second.
    *
    * @param target the jobs to resume
    * @param audit the reason, actor and command ID
@@ -324,8 +327,8 @@ public interface WorkOperator {
   List<PauseView> pauses();
 
   /**
-   * {@return the providers by name, each followed by its scopes that have an override, a hold or an
-   * open circuit}
+   * {@return the providers, ordered by name} Each provider is followed by an entry for each scope
+   * that has its own override, hold or open circuit.
    */
   List<ProviderView> providers();
 
@@ -344,17 +347,18 @@ public interface WorkOperator {
   List<FailoverView> failovers();
 
   /**
-   * Checks for a failover or restore that {@link #failovers} does not list yet. The next worker,
-   * enqueue or job command records it and marks the affected jobs. This method changes nothing.
+   * Checks for a failover or restore that {@link #failovers} does not list yet. This method changes
+   * nothing. The failover is recorded as soon as a worker runs, a job is enqueued or an operator
+   * command changes jobs. The affected jobs are then marked as ambiguous.
    *
    * @return the kind of the unrecorded failover, or empty if there is none
    */
   Optional<FailoverView.Kind> pendingFailover();
 
   /**
-   * Counts the jobs that are ambiguous now and that a failover has marked, including those enqueued
-   * in its replay period. A job that was already ambiguous before a failover is not counted for it.
-   * Reads every unfinished job.
+   * Counts the jobs that are still ambiguous because of each failover. The count includes jobs
+   * enqueued in the failover's replay period, and excludes jobs that were already ambiguous before
+   * the failover. Reads every unfinished job.
    *
    * @return the number of jobs by {@linkplain FailoverView#id failover ID}; failovers without such
    *     jobs are omitted
@@ -372,11 +376,13 @@ public interface WorkOperator {
   void acknowledgeFailover(int failoverId, AuditInfo audit);
 
   /**
-   * Declares that a failover lost no commits, and acknowledges it. Jobs that are ambiguous only
-   * because of this failover continue. <b>If commits were lost, they can repeat their effects.</b>
+   * Declares that a failover lost no commits, and acknowledges it. Jobs can then continue if this
+   * failover was the only reason that they were ambiguous. <b>If commits were lost, these jobs can
+   * repeat their effects.</b>
    *
-   * <p>The command is idempotent. It starts with one transaction that blocks enqueues and claims.
-   * Jobs that were suspended by an attempt or a cancellation are then resolved as not applied.
+   * <p>The command is idempotent. It first clears the ambiguity in one transaction, which blocks
+   * enqueues and claims. Some of the jobs may have been suspended by an attempt or a cancellation.
+   * A second step resolves those jobs as not applied.
    *
    * @param failoverId see {@link FailoverView#id}
    * @param audit the actor and reason
@@ -387,11 +393,12 @@ public interface WorkOperator {
   long confirmNoDataLoss(int failoverId, AuditInfo audit);
 
   /**
-   * Pauses all claims for a planned switchover, and waits up to half of the pause for running
-   * attempts. If a worker reaches the new primary during the pause, no waiting job becomes
-   * ambiguous. Enqueueing continues.
+   * Pauses all claims for a planned switchover, and waits for running attempts to finish. The wait
+   * is limited to half the duration of the pause. If a worker reaches the new primary during the
+   * pause, no waiting job becomes ambiguous. Enqueueing continues.
    *
-   * <p>The pause can be extended but not shortened, because the switchover could lose that change.
+   * <p>The pause can be extended but not shortened. If the switchover lost the update that
+   * shortened it, the new primary would wrongly assume that no job had been claimed.
    *
    * @param pause how long to pause, from one second to one hour
    * @return true if no attempt is running; false on timeout or interrupt. Attempts that still run
@@ -453,8 +460,8 @@ public interface WorkOperator {
   boolean resumeSchedule(String scope, String name, AuditInfo audit);
 
   /**
-   * Deletes a schedule, but not its jobs. A worker that still declares it creates it again within a
-   * minute.
+   * Deletes a schedule, but not its jobs. If a worker still declares the schedule, that worker
+   * recreates it within a minute.
    *
    * @param scope the schedule's scope
    * @param name the schedule's name

@@ -5,7 +5,8 @@ import java.util.Objects;
 import java.util.UUID;
 
 /**
- * Identifies a job as it was when an operator saw it.
+ * Identifies a job and the revision that an operator reviewed. With {@link WorkFilter#exactly}, a
+ * command applies only if the job still has this revision.
  *
  * @param scope the job's scope
  * @param workId the job ID
@@ -14,7 +15,7 @@ import java.util.UUID;
 public record WorkRevision(String scope, UUID workId, long revision) {
 
   /**
-   * Creates the reference.
+   * Creates an instance.
    *
    * @param scope the job's scope
    * @param workId the job ID

@@ -17,8 +17,8 @@ import java.util.function.ToLongFunction;
  *     errors before declined attempts, causes seen in the last five minutes before older ones, and
  *     frequent causes before rare ones
  * @param unfinished the current counts of unfinished jobs, largest first
- * @param earlierBacklog the oldest backlog sample of the last five minutes; empty if no worker took
- *     one
+ * @param earlierBacklog the oldest measurement of the backlog in the last five minutes; empty if no
+ *     worker has measured it
  * @param contracts the names of all stored contracts, sorted
  */
 public record WorkStatistics(
@@ -71,7 +71,8 @@ public record WorkStatistics(
    * @param succeeded attempts that succeeded, or that the provider accepted with a pending outcome
    * @param errors attempts with a retryable, throttled or ambiguous outcome
    * @param declined attempts that were rejected or failed permanently without an effect
-   * @param backlog the largest sample of queued and retrying jobs; empty if no worker took one
+   * @param backlog the highest number of queued and retrying jobs that was measured in the
+   *     interval; empty if no worker measured it
    */
   public record Bucket(
       Instant start, long succeeded, long errors, long declined, Optional<Long> backlog) {}

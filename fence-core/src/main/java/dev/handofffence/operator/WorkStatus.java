@@ -7,7 +7,7 @@ import dev.handofffence.WorkState;
  * WorkState} and the database clock.
  */
 public enum WorkStatus {
-  /** Waiting for the start time of a delay, {@code runAt}, reschedule or snooze. */
+  /** Waiting for a start time that was set by a delay, {@code runAt}, reschedule or snooze. */
   SCHEDULED(WorkState.READY),
   /** Due, and waiting for a worker or for flow control. */
   QUEUED(WorkState.READY),
@@ -32,7 +32,7 @@ public enum WorkStatus {
     this.state = state;
   }
 
-  /** {@return the corresponding state of protocol section 2} */
+  /** {@return the stored state of a job with this status (protocol section 2)} */
   public WorkState state() {
     return state;
   }

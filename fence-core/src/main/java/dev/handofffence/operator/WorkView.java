@@ -21,7 +21,7 @@ public interface WorkView {
   /** {@return the scope of the job} */
   String scope();
 
-  /** {@return the idempotency key} */
+  /** {@return the application's key for the job, such as {@code order-17}} */
   String key();
 
   /**
@@ -82,8 +82,8 @@ public interface WorkView {
   Instant changedAt();
 
   /**
-   * {@return when the next attempt is due; for a pending job, its timeout; empty if the job is
-   * suspended or finished}
+   * {@return when the next attempt is due, or empty if the job is suspended or finished} For a
+   * pending job, this is when the wait for the outcome times out.
    */
   Optional<Instant> dueAt();
 

@@ -70,7 +70,7 @@ public final class DatabaseRoles {
   /**
    * {@return a copy with a retention role}
    *
-   * @param role can only call {@link WorkStore#purge}
+   * @param role can only purge and erase data, for example with {@link WorkStore#purge}
    * @throws FenceException DUR100 if a name is empty, longer than 63 characters or used twice
    */
   public DatabaseRoles retention(String role) {

@@ -11,7 +11,8 @@ import java.util.Set;
  * Specifies what {@link WorkStore#purge} keeps. Ages are measured by the database clock.
  *
  * <p>A key is always kept at least as long as its job. Once the key is removed, enqueueing it again
- * creates a new job with a new effect, so keep keys for longer than any client retries.
+ * creates a new job with a new effect, so retain keys for as long as any client might repeat a
+ * request.
  *
  * @param work how long a finished job is kept after its last history entry; at least one hour. A
  *     worker's record is kept for the same time after its last heartbeat
@@ -26,7 +27,7 @@ public record RetentionPolicy(Duration work, Duration keys, Set<WorkState> state
   /** The minimum retention for keys: seven days, because clients may retry days after an outage. */
   public static final Duration MIN_KEY_TTL = Duration.ofDays(7);
 
-  /** The maximum TTL: 36,500 days. */
+  /** The maximum retention: 36,500 days. */
   public static final Duration MAX_TTL = Duration.ofDays(36_500);
 
   /**

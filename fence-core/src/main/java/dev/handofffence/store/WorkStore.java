@@ -52,8 +52,8 @@ public interface WorkStore {
    * installs the triggers that docs/citus.md describes.
    *
    * <p>A new store records its migrations in {@code durable.durable_schema_history}. A store that
-   * was created with plain Flyway keeps its history table, whatever its name and schema. A store
-   * without such a table is only validated.
+   * was created with plain Flyway keeps its history table, whatever its name and schema. An
+   * existing store without a history table is validated but not migrated.
    *
    * @return this store
    * @throws FenceException DUR401 if the schema is too old and has no history table; DUR402 if it
@@ -121,7 +121,8 @@ public interface WorkStore {
    * disk snapshot.
    *
    * <p>With the sentinel enabled, an ordinary crash also counts as possible data loss. If the
-   * server does not expose its timeline, every restart does. The setting is stored in the database.
+   * server does not expose its WAL timeline, even a clean restart counts as possible data loss. The
+   * setting is stored in the database.
    *
    * @param enabled whether to use the sentinel; initially false
    */
@@ -133,8 +134,8 @@ public interface WorkStore {
    *
    * <p>Commits after each batch of up to 1,000 rows and skips locked jobs, so it can run
    * concurrently with workers and other purges. If the time runs out or the thread is interrupted,
-   * the result is incomplete, and the next call on this instance with an equal policy resumes from
-   * that point.
+   * the purge stops early. To resume it, call this method again on the same instance with an equal
+   * policy.
    *
    * @param policy what to keep, and for how long
    * @param maxTime the time after which no further batch starts; at least one batch always runs
@@ -195,7 +196,7 @@ public interface WorkStore {
    * <p>Connect as the owner or a superuser for a full report. Checks that the current role is not
    * allowed to run are skipped.
    *
-   * @param maxTransactionAge open transactions of at least this age, in whole seconds, are reported
+   * @param maxTransactionAge the age, in whole seconds, at which an open transaction is reported
    * @return the problems found; empty if there are none
    */
   List<Finding> diagnose(Duration maxTransactionAge);

@@ -4,7 +4,10 @@ import org.postgresql.ds.common.BaseDataSource;
 import org.testcontainers.postgresql.PostgreSQLContainer;
 import org.testcontainers.utility.DockerImageName;
 
-/** A Testcontainers server that is removed when the JVM exits. */
+/**
+ * A PostgreSQL server for tests that runs in Testcontainers. The container is removed when the JVM
+ * exits.
+ */
 record ContainerServer(PostgreSQLContainer container) implements Server {
 
   static ContainerServer start(String image) {

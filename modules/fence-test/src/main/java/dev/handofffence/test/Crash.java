@@ -1,6 +1,9 @@
 package dev.handofffence.test;
 
-/** Aborts an attempt to simulate a process crash. */
+/**
+ * Aborts an attempt to simulate a process crash. It is an {@link Error} so that an executor's
+ * {@code catch (Exception e)} does not intercept it.
+ */
 final class Crash extends Error {
 
   private static final long serialVersionUID = 1L;

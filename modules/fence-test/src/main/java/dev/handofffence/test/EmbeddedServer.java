@@ -6,7 +6,10 @@ import java.io.UncheckedIOException;
 import java.time.Duration;
 import org.postgresql.ds.common.BaseDataSource;
 
-/** An embedded server with durability disabled, started from binaries on the class path. */
+/**
+ * An embedded PostgreSQL server for tests, started from binaries on the class path. Durability is
+ * disabled for speed.
+ */
 record EmbeddedServer(EmbeddedPostgres process) implements Server {
 
   static EmbeddedServer start() {

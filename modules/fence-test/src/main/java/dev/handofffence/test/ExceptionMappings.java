@@ -15,8 +15,9 @@ final class ExceptionMappings {
   private ExceptionMappings() {}
 
   /**
-   * Checks the mapped exception types if the test has registered no exceptions. An abstract type
-   * fails the test, and any other non-final type logs a warning.
+   * Checks the exception types that the executor passed to {@code ifThrown} in the run without
+   * faults. An abstract type fails the test. A concrete type that can have subclasses causes a
+   * warning. The check is skipped if the test has registered exceptions with {@code mayThrow}.
    */
   static void check(ScenarioRun baseline, FakeProvider<?> provider) {
     if (provider.ambiguousFailures().isEmpty()) {

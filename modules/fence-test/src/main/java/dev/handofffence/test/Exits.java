@@ -3,7 +3,10 @@ package dev.handofffence.test;
 import dev.handofffence.WorkExit;
 import org.jspecify.annotations.Nullable;
 
-/** Formats a {@code WorkExit} as the call that created it. */
+/**
+ * Formats a {@code WorkExit} for a failure report. The text resembles the factory method call, such
+ * as {@code rejected("declined")}.
+ */
 final class Exits {
 
   private Exits() {}

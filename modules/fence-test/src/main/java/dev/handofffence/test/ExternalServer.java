@@ -2,9 +2,13 @@ package dev.handofffence.test;
 
 import org.postgresql.ds.common.BaseDataSource;
 
-/** An existing server. Only databases created by the tests are dropped. */
+/**
+ * An existing PostgreSQL server that the tests connect to. It keeps running afterward, and only the
+ * databases that the tests created are dropped.
+ */
 record ExternalServer(String url) implements Server {
 
+  /** The name of the system property or environment variable that contains the JDBC URL. */
   static final String SETTING = "FENCE_TEST_JDBC_URL";
 
   @Override

@@ -20,38 +20,38 @@ import java.util.function.Supplier;
  */
 final class FailureModeVerifier<P, R> implements Faults.OtherWorkers {
 
-  /** Upper bound on the iterations needed to recover from one fault. */
+  /** The maximum number of times that the clock is advanced while a job recovers from one fault. */
   private static final int MAX_STEPS = 20;
 
   private final WorkQueue queue;
-  private final StoreTime store;
+  private final StoreTime storeTime;
   private final ManualWorker worker;
   private final Supplier<WorkRequest<P, R>> requests;
   private final FakeProvider<?> provider;
   private final WorkContract<P, R> contract;
-  private final boolean reconciles;
+  private final boolean hasReconciler;
   private final Faults faults;
   private ScenarioRun run = new ScenarioRun(Faults.NONE);
 
   FailureModeVerifier(
       WorkQueue queue,
-      StoreTime store,
+      StoreTime storeTime,
       ManualWorker applicationWorker,
       Supplier<WorkRequest<P, R>> requests,
       FakeProvider<?> provider) {
     this.queue = queue;
-    this.store = store;
+    this.storeTime = storeTime;
     this.requests = requests;
     this.provider = provider;
     this.contract = requests.get().contract();
     WorkExecutor<P, R> executor = applicationWorker.executor(contract);
-    this.reconciles =
+    this.hasReconciler =
         executor instanceof WorkReconciler<?, ?>
             && contract.providerSafety() != ProviderSafety.MANUAL_RESOLUTION;
-    store.attach(provider);
+    storeTime.attach(provider);
     this.worker =
         applicationWorker.ignoringEarlyStops().register(RecordingExecutor.of(executor, () -> run));
-    this.faults = new Faults(queue, contract, store.owner(), this);
+    this.faults = new Faults(queue, contract, storeTime.owner(), this);
   }
 
   /** Throws an {@link AssertionError} if any scenario reveals a mistake. */
@@ -69,16 +69,16 @@ final class FailureModeVerifier<P, R> implements Faults.OtherWorkers {
         report.add(runScenario(scenario));
       }
       if (contract.providerSafety() == ProviderSafety.PROVIDER_KEYED && provider.isKeyed()) {
-        report.add(runScenario(Faults.keyExpiry(store, provider.keyLifetime())));
+        report.add(runScenario(Faults.keyExpiry(storeTime, provider.keyLifetime())));
       }
     } finally {
-      store.clear();
+      storeTime.clear();
     }
     report.throwIfAny();
   }
 
   private ScenarioResult runScenario(FaultScenario scenario) {
-    store.clear();
+    storeTime.clear();
     run = new ScenarioRun(scenario);
     WorkQueue scoped =
         scenario.disablesScope() ? queue.scope("failure-modes." + UUID.randomUUID()) : queue;
@@ -96,12 +96,12 @@ final class FailureModeVerifier<P, R> implements Faults.OtherWorkers {
 
   private void enqueue(WorkQueue scoped, WorkRequest<P, R> request) {
     UUID id = scoped.enqueueAndCommit(request).workId();
-    store.owner().transaction(tx -> StoreFaultsSql.replaceProviderKey(tx.dsl(), id));
+    storeTime.owner().transaction(tx -> StoreFaultsSql.replaceProviderKey(tx.dsl(), id));
   }
 
   private boolean awaitsCompletion(Work<P, R> work) {
     return contract.notifiesOnCompletion()
-        && store
+        && storeTime
             .owner()
             .transactionResult(tx -> StoreFaultsSql.awaitsCompletion(tx.dsl(), work.id()));
   }
@@ -110,11 +110,11 @@ final class FailureModeVerifier<P, R> implements Faults.OtherWorkers {
    * Copies the key, payload and headers of the application's request. The copy has no deadline and
    * many attempts, so that the job can always recover from the fault.
    */
-  private WorkRequest<P, R> request(String suffix) {
+  private WorkRequest<P, R> request(String keySuffix) {
     WorkRequest<P, R> original = requests.get();
     WorkRequest<P, R> request =
         contract
-            .request(original.key() + suffix, original.payload())
+            .request(original.key() + keySuffix, original.payload())
             .retryPolicy(RetryPolicy.maxAttempts(100));
     for (var header : original.headers().entrySet()) {
       request = request.header(header.getKey(), header.getValue());
@@ -125,11 +125,11 @@ final class FailureModeVerifier<P, R> implements Faults.OtherWorkers {
   /** Advances time and runs the job until it can make no more progress. */
   private void finish(WorkQueue scoped, String key) {
     for (int step = 0; step < MAX_STEPS && canProgress(scoped, key); step++) {
-      Optional<Duration> next = store.nextEvent();
+      Optional<Duration> next = storeTime.nextEvent();
       if (next.isEmpty()) {
         return;
       }
-      store.advance(next.get());
+      storeTime.advance(next.get());
       worker.runDue();
     }
   }
@@ -139,15 +139,15 @@ final class FailureModeVerifier<P, R> implements Faults.OtherWorkers {
     return switch (work.state()) {
       case READY, LEASED -> true;
       case PENDING -> false;
-      case SUSPENDED -> reconciles;
+      case SUSPENDED -> hasReconciler;
       case SUCCEEDED, FAILED, CANCELED -> awaitsCompletion(work);
     };
   }
 
   /**
-   * Runs the job on another worker while the given attempt is still running. If the job is
-   * suspended, time is not advanced to its reconciliation: the attempt could still cause an effect
-   * after the reconciler has found none.
+   * Runs the job on another worker while the given attempt is still running. If the job becomes
+   * suspended, this method returns without advancing time. Otherwise the reconciler would run, and
+   * could report no effect just before the running attempt causes one.
    */
   @Override
   public void finish(RecordedAttempt attempt) {

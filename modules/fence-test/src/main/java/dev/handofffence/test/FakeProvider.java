@@ -38,22 +38,24 @@ public final class FakeProvider<R extends @Nullable Object> {
   private final boolean isKeyed;
   private final List<UUID> calls = new ArrayList<>();
   private final List<UUID> effects = new ArrayList<>();
-  private final Map<UUID, Stored<R>> responses = new HashMap<>();
+  private final Map<UUID, StoredRequest<R>> responses = new HashMap<>();
   private final Deque<Behavior> planned = new ArrayDeque<>();
   private final List<Supplier<? extends Exception>> ambiguousFailures = new ArrayList<>();
-  private volatile Function<UUID, Behavior> behaviors = key -> next();
+  private volatile Function<UUID, Behavior> behaviors = key -> nextBehavior();
   private Duration keyLifetime = Duration.ofHours(24);
+
+  /** The simulated time that has passed since this provider was created. */
   private Duration now = Duration.ZERO;
 
   /**
    * What the provider remembers about the first request with a key. {@code response} returns the
    * original response or throws the original error.
    */
-  private record Stored<R extends @Nullable Object>(
+  private record StoredRequest<R extends @Nullable Object>(
       Duration receivedAt, Object parameters, Supplier<R> response, boolean applied) {}
 
-  /** The result of one call. {@code isNew} is true if this call caused an effect. */
-  private record Reply<R extends @Nullable Object>(Stored<R> stored, boolean isNew) {}
+  /** The result of one call, which may be a replay of an earlier request with the same key. */
+  private record Reply<R extends @Nullable Object>(StoredRequest<R> stored, boolean causedEffect) {}
 
   /** An error response that the provider stores under the key. */
   private record StoredError(Exception error, boolean applied) implements Behavior {}
@@ -67,9 +69,9 @@ public final class FakeProvider<R extends @Nullable Object> {
     /**
      * Runs after the effect. An exception replaces the response.
      *
-     * @param isNew false if the call was deduplicated
+     * @param causedEffect false if the call was deduplicated or rejected
      */
-    default void after(boolean isNew) throws Exception {}
+    default void after(boolean causedEffect) throws Exception {}
 
     /** Runs when the call is refused because its parameters have changed. */
     default void mismatch() {}
@@ -131,7 +133,7 @@ public final class FakeProvider<R extends @Nullable Object> {
     try {
       behavior.before();
       Reply<R> reply = receive(key, parameters, behavior);
-      behavior.after(reply.isNew);
+      behavior.after(reply.causedEffect);
       return reply.stored.response.get();
     } catch (Exception e) {
       throw SneakyThrow.thrown(e);
@@ -148,13 +150,13 @@ public final class FakeProvider<R extends @Nullable Object> {
     return call(NO_KEY);
   }
 
-  private synchronized Behavior next() {
+  private synchronized Behavior nextBehavior() {
     return planned.isEmpty() ? new Behavior() {} : planned.remove();
   }
 
   private synchronized Reply<R> receive(UUID key, Object parameters, Behavior behavior) {
     calls.add(key);
-    Stored<R> stored = isKeyed && !key.equals(NO_KEY) ? responses.get(key) : null;
+    StoredRequest<R> stored = isKeyed && !key.equals(NO_KEY) ? responses.get(key) : null;
     if (stored == null || now.minus(stored.receivedAt).compareTo(keyLifetime) >= 0) {
       stored = process(parameters, behavior);
       responses.put(key, stored);
@@ -170,9 +172,9 @@ public final class FakeProvider<R extends @Nullable Object> {
     return new Reply<>(stored, false);
   }
 
-  private Stored<R> process(Object parameters, Behavior behavior) {
+  private StoredRequest<R> process(Object parameters, Behavior behavior) {
     if (behavior instanceof StoredError failure) {
-      return new Stored<>(
+      return new StoredRequest<>(
           now,
           parameters,
           () -> {
@@ -181,7 +183,7 @@ public final class FakeProvider<R extends @Nullable Object> {
           failure.applied);
     }
     R value = response.get();
-    return new Stored<>(now, parameters, () -> value, true);
+    return new StoredRequest<>(now, parameters, () -> value, true);
   }
 
   /**
@@ -302,7 +304,7 @@ public final class FakeProvider<R extends @Nullable Object> {
     plan(
         new Behavior() {
           @Override
-          public void after(boolean isNew) {
+          public void after(boolean causedEffect) {
             action.run();
           }
         });

@@ -1,10 +1,10 @@
 package dev.handofffence.test;
 
-/** Fault injection points within an attempt. */
+/** The points in an attempt at which {@link TestWorker#verifyFailureModes} can inject a fault. */
 enum FaultPoint {
   /** The executor is about to run. */
   STARTED,
-  /** The callback is about to run in the handoff transaction. */
+  /** The handoff callback is about to run. */
   CALLBACK,
   /** The callback has returned and the transaction is still open. */
   CALLBACK_RETURNED,

@@ -1,7 +1,8 @@
 package dev.handofffence.test;
 
 /**
- * A fault injected once, into a job's first attempt.
+ * One case of {@link TestWorker#verifyFailureModes}: a fault that is injected into a job's first
+ * attempt, and the expected result.
  *
  * @param description the text that follows "Seen when" in the failure report
  * @param point where in the attempt the fault is injected

@@ -78,15 +78,20 @@ final class Faults {
     return scenarios;
   }
 
-  static FaultScenario keyExpiry(StoreTime store, Duration keyLifetime) {
+  /**
+   * Returns the scenario in which a response is lost and the provider forgets the key before the
+   * retry.
+   */
+  static FaultScenario keyExpiry(StoreTime storeTime, Duration keyLifetime) {
     FaultScenario.Fault outage =
         attempt -> {
-          store.advance(keyLifetime);
+          storeTime.advance(keyLifetime);
           throw new IllegalStateException("connection reset");
         };
     return new FaultScenario(KEY_EXPIRY, FaultPoint.APPLIED, outage, Expectation.ANY);
   }
 
+  /** Returns the scenarios in which the fence must refuse the handoff. */
   private List<FaultScenario> refusals() {
     return List.of(
         scenario("the lease expired before the handoff", FaultPoint.STARTED, this::expireLease),
@@ -147,7 +152,8 @@ final class Faults {
             "another worker took over while the provider was slow",
             FaultPoint.APPLIED,
             this::takeOver));
-    // Only an executor that calls the fence directly must check the token. Otherwise thenSend does.
+    // An executor that calls the fence directly must check the cancellation token itself.
+    // For all other executors, thenSend checks it.
     if (usesFence) {
       scenarios.add(
           scenario(
@@ -247,7 +253,7 @@ final class Faults {
   }
 
   private static void failNextStatement(RecordedAttempt attempt) {
-    attempt.transaction(
+    attempt.replaceTransaction(
         attempt.transaction().configuration().deriveAppending(new FailingStatement()).dsl());
   }
 

@@ -39,7 +39,7 @@ final class FenceExtension
 
   @Override
   public void beforeEach(ExtensionContext context) {
-    fixture(context).store().clear();
+    fixture(context).storeTime().clear();
   }
 
   /**

@@ -6,7 +6,7 @@ import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 
 /** The database, queue and simulated clock that all tests of a {@link FenceTest} class share. */
-record Fixture(TestDatabase database, WorkQueue queue, DSLContext dsl, StoreTime store) {
+record Fixture(TestDatabase database, WorkQueue queue, DSLContext dsl, StoreTime storeTime) {
 
   static Fixture of(TestDatabase database) {
     return new Fixture(
@@ -17,6 +17,6 @@ record Fixture(TestDatabase database, WorkQueue queue, DSLContext dsl, StoreTime
   }
 
   TestWorker newWorker() {
-    return new ManualWorker(queue, database.dispatcher(), store);
+    return new ManualWorker(queue, database.dispatcher(), storeTime);
   }
 }

@@ -26,8 +26,12 @@ import org.jooq.Configuration;
  */
 final class ManualWorker implements TestWorker {
 
+  /** The maximum number of jobs per call of {@link Worker.Builder#runOnce}. */
   private static final int MAX_JOBS = 10_000;
+
   private static final Duration RUN_TIMEOUT = Duration.ofMinutes(10);
+
+  /** The maximum number of events to which one call of {@link #advance} moves the clock. */
   private static final int MAX_STEPS = 10_000;
 
   /**
@@ -38,7 +42,7 @@ final class ManualWorker implements TestWorker {
 
   private final WorkQueue queue;
   private final DataSource dispatcher;
-  private final StoreTime store;
+  private final StoreTime storeTime;
   private final Consumer<Problem> onEarlyStop;
   private final int concurrency;
   private final Map<String, WorkExecutor<?, ?>> executors = new LinkedHashMap<>();
@@ -51,25 +55,25 @@ final class ManualWorker implements TestWorker {
 
   private int nestingDepth;
 
-  ManualWorker(WorkQueue queue, DataSource dispatcher, StoreTime store) {
-    this(queue, dispatcher, store, ManualWorker::fail, CONCURRENCY);
+  ManualWorker(WorkQueue queue, DataSource dispatcher, StoreTime storeTime) {
+    this(queue, dispatcher, storeTime, ManualWorker::fail, CONCURRENCY);
   }
 
   /**
    * Creates an idle worker.
    *
-   * @param onEarlyStop receives the problem, such as an epoch mismatch, if one stops the worker
+   * @param onEarlyStop called if a problem, such as an epoch mismatch, stops the worker
    * @param concurrency the maximum number of concurrent attempts
    */
   private ManualWorker(
       WorkQueue queue,
       DataSource dispatcher,
-      StoreTime store,
+      StoreTime storeTime,
       Consumer<Problem> onEarlyStop,
       int concurrency) {
     this.queue = queue;
     this.dispatcher = dispatcher;
-    this.store = store;
+    this.storeTime = storeTime;
     this.onEarlyStop = onEarlyStop;
     this.concurrency = concurrency;
   }
@@ -85,7 +89,7 @@ final class ManualWorker implements TestWorker {
    * attempt is running.
    */
   ManualWorker ignoringEarlyStops() {
-    return new ManualWorker(queue, dispatcher, store, problem -> {}, 1)
+    return new ManualWorker(queue, dispatcher, storeTime, problem -> {}, 1)
         .register(executors.values().toArray(WorkExecutor<?, ?>[]::new));
   }
 
@@ -109,14 +113,14 @@ final class ManualWorker implements TestWorker {
   @Override
   public void runDue() {
     Due before = new Due(0, 0);
-    for (Due due = store.due(); due.count() > 0 && !due.equals(before); due = store.due()) {
+    for (Due due = storeTime.due(); due.count() > 0 && !due.equals(before); due = storeTime.due()) {
       before = due;
       runOnce();
     }
   }
 
   private void runOnce() {
-    store.disableJitter();
+    storeTime.disableJitter();
     Worker.Builder worker = worker(nestingDepth++);
     try {
       worker.runOnce(MAX_JOBS, RUN_TIMEOUT).stoppedBy().ifPresent(onEarlyStop);
@@ -127,12 +131,14 @@ final class ManualWorker implements TestWorker {
 
   @Override
   public <P, R> List<Work<P, R>> enqueued(WorkContract<P, R> contract) {
-    return store.enqueued(contract).stream().flatMap(work -> find(queue, contract, work)).toList();
+    return storeTime.enqueued(contract).stream()
+        .flatMap(work -> find(queue, contract, work))
+        .toList();
   }
 
   @Override
   public <P, R> List<Work<P, R>> enqueued(Configuration transaction, WorkContract<P, R> contract) {
-    return store.enqueued(transaction, contract).stream()
+    return storeTime.enqueued(transaction, contract).stream()
         .flatMap(work -> find(queue.in(transaction), contract, work))
         .toList();
   }
@@ -150,11 +156,11 @@ final class ManualWorker implements TestWorker {
   @Override
   public <P, R> void verifyFailureModes(
       Supplier<WorkRequest<P, R>> requests, FakeProvider<?> provider) {
-    new FailureModeVerifier<>(queue, store, this, requests, provider).check();
+    new FailureModeVerifier<>(queue, storeTime, this, requests, provider).check();
   }
 
   /** Returns the executor of a contract. */
-  @SuppressWarnings("unchecked") // registered with its contract
+  @SuppressWarnings("unchecked") // executors are stored under the name of their contract
   <P, R> WorkExecutor<P, R> executor(WorkContract<P, R> contract) {
     WorkExecutor<?, ?> executor = executors.get(contract.name());
     if (executor == null) {
@@ -169,7 +175,7 @@ final class ManualWorker implements TestWorker {
           Worker.builder(queue.scope("default"))
               .dispatcher(dispatcher)
               .concurrency(concurrency)
-              .threadPool(store::execute)
+              .threadPool(storeTime::execute)
               .register(executors.values().toArray(WorkExecutor<?, ?>[]::new)));
     }
     return workers.get(depth);
@@ -184,25 +190,25 @@ final class ManualWorker implements TestWorker {
         throw new IllegalStateException(
             "More than " + MAX_STEPS + " attempts in " + time + ": advance in smaller steps");
       }
-      store.advance(next.get());
+      storeTime.advance(next.get());
       remaining = remaining.minus(next.get());
       next = runUntilNextEvent();
     }
-    store.advance(remaining);
+    storeTime.advance(remaining);
     runDue();
   }
 
   /**
    * Runs everything that is due, and returns the time until something else becomes due. That time
    * is read before the jobs run. If it were read afterward, a job that became due between the two
-   * steps would be missed by both.
+   * steps would be neither run nor reported as the next event.
    */
   private Optional<Duration> runUntilNextEvent() {
     while (true) {
-      Optional<Duration> next = store.nextEvent();
-      Due before = store.due();
+      Optional<Duration> next = storeTime.nextEvent();
+      Due before = storeTime.due();
       runDue();
-      if (store.due().equals(before)) {
+      if (storeTime.due().equals(before)) {
         return next;
       }
     }

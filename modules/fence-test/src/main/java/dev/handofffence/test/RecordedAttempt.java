@@ -65,7 +65,7 @@ final class RecordedAttempt {
   private final List<Call> calls = new ArrayList<>();
   private final List<Class<?>> mappedTypes = new ArrayList<>();
   private Phase phase = Phase.NONE;
-  private boolean handedOff;
+  private boolean handoffStarted;
   private boolean usedFence;
   private boolean committed;
   private boolean denied;
@@ -93,7 +93,10 @@ final class RecordedAttempt {
     cancellation.cancel();
   }
 
-  /** Injects the scenario's fault if it belongs to this point. */
+  /**
+   * Reports that the attempt has reached a point, and injects the scenario's fault if it is planned
+   * for that point.
+   */
   void reach(FaultPoint point) throws Exception {
     requireAlive();
     run.reach(point, this);
@@ -151,7 +154,7 @@ final class RecordedAttempt {
   }
 
   void enter(Phase next) {
-    handedOff = true;
+    handoffStarted = true;
     committed |= next == Phase.COMMITTED;
     phase = next;
   }
@@ -160,7 +163,8 @@ final class RecordedAttempt {
     return phase;
   }
 
-  void usedFence() {
+  /** Records that the executor called the fence directly instead of using {@code handOff}. */
+  void markFenceUsed() {
     usedFence = true;
   }
 
@@ -168,15 +172,15 @@ final class RecordedAttempt {
     return usedFence;
   }
 
-  boolean hasHandedOff() {
-    return handedOff;
+  boolean hasStartedHandoff() {
+    return handoffStarted;
   }
 
   boolean hasCommitted() {
     return committed;
   }
 
-  /** The application's callback, which may receive an instrumented transaction. */
+  /** The application's handoff callback. */
   interface Callback<T> {
     T run(DSLContext tx) throws Exception;
   }
@@ -201,8 +205,11 @@ final class RecordedAttempt {
     }
   }
 
-  /** Replaces the callback's context with an instrumented one for the same transaction. */
-  void transaction(DSLContext instrumented) {
+  /**
+   * Replaces the {@code DSLContext} that the callback receives. A fault uses this to add a listener
+   * that makes a statement fail.
+   */
+  void replaceTransaction(DSLContext instrumented) {
     transaction = instrumented;
   }
 
@@ -235,6 +242,7 @@ final class RecordedAttempt {
     return transaction;
   }
 
+  /** Records the start of a provider call. */
   Call called(UUID key) {
     requireAlive();
     note("called the provider");

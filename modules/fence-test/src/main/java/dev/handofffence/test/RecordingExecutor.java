@@ -32,9 +32,9 @@ class RecordingExecutor<P, R> implements WorkExecutor<P, R>, WorkCompletionHandl
   }
 
   /**
-   * Returns the contract without provider limits, which would delay the competing attempts of a
-   * scenario. The unlimited provider has its own name, because other contracts may still declare
-   * limits under the original name.
+   * Returns the contract with its provider replaced by one that has no limits. Limits would delay
+   * the competing attempts of a scenario. The replacement has a different name, because other
+   * contracts may still declare limits under the original name.
    */
   @Override
   public WorkContract<P, R> contract() {

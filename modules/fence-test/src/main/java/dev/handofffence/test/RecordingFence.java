@@ -18,14 +18,14 @@ import org.jooq.impl.DSL;
  */
 record RecordingFence(HandoffFence fence, RecordedAttempt attempt) implements HandoffFence {
 
-  private interface Decision<X extends Exception> {
-    OperationResult<HandoffResult> decide() throws X;
+  private interface FenceCall<X extends Exception> {
+    OperationResult<HandoffResult> run() throws X;
   }
 
   @Override
   public <X extends Exception> OperationResult<HandoffResult> execute(
       Configuration transaction, HandoffCallback<X> callback, CancellationToken token) throws X {
-    return this.<X>observe(
+    return this.<X>runAndRecord(
         () ->
             fence.execute(
                 transaction,
@@ -42,7 +42,7 @@ record RecordingFence(HandoffFence fence, RecordedAttempt attempt) implements Ha
   public <X extends Exception> OperationResult<HandoffResult> execute(
       Connection transaction, ConnectionHandoffCallback<X> callback, CancellationToken token)
       throws X {
-    return this.<X>observe(
+    return this.<X>runAndRecord(
         () ->
             fence.execute(
                 transaction,
@@ -55,13 +55,13 @@ record RecordingFence(HandoffFence fence, RecordedAttempt attempt) implements Ha
                 token));
   }
 
-  private <X extends Exception> OperationResult<HandoffResult> observe(Decision<X> decision)
+  private <X extends Exception> OperationResult<HandoffResult> runAndRecord(FenceCall<X> call)
       throws X {
-    attempt.usedFence();
+    attempt.markFenceUsed();
     attempt.enter(Phase.DECIDING);
     OperationResult<HandoffResult> result = null;
     try {
-      result = decision.decide();
+      result = call.run();
       return result;
     } finally {
       if (result != null && result.isSuccess() && result.orElseThrow().handoffPrepared()) {

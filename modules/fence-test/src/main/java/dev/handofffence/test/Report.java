@@ -14,26 +14,26 @@ import java.util.stream.Collectors;
 final class Report {
 
   private static final int MAX_LISTED = 5;
-  private static final int WIDTH = 100;
+  private static final int LINE_WIDTH = 100;
 
   private final WorkContract<?, ?> contract;
-  private final Map<Mistake, List<ScenarioResult>> outcomes = new EnumMap<>(Mistake.class);
+  private final Map<Mistake, List<ScenarioResult>> results = new EnumMap<>(Mistake.class);
 
   Report(WorkContract<?, ?> contract) {
     this.contract = contract;
   }
 
-  void add(ScenarioResult outcome) {
-    for (Mistake mistake : outcome.mistakes()) {
-      outcomes.computeIfAbsent(mistake, key -> new ArrayList<>()).add(outcome);
+  void add(ScenarioResult result) {
+    for (Mistake mistake : result.mistakes()) {
+      results.computeIfAbsent(mistake, key -> new ArrayList<>()).add(result);
     }
   }
 
   void throwIfAny() {
-    if (!outcomes.isEmpty()) {
+    if (!results.isEmpty()) {
       AssertionError failure =
           new AssertionError(
-              outcomes.entrySet().stream()
+              results.entrySet().stream()
                   .map(entry -> describe(entry.getKey(), entry.getValue()))
                   .collect(
                       Collectors.joining(
@@ -44,7 +44,7 @@ final class Report {
                               + contract.providerSafety()
                               + ".\n\n",
                           "")));
-      outcomes.values().stream()
+      results.values().stream()
           .flatMap(group -> group.get(0).run().attempts().stream())
           .flatMap(attempt -> attempt.errors().stream())
           .distinct()
@@ -54,8 +54,8 @@ final class Report {
     }
   }
 
-  private static String describe(Mistake mistake, List<ScenarioResult> outcomes) {
-    ScenarioResult first = outcomes.get(0);
+  private static String describe(Mistake mistake, List<ScenarioResult> results) {
+    ScenarioResult first = results.get(0);
     StringBuilder text = new StringBuilder(mistake.symptom());
     text.append("\n  Seen when ").append(first.run().scenario().description()).append(':');
     List<RecordedAttempt> attempts = first.run().attempts();
@@ -70,8 +70,8 @@ final class Report {
         .append(". The provider applied ")
         .append(first.effects())
         .append(first.effects() == 1 ? " effect." : " effects.");
-    if (outcomes.size() > 1) {
-      text.append("\n  Also when ").append(listScenarios(outcomes.subList(1, outcomes.size())));
+    if (results.size() > 1) {
+      text.append("\n  Also when ").append(listScenarios(results.subList(1, results.size())));
     }
     text.append("\n  Fix: ").append(mistake.fix());
     return text.toString().lines().map(Report::wrap).collect(Collectors.joining("\n"));
@@ -82,22 +82,22 @@ final class Report {
     String indent = " ".repeat(line.length() - line.stripLeading().length() + 2);
     StringBuilder text = new StringBuilder();
     String rest = line;
-    for (int end = rest.lastIndexOf(' ', WIDTH);
-        rest.length() > WIDTH && end > indent.length();
-        end = rest.lastIndexOf(' ', WIDTH)) {
+    for (int end = rest.lastIndexOf(' ', LINE_WIDTH);
+        rest.length() > LINE_WIDTH && end > indent.length();
+        end = rest.lastIndexOf(' ', LINE_WIDTH)) {
       text.append(rest, 0, end).append('\n');
       rest = indent + rest.substring(end + 1);
     }
     return text.append(rest).toString();
   }
 
-  private static String listScenarios(List<ScenarioResult> outcomes) {
+  private static String listScenarios(List<ScenarioResult> results) {
     String listed =
-        outcomes.stream()
+        results.stream()
             .limit(MAX_LISTED)
-            .map(outcome -> outcome.run().scenario().description())
+            .map(result -> result.run().scenario().description())
             .collect(Collectors.joining("; "));
-    int more = outcomes.size() - MAX_LISTED;
+    int more = results.size() - MAX_LISTED;
     return more > 0 ? listed + "; and in " + more + " more cases" : listed + ".";
   }
 }

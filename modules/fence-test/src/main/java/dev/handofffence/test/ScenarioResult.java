@@ -17,7 +17,8 @@ import java.util.UUID;
  * mistakes by comparing the recorded attempts, the provider's effects and the job's final state.
  *
  * @param work the job after the scenario
- * @param completionFailed whether the completion callback has yet to commit
+ * @param completionFailed whether the completion callback had still not committed when the scenario
+ *     ended
  */
 record ScenarioResult(
     WorkContract<?, ?> contract, ScenarioRun run, Work<?, ?> work, boolean completionFailed) {
@@ -35,7 +36,7 @@ record ScenarioResult(
     return mistakes;
   }
 
-  /** Throws if the executor succeeded without calling this provider. */
+  /** Throws if the executor succeeded without calling the {@link FakeProvider}. */
   void requireCall() {
     if (wasAccepted() && run.attempts().stream().allMatch(attempt -> attempt.calls().isEmpty())) {
       throw new AssertionError(
@@ -69,8 +70,9 @@ record ScenarioResult(
   }
 
   /**
-   * Counts the job's effects. Unless the contract is idempotent or keyed, the real provider is not
-   * expected to deduplicate, so every call that reached the provider counts.
+   * Counts the job's effects. For an idempotent or keyed contract, deduplicated calls do not count.
+   * For other contracts, every call that reached the provider counts, because the real provider is
+   * not expected to deduplicate.
    */
   long effects() {
     return isRepeatable()
@@ -99,7 +101,7 @@ record ScenarioResult(
     if (hasCalledAgain(attempt.calls())) {
       mistakes.add(Mistake.SENT_TWICE);
     }
-    if (attempt.wasDenied() && hasCommittedBefore(attempt)) {
+    if (attempt.wasDenied() && hasEarlierCommittedHandoff(attempt)) {
       mistakes.add(Mistake.RETRY_DENIED);
     }
     if (!attempt.hasCrashed()) {
@@ -110,7 +112,7 @@ record ScenarioResult(
   private void evaluate(Call call, RecordedAttempt attempt, Set<Mistake> mistakes) {
     if (call.phase == Phase.IN_CALLBACK) {
       mistakes.add(Mistake.SENT_IN_CALLBACK);
-    } else if (call.phase == Phase.NONE && attempt.hasHandedOff()) {
+    } else if (call.phase == Phase.NONE && attempt.hasStartedHandoff()) {
       mistakes.add(Mistake.SENT_BEFORE_HANDOFF);
     } else if (call.phase == Phase.NONE && !isIdempotent()) {
       mistakes.add(Mistake.SENT_WITHOUT_HANDOFF);
@@ -138,8 +140,8 @@ record ScenarioResult(
   }
 
   /**
-   * Whether an attempt repeated a provider call that it should not have. An idempotent contract may
-   * repeat any call, and a keyed contract may repeat a call that got no response.
+   * Whether an attempt repeated a provider call when that was not allowed. An idempotent contract
+   * may repeat any call, and a keyed contract may repeat a call that got no response.
    */
   private boolean hasCalledAgain(List<Call> calls) {
     return !isIdempotent()
@@ -148,7 +150,7 @@ record ScenarioResult(
             .anyMatch(call -> call.responded || !isRepeatable());
   }
 
-  private boolean hasCommittedBefore(RecordedAttempt attempt) {
+  private boolean hasEarlierCommittedHandoff(RecordedAttempt attempt) {
     return run.attempts().stream()
         .takeWhile(earlier -> earlier != attempt)
         .anyMatch(

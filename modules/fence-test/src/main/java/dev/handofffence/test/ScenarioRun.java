@@ -96,10 +96,10 @@ final class ScenarioRun {
     }
 
     @Override
-    public void after(boolean isNew) throws Exception {
+    public void after(boolean causedEffect) throws Exception {
       call.reachedProvider = true;
-      call.causedEffect = isNew;
-      attempt.note(isNew ? "effect" : "repeated key");
+      call.causedEffect = causedEffect;
+      attempt.note(causedEffect ? "effect" : "repeated key");
       attempt.reach(FaultPoint.APPLIED);
       call.responded = true;
     }

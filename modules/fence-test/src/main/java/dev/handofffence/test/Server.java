@@ -5,7 +5,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import org.postgresql.ds.common.BaseDataSource;
 
-/** A running PostgreSQL server. */
+/** A running PostgreSQL server on which the test kit creates its databases. */
 interface Server {
 
   /** Configures the data source with the server's address and superuser credentials. */
@@ -16,7 +16,10 @@ interface Server {
 
   void stop();
 
-  /** Starts the configured server. */
+  /**
+   * Returns the external server if its URL is set. Otherwise, starts the server that the JUnit
+   * configuration parameters select.
+   */
   static Server choose(Function<String, Optional<String>> parameters) {
     String url = System.getProperty(ExternalServer.SETTING, System.getenv(ExternalServer.SETTING));
     if (url != null && !url.isBlank()) {

@@ -23,8 +23,9 @@ final class StoreFaultsSql {
   }
 
   /**
-   * Gives a job a new provider key. Every scenario may enqueue the same request, so the provider
-   * would otherwise treat its call as a duplicate from an earlier scenario.
+   * Gives a job a new provider key. Fault scenarios may all enqueue the same request, which always
+   * produces the same key. Without a new key, the fake provider would treat a call as a duplicate
+   * from an earlier scenario.
    */
   static void replaceProviderKey(DSLContext tx, UUID work) {
     StoreTimeSql.showAllScopes(tx);

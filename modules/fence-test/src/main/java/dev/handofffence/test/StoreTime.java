@@ -70,12 +70,18 @@ final class StoreTime {
     providers.forEach(provider -> provider.advance(time));
   }
 
-  /** Returns the time until the next scheduled event, if any. */
+  /**
+   * Returns the time until the next event that a worker waits for, such as a due time or a lease
+   * expiration.
+   */
   Optional<Duration> nextEvent() {
     return owner.transactionResult(tx -> StoreTimeSql.nextEvent(tx.dsl()));
   }
 
-  /** Returns a summary that changes whenever a worker makes progress. */
+  /**
+   * Returns a summary of everything that is due. Callers compare two summaries to detect whether a
+   * worker has made progress.
+   */
   Due due() {
     return owner.transactionResult(tx -> StoreTimeSql.due(tx.dsl()));
   }

@@ -76,6 +76,7 @@ final class StoreTimeSql {
     owner.execute("update durable.contract set retry_jitter = 0 where retry_jitter <> 0");
   }
 
+  /** Simulates the passing of time by moving stored timestamps into the past. */
   static void advance(DSLContext tx, Duration time) {
     showAllScopes(tx);
     long micros = TimeUnit.MICROSECONDS.convert(time);
@@ -130,7 +131,7 @@ final class StoreTimeSql {
 
   /**
    * Shifts the activation times of the epochs if there has been a rotation. A trigger forbids
-   * updates of the table, so it is disabled and enabled again within this transaction.
+   * updates of the table, so the trigger is disabled and enabled again within this transaction.
    */
   private static void advanceEpochs(DSLContext tx, long micros) {
     if (tx.fetch("select 1 from durable.epoch where epoch_no > 1").isEmpty()) {
@@ -144,9 +145,9 @@ final class StoreTimeSql {
   }
 
   /**
-   * Shifts the pending outcomes that were recorded before their job finished. Otherwise they would
-   * appear to have arrived after the job finished. Call this before shifting the jobs, because it
-   * reads their original finish times.
+   * Moves pending outcomes into the past if they were recorded before their job finished. The job's
+   * finish time also moves, so this preserves the order of the two. Call this method before
+   * updating the jobs, because it reads their original finish times.
    *
    * <p>Other outcomes keep their times, like the permits and history entries that they are compared
    * with.

@@ -14,7 +14,10 @@ import org.flywaydb.core.Flyway;
 import org.jspecify.annotations.Nullable;
 import org.postgresql.ds.PGSimpleDataSource;
 
-/** The server shared by all tests in this JVM. Databases are cloned from templates. Thread-safe. */
+/**
+ * The PostgreSQL server that all tests in this JVM share. Each test class gets its own database,
+ * which is copied from an already migrated template database. Thread-safe.
+ */
 final class TestServer {
 
   private static final String APPLICATION = "fence_test_application";

@@ -87,8 +87,9 @@ public interface TestWorker {
   <P, R> List<Work<P, R>> enqueued(Configuration transaction, WorkContract<P, R> contract);
 
   /**
-   * Runs the request under each fence refusal, database failure, provider failure and simulated
-   * crash, and checks the provider's effects against the contract's {@link
+   * Tests an executor by running the request repeatedly, each time with a different fault: a
+   * refused handoff, a database failure, a provider failure or a simulated crash. After each run,
+   * it checks the provider's effects against the contract's {@link
    * dev.handofffence.ProviderSafety}. Deletes all jobs from the queue.
    *
    * @param <P> the payload type
