@@ -9,6 +9,7 @@ import java.sql.SQLException;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
+/** Tests the detection of connections that have excessive privileges. */
 class RoleInspectionTest {
   @AutoClose private final DurableDatabase database = DurableDatabase.create();
 

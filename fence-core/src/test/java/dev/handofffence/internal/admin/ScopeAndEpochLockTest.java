@@ -12,14 +12,15 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Triggers acquire the exclusive scope and epoch locks, even for manual updates. */
+/** Tests the triggers that guard scopes and the epoch. They acquire the exclusive scope or epoch lock even when someone updates the tables with plain SQL. */
 class ScopeAndEpochLockTest {
 
   private static final String SET_SCOPE =
       "SELECT set_config('durable.scopes', format('{%s}', durable.scope_key('mine')), true)";
-  private static final String DISABLE =
+  private static final String DISABLE_SCOPE =
       "UPDATE durable.scope SET disabled_at = now(), disabled_by = 'olga', disable_reason = 'left'";
   private static final String LOCK_NOT_AVAILABLE = "55P03";
+private static final String OBJECT_NOT_IN_PREREQUISITE_STATE = "55000";
   private static final String SCOPE_KEY = "durable.scope_key('mine')";
   private static final String EPOCH_KEY = "durable.epoch_lock_key()";
 
@@ -35,9 +36,9 @@ class ScopeAndEpochLockTest {
     try (Connection operator = database.operator().getConnection()) {
       operator.setAutoCommit(false);
       run(operator, SET_SCOPE);
-      run(operator, DISABLE);
+      run(operator, DISABLE_SCOPE);
 
-      assertThat(modeHeld()).isEqualTo("ExclusiveLock");
+      assertThat(heldLockModes()).isEqualTo("ExclusiveLock");
       assertThat(sharedLockIsFree(SCOPE_KEY)).isFalse();
       operator.rollback();
     }
@@ -50,7 +51,7 @@ class ScopeAndEpochLockTest {
       runtime.setAutoCommit(false);
       run(runtime, "SELECT pg_advisory_xact_lock_shared(" + SCOPE_KEY + ")");
 
-      assertThat(SqlProbe.of(database.operator(), SET_SCOPE, DISABLE))
+      assertThat(SqlProbe.of(database.operator(), SET_SCOPE, DISABLE_SCOPE))
           .isEqualTo(LOCK_NOT_AVAILABLE);
       runtime.rollback();
     }
@@ -80,13 +81,13 @@ class ScopeAndEpochLockTest {
 
   @Test
   void disablingAScope_isPermanent() {
-    assertThat(SqlProbe.of(database.operator(), SET_SCOPE, DISABLE)).isEqualTo(SqlProbe.OK);
-    assertThat(SqlProbe.of(database.operator(), SET_SCOPE, DISABLE, DISABLE)).isEqualTo("55000");
+    assertThat(SqlProbe.of(database.operator(), SET_SCOPE, DISABLE_SCOPE)).isEqualTo(SqlProbe.OK);
+    assertThat(SqlProbe.of(database.operator(), SET_SCOPE, DISABLE_SCOPE, DISABLE_SCOPE)).isEqualTo(OBJECT_NOT_IN_PREREQUISITE_STATE);
     assertThat(
             SqlProbe.of(
-                database.superuser(), DISABLE, "UPDATE durable.scope SET disabled_at = NULL"))
-        .isEqualTo("55000");
-    assertThat(SqlProbe.of(database.superuser(), "DELETE FROM durable.scope")).isEqualTo("55000");
+                database.superuser(), DISABLE_SCOPE, "UPDATE durable.scope SET disabled_at = NULL"))
+        .isEqualTo(OBJECT_NOT_IN_PREREQUISITE_STATE);
+    assertThat(SqlProbe.of(database.superuser(), "DELETE FROM durable.scope")).isEqualTo(OBJECT_NOT_IN_PREREQUISITE_STATE);
   }
 
   @Test
@@ -95,7 +96,7 @@ class ScopeAndEpochLockTest {
         .isEqualTo(Long.toString(ScopeKey.of("mine")));
   }
 
-  private String modeHeld() {
+  private String heldLockModes() {
     return database.queryValue(
         """
         SELECT string_agg(mode, ' ') FROM pg_locks

@@ -53,7 +53,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Jackson 2 and 3 must produce the same stable encoding and follow the same evolution rules. */
+/** Tests the JSON codec with Jackson 2 and Jackson 3. Both must produce the same bytes, and must accept the same changes to a payload class. */
 @ParameterizedClass
 @EnumSource
 class JsonCodecTest {
@@ -145,31 +145,33 @@ class JsonCodecTest {
       Map<Locale, URI> links,
       UUID id) {}
 
-  record Pay(String to, long cents) {}
+  record Payment(String to, long cents) {}
 
-  record NewPay(String to, long cents, int exponent) {}
+  record PaymentWithExponent(String to, long cents, int exponent) {}
 
-  record FlaggedPay(String to, long cents, boolean live) {}
+  record PaymentWithFlag(String to, long cents, boolean live) {}
 
-  record NotedPay(String to, long cents, String note) {}
+  record PaymentWithNote(String to, long cents, String note) {}
 
-  record OptionalPay(String to, long cents, Optional<String> note, @Nullable Integer exponent) {}
+  record PaymentWithOptionals(String to, long cents, Optional<String> note, @Nullable Integer exponent) {}
 
-  record Amount(BigDecimal cents) {}
+  // The following records simulate changes to the type of Payment.cents.
 
-  record Ratio(double cents) {}
+record DecimalField(BigDecimal cents) {}
 
-  record Label(String cents) {}
+  record DoubleField(double cents) {}
 
-  record Moment(Instant cents) {}
+  record StringField(String cents) {}
 
-  record Wait(Duration cents) {}
+  record InstantField(Instant cents) {}
 
-  record Monthly(Month cents) {}
+  record DurationField(Duration cents) {}
 
-  record Link(URI cents) {}
+  record MonthField(Month cents) {}
 
-  record Flag(boolean cents) {}
+  record UriField(URI cents) {}
+
+  record BooleanField(boolean cents) {}
 
   record Formatted(
       @JsonFormat(pattern = "dd.MM.yyyy") LocalDate day,
@@ -279,54 +281,54 @@ class JsonCodecTest {
   }
 
   @ParameterizedTest
-  @ValueSource(classes = {NewPay.class, FlaggedPay.class, NotedPay.class})
+  @ValueSource(classes = {PaymentWithExponent.class, PaymentWithFlag.class, PaymentWithNote.class})
   void missingRequiredField_isRejected(Class<?> newer) {
-    assertThatThrownBy(() -> read(newer, encode(new Pay("Ann", 100))))
+    assertThatThrownBy(() -> read(newer, encode(new Payment("Ann", 100))))
         .hasMessageContaining("Missing required creator property");
   }
 
   @Test
   void missingOptionalField_isAbsent() throws Exception {
-    assertThat(read(OptionalPay.class, encode(new Pay("Ann", 100))))
-        .isEqualTo(new OptionalPay("Ann", 100, Optional.empty(), null));
+    assertThat(read(PaymentWithOptionals.class, encode(new Payment("Ann", 100))))
+        .isEqualTo(new PaymentWithOptionals("Ann", 100, Optional.empty(), null));
   }
 
   @Test
   void newOptionalField_doesNotChangeEncoding() {
-    assertThat(encode(new OptionalPay("Ann", 100, Optional.empty(), null)))
-        .isEqualTo(encode(new Pay("Ann", 100)));
+    assertThat(encode(new PaymentWithOptionals("Ann", 100, Optional.empty(), null)))
+        .isEqualTo(encode(new Payment("Ann", 100)));
   }
 
   @Test
   void unknownField_isIgnored() throws Exception {
-    assertThat(read(Pay.class, encode(new NewPay("Ann", 100, 2)))).isEqualTo(new Pay("Ann", 100));
+    assertThat(read(Payment.class, encode(new PaymentWithExponent("Ann", 100, 2)))).isEqualTo(new Payment("Ann", 100));
   }
 
   @Test
   void explicitNull_roundTrips() throws Exception {
     String written = "{\"cents\":100,\"note\":null,\"to\":\"Ann\"}";
 
-    assertThat(encode(read(NotedPay.class, written))).isEqualTo(written);
+    assertThat(encode(read(PaymentWithNote.class, written))).isEqualTo(written);
   }
 
-  /** The type of a field was changed while payloads were waiting. */
+/** Simulates jobs that were enqueued when the field had a different type. */
   @ParameterizedTest
   @ValueSource(strings = {"null", "\"\"", "\"12\"", "12.5", "true", "[]", "99999999999999999999"})
   void mismatchedValue_isNotCoerced(String cents) {
-    assertRejected(Pay.class, "{\"to\":\"Ann\",\"cents\":" + cents + "}");
+    assertRejected(Payment.class, "{\"to\":\"Ann\",\"cents\":" + cents + "}");
   }
 
-  /** Epoch milliseconds read as seconds would be an instant around the year 55,000. */
+/** A conversion could silently change the value. For example, a timestamp in milliseconds that is read as seconds would be more than 50,000 years in the future. */
   @ParameterizedTest
   @ValueSource(
       classes = {
-        Ratio.class,
-        Label.class,
-        Moment.class,
-        Wait.class,
-        Monthly.class,
-        Link.class,
-        Flag.class
+        DoubleField.class,
+        StringField.class,
+        InstantField.class,
+        DurationField.class,
+        MonthField.class,
+        UriField.class,
+        BooleanField.class
       })
   void number_isNotConvertedToAnotherType(Class<?> newer) {
     assertRejected(newer, "{\"cents\":1}");
@@ -335,12 +337,12 @@ class JsonCodecTest {
 
   @Test
   void numericString_isNotAnInstant() {
-    assertRejected(Moment.class, "{\"cents\":\"1700000000\"}");
+    assertRejected(InstantField.class, "{\"cents\":\"1700000000\"}");
   }
 
   @Test
   void number_canBeWidened() throws Exception {
-    assertThat(read(Amount.class, "{\"cents\":100}")).isEqualTo(new Amount(new BigDecimal("100")));
+    assertThat(read(DecimalField.class, "{\"cents\":100}")).isEqualTo(new DecimalField(new BigDecimal("100")));
   }
 
   @Test
@@ -351,37 +353,37 @@ class JsonCodecTest {
     assertThat(read(Formatted.class, encode(value))).isEqualTo(value);
   }
 
-  /** Jackson's default parser limits are below the maximum payload size. */
+/** These values exceed Jackson's default parser limits, but not the maximum payload size. */
   @Test
   void largeValue_roundTrips() throws Exception {
-    Amount amount = new Amount(new BigDecimal("1".repeat(2_000)));
-    Label label = new Label("x".repeat(21_000_000));
+    DecimalField amount = new DecimalField(new BigDecimal("1".repeat(2_000)));
+    StringField label = new StringField("x".repeat(21_000_000));
 
-    assertThat(read(Amount.class, encode(amount))).isEqualTo(amount);
-    assertThat(read(Label.class, encode(label)).equals(label)).isTrue();
+    assertThat(read(DecimalField.class, encode(amount))).isEqualTo(amount);
+    assertThat(read(StringField.class, encode(label)).equals(label)).isTrue();
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"null", "", "{\"cents\":1} {}", "{\"cents\":1"})
   void malformedJson_isRejected(String text) {
-    assertRejected(Amount.class, text);
+    assertRejected(DecimalField.class, text);
   }
 
   @ParameterizedTest
   @MethodSource("dev.handofffence.fixture.Payloads#lossy")
   <T> void lossyValue_isRejected(Class<T> type, T value, String field) {
-    assertThatThrownBy(() -> verified(type, value)).hasMessageContaining(field);
+    assertThatThrownBy(() -> encodeAndVerify(type, value)).hasMessageContaining(field);
   }
 
   @ParameterizedTest
   @MethodSource("dev.handofffence.fixture.Payloads#exact")
   <T> void exactValue_isEncoded(Class<T> type, T value) {
-    assertThat(verified(type, value)).isEqualTo(encode(value));
+    assertThat(encodeAndVerify(type, value)).isEqualTo(encode(value));
   }
 
   @Test
   void everySupportedType_passesVerification() {
-    assertThat(verified(AllTypes.class, allTypes())).isEqualTo(encode(allTypes()));
+    assertThat(encodeAndVerify(AllTypes.class, allTypes())).isEqualTo(encode(allTypes()));
   }
 
   @ParameterizedTest
@@ -396,7 +398,7 @@ class JsonCodecTest {
     assertThat(read(Payloads.EvolvedBean.class, encode(Payloads.bean(5))).amount).isEqualTo(5);
   }
 
-  private <T> String verified(Class<T> type, T value) {
+  private <T> String encodeAndVerify(Class<T> type, T value) {
     return new String(
         new VerifyingCodec<>(type, jackson.codec(type)).encode(value), StandardCharsets.UTF_8);
   }

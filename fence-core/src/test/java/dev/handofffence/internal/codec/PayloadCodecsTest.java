@@ -14,6 +14,7 @@ import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
+/** Tests the built-in codecs for text and bytes, and the choice of a Jackson version for JSON. */
 class PayloadCodecsTest {
 
   private static final String JACKSON_2 = "/com/fasterxml/jackson/core/jackson-";
@@ -21,7 +22,7 @@ class PayloadCodecsTest {
 
   record Receipt(String to, int cents) {}
 
-  /** Runs in a class loader that lacks some libraries and returns the selected codec. */
+/** Encodes and decodes a payload, and returns the name of the codec that was used. The tests load this class with some libraries removed from the class path. */
   public static final class RoundTrip implements Callable<String> {
 
     public RoundTrip() {}

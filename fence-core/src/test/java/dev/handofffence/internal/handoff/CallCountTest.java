@@ -4,24 +4,28 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
+/** Tests the limit of 30 fence calls per transaction. */
 class CallCountTest {
 
-  private final CallCount count = new CallCount();
+  private static final long TRANSACTION_ID = 7;
+private static final long OTHER_TRANSACTION_ID = 8;
+
+private final CallCount count = new CallCount();
 
   @Test
   void thirtyFirstCallInATransaction_exceedsTheLimit() {
     for (int call = 1; call <= 30; call++) {
-      count.increment(7);
+      count.increment(TRANSACTION_ID);
       assertThat(count.isOverLimit()).as("call %s", call).isFalse();
     }
-    count.increment(7);
+    count.increment(TRANSACTION_ID);
     assertThat(count.isOverLimit()).isTrue();
   }
 
   @Test
   void anotherTransaction_resetsTheCount() {
     for (int call = 1; call <= 60; call++) {
-      count.increment(call <= 30 ? 7 : 8);
+      count.increment(call <= 30 ? TRANSACTION_ID : OTHER_TRANSACTION_ID);
       assertThat(count.isOverLimit()).as("call %s", call).isFalse();
     }
   }

@@ -21,8 +21,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Fence locks must precede application locks. A writer that reverses the order can deadlock and
- * gets SQLSTATE 40P01. Writers that keep the order never deadlock.
+ * Tests the rule that a transaction must acquire the fence's locks before it locks application rows. Reversing the order can cause a deadlock (SQLSTATE 40P01). Transactions that follow the rule never deadlock with each other.
  *
  * <p>Use {@code -Dfence.deadlock.rounds=10000} for a longer run.
  */
@@ -136,7 +135,7 @@ class DeadlockPairTest extends HandoffFixture {
 
   /** Acquires the fence's locks, then the callback's. */
   private boolean handOff(CallerSession session, RunningJob job) throws Exception {
-    // Calls of one fence cannot overlap, so each session gets its own invocation of the claim.
+    // A fence does not allow concurrent calls, so create a new invocation with its own fence.
     Invocation invocation = Invocations.of(database, job);
     return invocation
         .run(
@@ -158,7 +157,7 @@ class DeadlockPairTest extends HandoffFixture {
     session.execute("UPDATE app.authority SET allowed = true WHERE operation = 'send'");
   }
 
-  /** Opens a session with a long deadlock timeout, so that it is not the victim. */
+  /** Opens a session with a long deadlock timeout, so that PostgreSQL aborts the other session in a deadlock. */
   private CallerSession openSession() throws SQLException {
     CallerSession session = CallerSession.open(database.superuser());
     session.execute("SET deadlock_timeout = '1min'; SET ROLE " + DurableDatabase.RUNTIME);
@@ -166,7 +165,7 @@ class DeadlockPairTest extends HandoffFixture {
     return session;
   }
 
-  /** Makes the session detect a deadlock first and become its victim. */
+/** Shortens the session's deadlock timeout, so that PostgreSQL aborts this session in a deadlock. */
   private static void detectDeadlocksFirst(CallerSession session) throws SQLException {
     session.execute(
         "RESET ROLE; SET deadlock_timeout = '10ms'; SET ROLE " + DurableDatabase.RUNTIME);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import org.junit.jupiter.api.Test;
 
+/** Tests how the host, port and database name are parsed from a JDBC URL. */
 class EndpointTest {
 
   @Test
@@ -21,7 +22,7 @@ class EndpointTest {
   }
 
   @Test
-  void urlOfAnotherDatabase_isRejectedWithoutRevealingIt() {
+  void nonPostgresUrl_isRejectedWithoutRevealingTheUrl() {
     assertThatThrownBy(() -> Endpoint.of("jdbc:other://secret"))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageNotContaining("secret");

@@ -25,7 +25,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.postgresql.ds.PGSimpleDataSource;
 
-/** In a library-managed transaction, the commit shares a round trip with the final checks. */
+/** Tests the commit of a handoff transaction that the library manages. The library sends COMMIT in the same round trip as the fence's final checks. */
 @Timeout(300)
 class HandoffCommitTest {
 
@@ -69,17 +69,17 @@ class HandoffCommitTest {
         "options=-c default_transaction_isolation=serializable"
       })
   void handoff_takesTwoRoundTripsIncludingCommit(String option) throws SQLException {
-    assertTwoRoundTrips(option);
+    assertFenceTakesTwoRoundTrips(option);
   }
 
   @Tag("autosave")
   @ParameterizedTest
   @ValueSource(strings = {"autosave=always", "autosave=conservative"})
   void handoff_takesTwoRoundTripsWithAutosave(String option) throws SQLException {
-    assertTwoRoundTrips(option);
+    assertFenceTakesTwoRoundTrips(option);
   }
 
-  private static void assertTwoRoundTrips(String option) throws SQLException {
+  private static void assertFenceTakesTwoRoundTrips(String option) throws SQLException {
     long connectRoundTrips = roundTrips(() -> proxied(option).getConnection().close());
 
     long total =
@@ -105,6 +105,7 @@ class HandoffCommitTest {
     assertThat(proxy.count(() -> attempt(tx -> true)).executes() - connectStatements).isEqualTo(9);
   }
 
+/** The callback violates a deferred foreign key, which makes the commit fail. */
   @Test
   void failedCommit_sendsNothing() {
     Attempted attempted =

@@ -32,11 +32,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 
-/** Timeouts of handoff transactions that the library begins, directly or through a framework. */
+/** Tests the lock, statement and idle timeouts of handoff transactions. Most tests run twice: with the library's own transaction runner, and with jOOQ managing the transaction. */
 @Timeout(300)
 class HandoffTimeoutsTest {
 
-  private static Application application;
+  private static final String LOCK_NOT_AVAILABLE = "55P03";
+private static final String QUERY_CANCELED = "57014";
+
+private static Application application;
   private Connection connection;
   private DSLContext session;
 
@@ -66,36 +69,36 @@ class HandoffTimeoutsTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void unboundedSession_getsTheDefaultsForOneTransaction(boolean framework) {
-    assertThat(timeoutsInHandoff(queue(framework))).isEqualTo("10s 30s 1min");
+  void sessionWithoutTimeouts_getsTheDefaultsForOneTransaction(boolean managedByJooq) {
+    assertThat(timeoutsInHandoff(queue(managedByJooq))).isEqualTo("10s 30s 1min");
     assertThat(timeouts(session)).isEqualTo("0 0 0");
   }
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void sessionValues_applyUnlessOverridden(boolean framework) {
+  void sessionValues_applyUnlessOverridden(boolean managedByJooq) {
     session.execute("SET lock_timeout = '2min'; SET statement_timeout = '3min'");
-    var queue = queue(framework).handoffStatementTimeout(Duration.ofMinutes(4));
+    var queue = queue(managedByJooq).handoffStatementTimeout(Duration.ofMinutes(4));
     assertThat(timeoutsInHandoff(queue)).isEqualTo("2min 4min 1min");
     assertThat(timeouts(session)).isEqualTo("2min 3min 0");
   }
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void lockTimeout_abortsFenceLockWait(boolean framework) {
-    assertWaitEnds(queue(framework).handoffLockTimeout(Duration.ofMillis(20)), "55P03");
+  void lockTimeout_abortsFenceLockWait(boolean managedByJooq) {
+    assertLockWaitFails(queue(managedByJooq).handoffLockTimeout(Duration.ofMillis(20)), LOCK_NOT_AVAILABLE);
   }
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void statementTimeout_abortsFenceLockWait(boolean framework) {
+  void statementTimeout_abortsFenceLockWait(boolean managedByJooq) {
     session.execute("SET lock_timeout = '2min'");
-    assertWaitEnds(queue(framework).handoffStatementTimeout(Duration.ofMillis(200)), "57014");
+    assertLockWaitFails(queue(managedByJooq).handoffStatementTimeout(Duration.ofMillis(200)), QUERY_CANCELED);
   }
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void idleTimeout_terminatesStalledSession(boolean framework) {
+  void idleTimeout_terminatesStalledSession(boolean managedByJooq) {
     String ended =
         "SELECT count(*) = 0 FROM pg_stat_activity WHERE pid = "
             + session.fetchValue("SELECT pg_backend_pid()");
@@ -106,7 +109,7 @@ class HandoffTimeoutsTest {
         };
     assertNothingSent(
         attempt(
-            queue(framework).handoffIdleTimeout(Duration.ofMillis(100)),
+            queue(managedByJooq).handoffIdleTimeout(Duration.ofMillis(100)),
             work -> work.handOff(stall).thenSend(application::send)));
   }
 
@@ -118,7 +121,7 @@ class HandoffTimeoutsTest {
         .hasMessageContainingAll("handoffLockTimeout must be", "but was");
   }
 
-  private static void assertWaitEnds(WorkQueue.Builder queue, String sqlState) {
+  private static void assertLockWaitFails(WorkQueue.Builder queue, String sqlState) {
     try (CapturedLog log = CapturedLog.start()) {
       assertNothingSent(
           attempt(
@@ -140,10 +143,10 @@ class HandoffTimeoutsTest {
     assertThat(application.store.state(attempted.work())).isEqualTo("ready");
   }
 
-  private WorkQueue.Builder queue(boolean framework) {
+  private WorkQueue.Builder queue(boolean managedByJooq) {
     return WorkQueue.builder(application.store.database.runtime())
         .transactions(
-            framework
+            managedByJooq
                 ? session::transactionResult
                 : new DefaultTransactionRunner(new SingleConnectionDataSource(connection, true)));
   }

@@ -10,7 +10,7 @@ import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.postgresql.ds.PGSimpleDataSource;
 
-/** Application code cannot create invocations, even on the class path. */
+/** Tests that only the worker can create invocations. The binder identifies its caller by a {@link Lookup}, so the restriction also holds on the class path, where internal packages are accessible. */
 class InvocationBinderTest {
 
   private static final StoreIdentity STORE =

@@ -13,7 +13,7 @@ import dev.handofffence.Problem;
 import dev.handofffence.handoff.HandoffFixture;
 import org.junit.jupiter.api.Test;
 
-/** Invocation phases that an application cannot reach deterministically. */
+/** Tests that a fence is unusable before its invocation starts and after it ends. The tests control the invocation directly, because the public API cannot reliably produce this timing. */
 class InvocationTest extends HandoffFixture {
 
   @Test
@@ -41,7 +41,7 @@ class InvocationTest extends HandoffFixture {
   }
 
   @Test
-  void invocationThatEndsDuringTheCallback_isALateRefusal() throws Exception {
+  void invocationThatEndsDuringTheCallback_refusesTheHandoff() throws Exception {
     mark(caller.connection(), "ended");
     Invocation invocation = Invocations.of(database, work);
     OperationResult<HandoffResult> result =

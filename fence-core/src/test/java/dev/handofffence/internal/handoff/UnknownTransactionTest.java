@@ -16,10 +16,13 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** Commit verification for transaction ids that this store and epoch never issued. */
+/** Tests that {@link CommitVerifier} does not confirm a handoff with an unknown transaction ID, or one from another store or epoch. */
 class UnknownTransactionTest {
 
-  private static DurableDatabase database;
+  /** A transaction ID far above any that the test server has assigned. */
+private static final long FUTURE_TRANSACTION_ID = (1L << 40) + 5_000;
+
+private static DurableDatabase database;
   private static CommitVerifier verifier;
 
   @BeforeAll
@@ -63,7 +66,7 @@ class UnknownTransactionTest {
   private static void verifyUnknown(CommitVerifier verifier) {
     verifier.requireCommitted(
         new Claim("tenant-a", 1, UUID.randomUUID(), 1, 1, UUID.randomUUID()),
-        new HandoffDecision(true, 1, (1L << 40) + 5_000, false));
+        new HandoffDecision(true, 1, FUTURE_TRANSACTION_ID, false));
   }
 
   private static void assertProblem(StoreIdentity store, Problem problem) {

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 
-/** Borrowed connections are either restored or discarded. */
+/** Tests that a failed call either restores the settings of its pooled connection or closes the connection. */
 class AutocommitConnectionTest {
 
   @AutoClose private final DurableDatabase database = DurableDatabase.create();
@@ -30,7 +30,7 @@ class AutocommitConnectionTest {
     }
   }
 
-  /** The next borrower must not receive unread responses. */
+/** An {@link Error} can leave unread responses on the connection, so the connection must not be reused. */
   @Test
   void error_closesConnection() throws SQLException {
     try (Connection connection = database.runtime().getConnection()) {

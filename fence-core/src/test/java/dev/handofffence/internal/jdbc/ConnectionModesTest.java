@@ -10,7 +10,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Unsupported driver options are rejected on first use. */
+/** Tests that a connection with unsupported JDBC driver options is rejected on first use. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ConnectionModesTest {
 

@@ -8,12 +8,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-/** The dedicated connection of a worker thread. */
+/** Tests that a worker thread's dedicated connection is validated after an idle period. */
 class StoreConnectionTest {
 
   private final AtomicLong now = new AtomicLong();
 
-  /** Otherwise the first job after an idle period would wait for the network timeout. */
+/** If the dead connection were kept, the next job could be delayed until the network timeout expires. */
   @Test
   void deadIdleConnection_isReplacedBeforeUse() throws SQLException {
     try (DurableDatabase database = DurableDatabase.create();

@@ -8,9 +8,10 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.slf4j.Logger;
 
+/** Tests that repeated failures are logged as one outage. The failure reasons are SQLSTATEs of connection errors. */
 class OutageLogTest {
 
-  private final List<String> lines = new ArrayList<>();
+  private final List<String> loggedLevels = new ArrayList<>();
   private final OutageLog outage = new OutageLog(recorder(), "Reporting");
 
   @Test
@@ -22,7 +23,7 @@ class OutageLogTest {
     outage.succeeded();
     outage.succeeded();
 
-    assertThat(lines).containsExactly("warn", "info");
+    assertThat(loggedLevels).containsExactly("warn", "info");
   }
 
   @Test
@@ -31,7 +32,7 @@ class OutageLogTest {
       outage.failed(i % 2 == 0 ? "08006" : "57P03");
     }
 
-    assertThat(lines).containsExactly("warn");
+    assertThat(loggedLevels).containsExactly("warn");
   }
 
   @Test
@@ -40,7 +41,7 @@ class OutageLogTest {
     outage.succeeded();
     outage.failed("08006");
 
-    assertThat(lines).containsExactly("warn", "info", "warn");
+    assertThat(loggedLevels).containsExactly("warn", "info", "warn");
   }
 
   private Logger recorder() {
@@ -49,7 +50,7 @@ class OutageLogTest {
             Logger.class.getClassLoader(),
             new Class<?>[] {Logger.class},
             (proxy, method, arguments) -> {
-              lines.add(method.getName());
+              loggedLevels.add(method.getName());
               return null;
             });
   }

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** How commands interact with leases, open handoffs and reconciliation claims. */
+/** Tests how operator commands interact with leases, open handoff transactions and reconcilers. */
 class CommandLeaseTest {
   private static LeaseFixture fixture;
 
@@ -82,7 +82,7 @@ class CommandLeaseTest {
     }
   }
 
-  /** The row lock makes the caller's commit wait for a synchronous standby. */
+/** Canceling a finished job locks its row without changing it. PostgreSQL treats the lock as a write, so the caller's commit waits for any synchronous standby. */
   @Test
   void cancelOfAFinishedJob_onlyLocksIt() throws SQLException {
     UUID work = fixture.jobAt(Stage.SUCCEEDED, scope, ProviderSafety.PROVIDER_KEYED);
@@ -104,7 +104,7 @@ class CommandLeaseTest {
     assertThat(fixture.store.snapshotOf(work)).isEqualTo(before);
   }
 
-  /** Happens when two workers reconcile the same job concurrently. */
+/** The same evidence is recorded twice when two workers reconcile a job concurrently. */
   @Test
   void repeatedReconciliation_isIdempotent() {
     UUID work =
@@ -148,7 +148,7 @@ class CommandLeaseTest {
         .isEqualTo("enqueued claimed succeeded late_outcome:lost");
   }
 
-  /** Otherwise a late outcome could be attributed to the new attempt. */
+/** A retried job must not reuse a lease generation. If it did, a late outcome of an earlier attempt could be attributed to the new attempt. */
   @Test
   void generation_exceedsTheLastPermitGeneration() {
     UUID work = fixture.ready(scope, ProviderSafety.IDEMPOTENT);

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** Commands are evaluated against the state after their locks are acquired. */
+/** Tests operator commands that have to wait for a lock. A command must respect the changes that were committed while it waited. */
 class CommandRaceTest {
 
   private static LeaseFixture fixture;
@@ -36,7 +36,7 @@ class CommandRaceTest {
     fixture.close();
   }
 
-  /** Otherwise a canceled job could have an effect. */
+/** The claimed job may still have its effect, so the command can only request cancellation. */
   @Test
   void concurrentlyClaimedJob_isNotCanceled() throws Exception {
     UUID work = fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
@@ -74,9 +74,9 @@ class CommandRaceTest {
     assertThat(fixture.store.state(work)).isEqualTo("failed");
   }
 
-  /** Otherwise stale evidence could be applied to a later attempt. */
+/** The command was based on the job's previous revision, so it may no longer be appropriate. */
   @Test
-  void concurrentlyModifiedJob_isNotChanged() throws Exception {
+  void concurrentlyModifiedJob_isNotRetried() throws Exception {
     UUID work = fixture.jobAt(Stage.FAILED, scope, ProviderSafety.IDEMPOTENT);
 
     CommandResult result =
