@@ -27,7 +27,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Runs the commands of docs/backups.md between two servers, without a superuser. */
+/**
+ * Tests the procedures in docs/backups.md by running their commands to copy a store from one server
+ * to another. The commands run without superuser privileges.
+ */
 @Tag("slow")
 @Timeout(900)
 class BackupRecipesTest {
@@ -64,7 +67,7 @@ class BackupRecipesTest {
         services
             + "CREATE USER old_owner; CREATE USER publisher REPLICATION PASSWORD 'secret' IN ROLE old_owner");
     NEW.run("psql", "-c", services + "CREATE USER new_owner IN ROLE pg_create_subscription");
-    // Only a superuser's subscription may use trust authentication.
+    // Require a password, because only a superuser may subscribe without one.
     Path rules = OLD.dataDirectory().resolve("pg_hba.conf");
     Files.writeString(
         rules, "host all publisher 127.0.0.1/32 scram-sha-256\n" + Files.readString(rules));
@@ -111,6 +114,10 @@ class BackupRecipesTest {
     await().atMost(TIMEOUT).until(() -> runSteps("Wait for the target").equals(List.of("t", "t")));
   }
 
+  /**
+   * Deploys to the new server and checks that no job runs until an operator confirms that no data
+   * was lost. Then repeats the original requests and runs the due jobs.
+   */
   private void startOnTheCopy() {
     assertThat(WorkStore.of(NEW.dataSource(database, "new_owner")).roles(ROLES).deploy().check())
         .isEmpty();

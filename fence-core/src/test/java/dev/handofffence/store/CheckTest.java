@@ -13,6 +13,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+/**
+ * Tests that {@link WorkStore#check} reports missing privileges and a missing, incompatible or
+ * altered schema.
+ */
 class CheckTest {
 
   @AutoClose private final DurableDatabase database = DurableDatabase.create();

@@ -18,7 +18,7 @@ import javax.sql.DataSource;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Test;
 
-/** Several application instances deploy the same store concurrently. */
+/** Tests that several application instances can deploy the same store concurrently. */
 class ConcurrentStartTest {
 
   private static final int INSTANCES = 8;
@@ -64,7 +64,10 @@ class ConcurrentStartTest {
     }
   }
 
-  /** Roles are server-wide, while advisory locks are local to a database. */
+  /**
+   * An advisory lock cannot prevent this race, because the lock applies to one database and roles
+   * are shared by the whole server.
+   */
   @RepeatedTest(3)
   void exampleRoles_canBeCreatedFromSeveralDatabasesConcurrently() throws Exception {
     String prefix = "fence_it_" + UUID.randomUUID().toString().substring(0, 8);

@@ -21,7 +21,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Conditions that stop jobs from running without causing an SQL error. */
+/**
+ * Tests the detection of problems that cause no SQL error but keep jobs from running, such as
+ * missing rows or a lock that is never released.
+ */
 class DamagedStoreTest {
   private static final WorkContract<String, String> CHARGE =
       Store.definition(ProviderSafety.PROVIDER_KEYED);
@@ -50,7 +53,7 @@ class DamagedStoreTest {
           DROP POLICY scope_isolation ON durable.dispatch              | dispatch: its row-level security policy is missing
           ALTER VIEW durable.dispatch_queue OWNER TO fence_it_operator | dispatch_queue: its owner does not own the tables
           """)
-  void invisibleQueue_isReportedByCheckAndByTheWorker(String damage, String message) {
+  void damageThatHidesJobs_isReportedByCheckAndByTheWorker(String damage, String message) {
     database.executeWithoutTriggers(damage);
 
     assertThat(store.check()).extracting(WorkStore.Finding::message).contains(message);

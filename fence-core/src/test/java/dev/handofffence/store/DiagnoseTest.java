@@ -15,7 +15,10 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Each test alters a new runtime role, because roles are shared by all databases of the server. */
+/**
+ * Tests that {@link WorkStore#diagnose} reports unsafe roles and settings. Roles are shared by all
+ * databases on the server, so a test that alters a role creates its own.
+ */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class DiagnoseTest {
   @AutoClose private final DurableDatabase database = DurableDatabase.create();

@@ -22,7 +22,10 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
-/** Tables are read from the catalog, so a new table is covered as soon as it exists. */
+/**
+ * Tests that erasure and retention remove data from every table. The list of tables comes from the
+ * system catalog, so new tables are covered automatically.
+ */
 class ErasureTest {
   private static final WorkContract<String, String> CHARGE =
       Store.definition(ProviderSafety.PROVIDER_KEYED);
@@ -124,7 +127,10 @@ class ErasureTest {
         .contains(ScopedRows.tables(database).stream().map(table -> "`" + table + "`").toList());
   }
 
-  /** Leaves a finished job in scope acme, and returns the contents of another scope. */
+  /**
+   * Inserts sample rows for the scopes "acme" and "other", and finishes the job in "acme". Returns
+   * the contents of "other", so that a test can check that they do not change.
+   */
   private String fillEveryTable() {
     ScopedRows.insert(database, "acme");
     assertThat(tablesWithRows("scope_key")).isEqualTo(ScopedRows.tables(database));
@@ -135,6 +141,7 @@ class ErasureTest {
     return contents("other");
   }
 
+  /** Erases the job that {@link ScopedRows#insert} creates. */
   private void eraseJob() {
     assertThat(store.eraseWork("acme", "c", "k", "olga", "request")).isTrue();
   }
@@ -143,6 +150,7 @@ class ErasureTest {
     return store.eraseScope("acme", "olga", "request");
   }
 
+  /** Returns the tables that have the given column and contain rows of the scope "acme". */
   private List<String> tablesWithRows(String column) {
     return ScopedRows.tables(database).stream()
         .filter(

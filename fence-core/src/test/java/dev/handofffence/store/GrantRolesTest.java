@@ -15,11 +15,17 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The grant script rejects unsafe roles by name, without changing any privileges. */
+/**
+ * Tests {@code grant-roles.sql}, which sets the privileges of the restricted roles. If a role is
+ * unsafe, the script must name it in the error and leave all privileges unchanged.
+ */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class GrantRolesTest {
 
-  private static final String REFUSED = "0LP01";
+  private static final String INVALID_GRANT_OPERATION = "0LP01";
+  private static final String INSUFFICIENT_PRIVILEGE = "42501";
+  private static final String UNDEFINED_OBJECT = "42704";
+  private static final String OBJECT_NOT_IN_PREREQUISITE_STATE = "55000";
 
   @AutoClose private final DurableDatabase database = DurableDatabase.create();
   private final WorkStore store = WorkStore.of(database.owner());
@@ -116,14 +122,14 @@ class GrantRolesTest {
   @ValueSource(strings = {"SUPERUSER", "BYPASSRLS", "CREATEROLE", "CREATEDB"})
   void privilegedRole_isRejected(String attribute) {
     try (TestRole role = TestRole.create(database, attribute)) {
-      assertRefused(withRuntime(role.name()), REFUSED, role.name());
+      assertRefused(withRuntime(role.name()), INVALID_GRANT_OPERATION, role.name());
       assertRefused(
           DatabaseRoles.of(DurableDatabase.RUNTIME, role.name(), DurableDatabase.OPERATOR),
-          REFUSED,
+          INVALID_GRANT_OPERATION,
           role.name());
       assertRefused(
           DatabaseRoles.of(DurableDatabase.RUNTIME, DurableDatabase.DISPATCHER, role.name()),
-          REFUSED,
+          INVALID_GRANT_OPERATION,
           role.name());
     }
   }
@@ -141,7 +147,7 @@ class GrantRolesTest {
     try (TestRole role = TestRole.create(database, "")) {
       database.execute("GRANT " + group + " TO " + role.name());
 
-      assertRefused(withRuntime(role.name()), REFUSED, group);
+      assertRefused(withRuntime(role.name()), INVALID_GRANT_OPERATION, group);
     }
   }
 
@@ -153,7 +159,7 @@ class GrantRolesTest {
           "GRANT %1$s TO %2$s; GRANT %2$s TO %3$s"
               .formatted(DurableDatabase.OWNER, intermediate.name(), role.name()));
 
-      assertRefused(withRuntime(role.name()), REFUSED, DurableDatabase.OWNER);
+      assertRefused(withRuntime(role.name()), INVALID_GRANT_OPERATION, DurableDatabase.OWNER);
     }
   }
 
@@ -176,14 +182,17 @@ class GrantRolesTest {
                   changed.execute(
                       DurableDatabase.script("grant-roles.sql")
                           .replace(DurableDatabase.RUNTIME, role.name())))
-          .satisfies(e -> assertThat(e.getCause()).hasFieldOrPropertyWithValue("SQLState", "55000"))
+          .satisfies(
+              e ->
+                  assertThat(e.getCause())
+                      .hasFieldOrPropertyWithValue("SQLState", OBJECT_NOT_IN_PREREQUISITE_STATE))
           .hasStackTraceContaining("Not owned by " + DurableDatabase.OWNER);
     }
   }
 
   @Test
   void missingRole_isReportedByName() {
-    assertRefused(withRuntime("fence_it_nobody"), "42704", "fence_it_nobody");
+    assertRefused(withRuntime("fence_it_nobody"), UNDEFINED_OBJECT, "fence_it_nobody");
   }
 
   @Test
@@ -235,12 +244,15 @@ class GrantRolesTest {
                     .roles(withRuntime(DurableDatabase.RUNTIME))
                     .deploy())
         .isInstanceOf(DataAccessException.class)
-        .hasMessageContaining("42501")
+        .hasMessageContaining(INSUFFICIENT_PRIVILEGE)
         .hasMessageContaining("options=-c%20role=<owner>")
         .hasMessageNotContaining("grant-roles.sql");
   }
 
-  /** Errors raised by application code may contain application data. */
+  /**
+   * The trigger's error may contain application data, so the library must not copy it into its own
+   * message.
+   */
   @Test
   void applicationTriggerError_appearsOnlyInTheCause() {
     database.execute(
@@ -284,7 +296,7 @@ class GrantRolesTest {
         .retention(DurableDatabase.RETENTION);
   }
 
-  /** Every privilege on everything in the schema, column privileges included. */
+  /** Returns all privileges on the schema and its objects, including column privileges. */
   private String privileges() {
     return database.queryValue(
         """

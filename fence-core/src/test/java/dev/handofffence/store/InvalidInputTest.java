@@ -31,7 +31,10 @@ import org.postgresql.ds.PGSimpleDataSource;
 import org.springframework.jdbc.datasource.AbstractDataSource;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
-/** Common setup mistakes. Each error gives a fix and omits server messages, URLs and passwords. */
+/**
+ * Tests the errors for common setup mistakes. Each error must suggest a fix, and must not include
+ * the server's message, the URL or the password.
+ */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class InvalidInputTest {
 
@@ -168,7 +171,7 @@ class InvalidInputTest {
     }
   }
 
-  /** Simulates a standby. */
+  /** Simulates a standby server with a role whose transactions are read-only. */
   @Test
   void readOnlyServer_saysToConnectToThePrimary() {
     try (TestRole role = TestRole.create(database, "")) {

@@ -8,7 +8,10 @@ import java.net.URLClassLoader;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 
-/** Flyway is an optional dependency, so a deployment without it must say what to add. */
+/**
+ * Tests that deploying without the optional Flyway dependency fails with a message that names the
+ * missing artifact.
+ */
 class MissingFlywayTest {
 
   @Test

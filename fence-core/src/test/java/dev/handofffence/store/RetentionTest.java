@@ -39,8 +39,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Purging removes old finished jobs first and their idempotency keys later. */
+/**
+ * Tests retention, which removes the data of a finished job after one time to live (TTL), and its
+ * key after a second, longer TTL.
+ */
 class RetentionTest {
+
+  private static final String INSUFFICIENT_PRIVILEGE = "42501";
+  private static final String INVALID_PARAMETER_VALUE = "22023";
 
   private static final RetentionPolicy POLICY =
       RetentionPolicy.of(Duration.ofDays(30), Duration.ofDays(365));
@@ -60,7 +66,7 @@ class RetentionTest {
     clock.advance(Duration.ofDays(31));
     UUID recent = fixture.jobAt(stage, scope, ProviderSafety.PROVIDER_KEYED);
 
-    RetentionResult result = run();
+    RetentionResult result = purge();
 
     assertThat(result.removedWork()).isEqualTo(1);
     assertThat(result.removedKeys()).isZero();
@@ -77,7 +83,7 @@ class RetentionTest {
     clock.advance(Duration.ofDays(10_000));
     String before = fixture.store.snapshotOf(work);
 
-    assertThat(run().removedWork()).isZero();
+    assertThat(purge().removedWork()).isZero();
 
     assertThat(fixture.store.snapshotOf(work)).isEqualTo(before);
     assertThat(rowsOf(work)).startsWith("key 1");
@@ -89,7 +95,7 @@ class RetentionTest {
     assertChangedOne(fixture.retry(scope, work));
     clock.advance(Duration.ofDays(31));
 
-    assertThat(run().removedWork()).isZero();
+    assertThat(purge().removedWork()).isZero();
 
     assertThat(fixture.store.state(work)).isEqualTo("ready");
   }
@@ -100,16 +106,16 @@ class RetentionTest {
     fixture.jobAt(Stage.SUCCEEDED, scope, ProviderSafety.PROVIDER_KEYED);
     fixture.jobAt(Stage.CANCELED, scope, ProviderSafety.PROVIDER_KEYED);
     clock.advance(Duration.ofDays(31));
-    assertThat(run().examined()).isEqualTo(2);
+    assertThat(purge().examined()).isEqualTo(2);
 
-    assertThat(run().examined()).isZero();
+    assertThat(purge().examined()).isZero();
   }
 
   @Test
   void purgedJob_isNotRetriedOrListedWithItsScope() {
     UUID work = fixture.jobAt(Stage.FAILED, scope, ProviderSafety.PROVIDER_KEYED);
     clock.advance(Duration.ofDays(31));
-    run();
+    purge();
 
     assertThat(fixture.retry(scope, work)).hasToString("0 changed");
     assertThat(fixture.operator().list(WorkFilter.all().withScope(scope), 1_000)).isEmpty();
@@ -122,7 +128,7 @@ class RetentionTest {
     UUID first = queue.enqueueAndCommit(request).workId();
     fixture.advanceTo(Stage.SUCCEEDED, scope, first);
     clock.advance(Duration.ofDays(364));
-    assertThat(run().removedWork()).isEqualTo(1);
+    assertThat(purge().removedWork()).isEqualTo(1);
 
     var again = queue.enqueueAndCommit(request);
 
@@ -134,7 +140,7 @@ class RetentionTest {
         .hasMessageContaining(Problem.IDEMPOTENCY_CONFLICT.code());
 
     clock.advance(Duration.ofDays(2));
-    assertThat(run().removedKeys()).isEqualTo(1);
+    assertThat(purge().removedKeys()).isEqualTo(1);
     var afterwards = queue.enqueueAndCommit(request);
     assertThat(afterwards.isDuplicate()).isFalse();
     assertThat(afterwards.workId()).isNotEqualTo(first);
@@ -175,7 +181,7 @@ class RetentionTest {
             .cancel(jobFilter(scope, work), AuditInfo.reason("anna@example.com asked")));
     clock.advance(Duration.ofDays(31));
 
-    run();
+    purge();
 
     assertThat(fixture.store.snapshotOf(work)).doesNotContain("anna@example.com");
   }
@@ -189,7 +195,7 @@ class RetentionTest {
     fixture.operator().cancel(WorkFilter.all().withScope(scope), TICKET);
     clock.advance(Duration.ofDays(366));
 
-    RetentionResult result = run();
+    RetentionResult result = purge();
 
     assertThat(result.complete()).isTrue();
     assertThat(result.removedWork()).isEqualTo(1_001);
@@ -207,7 +213,7 @@ class RetentionTest {
     UUID work = fixture.jobAt(Stage.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.MANUAL_RESOLUTION);
     clock.advance(Duration.ofDays(10_000));
 
-    assertThat(run().removedKeys()).isZero();
+    assertThat(purge().removedKeys()).isZero();
 
     assertThat(rowsOf(work)).startsWith("key 1");
   }
@@ -218,12 +224,12 @@ class RetentionTest {
     AuditInfo audit = TICKET.commandId("INC-1");
     assertChangedOne(fixture.operator().cancel(jobFilter(scope, work), audit));
     clock.advance(Duration.ofDays(100));
-    assertThat(run().removedWork()).isEqualTo(1);
+    assertThat(purge().removedWork()).isEqualTo(1);
 
     assertChangedOne(fixture.operator().cancel(jobFilter(scope, work), audit));
 
     clock.advance(Duration.ofDays(300));
-    assertThat(run().removedCommands()).isEqualTo(1);
+    assertThat(purge().removedCommands()).isEqualTo(1);
     assertThat(fixture.operator().cancel(jobFilter(scope, work), audit)).hasToString("0 changed");
   }
 
@@ -236,14 +242,14 @@ class RetentionTest {
         insertWorker(
             "31 days", "(SELECT lease_owner FROM durable.dispatch WHERE work_id = '" + work + "')");
 
-    assertThat(run().removedWorkers()).isEqualTo(1);
+    assertThat(purge().removedWorkers()).isEqualTo(1);
 
     assertThat(workers()).contains(recent.toString(), owner.toString());
     assertThat(workers()).doesNotContain(inactive.toString());
 
     fixture.store.database.execute(
         "UPDATE durable.dispatch SET lease_expires_at = clock_timestamp()");
-    assertThat(run().removedWorkers()).isEqualTo(1);
+    assertThat(purge().removedWorkers()).isEqualTo(1);
     assertThat(workers()).isEqualTo(recent.toString());
   }
 
@@ -254,7 +260,7 @@ class RetentionTest {
         var statement = heartbeat.createStatement()) {
       heartbeat.setAutoCommit(false);
       statement.execute("UPDATE durable.worker SET heartbeat_at = clock_timestamp()");
-      Background<RetentionResult> run = Background.start(this::run);
+      Background<RetentionResult> run = Background.start(this::purge);
       Waits.untilWaiting(fixture.store.database, 1);
       heartbeat.commit();
 
@@ -315,10 +321,10 @@ class RetentionTest {
       other.execute(
           "SELECT 1 FROM durable.work WHERE work_id = '" + locked + "' FOR NO KEY UPDATE");
 
-      assertThat(run().removedWork()).isEqualTo(1);
+      assertThat(purge().removedWork()).isEqualTo(1);
       assertThat(fixture.find(scope, free).orElseThrow().work().isPurged()).isTrue();
     }
-    assertThat(run().removedWork()).isEqualTo(1);
+    assertThat(purge().removedWork()).isEqualTo(1);
   }
 
   @ParameterizedTest
@@ -339,7 +345,7 @@ class RetentionTest {
     fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
 
     assertThat(SqlProbe.of(fixture.store.database.retention(), fixture.setScopeSql(scope), command))
-        .isEqualTo("42501");
+        .isEqualTo(INSUFFICIENT_PRIVILEGE);
   }
 
   @Test
@@ -352,9 +358,12 @@ class RetentionTest {
 
     for (String call : List.of(remove, removeKeys, workers)) {
       assertThat(SqlProbe.of(fixture.store.database.retention(), call)).isEqualTo(SqlProbe.OK);
-      assertThat(SqlProbe.of(fixture.store.database.runtime(), call)).isEqualTo("42501");
-      assertThat(SqlProbe.of(fixture.store.database.operator(), call)).isEqualTo("42501");
-      assertThat(SqlProbe.of(fixture.store.database.dispatcher(), call)).isEqualTo("42501");
+      assertThat(SqlProbe.of(fixture.store.database.runtime(), call))
+          .isEqualTo(INSUFFICIENT_PRIVILEGE);
+      assertThat(SqlProbe.of(fixture.store.database.operator(), call))
+          .isEqualTo(INSUFFICIENT_PRIVILEGE);
+      assertThat(SqlProbe.of(fixture.store.database.dispatcher(), call))
+          .isEqualTo(INSUFFICIENT_PRIVILEGE);
     }
   }
 
@@ -370,7 +379,7 @@ class RetentionTest {
       })
   void purgeFunctions_validateTheirArguments(String call) {
     assertThat(SqlProbe.of(fixture.store.database.retention(), "SELECT * FROM " + call))
-        .isEqualTo("22023");
+        .isEqualTo(INVALID_PARAMETER_VALUE);
   }
 
   @Test
@@ -403,10 +412,14 @@ class RetentionTest {
         "SELECT string_agg(worker_id::text, ' ') FROM durable.worker");
   }
 
-  private RetentionResult run() {
+  private RetentionResult purge() {
     return retention.purge(POLICY, Duration.ofHours(1));
   }
 
+  /**
+   * Summarizes what is stored for a job. "key" counts its {@code work} row, and "others" counts its
+   * payload, permits and history entries.
+   */
   private String rowsOf(UUID work) {
     return fixture.store.database.queryValue(
         """

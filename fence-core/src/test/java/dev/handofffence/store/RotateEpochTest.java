@@ -26,7 +26,12 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.postgresql.PGConnection;
 
+/** Tests {@link WorkStore#rotateEpoch}, including its locking and argument validation. */
 class RotateEpochTest {
+  /**
+   * Acquires the epoch lock in shared mode, as a handoff does. The number is the value of {@code
+   * durable.epoch_lock_key()}.
+   */
   private static final String LOCK_EPOCH_SHARED =
       "SELECT pg_advisory_xact_lock_shared(7521414230330205697)";
 

@@ -24,6 +24,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
+/**
+ * Tests how lookups, commands and webhooks treat a purged job, and that an unacknowledged conflict
+ * delays purging.
+ */
 class TombstoneTest {
   private static final WorkContract<String, String> CHARGE =
       OperatorFixture.definition(ProviderSafety.PROVIDER_KEYED, Store.LONG_BACKOFF);

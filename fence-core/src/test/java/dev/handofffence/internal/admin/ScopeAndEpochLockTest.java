@@ -12,7 +12,10 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests the triggers that guard scopes and the epoch. They acquire the exclusive scope or epoch lock even when someone updates the tables with plain SQL. */
+/**
+ * Tests the triggers that guard scopes and the epoch. They acquire the exclusive scope or epoch
+ * lock even when someone updates the tables with plain SQL.
+ */
 class ScopeAndEpochLockTest {
 
   private static final String SET_SCOPE =
@@ -20,7 +23,7 @@ class ScopeAndEpochLockTest {
   private static final String DISABLE_SCOPE =
       "UPDATE durable.scope SET disabled_at = now(), disabled_by = 'olga', disable_reason = 'left'";
   private static final String LOCK_NOT_AVAILABLE = "55P03";
-private static final String OBJECT_NOT_IN_PREREQUISITE_STATE = "55000";
+  private static final String OBJECT_NOT_IN_PREREQUISITE_STATE = "55000";
   private static final String SCOPE_KEY = "durable.scope_key('mine')";
   private static final String EPOCH_KEY = "durable.epoch_lock_key()";
 
@@ -82,12 +85,14 @@ private static final String OBJECT_NOT_IN_PREREQUISITE_STATE = "55000";
   @Test
   void disablingAScope_isPermanent() {
     assertThat(SqlProbe.of(database.operator(), SET_SCOPE, DISABLE_SCOPE)).isEqualTo(SqlProbe.OK);
-    assertThat(SqlProbe.of(database.operator(), SET_SCOPE, DISABLE_SCOPE, DISABLE_SCOPE)).isEqualTo(OBJECT_NOT_IN_PREREQUISITE_STATE);
+    assertThat(SqlProbe.of(database.operator(), SET_SCOPE, DISABLE_SCOPE, DISABLE_SCOPE))
+        .isEqualTo(OBJECT_NOT_IN_PREREQUISITE_STATE);
     assertThat(
             SqlProbe.of(
                 database.superuser(), DISABLE_SCOPE, "UPDATE durable.scope SET disabled_at = NULL"))
         .isEqualTo(OBJECT_NOT_IN_PREREQUISITE_STATE);
-    assertThat(SqlProbe.of(database.superuser(), "DELETE FROM durable.scope")).isEqualTo(OBJECT_NOT_IN_PREREQUISITE_STATE);
+    assertThat(SqlProbe.of(database.superuser(), "DELETE FROM durable.scope"))
+        .isEqualTo(OBJECT_NOT_IN_PREREQUISITE_STATE);
   }
 
   @Test

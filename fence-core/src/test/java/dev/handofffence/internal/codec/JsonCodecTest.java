@@ -53,7 +53,10 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests the JSON codec with Jackson 2 and Jackson 3. Both must produce the same bytes, and must accept the same changes to a payload class. */
+/**
+ * Tests the JSON codec with Jackson 2 and Jackson 3. Both must produce the same bytes, and must
+ * accept the same changes to a payload class.
+ */
 @ParameterizedClass
 @EnumSource
 class JsonCodecTest {
@@ -153,11 +156,12 @@ class JsonCodecTest {
 
   record PaymentWithNote(String to, long cents, String note) {}
 
-  record PaymentWithOptionals(String to, long cents, Optional<String> note, @Nullable Integer exponent) {}
+  record PaymentWithOptionals(
+      String to, long cents, Optional<String> note, @Nullable Integer exponent) {}
 
   // The following records simulate changes to the type of Payment.cents.
 
-record DecimalField(BigDecimal cents) {}
+  record DecimalField(BigDecimal cents) {}
 
   record DoubleField(double cents) {}
 
@@ -301,7 +305,8 @@ record DecimalField(BigDecimal cents) {}
 
   @Test
   void unknownField_isIgnored() throws Exception {
-    assertThat(read(Payment.class, encode(new PaymentWithExponent("Ann", 100, 2)))).isEqualTo(new Payment("Ann", 100));
+    assertThat(read(Payment.class, encode(new PaymentWithExponent("Ann", 100, 2))))
+        .isEqualTo(new Payment("Ann", 100));
   }
 
   @Test
@@ -311,14 +316,17 @@ record DecimalField(BigDecimal cents) {}
     assertThat(encode(read(PaymentWithNote.class, written))).isEqualTo(written);
   }
 
-/** Simulates jobs that were enqueued when the field had a different type. */
+  /** Simulates jobs that were enqueued when the field had a different type. */
   @ParameterizedTest
   @ValueSource(strings = {"null", "\"\"", "\"12\"", "12.5", "true", "[]", "99999999999999999999"})
   void mismatchedValue_isNotCoerced(String cents) {
     assertRejected(Payment.class, "{\"to\":\"Ann\",\"cents\":" + cents + "}");
   }
 
-/** A conversion could silently change the value. For example, a timestamp in milliseconds that is read as seconds would be more than 50,000 years in the future. */
+  /**
+   * A conversion could silently change the value. For example, a timestamp in milliseconds that is
+   * read as seconds would be more than 50,000 years in the future.
+   */
   @ParameterizedTest
   @ValueSource(
       classes = {
@@ -342,7 +350,8 @@ record DecimalField(BigDecimal cents) {}
 
   @Test
   void number_canBeWidened() throws Exception {
-    assertThat(read(DecimalField.class, "{\"cents\":100}")).isEqualTo(new DecimalField(new BigDecimal("100")));
+    assertThat(read(DecimalField.class, "{\"cents\":100}"))
+        .isEqualTo(new DecimalField(new BigDecimal("100")));
   }
 
   @Test
@@ -353,7 +362,7 @@ record DecimalField(BigDecimal cents) {}
     assertThat(read(Formatted.class, encode(value))).isEqualTo(value);
   }
 
-/** These values exceed Jackson's default parser limits, but not the maximum payload size. */
+  /** These values exceed Jackson's default parser limits, but not the maximum payload size. */
   @Test
   void largeValue_roundTrips() throws Exception {
     DecimalField amount = new DecimalField(new BigDecimal("1".repeat(2_000)));

@@ -22,7 +22,10 @@ class PayloadCodecsTest {
 
   record Receipt(String to, int cents) {}
 
-/** Encodes and decodes a payload, and returns the name of the codec that was used. The tests load this class with some libraries removed from the class path. */
+  /**
+   * Encodes and decodes a payload, and returns the name of the codec that was used. The tests load
+   * this class with some libraries removed from the class path.
+   */
   public static final class RoundTrip implements Callable<String> {
 
     public RoundTrip() {}

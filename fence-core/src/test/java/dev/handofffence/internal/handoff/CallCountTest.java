@@ -8,9 +8,9 @@ import org.junit.jupiter.api.Test;
 class CallCountTest {
 
   private static final long TRANSACTION_ID = 7;
-private static final long OTHER_TRANSACTION_ID = 8;
+  private static final long OTHER_TRANSACTION_ID = 8;
 
-private final CallCount count = new CallCount();
+  private final CallCount count = new CallCount();
 
   @Test
   void thirtyFirstCallInATransaction_exceedsTheLimit() {

@@ -21,7 +21,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests the rule that a transaction must acquire the fence's locks before it locks application rows. Reversing the order can cause a deadlock (SQLSTATE 40P01). Transactions that follow the rule never deadlock with each other.
+ * Tests the rule that a transaction must acquire the fence's locks before it locks application
+ * rows. Reversing the order can cause a deadlock (SQLSTATE 40P01). Transactions that follow the
+ * rule never deadlock with each other.
  *
  * <p>Use {@code -Dfence.deadlock.rounds=10000} for a longer run.
  */
@@ -157,7 +159,10 @@ class DeadlockPairTest extends HandoffFixture {
     session.execute("UPDATE app.authority SET allowed = true WHERE operation = 'send'");
   }
 
-  /** Opens a session with a long deadlock timeout, so that PostgreSQL aborts the other session in a deadlock. */
+  /**
+   * Opens a session with a long deadlock timeout, so that PostgreSQL aborts the other session in a
+   * deadlock.
+   */
   private CallerSession openSession() throws SQLException {
     CallerSession session = CallerSession.open(database.superuser());
     session.execute("SET deadlock_timeout = '1min'; SET ROLE " + DurableDatabase.RUNTIME);
@@ -165,7 +170,9 @@ class DeadlockPairTest extends HandoffFixture {
     return session;
   }
 
-/** Shortens the session's deadlock timeout, so that PostgreSQL aborts this session in a deadlock. */
+  /**
+   * Shortens the session's deadlock timeout, so that PostgreSQL aborts this session in a deadlock.
+   */
   private static void detectDeadlocksFirst(CallerSession session) throws SQLException {
     session.execute(
         "RESET ROLE; SET deadlock_timeout = '10ms'; SET ROLE " + DurableDatabase.RUNTIME);

@@ -12,7 +12,10 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.postgresql.ds.PGSimpleDataSource;
 
-/** Tests how the fence discovers the endpoints (host, port and database) that a handoff's connection may use. */
+/**
+ * Tests how the fence discovers the endpoints (host, port and database) that a handoff's connection
+ * may use.
+ */
 class EndpointsTest {
 
   /** Handoffs must recover from a failover without a process restart. */

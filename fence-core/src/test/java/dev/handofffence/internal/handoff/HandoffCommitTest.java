@@ -25,7 +25,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.postgresql.ds.PGSimpleDataSource;
 
-/** Tests the commit of a handoff transaction that the library manages. The library sends COMMIT in the same round trip as the fence's final checks. */
+/**
+ * Tests the commit of a handoff transaction that the library manages. The library sends COMMIT in
+ * the same round trip as the fence's final checks.
+ */
 @Timeout(300)
 class HandoffCommitTest {
 
@@ -105,7 +108,7 @@ class HandoffCommitTest {
     assertThat(proxy.count(() -> attempt(tx -> true)).executes() - connectStatements).isEqualTo(9);
   }
 
-/** The callback violates a deferred foreign key, which makes the commit fail. */
+  /** The callback violates a deferred foreign key, which makes the commit fail. */
   @Test
   void failedCommit_sendsNothing() {
     Attempted attempted =

@@ -32,14 +32,17 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 
-/** Tests the lock, statement and idle timeouts of handoff transactions. Most tests run twice: with the library's own transaction runner, and with jOOQ managing the transaction. */
+/**
+ * Tests the lock, statement and idle timeouts of handoff transactions. Most tests run twice: with
+ * the library's own transaction runner, and with jOOQ managing the transaction.
+ */
 @Timeout(300)
 class HandoffTimeoutsTest {
 
   private static final String LOCK_NOT_AVAILABLE = "55P03";
-private static final String QUERY_CANCELED = "57014";
+  private static final String QUERY_CANCELED = "57014";
 
-private static Application application;
+  private static Application application;
   private Connection connection;
   private DSLContext session;
 
@@ -86,14 +89,16 @@ private static Application application;
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void lockTimeout_abortsFenceLockWait(boolean managedByJooq) {
-    assertLockWaitFails(queue(managedByJooq).handoffLockTimeout(Duration.ofMillis(20)), LOCK_NOT_AVAILABLE);
+    assertLockWaitFails(
+        queue(managedByJooq).handoffLockTimeout(Duration.ofMillis(20)), LOCK_NOT_AVAILABLE);
   }
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void statementTimeout_abortsFenceLockWait(boolean managedByJooq) {
     session.execute("SET lock_timeout = '2min'");
-    assertLockWaitFails(queue(managedByJooq).handoffStatementTimeout(Duration.ofMillis(200)), QUERY_CANCELED);
+    assertLockWaitFails(
+        queue(managedByJooq).handoffStatementTimeout(Duration.ofMillis(200)), QUERY_CANCELED);
   }
 
   @ParameterizedTest

@@ -10,7 +10,10 @@ import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.postgresql.ds.PGSimpleDataSource;
 
-/** Tests that only the worker can create invocations. The binder identifies its caller by a {@link Lookup}, so the restriction also holds on the class path, where internal packages are accessible. */
+/**
+ * Tests that only the worker can create invocations. The binder identifies its caller by a {@link
+ * Lookup}, so the restriction also holds on the class path, where internal packages are accessible.
+ */
 class InvocationBinderTest {
 
   private static final StoreIdentity STORE =

@@ -13,7 +13,10 @@ import dev.handofffence.Problem;
 import dev.handofffence.handoff.HandoffFixture;
 import org.junit.jupiter.api.Test;
 
-/** Tests that a fence is unusable before its invocation starts and after it ends. The tests control the invocation directly, because the public API cannot reliably produce this timing. */
+/**
+ * Tests that a fence is unusable before its invocation starts and after it ends. The tests control
+ * the invocation directly, because the public API cannot reliably produce this timing.
+ */
 class InvocationTest extends HandoffFixture {
 
   @Test

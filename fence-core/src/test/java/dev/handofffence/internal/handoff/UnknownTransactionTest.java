@@ -16,13 +16,16 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** Tests that {@link CommitVerifier} does not confirm a handoff with an unknown transaction ID, or one from another store or epoch. */
+/**
+ * Tests that {@link CommitVerifier} does not confirm a handoff with an unknown transaction ID, or
+ * one from another store or epoch.
+ */
 class UnknownTransactionTest {
 
   /** A transaction ID far above any that the test server has assigned. */
-private static final long FUTURE_TRANSACTION_ID = (1L << 40) + 5_000;
+  private static final long FUTURE_TRANSACTION_ID = (1L << 40) + 5_000;
 
-private static DurableDatabase database;
+  private static DurableDatabase database;
   private static CommitVerifier verifier;
 
   @BeforeAll

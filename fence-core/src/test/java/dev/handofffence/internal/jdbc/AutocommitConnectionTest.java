@@ -12,7 +12,10 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 
-/** Tests that a failed call either restores the settings of its pooled connection or closes the connection. */
+/**
+ * Tests that a failed call either restores the settings of its pooled connection or closes the
+ * connection.
+ */
 class AutocommitConnectionTest {
 
   @AutoClose private final DurableDatabase database = DurableDatabase.create();
@@ -30,7 +33,10 @@ class AutocommitConnectionTest {
     }
   }
 
-/** An {@link Error} can leave unread responses on the connection, so the connection must not be reused. */
+  /**
+   * An {@link Error} can leave unread responses on the connection, so the connection must not be
+   * reused.
+   */
   @Test
   void error_closesConnection() throws SQLException {
     try (Connection connection = database.runtime().getConnection()) {

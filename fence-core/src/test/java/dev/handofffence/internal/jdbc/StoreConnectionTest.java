@@ -13,7 +13,10 @@ class StoreConnectionTest {
 
   private final AtomicLong now = new AtomicLong();
 
-/** If the dead connection were kept, the next job could be delayed until the network timeout expires. */
+  /**
+   * If the dead connection were kept, the next job could be delayed until the network timeout
+   * expires.
+   */
   @Test
   void deadIdleConnection_isReplacedBeforeUse() throws SQLException {
     try (DurableDatabase database = DurableDatabase.create();

@@ -8,7 +8,10 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.slf4j.Logger;
 
-/** Tests that repeated failures are logged as one outage. The failure reasons are SQLSTATEs of connection errors. */
+/**
+ * Tests that repeated failures are logged as one outage. The failure reasons are SQLSTATEs of
+ * connection errors.
+ */
 class OutageLogTest {
 
   private final List<String> loggedLevels = new ArrayList<>();

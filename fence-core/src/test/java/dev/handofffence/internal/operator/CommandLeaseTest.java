@@ -82,7 +82,10 @@ class CommandLeaseTest {
     }
   }
 
-/** Canceling a finished job locks its row without changing it. PostgreSQL treats the lock as a write, so the caller's commit waits for any synchronous standby. */
+  /**
+   * Canceling a finished job locks its row without changing it. PostgreSQL treats the lock as a
+   * write, so the caller's commit waits for any synchronous standby.
+   */
   @Test
   void cancelOfAFinishedJob_onlyLocksIt() throws SQLException {
     UUID work = fixture.jobAt(Stage.SUCCEEDED, scope, ProviderSafety.PROVIDER_KEYED);
@@ -104,7 +107,7 @@ class CommandLeaseTest {
     assertThat(fixture.store.snapshotOf(work)).isEqualTo(before);
   }
 
-/** The same evidence is recorded twice when two workers reconcile a job concurrently. */
+  /** The same evidence is recorded twice when two workers reconcile a job concurrently. */
   @Test
   void repeatedReconciliation_isIdempotent() {
     UUID work =
@@ -148,7 +151,10 @@ class CommandLeaseTest {
         .isEqualTo("enqueued claimed succeeded late_outcome:lost");
   }
 
-/** A retried job must not reuse a lease generation. If it did, a late outcome of an earlier attempt could be attributed to the new attempt. */
+  /**
+   * A retried job must not reuse a lease generation. If it did, a late outcome of an earlier
+   * attempt could be attributed to the new attempt.
+   */
   @Test
   void generation_exceedsTheLastPermitGeneration() {
     UUID work = fixture.ready(scope, ProviderSafety.IDEMPOTENT);

@@ -19,7 +19,10 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** Tests operator commands that have to wait for a lock. A command must respect the changes that were committed while it waited. */
+/**
+ * Tests operator commands that have to wait for a lock. A command must respect the changes that
+ * were committed while it waited.
+ */
 class CommandRaceTest {
 
   private static LeaseFixture fixture;
@@ -36,7 +39,7 @@ class CommandRaceTest {
     fixture.close();
   }
 
-/** The claimed job may still have its effect, so the command can only request cancellation. */
+  /** The claimed job may still have its effect, so the command can only request cancellation. */
   @Test
   void concurrentlyClaimedJob_isNotCanceled() throws Exception {
     UUID work = fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
@@ -74,7 +77,7 @@ class CommandRaceTest {
     assertThat(fixture.store.state(work)).isEqualTo("failed");
   }
 
-/** The command was based on the job's previous revision, so it may no longer be appropriate. */
+  /** The command was based on the job's previous revision, so it may no longer be appropriate. */
   @Test
   void concurrentlyModifiedJob_isNotRetried() throws Exception {
     UUID work = fixture.jobAt(Stage.FAILED, scope, ProviderSafety.IDEMPOTENT);

@@ -38,7 +38,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** How disabling a scope interacts with leases and open handoffs. */
+/** Tests how disabling a scope interacts with leases and open handoffs. */
 class DisableScopeLockTest {
 
   private static final AuditInfo AUDIT = AuditInfo.reason("bankrupt").actor("olga");
@@ -124,7 +124,7 @@ class DisableScopeLockTest {
   }
 
   @Test
-  void scopeUnderConstantHandoffs_isDisabled() throws Exception {
+  void continuousHandoffs_doNotPreventDisablingTheScope() throws Exception {
     RunningJob first = RunningJob.create(fixture.store.database);
     String busyScope = first.scopeId();
     AtomicBoolean stop = new AtomicBoolean();

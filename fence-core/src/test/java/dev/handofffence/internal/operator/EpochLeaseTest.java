@@ -21,7 +21,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Leases that were granted before an epoch rotation. */
+/**
+ * Tests what happens to a job's lease when the epoch is rotated and an operator then releases the
+ * job.
+ */
 class EpochLeaseTest {
 
   private final LeaseFixture fixture = new LeaseFixture();
@@ -38,7 +41,7 @@ class EpochLeaseTest {
     UUID work = fixture.jobAt(Stage.LEASED, scope, safety);
     fixture.store.rotateEpoch();
 
-    assertChangedOne(release(false));
+    assertChangedOne(releaseAfterRotation());
 
     assertThat(fixture.store.state(work)).isEqualTo("leased");
     fixture.store.expireLease(work);
@@ -54,7 +57,7 @@ class EpochLeaseTest {
     Claim oldClaim = fixture.lease(scope, work);
     Leases oldLeases = new Leases(fixture.store.identity(), oldClaim.leaseOwner());
     fixture.store.rotateEpoch();
-    assertChangedOne(release(false));
+    assertChangedOne(releaseAfterRotation());
 
     try (Connection connection = fixture.store.database.runtime().getConnection()) {
       assertThat(
@@ -65,10 +68,8 @@ class EpochLeaseTest {
     assertThat(fixture.store.state(work)).isEqualTo("leased");
   }
 
-  private CommandResult release(boolean wasRestored) {
-    return wasRestored
-        ? fixture.operator().releaseAfterRestore(scopeFilter(), TICKET)
-        : fixture.operator().releaseAfterRotation(scopeFilter(), TICKET);
+  private CommandResult releaseAfterRotation() {
+    return fixture.operator().releaseAfterRotation(scopeFilter(), TICKET);
   }
 
   private WorkFilter scopeFilter() {

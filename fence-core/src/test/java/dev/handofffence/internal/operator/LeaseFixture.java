@@ -20,7 +20,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 
-/** Adds direct control over leases and reconciliation claims. */
+/**
+ * An {@link OperatorFixture} that lets a test perform a worker's steps one at a time: lease a job,
+ * record its outcome, recover its expired lease, or reconcile it.
+ */
 final class LeaseFixture extends OperatorFixture {
 
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
@@ -52,6 +55,7 @@ final class LeaseFixture extends OperatorFixture {
     return store.lease(scope, work, worker);
   }
 
+  /** Records the outcome of the claim's attempt and returns the job's next state. */
   NextState finish(Claim claim, Exit exit) {
     AttemptOutcome outcome =
         exit == Exit.SUCCEEDED
@@ -65,6 +69,7 @@ final class LeaseFixture extends OperatorFixture {
     }
   }
 
+  /** Recovers a job whose lease has expired, as another worker would. */
   void settleLost(UUID work) {
     try (Connection connection = store.runtime().getConnection()) {
       LostLease lease =

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Polling for and claiming jobs that are due for reconciliation. */
+/** Tests how a worker finds and claims the jobs that are due for reconciliation. */
 class ReconciliationsTest {
 
   private static final WorkContract<String, String> CONTRACT =
@@ -67,7 +67,10 @@ class ReconciliationsTest {
     assertThat(reconciliations().find(dispatcher, 100)).isEmpty();
   }
 
-  /** A worker that lost its lease may still be calling the provider. */
+  /**
+   * Reconciliation is delayed because a worker that lost its lease may still be calling the
+   * provider.
+   */
   @Test
   void reconciliation_waitsForTheRetryDelayAndOneLease() throws SQLException {
     UUID work =

@@ -24,10 +24,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** How evidence from operators and reconcilers settles permits (protocol section 7). */
+/**
+ * Tests how evidence resolves an ambiguous job (section 7 of docs/protocol.md). The {@code kind}
+ * parameter is "resolve" for evidence from an operator and "reconcile" for evidence from a
+ * reconciler.
+ */
 class ResolutionTest {
 
-  private static final RetryPolicy ONCE =
+  private static final RetryPolicy SINGLE_ATTEMPT =
       RetryPolicy.maxAttempts(1).backoff(Duration.ofHours(1), Duration.ofHours(1));
 
   private static final WorkContract<String, String> CONTRACT =
@@ -170,7 +174,10 @@ class ResolutionTest {
     assertThat(fixture.store.state(work)).isEqualTo("canceled");
   }
 
-  /** "Applied" settles the latest permit; "not applied" settles all. */
+  /**
+   * Evidence that the effect was applied settles only the latest permit. Evidence that it was not
+   * applied settles all of the job's permits.
+   */
   @ParameterizedTest
   @CsvSource({"true, unresolved applied, succeeded", "false, no_effect no_effect, canceled"})
   void severalAmbiguousAttempts_areResolvedTogether(boolean applied, String permits, String state) {
@@ -238,13 +245,18 @@ class ResolutionTest {
     assertThat(fixture.lease(scope, work).attempt()).isEqualTo(1);
   }
 
-  /** A job that is safe to repeat is suspended only after its last attempt. */
+  /**
+   * Creates a job that is suspended with an ambiguous outcome. A job that is safe to repeat gets
+   * only one attempt, because it would otherwise be retried instead of suspended.
+   */
   private UUID ambiguousJob(ProviderSafety safety) {
     boolean mayBeRepeated =
         safety == ProviderSafety.IDEMPOTENT || safety == ProviderSafety.PROVIDER_KEYED;
     UUID work =
         fixture.store.write(
-            scope, OperatorFixture.definition(safety, mayBeRepeated ? ONCE : Store.LONG_BACKOFF));
+            scope,
+            OperatorFixture.definition(
+                safety, mayBeRepeated ? SINGLE_ATTEMPT : Store.LONG_BACKOFF));
     return fixture.advanceTo(Stage.SUSPENDED_AMBIGUOUS, scope, work);
   }
 

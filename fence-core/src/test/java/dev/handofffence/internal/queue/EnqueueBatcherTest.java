@@ -35,7 +35,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.springframework.jdbc.datasource.AbstractDataSource;
 
-/** Concurrent enqueues share a transaction but do not affect each other's results. */
+/**
+ * Tests the batching of concurrent enqueue calls. The calls share a transaction, but must not
+ * affect each other's results.
+ */
 class EnqueueBatcherTest {
 
   private static final Set<Thread.State> WAITING_STATES =
@@ -221,6 +224,11 @@ class EnqueueBatcherTest {
     assertThat(futures.get(2).join().workId()).isEqualTo(futures.get(1).join().workId());
   }
 
+  /**
+   * Starts one enqueue call that blocks while getting a connection, and then the given number of
+   * calls that queue up behind it as a batch. Returns the futures of all calls, starting with the
+   * blocked one.
+   */
   private List<CompletableFuture<EnqueueResult>> enqueueBehindBlockedCall(int waiting) {
     List<CompletableFuture<EnqueueResult>> futures = new ArrayList<>();
     futures.add(enqueue("first", "one"));
@@ -249,6 +257,7 @@ class EnqueueBatcherTest {
         });
   }
 
+  /** Waits until the given number of enqueue calls have started and all of them are blocked. */
   private void awaitCallers(int count) {
     Awaitility.await()
         .atMost(Duration.ofMinutes(5))
@@ -259,7 +268,10 @@ class EnqueueBatcherTest {
                         .allMatch(thread -> WAITING_STATES.contains(thread.getState())));
   }
 
-  /** Blocks connection requests until opened, and can inject failures. */
+  /**
+   * A data source that blocks connection requests until {@link #open} is called. It can also fail a
+   * request, or return a connection that loses its responses. Requests are numbered from 1.
+   */
   private final class Gate extends AbstractDataSource {
 
     private final CountDownLatch opened = new CountDownLatch(1);

@@ -31,6 +31,13 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+/**
+ * Tests the results, round trips, lock order and cost of the enqueue statements.
+ *
+ * <p>The first use of a scope or contract takes three round trips. The first insert writes nothing,
+ * a query finds that the scope or contract row is missing, and a second insert writes that row
+ * along with the jobs.
+ */
 class EnqueueSqlTest {
 
   private static final WorkContract<String, String> SEND =
@@ -40,7 +47,9 @@ class EnqueueSqlTest {
   @AutoClose private final DurableDatabase database = DurableDatabase.create();
   private final RequestEncoder encoder = new RequestEncoder(UUID.randomUUID(), 1024);
 
-  /** The epoch can be rotated between the diagnosis and the second insert. */
+  /**
+   * The second insert must check the epoch too, because a rotation can happen between round trips.
+   */
   @Test
   void firstUse_writesNothingForAnotherEpoch() throws SQLException {
     StoreIdentity rotated = new StoreIdentity(database.store().storeId(), UUID.randomUUID());
@@ -117,7 +126,10 @@ class EnqueueSqlTest {
     }
   }
 
-  /** The session caches its plans while the tables are still small. */
+  /**
+   * Plans that a session cached while the tables were small must remain efficient after the tables
+   * grow.
+   */
   @Test
   @Tag("slow")
   void pageReads_doNotGrowWithStoreSize() throws SQLException {
@@ -144,14 +156,15 @@ class EnqueueSqlTest {
     }
   }
 
+  /** Enqueues the same batch twice and returns the number of pages that each call accessed. */
   private Map<String, Integer> pages(Connection connection, String prefix) {
     Map<String, Integer> pages = new TreeMap<>();
     pages.put("eight new", enqueue(connection, requests(prefix, 8)));
-    pages.put("eight known", enqueue(connection, requests(prefix, 8)));
+    pages.put("eight duplicates", enqueue(connection, requests(prefix, 8)));
     return pages;
   }
 
-  /** Returns the number of table and index pages accessed. */
+  /** Enqueues the jobs and returns the number of table and index pages that were accessed. */
   private int enqueue(Connection connection, List<NewWork> jobs) {
     try {
       long before = pages(connection);
@@ -185,6 +198,7 @@ class EnqueueSqlTest {
     return encoder.encode(scope, List.of(request)).get(0);
   }
 
+  /** Returns one job for each of twenty scopes. The order of the scopes depends on the key. */
   private List<NewWork> inTwentyScopes(String key) {
     return IntStream.range(0, 20)
         .mapToObj(

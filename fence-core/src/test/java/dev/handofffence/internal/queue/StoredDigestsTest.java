@@ -19,7 +19,11 @@ import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Fingerprints and contract keys are persisted and must remain stable. */
+/**
+ * Tests the hashes that the library stores: fingerprints, provider keys, and the keys that identify
+ * a contract's settings. Existing jobs depend on these values, so they must not change between
+ * releases.
+ */
 class StoredDigestsTest {
 
   private static final PayloadCodec<String> TEXT = PayloadCodecs.text();
@@ -46,7 +50,10 @@ class StoredDigestsTest {
         .doesNotHaveDuplicates();
   }
 
-  /** A request repeated after a deployment must still be a duplicate. */
+  /**
+   * A repeated request must count as a duplicate even if a deployment has changed the contract's
+   * settings.
+   */
   @Test
   void fingerprint_ignoresPolicies() {
     WorkRequest<String, String> later =

@@ -12,6 +12,7 @@ import org.jooq.impl.DSL;
 import org.jooq.impl.SQLDataType;
 import org.junit.jupiter.api.Test;
 
+/** Tests the lookup of a column in a derived table or a common table expression. */
 class ColumnsTest {
 
   @Test

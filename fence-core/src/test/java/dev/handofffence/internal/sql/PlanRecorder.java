@@ -22,11 +22,22 @@ import org.postgresql.PGConnection;
 import org.postgresql.util.PSQLWarning;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 
-/** Records the plans that the server actually executes, which auto_explain sends as warnings. */
+/**
+ * Records the query plans that PostgreSQL executes. The {@code auto_explain} module is configured
+ * to send each plan to the client as a warning, which this class reads from the JDBC driver.
+ */
 final class PlanRecorder implements AutoCloseable {
 
+  /** The number of buffers that one index lookup is allowed to read. */
   private static final int BUFFERS_PER_LOOKUP = 8;
+
+  /** Captures the SQL text in an {@code auto_explain} message. */
   private static final Pattern QUERY = Pattern.compile("(?s)Query Text: (.*?)\n[^\n]*  \\(cost=");
+
+  /**
+   * Matches a scan in a plan, except scans of system catalogs. Captures the number of loops, buffer
+   * hits and buffer reads, in that order.
+   */
   private static final Pattern SCAN =
       Pattern.compile(
           "(?:Seq|Index|Only|Heap|Tid) Scan[^\n]* on (?!pg_)[^\n]* loops=(\\d+)\\)(?:\n(?!.*\\(cost=).*)*?\n *Buffers: shared(?: hit=(\\d+))?(?: read=(\\d+))?");
@@ -38,8 +49,8 @@ final class PlanRecorder implements AutoCloseable {
   /**
    * An executed plan.
    *
-   * @param buffers the most buffers that one of its table or index scans read, less one index
-   *     lookup for each repetition of that scan
+   * @param buffers the number of buffers that the plan's most expensive scan read. If a scan runs
+   *     in a loop, the cost of one index lookup is subtracted for each iteration after the first.
    */
   record Plan(long buffers, String text) {
     static final Plan NONE = new Plan(0, "");
@@ -71,7 +82,10 @@ final class PlanRecorder implements AutoCloseable {
     this.namesByText = namesByText;
   }
 
-  /** Returns a pool of recorded connections that act as a role and prepare every statement. */
+  /**
+   * Returns a connection pool whose plans are recorded. Its connections use the given role and
+   * prepare every statement on the server.
+   */
   DataSource pool(DataSource superuser, String role, String planCacheMode) {
     HikariDataSource pool = new HikariDataSource();
     pool.setMinimumIdle(0);
@@ -97,7 +111,8 @@ final class PlanRecorder implements AutoCloseable {
   }
 
   /**
-   * Returns the worst plan of each statement since the last call, including its functions' plans.
+   * Returns the most expensive plan of each statement, by statement name, and resets the recorder.
+   * Plans inside a database function count as plans of the statement that called the function.
    */
   Map<String, Plan> drain() {
     Map<String, Plan> plans = new TreeMap<>(worst);
@@ -109,8 +124,12 @@ final class PlanRecorder implements AutoCloseable {
     return worst.containsKey(name);
   }
 
+  /** Wraps one connection and its statements in order to read their warnings. */
   private final class Session {
-    /** The plans of a function arrive before that of the calling statement. */
+    /**
+     * The most expensive plan that is not yet assigned to a statement. Plans inside a function
+     * arrive before the plan of the calling statement.
+     */
     private Plan pending = Plan.NONE;
 
     <T> T record(Class<T> type, Object target) {

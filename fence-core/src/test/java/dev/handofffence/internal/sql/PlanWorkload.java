@@ -45,7 +45,11 @@ import org.jooq.DSLContext;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 
-/** Uses every feature through the public API, on a few jobs. Can run repeatedly on one store. */
+/**
+ * The workload whose query plans {@link StatementPlansTest} checks. It makes the library execute
+ * its SQL statements by using every feature of the public API on a few jobs. It can run repeatedly
+ * on the same store.
+ */
 final class PlanWorkload {
 
   static final String SCOPE = "default";
@@ -184,7 +188,8 @@ final class PlanWorkload {
                       work.fence()
                           .execute(tx, (same, token) -> true, work.cancellation())
                           .orElseThrow());
-          return PAID; // the worker must look for the unverified handoff
+          // Without requireCommitted(), the worker has to check for the handoff record.
+          return PAID;
         });
     DSLContext application = DSL.using(runtime, SQLDialect.POSTGRES);
     attempt(
@@ -202,7 +207,7 @@ final class PlanWorkload {
     enqueue();
     Worker.builder(WorkQueue.builder(runtime).transactions(application::transactionResult).build())
         .dispatcher(dispatcher)
-        .register(paying())
+        .register(successfulExecutor())
         .runOnce(10, TIMEOUT);
   }
 
@@ -293,7 +298,7 @@ final class PlanWorkload {
               .formatted(change, daily.name()));
       runDue();
     }
-    worker(paying()).schedule(daily).runOnce(10, TIMEOUT);
+    worker(successfulExecutor()).schedule(daily).runOnce(10, TIMEOUT);
     operator.schedules("", 1);
     operator.scheduleCounts();
     operator.pauseSchedule(SCOPE, daily.name(), AUDIT);
@@ -360,6 +365,10 @@ final class PlanWorkload {
             .formatted(database.epoch()));
   }
 
+  /**
+   * Makes the calls twice: in an application transaction, and then in the library's own
+   * transactions.
+   */
   private void inBothTransactionModes(Consumer<WorkQueue> calls) throws SQLException {
     try (Connection tx = runtime.getConnection()) {
       tx.setAutoCommit(false);
@@ -376,16 +385,16 @@ final class PlanWorkload {
 
   private String attempt(Body<String, String> body) {
     String key = enqueue();
-    assertThat(worker(new Charge(body)).runOnce(1, TIMEOUT).stoppedBy()).isEmpty();
+    assertThat(worker(new ChargeExecutor(body)).runOnce(1, TIMEOUT).stoppedBy()).isEmpty();
     return key;
   }
 
   private void runDue() {
-    assertThat(worker(paying()).runOnce(10, TIMEOUT).stoppedBy()).isEmpty();
+    assertThat(worker(successfulExecutor()).runOnce(10, TIMEOUT).stoppedBy()).isEmpty();
   }
 
-  private Charge paying() {
-    return new Charge(work -> work.handOff(tx -> true).thenSend(key -> "paid"));
+  private ChargeExecutor successfulExecutor() {
+    return new ChargeExecutor(work -> work.handOff(tx -> true).thenSend(key -> "paid"));
   }
 
   private Worker.Builder worker(WorkExecutor<?, ?> executor) {
@@ -402,7 +411,7 @@ final class PlanWorkload {
     change(work.id(), "lease_expires_at = now()");
   }
 
-  /** Removes a running job, as a failover can. */
+  /** Deletes a running job to simulate data loss in a failover. */
   private void loseJob(WorkContext<?, ?> work) {
     for (String table : List.of("handoff", "permit", "dispatch", "work")) {
       database.executeWithoutTriggers(
@@ -425,13 +434,13 @@ final class PlanWorkload {
     return WorkFilter.byKey(key).withScope(SCOPE);
   }
 
-  private final class Charge
+  private final class ChargeExecutor
       implements WorkExecutor<String, String>,
           WorkReconciler<String, String>,
           WorkCompletionHandler<String, String> {
     private final Body<String, String> body;
 
-    Charge(Body<String, String> body) {
+    ChargeExecutor(Body<String, String> body) {
       this.body = body;
     }
 

@@ -22,6 +22,10 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
+/**
+ * Tests how {@link RoundTrip} sends several statements in one request, and when it prepares them on
+ * the server.
+ */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class RoundTripTest {
 
@@ -64,6 +68,7 @@ class RoundTripTest {
     }
   }
 
+  /** The limit is {@link RoundTrip#MAX_PREPARED_SCRIPTS}, which is nine. */
   @Test
   void onlyShortRoundTrips_arePreparedOnServer() throws SQLException {
     try (Connection connection = database.runtime().getConnection()) {

@@ -35,12 +35,18 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.postgresql.PGStatement;
 
-/** Decoded values must equal those of jOOQ, in both text and binary transfer. */
+/**
+ * Tests that {@link RowDecoder} reads the same values as jOOQ in PostgreSQL's text and binary
+ * formats, and rejects values that it cannot represent.
+ */
 class RowDecoderTest {
 
   private static final DurableDatabase DATABASE = DurableDatabase.create();
 
+  /** The {@code prepareThreshold} that makes the driver use the text format. */
   private static final int AS_TEXT = 0;
+
+  /** The {@code prepareThreshold} that makes the driver use the binary format. */
   private static final int AS_BINARY = -1;
 
   private static final DataType<DispatchState> STATE = DISPATCH.STATE.getDataType();
@@ -109,7 +115,10 @@ class RowDecoderTest {
     assertThat(actual).isEqualTo(decodedByJooq);
   }
 
-  /** jOOQ applies one sign to all components of an interval. */
+  /**
+   * These results are not compared with jOOQ's, because jOOQ applies one sign to all components of
+   * an interval.
+   */
   @ParameterizedTest
   @CsvSource({"1 day -00:00:00.25, PT23H59M59.75S", "-1 day 01:00:00, PT-23H"})
   void mixedSignInterval_isSummed(String text, Duration expected) throws SQLException {
@@ -158,11 +167,11 @@ class RowDecoderTest {
 
   @Test
   void unknownEnumLabel_isRejected() {
-    Field<DispatchState> unknownState = field("'petrified'::text", STATE);
+    Field<DispatchState> unknownState = field("'no_such_state'::text", STATE);
 
     assertThatThrownBy(() -> query(unknownState, AS_TEXT, rows -> decode(rows, unknownState)))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("DispatchState has no constant petrified");
+        .hasMessageContaining("DispatchState has no constant no_such_state");
   }
 
   @Test
@@ -183,7 +192,7 @@ class RowDecoderTest {
 
   @Test
   void columnsWithSameName_areResolvedByTable() {
-    Rows rows = rowOf(List.of(DISPATCH.STATE, PERMIT.STATE), "of the Work", "of the permit");
+    Rows rows = rowOf(List.of(DISPATCH.STATE, PERMIT.STATE), "of the job", "of the permit");
 
     assertThat((Object) rows.get(0).get(PERMIT.STATE)).isEqualTo("of the permit");
     assertThat((Object) rows.get(0).get(field(PERMIT.STATE.getQualifiedName(), String.class)))

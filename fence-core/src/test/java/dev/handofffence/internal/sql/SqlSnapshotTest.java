@@ -18,7 +18,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Compares the constant statements of every {@code *Sql} class with {@code src/test/sql}. */
+/**
+ * Renders the SQL statements that the {@code *Sql} classes declare as constants, and compares them
+ * with the snapshot files in {@code src/test/sql}.
+ */
 class SqlSnapshotTest {
 
   private static final Path SOURCES = Path.of("src/main/java");
@@ -26,7 +29,10 @@ class SqlSnapshotTest {
   private static final String HINT =
       "run SqlSnapshotTest with -Dfence.docs.write=true and review the diff";
 
-  /** Statements with a constant of their own, and those already printed, are referenced by name. */
+  /**
+   * The name under which each statement's SQL is printed. Wherever else the statement is used, the
+   * snapshot shows only this name.
+   */
   private final IdentityHashMap<Object, String> names = new IdentityHashMap<>();
 
   @Test
@@ -40,7 +46,7 @@ class SqlSnapshotTest {
     rendered.forEach((file, sql) -> assertThat(file).as(HINT).hasContent(sql));
   }
 
-  /** Returns the name of every statement in the snapshots, by its text. */
+  /** Returns a map from each statement's SQL text to its name in the snapshots. */
   static Map<String, String> namesByText() throws Exception {
     SqlSnapshotTest snapshots = new SqlSnapshotTest();
     snapshots.renderAll();

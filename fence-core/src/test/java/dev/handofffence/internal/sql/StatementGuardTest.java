@@ -16,7 +16,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.postgresql.PGConnection;
 
-/** A cancel request affects only the guarded section. */
+/**
+ * Tests that {@link StatementGuard} sends cancel requests to the server only between {@code enter}
+ * and {@code exit}, so that later statements are not affected.
+ */
 class StatementGuardTest {
 
   private final Semaphore requests = new Semaphore(0);
@@ -24,7 +27,7 @@ class StatementGuardTest {
   private final PGConnection connection = connection();
 
   @Test
-  void cancel_isRepeatedUntilTheSectionEnds() throws Exception {
+  void cancelRequest_isRepeatedUntilExit() throws Exception {
     StatementGuard guard = new StatementGuard(Threads.QUERY_CANCELER);
     guard.enter(connection);
     guard.cancel();
@@ -34,7 +37,7 @@ class StatementGuardTest {
   }
 
   @Test
-  void exitedSection_isNotCanceled() {
+  void cancelRequest_isNotSentAfterExit() {
     List<Runnable> deliveries = new ArrayList<>();
     StatementGuard guard = new StatementGuard(deliveries::add);
     guard.enter(connection);
@@ -45,7 +48,10 @@ class StatementGuardTest {
     assertThat(requests.availablePermits()).isZero();
   }
 
-  /** Otherwise an unresponsive server could block the section and hold its locks indefinitely. */
+  /**
+   * Without a thread, no cancel request can be sent. The guard aborts the connection so that the
+   * statement cannot block indefinitely while holding locks.
+   */
   @Test
   void cancelWithoutAvailableThread_abortsConnection() {
     StatementGuard guard =
@@ -69,7 +75,10 @@ class StatementGuardTest {
     assertThat(requests.availablePermits()).isZero();
   }
 
-  /** The first statement sets the savepoint and must not be canceled. */
+  /**
+   * The delay lets the server execute the SAVEPOINT at the start of a handoff. Canceling the
+   * SAVEPOINT would abort the application's transaction.
+   */
   @Test
   void firstCancelRequest_isDelayed() throws Exception {
     List<Runnable> deliveries = new ArrayList<>();
@@ -88,7 +97,10 @@ class StatementGuardTest {
     assertThat(requests.availablePermits()).isZero();
   }
 
-  /** Ignores every cancel request, and throws on the first. */
+  /**
+   * Returns a fake connection that counts cancel requests without acting on them. The first request
+   * throws an exception.
+   */
   private PGConnection connection() {
     Object proxy =
         Proxy.newProxyInstance(

@@ -15,18 +15,22 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * No statement may read more as a scope grows, whatever the planner's statistics are. A new
- * statement fails this test until {@link PlanWorkload} executes it.
+ * Tests that the library's statements read only a few buffers in a large scope, even if the
+ * planner's statistics are missing or stale. When you add a statement to the library, this test
+ * fails until {@link PlanWorkload} executes that statement.
  */
 @Tag("slow")
 class StatementPlansTest {
 
-  /** The jobs in each of four states. A scan of one state's index entries exceeds the maximum. */
-  private static final int JOBS = 10_000;
+  /**
+   * The number of jobs in each of four states. It is high enough that scanning the index entries of
+   * one state exceeds {@link #MAX_BUFFERS_PER_SCAN}.
+   */
+  private static final int JOBS_PER_STATE = 10_000;
 
   private static final int MAX_BUFFERS_PER_SCAN = 40;
 
-  /** Statements that are executed, but whose cost grows by design. */
+  /** The statements whose cost is allowed to grow with the store, each with the reason. */
   private static final Map<String, String> UNBOUNDED =
       Map.ofEntries(
           entry("CountSql.COUNTS", "counts the jobs that have not succeeded"),
@@ -37,25 +41,26 @@ class StatementPlansTest {
           entry("ScheduleAdminSql.COUNTS", "counts all schedules"),
           entry("ScheduleAdminSql.LIST", "searches and sorts all schedules"),
           entry("IntegritySql.CHECK", "the doctor checks every row"),
-          entry("DoctorSql.OLD_WORK", "runs only beside the full integrity check"),
+          entry("DoctorSql.OLD_WORK", "runs only together with the full integrity check"),
           entry("FailoverSql.COUNT_BY_FAILOVER", "examines the unfinished jobs after a failover"),
           entry("FailoverSql.AMBIGUOUS", "examines the unfinished jobs after a failover"),
           entry("FailoverSql.COUNT_AMBIGUOUS", "examines the unfinished jobs after a failover"),
           entry(
               "FailoverSql.CONFIRM_NO_DATA_LOSS", "examines the unfinished jobs after a failover"));
 
+  /** The statements that the workload does not execute, each with the reason. */
   private static final Map<String, String> NOT_EXECUTED =
       Map.ofEntries(
           entry("CitusSql.CONFIGURE", "creates triggers during deployment, and only on Citus"),
           entry(
               "ScheduleSql.INSERT[0]",
-              "runs after a minute; the measured upsert has the same source"));
+              "runs only after a minute; differs from UPSERT only in its conflict clause"));
 
   @AutoClose private final DurableDatabase database = DurableDatabase.create();
   private final Map<String, String> failures = new TreeMap<>();
   private final Map<String, String> names = SqlSnapshotTest.namesByText();
 
-  /** The content of the store at the last ANALYZE. */
+  /** The planner's statistics, described by what the store contained at the last ANALYZE. */
   enum Statistics {
     MISSING("", 0),
     OF_ANOTHER_SCOPE("'other'", 1),
@@ -77,7 +82,8 @@ class StatementPlansTest {
   void everyStatement_readsFewBuffersInALargeScope(Statistics statistics) throws Exception {
     forEachTable("ALTER TABLE %s SET (autovacuum_enabled = off)");
     try (PlanRecorder recorder = new PlanRecorder(names)) {
-      // PostgreSQL switches to a generic plan after five executions if it looks no worse.
+      // Test both plan types, because PostgreSQL may switch to a generic plan after five
+      // executions.
       PlanWorkload generic = new PlanWorkload(database, recorder, "force_generic_plan");
       PlanWorkload custom = new PlanWorkload(database, recorder, "force_custom_plan");
       if (statistics != Statistics.MISSING) {
@@ -86,7 +92,7 @@ class StatementPlansTest {
       }
       generic.run();
       recorder.drain();
-      fill("'" + PlanWorkload.SCOPE + "'", JOBS);
+      fill("'" + PlanWorkload.SCOPE + "'", JOBS_PER_STATE);
 
       check("planned before the growth", generic, recorder);
       check("planned after the growth", custom, recorder);
@@ -125,7 +131,10 @@ class StatementPlansTest {
     failures.put(summary, "## " + summary + "\n" + plan);
   }
 
-  /** The other statements only control transactions, change settings or read the catalog. */
+  /**
+   * Returns whether a statement uses the {@code durable} schema. Other statements only control
+   * transactions, change settings or read the catalog.
+   */
   private static boolean usesTheSchema(String text) {
     return text.replaceAll("'[^']*'|\"", "").contains("durable.");
   }

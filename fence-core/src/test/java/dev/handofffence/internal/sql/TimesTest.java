@@ -19,10 +19,16 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Time arithmetic is independent of the date and the session time zone. */
+/**
+ * Tests that time arithmetic in SQL is exact, even in a session time zone with daylight saving
+ * time.
+ */
 class TimesTest {
 
-  /** Stored intervals use hours, never days. */
+  /**
+   * Like the intervals that the library stores, this interval has no days component. A day can have
+   * 23 or 25 hours.
+   */
   @ParameterizedTest
   @CsvSource({
     "2026-03-28T12:00:00Z, PT24H",

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+/** Tests the cost and the side effects of the query that finds a job by its key. */
 class LookupSqlTest {
 
   private static final String TENANT = "tenant-a";
@@ -29,6 +30,7 @@ class LookupSqlTest {
     UUID firstJob = rows.write();
     database.execute("VACUUM ANALYZE");
     try (Connection before = database.runtime().getConnection()) {
+      // Repeat the lookup so that the server caches its plan.
       for (int i = 0; i < 12; i++) {
         find(before, firstJob);
       }
@@ -63,7 +65,7 @@ class LookupSqlTest {
     }
   }
 
-  /** Returns the number of table and index pages read. */
+  /** Looks up the job and returns the number of table and index pages that were read. */
   private long find(Connection connection, UUID work) throws SQLException {
     long before = pages(connection);
     assertThat(LookupSql.find(connection, TENANT, work.toString(), SEND.name())).isPresent();

@@ -9,6 +9,7 @@ import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
+/** Tests the format and uniqueness of generated job IDs. */
 class TimeOrderedIdsTest {
 
   @Test

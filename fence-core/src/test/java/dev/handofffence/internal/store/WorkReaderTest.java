@@ -10,7 +10,9 @@ import dev.handofffence.WorkContract;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 
-/** Payloads are decoded only with the version and format that they were enqueued with. */
+/**
+ * Tests that payloads are decoded only with the version and format that they were enqueued with.
+ */
 class WorkReaderTest {
 
   private static final WorkContract<Integer, Void> CONTRACT =
@@ -38,7 +40,7 @@ class WorkReaderTest {
     assertUnreadable(CONTRACT, "1", "text", "seven");
   }
 
-  /** A null payload could fail an executor after it has sent its request. */
+  /** A null payload could make an executor throw after it has already called the provider. */
   @Test
   @SuppressWarnings("NullAway") // simulates an application without null checks
   void upgradeToNull_isRefused() {

@@ -8,6 +8,7 @@ import java.util.SplittableRandom;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
+/** Tests exponential backoff. Delays are in nanoseconds and vary randomly by up to 25%. */
 class BackoffTest {
 
   private static final long SEED = 4711;

@@ -13,21 +13,27 @@ import dev.handofffence.internal.dispatch.Partition;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** The timing of lease renewal and of the thread pool's start timeout. */
+/**
+ * Tests when an attempt's lease is first renewed, and when the worker stops waiting for the thread
+ * pool to start the attempt.
+ */
 class AttemptTest {
 
   private static final Duration LEASE = Duration.ofSeconds(30);
   private static final long CLAIMED_AT = 1;
 
   @Test
-  void unstartedAttempt_isWithdrawnAtTheFirstRenewal() {
+  void unstartedAttempt_isOverdueAtTheFirstRenewal() {
     Attempt attempt = attempt(LEASE);
 
     assertThat(attempt.renewAt()).isEqualTo(CLAIMED_AT + Duration.ofSeconds(12).toNanos());
     assertThat(attempt.isStartOverdue(attempt.renewAt())).isTrue();
   }
 
-  /** Withdrawing it at the first renewal would postpone the job past its deadline. */
+  /**
+   * A job that is close to its deadline has a shorter lease, which is renewed earlier. If the
+   * worker stopped waiting at that renewal, it would postpone the job past the deadline.
+   */
   @Test
   void nearDeadline_doesNotShortenTheStartTimeout() {
     Attempt attempt = attempt(Duration.ofSeconds(6));

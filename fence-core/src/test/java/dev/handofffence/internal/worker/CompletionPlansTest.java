@@ -16,7 +16,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The cost of a completion callback does not depend on the backlog or on statistics. */
+/**
+ * Tests that processing a completion event reads only a few database pages, even with a large
+ * backlog and with missing or stale planner statistics.
+ */
 @Tag("slow")
 class CompletionPlansTest {
 
@@ -54,6 +57,7 @@ class CompletionPlansTest {
     }
   }
 
+  /** Enqueues jobs and marks them as succeeded, which creates their completion events. */
   private void finish(Connection runtime, int jobs) throws SQLException {
     runtime.setAutoCommit(false);
     store
@@ -69,6 +73,10 @@ class CompletionPlansTest {
         """);
   }
 
+  /**
+   * Claims and deletes one batch of completion events, as a worker would. Returns the number of
+   * events.
+   */
   private int deliver(Connection runtime, Connection dispatcher) throws SQLException {
     Quota quota =
         new Quota(CompletionSql.find(dispatcher, List.of(contract.name() + "/1")).get(0), BATCH);
@@ -79,6 +87,7 @@ class CompletionPlansTest {
     return events.size();
   }
 
+  /** Returns the session's counter of accessed table and index pages. */
   private static long pages(Connection session) {
     return DSL.using(session)
         .fetchSingle(

@@ -9,8 +9,9 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
- * Each claim increases the backoff of a completion event, so each claim should lead to a call, even
- * after a long wait for a slot.
+ * Tests completion events that have been claimed but have to wait a long time for a slot. The
+ * scheduler must keep such an event instead of claiming it again, because every claim increases the
+ * event's retry delay.
  */
 class CompletionSchedulerTest {
 

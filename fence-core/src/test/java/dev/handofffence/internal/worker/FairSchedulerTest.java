@@ -12,11 +12,20 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Round-robin scheduling, tested with a fake clock. */
+/**
+ * Tests the round-robin order in which a worker claims jobs from partitions. A partition's quota is
+ * the maximum number of jobs that one claim query may fetch from it. Its cursor is the due time at
+ * which the next query starts reading.
+ *
+ * <p>The numbers passed to {@code recordClaims} are the number of jobs requested, the quota, and
+ * the query's duration in nanoseconds.
+ */
 class FairSchedulerTest {
 
-  private static final short NORMAL = 4;
-  private static final short URGENT = 0;
+  private static final short NORMAL_RANK = 4;
+  private static final short URGENT_RANK = 0;
+
+  /** An arbitrary due time, in microseconds since 1970. */
   private static final long DUE = TimeUnit.DAYS.toMicros(20_000);
 
   private long now = 1;
@@ -26,9 +35,9 @@ class FairSchedulerTest {
   void partitionThatFilledItsQuota_movesToTheBack() {
     List<Partition> partitions = partitions(10);
     scheduler.add(partitions);
-    assertThat(selected()).isEqualTo(partitions.subList(0, 8));
+    assertThat(selectPartitions()).isEqualTo(partitions.subList(0, 8));
     scheduler.recordClaims(oneOfEach(partitions.subList(0, 8)), 100, 1, 1);
-    assertThat(selected().subList(0, 4))
+    assertThat(selectPartitions().subList(0, 4))
         .containsExactly(
             partitions.get(8), partitions.get(9), partitions.get(0), partitions.get(1));
   }
@@ -37,49 +46,56 @@ class FairSchedulerTest {
   void unreachedPartition_keepsItsPosition() {
     List<Partition> partitions = partitions(3);
     scheduler.add(partitions);
-    selected();
+    selectPartitions();
     scheduler.recordClaims(List.of(work(partitions.get(0)), work(partitions.get(0))), 2, 2, 1);
-    assertThat(selected()).containsExactly(partitions.get(1), partitions.get(2), partitions.get(0));
+    assertThat(selectPartitions())
+        .containsExactly(partitions.get(1), partitions.get(2), partitions.get(0));
   }
 
   @Test
   void emptyPartition_isDroppedUntilTheNextPoll() {
     List<Partition> partitions = partitions(2);
     scheduler.add(partitions);
-    selected();
+    selectPartitions();
     scheduler.recordClaims(List.of(work(partitions.get(1))), 10, 1, 1);
-    assertThat(selected()).containsExactly(partitions.get(1));
+    assertThat(selectPartitions()).containsExactly(partitions.get(1));
     scheduler.add(partitions);
-    assertThat(selected())
+    assertThat(selectPartitions())
         .as("new partitions go first")
         .containsExactly(partitions.get(0), partitions.get(1));
   }
 
   @Test
   void partitionBelowItsQuota_isDropped() {
-    Partition partition = new Partition(1, 1, NORMAL);
+    Partition partition = new Partition(1, 1, NORMAL_RANK);
     scheduler.add(List.of(partition));
-    selected();
+    selectPartitions();
     scheduler.recordClaims(List.of(work(partition)), 8, 8, 1);
     assertThat(scheduler.isEmpty()).isTrue();
   }
 
-  /** A partition whose first job is locked must not hide lower priorities. */
+  /**
+   * A partition can appear empty because its first job is locked. It must not keep lower-priority
+   * partitions from being selected.
+   */
   @Test
   void emptyPartition_isDroppedEvenIfOthersFillAllSlots() {
     List<Partition> partitions = partitions(2);
     scheduler.add(partitions);
-    selected();
+    selectPartitions();
     scheduler.recordClaims(List.of(work(partitions.get(1))), 1, 1, 1);
-    assertThat(selected()).containsExactly(partitions.get(1));
+    assertThat(selectPartitions()).containsExactly(partitions.get(1));
   }
 
-  /** A notification does not identify the partition. */
+  /**
+   * A notification of a new job does not name the partition, so the scheduler tries the partitions
+   * that recently ran out of jobs.
+   */
   @Test
   void notification_reactivatesRecentlyEmptiedPartitions() {
-    Partition partition = new Partition(1, 1, NORMAL);
+    Partition partition = new Partition(1, 1, NORMAL_RANK);
     scheduler.add(List.of(partition));
-    selected();
+    selectPartitions();
     scheduler.recordClaims(List.of(work(partition)), 8, 8, 1);
     scheduler.expectWork();
     assertThat(scheduler.next(contract -> true))
@@ -88,22 +104,22 @@ class FairSchedulerTest {
 
   @Test
   void highestPriority_isClaimedUntilEmpty() {
-    Partition normal = new Partition(1, 1, NORMAL);
-    Partition urgent = new Partition(1, 1, URGENT);
-    Partition other = new Partition(1, 2, NORMAL);
+    Partition normal = new Partition(1, 1, NORMAL_RANK);
+    Partition urgent = new Partition(1, 1, URGENT_RANK);
+    Partition other = new Partition(1, 2, NORMAL_RANK);
     scheduler.add(List.of(normal, urgent, other));
-    assertThat(selected()).containsExactly(urgent, other);
+    assertThat(selectPartitions()).containsExactly(urgent, other);
     scheduler.recordClaims(oneOfEach(List.of(urgent, other)), 10, 1, 1);
-    assertThat(selected()).containsExactly(urgent, other);
+    assertThat(selectPartitions()).containsExactly(urgent, other);
     scheduler.recordClaims(oneOfEach(List.of(other)), 10, 1, 1);
-    assertThat(selected()).containsExactlyInAnyOrder(normal, other);
+    assertThat(selectPartitions()).containsExactlyInAnyOrder(normal, other);
   }
 
   @Test
   void claim_combinesOnlyCompatibleContracts() {
-    Partition first = new Partition(1, 1, NORMAL);
-    Partition second = new Partition(1, 2, NORMAL);
-    Partition other = new Partition(2, 1, NORMAL);
+    Partition first = new Partition(1, 1, NORMAL_RANK);
+    Partition second = new Partition(1, 2, NORMAL_RANK);
+    Partition other = new Partition(2, 1, NORMAL_RANK);
     scheduler.add(List.of(first, second, other));
     assertThat(scheduler.nextContract()).isEqualTo(1);
     assertThat(scheduler.next(contract -> contract == 1))
@@ -113,7 +129,7 @@ class FairSchedulerTest {
 
   @Test
   void claim_resumesAtTheCursor() {
-    Partition partition = new Partition(1, 1, NORMAL);
+    Partition partition = new Partition(1, 1, NORMAL_RANK);
     scheduler.add(List.of(partition));
     assertThat(nextPosition()).isEqualTo(PartitionCursor.FIRST);
     scheduler.recordClaims(
@@ -124,10 +140,14 @@ class FairSchedulerTest {
     assertThat(nextPosition()).isEqualTo(DUE);
   }
 
-  /** Late commits and released jobs can appear behind the cursor. */
+  /**
+   * A job that commits late or is released can have a due time before the cursor. To find such
+   * jobs, the query regularly starts one second earlier (a rewind) or at the beginning of the
+   * partition (a rescan).
+   */
   @Test
   void claim_rewindsEvery100MillisAndRescansEverySecond() {
-    Partition partition = new Partition(1, 1, NORMAL);
+    Partition partition = new Partition(1, 1, NORMAL_RANK);
     scheduler.add(List.of(partition));
     List<Long> starts = new ArrayList<>();
     for (int i = 0; i <= 100; i++) {
@@ -140,10 +160,13 @@ class FairSchedulerTest {
     assertThat(starts).filteredOn(start -> start == DUE).hasSizeBetween(78, 82);
   }
 
-  /** A long transaction prevents vacuum from removing dead rows at the start of a partition. */
+  /**
+   * A rescan becomes slow when a long transaction keeps vacuum from removing the dead rows at the
+   * beginning of the partition.
+   */
   @Test
   void slowRescan_runsLessOften() {
-    Partition partition = new Partition(1, 1, NORMAL);
+    Partition partition = new Partition(1, 1, NORMAL_RANK);
     scheduler.add(List.of(partition));
     nextPosition();
     scheduler.recordClaims(
@@ -159,12 +182,14 @@ class FairSchedulerTest {
     return scheduler.next(contract -> true).get(0).position();
   }
 
-  private List<Partition> selected() {
+  private List<Partition> selectPartitions() {
     return scheduler.next(contract -> true).stream().map(PartitionCursor::partition).toList();
   }
 
   private static List<Partition> partitions(int count) {
-    return IntStream.range(0, count).mapToObj(scope -> new Partition(1, scope, NORMAL)).toList();
+    return IntStream.range(0, count)
+        .mapToObj(scope -> new Partition(1, scope, NORMAL_RANK))
+        .toList();
   }
 
   private static List<ClaimedWork> oneOfEach(List<Partition> partitions) {

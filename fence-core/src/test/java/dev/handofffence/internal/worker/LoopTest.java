@@ -14,15 +14,23 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
+/**
+ * Tests the error handling, health reporting and wake-ups of {@link Loop}, which runs a worker's
+ * background task repeatedly.
+ */
 @Timeout(300)
 class LoopTest {
 
-  private static final long HOUR = TimeUnit.HOURS.toNanos(1);
+  private static final long HOUR_NANOS = TimeUnit.HOURS.toNanos(1);
 
   private final BlockingQueue<Throwable> pendingFailures = new LinkedBlockingQueue<>();
   private final AtomicInteger steps = new AtomicInteger();
   private final Loop loop = new Loop("test", "Testing", this::step, () -> {});
 
+  /**
+   * Runs one iteration. Throws the next pending failure, if any, or returns the delay until the
+   * next iteration.
+   */
   private long step() throws Exception {
     steps.incrementAndGet();
     Throwable failure = pendingFailures.poll();
@@ -31,7 +39,7 @@ class LoopTest {
     } else if (failure instanceof Exception exception) {
       throw exception;
     }
-    return HOUR;
+    return HOUR_NANOS;
   }
 
   @AfterEach
@@ -79,7 +87,10 @@ class LoopTest {
     failing.stop();
   }
 
-  /** Otherwise a liveness probe could restart a worker during a long drain. */
+  /**
+   * If a stopped loop were reported as unhealthy, a liveness probe could restart the worker during
+   * a long drain.
+   */
   @Test
   void stoppedLoop_isNeitherStalledNorFailing() {
     Loop failing = failing();
@@ -98,7 +109,7 @@ class LoopTest {
     Thread ended = new Thread(() -> {});
     ended.start();
     ended.join();
-    Loop dead = new Loop("test", "Testing", () -> HOUR, () -> {});
+    Loop dead = new Loop("test", "Testing", () -> HOUR_NANOS, () -> {});
     dead.start(task -> ended);
     assertThat(dead.isHealthy()).isFalse();
     assertThat(dead.hasDied()).isTrue();
@@ -108,7 +119,7 @@ class LoopTest {
   void wakeBy_shortensALongerDelay() throws Exception {
     loop.start();
     awaitSteps(1);
-    loop.wakeBy(System.nanoTime() + 2 * HOUR);
+    loop.wakeBy(System.nanoTime() + 2 * HOUR_NANOS);
     loop.wakeBy(System.nanoTime());
     awaitSteps(2);
     loop.wake();

@@ -27,7 +27,10 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Operations are retried when the JVM cannot create a thread. */
+/**
+ * Tests that a worker retries a completion callback or a cancellation if the JVM cannot create a
+ * thread for it.
+ */
 @Timeout(300)
 class MissingThreadTest {
 

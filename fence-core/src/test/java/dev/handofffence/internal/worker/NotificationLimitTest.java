@@ -5,6 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
+/**
+ * Tests the rate limit for the PostgreSQL notifications that wake a worker. More than ten
+ * notifications in 100 ms turn them off for 500 ms.
+ */
 class NotificationLimitTest {
 
   private long now = 1;

@@ -11,14 +11,17 @@ import dev.handofffence.worker.Worker;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+/**
+ * Tests how the size of the connection pool limits the number of concurrent completion callbacks.
+ */
 class PoolSizeTest {
 
   @ParameterizedTest
   @CsvSource({"5, 1", "8, 3", "10, 4", "100, 16"})
-  void stuckCallbacks_leaveHalfOfTheConnectionsForExecutors(int size, int max) {
+  void stuckCallbacks_leaveHalfOfTheConnectionsForExecutors(int poolSize, int maxCallbacks) {
     try (Store store = new Store();
         HikariDataSource pool = new HikariDataSource()) {
-      pool.setMaximumPoolSize(size);
+      pool.setMaximumPoolSize(poolSize);
       Worker.Builder worker =
           store
               .builder(pool)
@@ -28,7 +31,8 @@ class PoolSizeTest {
                       Store.definition(ProviderSafety.IDEMPOTENT),
                       work -> WorkExit.succeeded("sent")));
 
-      assertThat(PoolSize.forCallbacks(((WorkerBuilder) worker).context().config())).isEqualTo(max);
+      assertThat(PoolSize.forCallbacks(((WorkerBuilder) worker).context().config()))
+          .isEqualTo(maxCallbacks);
     }
   }
 }

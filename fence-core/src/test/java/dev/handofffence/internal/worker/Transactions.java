@@ -3,7 +3,10 @@ package dev.handofffence.internal.worker;
 import dev.handofffence.TransactionRunner;
 import dev.handofffence.WorkContext;
 
-/** Gives a test executor the transactions that an application would inject into it. */
+/**
+ * Gives a test executor the {@link TransactionRunner} of its queue. A real application would inject
+ * the runner into the executor.
+ */
 public final class Transactions {
   private Transactions() {}
 

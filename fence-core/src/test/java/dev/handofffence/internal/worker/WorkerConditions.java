@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.concurrent.Callable;
 import org.awaitility.Awaitility;
 
-/** Waits for conditions that worker threads establish. */
+/** Polls a condition until a worker's background thread makes it true. */
 final class WorkerConditions {
 
   private WorkerConditions() {}
