@@ -12,6 +12,7 @@ import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
@@ -161,16 +162,24 @@ class CancellationSourceTest {
                   awaitQuietly(proceed);
                   runs.incrementAndGet();
                 });
-    ExecutorService threads = Executors.newFixedThreadPool(2);
+    ExecutorService threads = Executors.newSingleThreadExecutor();
     try {
       Future<?> canceling = threads.submit(source::cancel);
       running.await();
-      Future<Integer> seenAfterClose =
-          threads.submit(
+      FutureTask<Integer> seenAfterClose =
+          new FutureTask<>(
               () -> {
                 registration.close();
                 return runs.get();
               });
+      Thread closer = new Thread(seenAfterClose);
+      closer.start();
+      // Keep the action running until close() has either blocked or returned too early.
+      await()
+          .atMost(Duration.ofMinutes(5))
+          .until(() -> closer.getState() == Thread.State.BLOCKED || seenAfterClose.isDone());
+      assertThat(seenAfterClose).isNotDone();
+
       proceed.countDown();
       assertThat(seenAfterClose.get()).isEqualTo(1);
       canceling.get();

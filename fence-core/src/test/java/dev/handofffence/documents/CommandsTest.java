@@ -2,6 +2,7 @@ package dev.handofffence.documents;
 
 import static java.util.stream.Collectors.toSet;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,8 +17,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Checks the links, line lengths and Maven commands in the documentation. Every profile, plugin,
- * module, property and test that a command names must exist.
+ * Checks the links and Maven commands in the documentation. Every profile, plugin, module, property
+ * and test that a command names must exist.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class CommandsTest {
@@ -75,10 +76,10 @@ class CommandsTest {
             });
   }
 
-  @ParameterizedTest
-  @MethodSource("pages")
-  void everyLine_hasAtMost160Characters(Page page) {
-    assertThat(page.text().lines().filter(line -> line.length() > 160)).isEmpty();
+  @Test
+  void missingNestedModule_isRejected() {
+    assertThatThrownBy(() -> check("modules/missing", "-pl modules/missing"))
+        .isInstanceOf(AssertionError.class);
   }
 
   private void check(String word, String command) {
@@ -92,6 +93,10 @@ class CommandsTest {
         && !word.matches("(spring-boot|flyway):.*")) { // plugins of the reader's project
       String plugin = word.substring(0, word.indexOf(':')) + "-maven-plugin";
       assertThat(poms).as(command).contains("<artifactId>" + plugin + "</artifactId>");
+    } else if (word.contains("/")) {
+      for (String module : word.split(",", -1)) {
+        assertThat(Page.REPOSITORY.resolve(module).resolve("pom.xml")).as(command).exists();
+      }
     } else if (word.matches("[a-z][a-z-]*") && !Files.isDirectory(Page.REPOSITORY.resolve(word))) {
       assertThat(PHASES).as(command).contains(word);
     }

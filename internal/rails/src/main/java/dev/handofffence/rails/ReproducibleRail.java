@@ -3,7 +3,10 @@ package dev.handofffence.rails;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /**
  * Builds the published artifacts twice, in different directories and time zones, and verifies that
@@ -22,9 +25,18 @@ record ReproducibleRail() implements Rail {
   public void run(RailRun run) throws IOException {
     Map<String, String> first = build(run, "first", "Pacific/Auckland");
     Map<String, String> second = build(run, "second", "America/St_Johns");
-    first.entrySet().removeAll(second.entrySet());
-    if (!first.isEmpty()) {
-      throw new RailException("artifacts differ: " + first.keySet());
+    requireIdentical(first, second);
+  }
+
+  /**
+   * Fails unless both builds have the same artifacts. Each map contains the digests by file name.
+   */
+  static void requireIdentical(Map<String, String> first, Map<String, String> second) {
+    Set<String> different = new TreeSet<>(first.keySet());
+    different.addAll(second.keySet());
+    different.removeIf(name -> Objects.equals(first.get(name), second.get(name)));
+    if (!different.isEmpty()) {
+      throw new RailException("artifacts differ: " + different);
     }
   }
 

@@ -94,6 +94,8 @@ class WireProxyTest {
       long separateNanos = System.nanoTime() - start;
       assertThat(separateNanos).isGreaterThan(oneWayDelay.multipliedBy(6).toNanos());
 
+      long threeRoundTripsNanos = oneWayDelay.multipliedBy(6).toNanos();
+      long deadline = System.nanoTime() + Duration.ofMinutes(5).toNanos();
       long batchedNanos;
       // A busy machine can slow down any measurement, so repeat until the batch is faster than
       // three round trips.
@@ -102,7 +104,8 @@ class WireProxyTest {
         statement.execute("SELECT 1; SELECT 2; SELECT 3");
         batchedNanos = System.nanoTime() - start;
         assertThat(batchedNanos).isGreaterThan(oneWayDelay.multipliedBy(2).toNanos());
-      } while (batchedNanos >= oneWayDelay.multipliedBy(6).toNanos());
+      } while (batchedNanos >= threeRoundTripsNanos && System.nanoTime() - deadline < 0);
+      assertThat(batchedNanos).isLessThan(threeRoundTripsNanos);
     }
   }
 
