@@ -259,6 +259,37 @@ class ReconcilerLimitsTest {
     assertThat(WorkerFixture.closesCleanly(worker)).isFalse();
   }
 
+  /**
+   * If the worker did not wait, it would call the reconciler after reporting that it has stopped.
+   */
+  @Test
+  void drain_waitsForAReconcilerClaimInProgress() throws SQLException {
+    WorkContract<String, String> contract = newContract();
+    UUID work = ambiguousJob(contract);
+    try (Connection blocker = store.database.superuser().getConnection();
+        Statement statement = blocker.createStatement()) {
+      // This trigger blocks the claim until the test releases the advisory lock.
+      statement.execute(
+          """
+          CREATE FUNCTION public.block_claim() RETURNS trigger LANGUAGE plpgsql SET lock_timeout = 0
+            AS 'BEGIN PERFORM pg_advisory_xact_lock(1); RETURN NEW; END';
+          CREATE TRIGGER block_claim BEFORE UPDATE OF reconcile_count ON durable.dispatch
+            FOR EACH ROW EXECUTE FUNCTION public.block_claim();
+          SELECT pg_advisory_lock(1)
+          """);
+      try (Worker worker = newWorker(contract, returning(Evidence.applied(null))).start()) {
+        Waits.untilWaiting(store.database, 1);
+
+        boolean stoppedDuringClaim = worker.drain(Duration.ofSeconds(1));
+        statement.execute("SELECT pg_advisory_unlock(1)");
+
+        assertThat(stoppedDuringClaim).isFalse();
+        assertThat(worker.drain(Duration.ofMinutes(4))).isTrue();
+        assertThat(store.state(work)).isEqualTo("succeeded");
+      }
+    }
+  }
+
   private WorkContract<String, String> newContract() {
     return Store.definition(ProviderSafety.RECONCILE_BEFORE_RETRY, Store.SHORT_BACKOFF)
         .timeout(Duration.ofMinutes(1))

@@ -38,6 +38,18 @@ class RunOnceExitTest {
   }
 
   @Test
+  void runResult_printsItsTypeAndCounts() {
+    WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
+    Worker.Builder worker = store.worker(contract, work -> WorkExit.succeeded("sent"));
+    store.enqueue(contract);
+
+    assertThat(worker.runOnce(1, Duration.ofMinutes(5)))
+        .hasToString(
+            "RunResult[claimed=1, attempts=1, finished=1, succeeded=1, retried=0, suspended=0,"
+                + " lateOutcomes=0, reconciled=0, stoppedBy=null]");
+  }
+
+  @Test
   void job_succeedsWithItsResultAndHistory() {
     WorkContract<String, String> contract = Store.definition(ProviderSafety.PROVIDER_KEYED);
     List<WorkContext<String, String>> seen = new CopyOnWriteArrayList<>();

@@ -109,13 +109,17 @@ final class ReconciliationPoller {
     return slots.has(job.workId()) || engine.context().slots().has(job.workId());
   }
 
+
+/** Claims a job and starts its reconciler. Returns false if the job is no longer available or the worker is shutting down. Shutdown waits for a claim that has begun. */
   private boolean claimAndStart(Due job, StoreConnection runtime) throws SQLException {
-    AmbiguousWork work = runtime.inOneRoundTrip(c -> reconciliations.claim(c, job)).orElse(null);
+if (!engine.stats().tryBeginClaim()) { return false; }
+try {
+AmbiguousWork work = runtime.inOneRoundTrip(c -> reconciliations.claim(c, job)).orElse(null);
     if (work == null) {
       return false;
     }
     Registration<?, ?> registration = config.registrations().get(work.contractName());
     new ReconcilerCall<>(engine, work, registration).start(job, cancellation);
-    return true;
+return true; } finally { engine.stats().endOperation(); }
   }
 }

@@ -94,5 +94,11 @@ final class RunStats {
       int reconcilerCalls,
       int reconciled,
       Optional<Problem> stoppedBy)
-      implements RunResult {}
+      implements RunResult {
+
+@Override
+public String toString() {
+return ("RunResult[claimed=%d, attempts=%d, finished=%d, succeeded=%d, retried=%d,"
+ + " suspended=%d, lateOutcomes=%d, reconciled=%d, stoppedBy=%s]").formatted(claimed, attempts, finished, succeeded, retried, suspended, lateOutcomes, reconciled, stoppedBy.orElse(null));
+}}
 }
