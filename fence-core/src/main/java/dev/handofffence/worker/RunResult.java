@@ -4,8 +4,9 @@ import dev.handofffence.Problem;
 import java.util.Optional;
 
 /**
- * The result of {@link Worker.Builder#runOnce}. The outcome counts include expired leases that the
- * run recovered, and exclude decisions made by reconcilers.
+ * The result of {@link Worker.Builder#runOnce}. The counts of finished, succeeded, retried and
+ * suspended jobs include jobs whose expired lease this call recovered. Jobs that a reconciler
+ * resolved are counted separately, in {@link #reconciled()}.
  */
 public interface RunResult {
 

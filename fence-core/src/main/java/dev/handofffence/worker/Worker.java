@@ -75,10 +75,11 @@ public interface Worker extends AutoCloseable {
 
     /**
      * Declares schedules in the default scope. A schedule is fired only by workers that declare it,
-     * so removing it from the code stops it. If definitions differ, the most recently started
-     * worker's definition applies.
+     * so removing it from the code stops it. If workers define the same schedule differently, the
+     * worker that started last takes precedence.
      *
-     * @param schedules schedules whose contracts have an executor by the time this worker starts
+     * @param schedules the schedules; register an executor for each of their contracts before
+     *     starting the worker
      * @return this builder
      * @throws dev.handofffence.FenceException DUR100 if a name is declared twice
      */
@@ -125,7 +126,7 @@ public interface Worker extends AutoCloseable {
     Builder dispatcher(DataSource dispatcher);
 
     /**
-     * Sets the name shown to operators. Default: "process" followed by the process id.
+     * Sets the name shown to operators. Default: "process" followed by the process ID.
      *
      * @param name 1 to 200 characters; need not be unique
      * @return this builder
@@ -194,7 +195,7 @@ public interface Worker extends AutoCloseable {
     Builder stopTimeout(Duration timeout);
 
     /**
-     * Starts a new worker with a random id. It connects in the background and reconnects after
+     * Starts a new worker with a random ID. It connects in the background and reconnects after
      * outages.
      *
      * @return the running worker

@@ -14,7 +14,10 @@ public interface WorkerHealth {
   /** {@return the worker's state} */
   State state();
 
-  /** {@return the current problem; a healthy worker can have one that does not prevent claiming} */
+  /**
+   * {@return the current problem, if any} A healthy worker can also report a problem, as long as it
+   * can still claim jobs.
+   */
   Optional<Problem> problem();
 
   /** {@return details of the problem, which never contain application data} */
@@ -37,12 +40,16 @@ public interface WorkerHealth {
     NOT_STARTED,
     /** The worker has stopped claiming jobs and lets running attempts finish. */
     DRAINING,
-    /** A worker thread has died, or made no progress for {@link Worker.Builder#stallThreshold}. */
+    /**
+     * A worker thread has died or has made no progress for {@link Worker.Builder#stallThreshold}.
+     * This state also applies if all slots have been {@linkplain WorkerHealth#stuck() stuck} for
+     * that long.
+     */
     STALLED,
     /** The database is unreachable or busy. The worker keeps retrying. */
     UNAVAILABLE,
     /**
-     * The store id, epoch, schema, grants or session settings do not match what the worker needs.
+     * The store ID, epoch, schema, grants or session settings do not match what the worker needs.
      */
     INCOMPATIBLE,
     /** The worker has shut down. */

@@ -20,7 +20,10 @@ import org.postgresql.jdbc.AutoSave;
  */
 final class BorrowedConnection implements AutoCloseable {
 
-  /** In older drivers, the autosave option breaks savepoints that were set with SQL. */
+  /**
+   * The oldest pgjdbc version whose autosave option works with the fence. In older versions, that
+   * option breaks savepoints that were set with SQL.
+   */
   private static final Version MIN_AUTOSAVE_DRIVER = Version.parse("42.7.10");
 
   private final @Nullable Configuration configuration;

@@ -74,9 +74,9 @@ final class Cleanup {
   }
 
   /**
-   * Like {@link #afterFailure}, for an exception that promises a usable transaction. If the
-   * rollback fails, this method throws {@link HandoffCleanupException} instead of returning {@code
-   * reason}.
+   * Like {@link #afterFailure}, but for an exception after which the application may continue to
+   * use its transaction. If the rollback fails, this method throws {@link HandoffCleanupException}
+   * instead of returning {@code reason}.
    */
   <E extends RuntimeException> E beforeThrowing(E reason, Script rollback) {
     try {

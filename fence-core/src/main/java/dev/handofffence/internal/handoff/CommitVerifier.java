@@ -30,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CommitVerifier {
 
+  // The SQLSTATEs that the verification queries can raise.
   private static final String UNASSIGNED_TRANSACTION_ID = "22023";
   private static final String READ_ONLY = "25006";
 
@@ -82,7 +83,7 @@ public final class CommitVerifier {
       throw new FenceException(problem.get());
     }
     return switch (String.valueOf(status(connection, handoff))) {
-      // The transaction may have committed after the first lookup, so look again. If the record
+      // The transaction may have committed after the first lookup, so repeat it. If the record
       // is still missing, it was rolled back to a savepoint, or a crash let another transaction
       // reuse the ID.
       case "committed" ->
@@ -116,6 +117,10 @@ public final class CommitVerifier {
     }
   }
 
+  /**
+   * Returns PostgreSQL's status of the handoff's transaction, or null if the server does not know
+   * the transaction.
+   */
   private static @Nullable String status(Connection connection, HandoffDecision handoff)
       throws SQLException {
     try {

@@ -26,6 +26,7 @@ final class Endpoints {
   /** Caches allowed URLs because parsing is slow. */
   private final Set<String> knownUrls = ConcurrentHashMap.newKeySet();
 
+  /** Whether the data source's endpoints have been added to {@link #allowed}. */
   private boolean discovered;
 
   Endpoints(DataSource runtime, Set<Endpoint> additional) {

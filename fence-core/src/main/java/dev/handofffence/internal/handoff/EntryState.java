@@ -6,8 +6,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * What the fence read from the database before it ran the handoff callback.
  *
- * @param session the {@link HandoffSessionSql#COLUMNS}, with their values from before the fence
- *     call
+ * @param session the transaction ID and the session settings from before the fence call; see {@link
+ *     HandoffSessionSql#COLUMNS}
  * @param hasScope whether this is the expected store and it contains the job's scope. If false, no
  *     row was locked.
  * @param refusal the first check that failed on the job's rows, or null if none failed

@@ -59,7 +59,8 @@ public final class GuardedSend<T, R> implements Handoff<T, R> {
    * The attempt that performs the send.
    *
    * @param timeout canceled when the attempt times out, which interrupts the send
-   * @param errors receives an exception that is converted to an exit
+   * @param errors receives exceptions from the handoff and the send, which are converted to exits
+   *     instead of being thrown
    */
   public record Attempt(
       UUID workId,

@@ -74,9 +74,9 @@ final class HandoffExitSql {
   /**
    * Checks the lease, the deadline and the session, and then restores the caller's settings.
    *
-   * <p>If {@code durable.scopes} was empty before the call, it is cleared for the whole session.
-   * The check cannot detect a callback that set the job's own scope at session level, and that
-   * value would otherwise stay on the pooled connection.
+   * <p>A callback could set {@code durable.scopes} to the job's scope for the whole session. That
+   * value would pass the check and stay on the pooled connection. If the setting was empty before
+   * the call, it is therefore cleared at session level.
    */
   private static final List<Field<?>> CHECK_AND_RESTORE =
       List.of(
@@ -114,6 +114,7 @@ final class HandoffExitSql {
   private static final Statement RELEASE_CALLBACK = CALLBACK_SAVEPOINT.release();
   private static final Statement RELEASE_OPERATION = OPERATION_SAVEPOINT.release();
 
+  /** Ends an approved handoff in an application's transaction, and keeps the callback's writes. */
   private static final Script CHECK_AND_KEEP =
       Script.of(SET_CHECK_SAVEPOINT, CHECK, RELEASE_CALLBACK, RELEASE_OPERATION);
 
@@ -129,6 +130,9 @@ final class HandoffExitSql {
 
   private static final Script CHECK_ONLY = Script.of(SET_CHECK_SAVEPOINT, CHECK);
 
+  /**
+   * Ends a denied handoff in an application's transaction, and rolls back the callback's writes.
+   */
   private static final Script CHECK_AND_UNDO =
       Script.of(
           SET_CHECK_SAVEPOINT,
@@ -168,6 +172,8 @@ final class HandoffExitSql {
 
   private static final Statement READ_TIME_REFUSAL =
       Statement.ofRows(select(TIME_REFUSAL).from(DISPATCH).where(HandoffRowsSql.DISPATCH_KEY));
+
+  /** Rolls back the callback's writes, and reads whether the lease or the deadline has expired. */
   private static final Script REFUSE =
       Script.of(ROLLBACK_TO_CALLBACK)
           .then(withIndexScans(READ_TIME_REFUSAL))
@@ -211,7 +217,8 @@ final class HandoffExitSql {
   }
 
   /**
-   * Binds the {@link HandoffSessionSql#COLUMNS} from before the call, to compare and restore them.
+   * Binds the session settings from before the fence call. The scripts use them to detect changes
+   * and to restore the original values.
    */
   static void bindPriorSession(Binds binds, Row prior) {
     binds

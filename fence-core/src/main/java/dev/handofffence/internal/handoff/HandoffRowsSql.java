@@ -151,8 +151,9 @@ final class HandoffRowsSql {
    * must not send. There are two cases: evidence has confirmed the effect, or an operation is
    * pending and the job is unsafe to repeat.
    *
-   * <p>The flag {@code ambiguous} reveals the second case. It is always false when such a job is
-   * claimed, so it must have been set afterward.
+   * <p>The second case is detected with the column {@code ambiguous}. A job that is unsafe to
+   * repeat is claimed only while that column is false. If it is true now, the pending operation was
+   * reported after the claim.
    */
   private static Condition wasAccepted() {
     Condition isUnsafeToRepeat =
@@ -165,8 +166,8 @@ final class HandoffRowsSql {
   }
 
   /**
-   * Returns the active epoch number, which the previous statement stored in a setting. The value is
-   * empty if the store is not the expected one.
+   * Returns the active epoch number, which {@link HandoffEntrySql} stores in a setting before this
+   * query runs. The value is empty if the store is not the expected one.
    */
   private static Field<String> marker() {
     return setting(HandoffSessionSql.MARKER_SETTING);

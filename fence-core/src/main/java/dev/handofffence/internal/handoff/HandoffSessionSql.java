@@ -44,15 +44,15 @@ final class HandoffSessionSql {
   /**
    * A transaction-local setting that marks the progress of a call. It is empty at first, holds the
    * epoch number once the store is verified, and holds a random value during the callback.
-   * PostgreSQL reverts settings on rollback, so the value reveals a rollback to a savepoint from
-   * before the callback.
+   * PostgreSQL reverts settings on rollback, so the random value disappears if the callback rolls
+   * back to one of the fence's savepoints.
    */
   static final String MARKER_SETTING = "durable.handoff";
 
-  /** The parameter for {@link #scopesOf}. */
+  /** The parameter that is bound to the result of {@link #scopesOf}. */
   static final Param<String> JOB_SCOPES = param("scopes", SQLDataType.VARCHAR);
 
-  /** The parameter for {@link #callbackMarker}. */
+  /** The parameter that is bound to the result of {@link #callbackMarker}. */
   static final Param<String> CALLBACK_MARKER = param("mark", SQLDataType.VARCHAR);
 
   static final Field<String> SCOPES = ownSetting(StoreSql.SCOPES).as("scopes");

@@ -25,7 +25,10 @@ final class HandoffTimeoutsSql {
   private static final Param<String> IDLE =
       param("idle_in_transaction_session_timeout", SQLDataType.VARCHAR);
 
-  /** In a setting, this value disables the timeout. In a parameter, it means "not configured". */
+  /**
+   * The value for "no timeout". In a PostgreSQL setting, it disables the timeout. In a bind
+   * parameter, it means that the application has not configured one.
+   */
   private static final String NONE = "0";
 
   /** Whether any of the three timeouts is disabled in the session. */

@@ -175,6 +175,7 @@ public final class Invocation {
     observed = WorkExit.ambiguous("send_incomplete");
   }
 
+  /** Records the exit that {@code thenSend} returns to the executor. */
   void observe(WorkExit<?> exit) {
     observed = exit;
   }

@@ -109,7 +109,8 @@ final class InvocationFence implements HandoffFence {
       token.throwIfCancelled();
       try (BorrowedConnection transaction = connection.get()) {
         transaction.requireUsable(invocation.settings().endpoints());
-        // A library transaction that has already run a statement is treated like an application's.
+        // If a statement has already run, it may be too late to set the isolation level. The fence
+        // then treats the library's transaction like one that the application began.
         boolean alreadyStarted = owner == TransactionOwner.LIBRARY && !transaction.isIdle();
         TransactionOwner actualOwner = alreadyStarted ? TransactionOwner.CALLER : owner;
         OperationResult<HandoffResult> result =

@@ -44,8 +44,8 @@ final class TransactionOutcomeSql {
 
   /**
    * Makes the verification wait until the synchronous standby, if there is one, has the handoff.
-   * Seeing the record is not enough: after a canceled wait or a restart, the primary shows commits
-   * that the standby lacks.
+   * Seeing the record is not enough: the primary can show commits that the standby lacks. This
+   * happens after a restart, or if a commit was canceled while it waited for the standby.
    *
    * <p>The expression locks a row, which writes to the write-ahead log. The commit of the
    * verification then waits until the standby has received that write, and with it all earlier
@@ -102,7 +102,7 @@ final class TransactionOutcomeSql {
     return !results.of(READ_RECORDS).isEmpty();
   }
 
-  /** Returns {@code pg_xact_status}. Fails with SQLSTATE 22023 if the id was never assigned. */
+  /** Returns {@code pg_xact_status}. Fails with SQLSTATE 22023 if the ID was never assigned. */
   static @Nullable String status(Connection connection, long transactionId) throws SQLException {
     Binds binds = new Binds().set(TRANSACTION_ID, Long.toUnsignedString(transactionId));
     return RoundTrip.query(connection, READ_STATUS, binds).single().get(STATUS);

@@ -14,8 +14,8 @@ import java.util.stream.Collectors;
  *
  * @param throwable the exception for the log and for listeners
  * @param summary the class, problem code and SQLSTATE, which no redactor removes
- * @param message at most 1,000 characters
- * @param stackTrace at most 16,000 characters
+ * @param message the redacted message, at most 1,000 characters
+ * @param stackTrace the redacted stack trace, at most 16,000 characters
  */
 public record ApplicationError(
     Throwable throwable, String exceptionClass, String summary, String message, String stackTrace) {

@@ -8,7 +8,7 @@ import java.util.regex.Pattern;
 /** Describes exceptions for the log. Omits their messages, which may contain application data. */
 public final class Failures {
 
-  /** Guards against cyclic cause chains. */
+  /** The maximum number of causes to inspect, because a cause chain can be cyclic. */
   private static final int MAX_CAUSE_DEPTH = 20;
 
   /**
@@ -30,7 +30,7 @@ public final class Failures {
    * throws.
    */
   public static String describe(Throwable failure) {
-    // A plain FenceException is identified by its code, so the class of its cause says more.
+    // The problem code already identifies a FenceException, so name the class of its cause.
     Throwable cause = failure.getClass() == FenceException.class ? failure.getCause() : null;
     String type = Objects.requireNonNullElse(cause, failure).getClass().getName();
     try {

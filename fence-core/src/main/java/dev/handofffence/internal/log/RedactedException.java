@@ -15,7 +15,7 @@ final class RedactedException extends RuntimeException {
 
   private static final long serialVersionUID = 1;
 
-  /** Bounds the copy of a cyclic or very long chain. */
+  /** The maximum number of exceptions to copy, including causes and suppressed exceptions. */
   private static final int MAX_EXCEPTIONS = 100;
 
   private final @Nullable String text;

@@ -100,7 +100,10 @@ public final class Threads {
     return condition.getAsBoolean();
   }
 
-  /** Acquires a lock on a thread that the library owns. Returns false on timeout or interrupt. */
+  /**
+   * Acquires a lock, or returns false on timeout or interrupt. It clears the interrupt flag, so
+   * call it only from the library's own threads.
+   */
   public static boolean tryLock(ReentrantLock lock, Duration timeout) {
     try {
       return lock.tryLock(timeout.toNanos(), TimeUnit.NANOSECONDS);

@@ -168,8 +168,9 @@ final class Attempt {
   }
 
   /**
-   * Updates the lease after a claim or renewal. The remaining time counts from when the query was
-   * sent, so the lease expires here before it does in the database.
+   * Updates the lease after a claim or renewal. The remaining time is added to the time at which
+   * the query was sent. The worker therefore considers the lease expired slightly before the
+   * database does.
    */
   void extend(long sentAt, long remainingNanos) {
     double duration = contractRow.leaseDuration().toNanos();
@@ -220,7 +221,10 @@ final class Attempt {
     return code;
   }
 
-  /** Whether the attempt occupies a slot: it is executing, or withdrawn but still queued. */
+  /**
+   * Whether the attempt occupies a slot: it is executing, or its claim was released while its task
+   * is still queued in the thread pool.
+   */
   boolean occupiesSlot() {
     return running || startState.get() == StartState.WITHDRAWN;
   }

@@ -32,15 +32,22 @@ final class Claimer {
 
   private static final long MIN_POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-  /** A busy worker spends at most about 1/20 of its time polling. */
+  /**
+   * The delay between the polls of a busy worker, as a multiple of the duration of the last poll.
+   * This limits polling to about 5% of the time.
+   */
   private static final int POLL_COST_FACTOR = 20;
 
-  /** The maximum wait between checks for overdue prefetched claims. */
+  /**
+   * The maximum time to wait for a slot. It is short, so that the worker soon releases prefetched
+   * claims that cannot start.
+   */
   static final long SLOT_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   /**
-   * Without prefetching, a claim is followed by a wait of up to 1/4 of its own duration. Short
-   * attempts finish within that time, so the next claim can fill all slots with one commit.
+   * Limits the wait after claiming jobs that cannot be prefetched. The worker waits for up to 1/4
+   * of the time that the claim query took. Short attempts finish within that time, so the next
+   * claim can fill all slots with one commit.
    */
   private static final int BATCH_WAIT_DIVISOR = 4;
 
@@ -145,8 +152,8 @@ final class Claimer {
   }
 
   /**
-   * Handles a notification. The next claim skips the poll and tries the partitions that recently
-   * had jobs.
+   * Handles a notification of new jobs. The next claim skips the poll and tries the partitions that
+   * recently had jobs.
    */
   void expectWork() {
     if (scheduler.isEmpty()) {
@@ -162,8 +169,8 @@ final class Claimer {
   }
 
   /**
-   * Returns whether any schedule exists. The query for expired leases also answers this question,
-   * so no extra round trip is needed.
+   * Returns whether any schedule exists. The query for expired leases also returns this
+   * information, so no extra round trip is needed.
    */
   boolean findSchedules() throws SQLException {
     recover();
@@ -186,8 +193,8 @@ final class Claimer {
   }
 
   /**
-   * If a provider limit blocks jobs, waits briefly for this engine's attempts, which may be using
-   * up that limit. Returns whether another claim could succeed.
+   * Waits briefly for the running attempts if a provider's limit is blocking jobs. Those attempts
+   * may free up capacity when they finish. Returns whether another claim could succeed.
    */
   boolean awaitOwnAttempts() {
     return waits.isLimited() && (!engine.stats().awaitIdle(SLOT_WAIT_NANOS) || waits.hasReleases());

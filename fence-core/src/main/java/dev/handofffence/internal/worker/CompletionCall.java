@@ -63,8 +63,8 @@ final class CompletionCall {
   }
 
   /**
-   * Marks the call as returned or aborted. Returns true for the first caller only, which must free
-   * the call's slot.
+   * Marks the call as returned or aborted. Returns true only for the first caller. That caller must
+   * free the call's slot.
    */
   boolean end() {
     return hasEnded.compareAndSet(false, true);
@@ -82,7 +82,7 @@ final class CompletionCall {
     try {
       config.queue().transactions().inNewTransaction(this::deliver);
     } catch (Throwable e) {
-      // Storing the error needs a connection, and pools give none to an interrupted thread.
+      // Storing the error needs a connection, and pools reject interrupted threads.
       Thread.interrupted();
       if (!hasEnded()) {
         reporter.failed(Objects.requireNonNullElse(thrown, e));

@@ -25,7 +25,10 @@ final class CompletionLoop {
   private static final long MIN_POLL_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final long MAX_POLL_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  /** At most about 1/20 of the time is spent polling. */
+  /**
+   * The poll interval as a multiple of the duration of the last poll. This limits polling to about
+   * 5% of the time.
+   */
   private static final int POLL_COST_FACTOR = 20;
 
   /** The maximum number of threads per backlog that may be stuck in aborted callbacks. */
@@ -84,7 +87,7 @@ final class CompletionLoop {
     }
   }
 
-  /** Returns an issue if any aborted callback has not returned. */
+  /** Returns a health issue if any aborted callback has not returned. */
   Optional<HealthIssue> issue() {
     long stuck = calls.stream().filter(CompletionCall::hasEnded).count();
     return HealthIssue.ifStuck(stuck, "completion callbacks are stuck");
@@ -119,14 +122,14 @@ final class CompletionLoop {
     } finally {
       runtime.close();
       while (!advance()) {
-        // Each callback returns or times out.
+        // This loop ends, because every callback either returns or is aborted after its timeout.
       }
     }
   }
 
   /**
-   * Aborts overdue callbacks, starts waiting ones and waits briefly. Returns true if no claimed
-   * event is left.
+   * Aborts overdue callbacks, starts waiting ones and waits briefly. Returns true if no callback is
+   * running or waiting for a slot.
    */
   private boolean advance() {
     abortOlderThan(config.stallThreshold());
@@ -134,7 +137,9 @@ final class CompletionLoop {
     return awaitIdle();
   }
 
-  /** Waits briefly for the claimed events. Returns whether none is left. */
+  /**
+   * Waits briefly for callbacks to finish. Returns true if none is running or waiting for a slot.
+   */
   boolean awaitIdle() {
     if (scheduler.hasClaims()) {
       progress.await(Loop.RECHECK_NANOS);

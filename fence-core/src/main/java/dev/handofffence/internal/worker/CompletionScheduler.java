@@ -34,12 +34,14 @@ final class CompletionScheduler {
   /** The backlogs that may have due events, in round-robin order. */
   private final Set<Backlog> due = new LinkedHashSet<>();
 
+  /** The claimed events that are waiting for a slot, oldest first. */
   private final List<CompletionEvent> waiting = new ArrayList<>();
 
   /**
-   * The claimed events that waited too long, and now wait for the next turn of their backlog. They
-   * are kept because another claim would increase their backoff without a call. If another worker
-   * delivers such an event first, this worker finds it deleted and skips the callback.
+   * The claimed events that got no slot within {@link #MAX_WAIT_NANOS}. They return to {@link
+   * #waiting} when their backlog has its next turn. They stay in memory, because claiming them
+   * again would increase their backoff although no callback has failed. If another worker delivers
+   * such an event first, this worker finds it deleted and skips the callback.
    */
   private final List<CompletionEvent> deferred = new ArrayList<>();
 
@@ -59,15 +61,16 @@ final class CompletionScheduler {
     return Math.max(1, slots * 3 / 4);
   }
 
-  /** Returns false if the backlog was already marked. */
+  /** Marks a backlog as having due events. Returns false if it was already marked. */
   synchronized boolean markDue(Backlog backlog) {
     return due.add(backlog);
   }
 
   /**
-   * Returns a quota for each due backlog that could start a callback now, and clears its due mark.
-   * Contracts with fast callbacks get larger quotas. A backlog with waiting events is skipped, so
-   * that they are not claimed twice.
+   * Plans the next claim. Returns a quota, which is a maximum number of events, for each due
+   * backlog that could start a callback now. These backlogs are no longer marked as due. Contracts
+   * with fast callbacks get larger quotas. A backlog with waiting events is skipped, so that those
+   * events are not claimed twice.
    */
   synchronized List<Quota> nextClaim() {
     List<Quota> quotas = new ArrayList<>();
@@ -83,7 +86,8 @@ final class CompletionScheduler {
         int limit = (int) Math.min(remaining, Math.max(1, prefetchPerSlot * free / due.size()));
         quotas.add(new Quota(backlog, limit));
         remaining -= limit;
-        // Fast callbacks of several backlogs can share a slot. Further backlogs need their own.
+        // One slot can run prefetchPerSlot callbacks in time. Once that many backlogs have a
+        // quota, reserve a slot for each one that is added.
         if (quotas.size() >= prefetchPerSlot) {
           planned.add(backlog);
         }
@@ -93,7 +97,10 @@ final class CompletionScheduler {
     return quotas;
   }
 
-  /** Queues claimed events. A backlog that filled its quota may have more. */
+  /**
+   * Queues claimed events. A backlog that filled its quota may have more events, so it is marked as
+   * due again.
+   */
   synchronized void claimed(List<Quota> quotas, List<CompletionEvent> events) {
     waiting.addAll(events);
     for (Quota quota : quotas) {
@@ -105,8 +112,8 @@ final class CompletionScheduler {
   }
 
   /**
-   * Fills a quota with deferred events. Returns false if its backlog has none, so that the quota
-   * needs a claim.
+   * Moves a backlog's deferred events back to the waiting list, up to the quota. Returns false if
+   * there are none, in which case the caller claims events from the database.
    */
   synchronized boolean resumeDeferred(Quota quota) {
     Backlog backlog = quota.backlog();
@@ -139,6 +146,7 @@ final class CompletionScheduler {
     return null;
   }
 
+  /** Frees a callback's slot. Its duration enters the moving average with a weight of 1/4. */
   synchronized void finished(Backlog backlog, long elapsedNanos) {
     running.remove(backlog);
     meanNanos.merge(backlog.contract(), elapsedNanos, (mean, last) -> (3 * mean + last) / 4);

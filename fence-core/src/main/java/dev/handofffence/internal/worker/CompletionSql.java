@@ -87,6 +87,8 @@ final class CompletionSql {
       SessionSettings.function("concat", SQLDataType.VARCHAR, WORK.FINAL_STATE, WORK.REVISION);
 
   static final Field<UUID> EVENT_WORK = named("event_work", SQLDataType.UUID);
+
+  /** How many times the event has been claimed, including the current claim. */
   static final Field<Integer> CALLS = named("event_calls", SQLDataType.INTEGER);
 
   /** False if a later event of the job supersedes this one. */
@@ -95,8 +97,8 @@ final class CompletionSql {
   private static final Field<Instant> NOW = SessionSettings.function("now", SQLDataType.INSTANT);
 
   /**
-   * Takes the epoch lock and configures the transaction. The commit is asynchronous: if a claim is
-   * lost in a crash, its callback is only due earlier.
+   * Acquires the epoch lock and configures the transaction. The commit is asynchronous, because
+   * losing a claim in a crash is harmless: the event just becomes due again sooner.
    */
   private static final Script PREAMBLE =
       Script.of(
@@ -129,6 +131,7 @@ final class CompletionSql {
           DELETED);
   private static final Script SELECT_ONE = Script.of(Statement.of(selectOne()));
 
+  /** Restarts the backoff of a job's events after a callback has failed. */
   private static final Script POSTPONE =
       Script.of(
           Statement.of(
@@ -142,8 +145,9 @@ final class CompletionSql {
   private CompletionSql() {}
 
   /**
-   * Returns the backlogs with due events of the given contracts, each formatted as {@code
-   * name/version}.
+   * Returns the backlogs that have due events.
+   *
+   * @param contracts the contracts to search, each formatted as {@code name/version}
    */
   static List<Backlog> find(Connection dispatcher, List<String> contracts) throws SQLException {
     return new RoundTrip()
@@ -224,8 +228,8 @@ final class CompletionSql {
   }
 
   /**
-   * Builds a loose index scan. For each contract, it jumps from scope to scope and reads only the
-   * earliest event.
+   * Builds the query for backlogs with due events, as a loose index scan. For each contract, the
+   * query jumps from scope to scope and reads only the earliest event.
    */
   private static Statement dueBacklogs() {
     var event = DUE_COMPLETION_EVENT;

@@ -22,7 +22,7 @@ final class Connections {
   private final StoreConnection heartbeat;
   private final StoreConnection borrowed;
 
-  /** Null if the dispatcher uses the queue's data source. */
+  /** The connection of the dispatcher role, or null if polls use the queue's data source. */
   private final @Nullable StoreConnection dispatcher;
 
   private volatile boolean isUnderLoad;
@@ -52,9 +52,9 @@ final class Connections {
   }
 
   /**
-   * Returns the connection that polls for schedules, reconciliations and completion events. Their
-   * threads share it through {@link StoreConnection#borrow}, so a worker needs only one dispatcher
-   * connection.
+   * Returns the connection that polls for schedules, reconciliations and completion events. The
+   * three polling threads share it through {@link StoreConnection#borrow}, so a worker needs only
+   * one dispatcher connection.
    */
   StoreConnection forSharedPolls() {
     return dispatcher == null ? main() : dispatcher;
@@ -81,7 +81,8 @@ final class Connections {
   }
 
   /**
-   * Runs a round trip on either held connection. Uses the pool only if both are lost or blocked.
+   * Runs a round trip on the main or the heartbeat connection. Borrows a connection from the pool
+   * only if both are lost or blocked.
    */
   <T> T onAny(Duration timeout, SqlFunction<T> statements) throws SQLException {
     for (StoreConnection held : List.of(main, heartbeat)) {

@@ -30,8 +30,8 @@ final class DefaultWorker implements Worker {
 
   /**
    * The delay before a worker switches between its busy and idle modes. A worker that is busy for
-   * this long stops requesting notifications. A worker that waits for this long returns its
-   * borrowed connections.
+   * this long stops requesting notifications. A worker that is about to sleep for longer returns
+   * its borrowed connections to the pool.
    */
   private static final long MODE_SWITCH_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
@@ -73,8 +73,8 @@ final class DefaultWorker implements Worker {
   private volatile long idleAt = System.nanoTime() - MODE_SWITCH_DELAY_NANOS;
 
   /**
-   * When shutdown stops waiting for running calls. It is far in the future until {@link #close}
-   * cancels them.
+   * The time at which shutdown stops waiting for executors, reconcilers and callbacks. It is far in
+   * the future until {@link #close} sets it.
    */
   private volatile long stopDeadline = System.nanoTime() + Duration.ofDays(365).toNanos();
 
@@ -202,6 +202,7 @@ final class DefaultWorker implements Worker {
     }
   }
 
+  /** Gives claims their own connection while the worker keeps finding due jobs. */
   private void trackLoad(ClaimStatus status) {
     if (status == ClaimStatus.MORE_DUE) {
       claimedAt = System.nanoTime();
@@ -214,8 +215,9 @@ final class DefaultWorker implements Worker {
   }
 
   /**
-   * Whether the worker may start new work. It may not while it is draining or disconnected, or
-   * while it has trouble sending heartbeats, renewing leases or recording outcomes.
+   * Whether the worker may start new work. Returns false while the worker is draining or
+   * disconnected. Also returns false while heartbeats, lease renewals or outcome writes are failing
+   * or blocked.
    */
   private boolean mayClaim() {
     return heartbeat.isRegistered()

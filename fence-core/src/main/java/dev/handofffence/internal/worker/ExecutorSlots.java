@@ -45,8 +45,9 @@ final class ExecutorSlots {
   private static final int MIN_STEADY_STARTS = 8;
 
   /**
-   * After a prefetched claim had to be released, this many attempts per slot must finish before
-   * slow attempts are prefetched again.
+   * The length of the cooldown, in finished attempts per slot. A cooldown starts when a prefetched
+   * claim is released because it got no slot in time. Slow attempts are not prefetched during the
+   * cooldown.
    */
   private static final int COOLDOWN_PER_SLOT = 5;
 
@@ -90,13 +91,16 @@ final class ExecutorSlots {
     return current.values().stream().filter(a -> a.occupiesSlot() && !a.hasLease(now)).toList();
   }
 
-  /** Whether every slot has been stuck for longer than the stall threshold. */
+  /**
+   * Whether every slot holds an attempt whose lease has been expired for longer than the stall
+   * threshold.
+   */
   boolean isStalled() {
     long cutoff = System.nanoTime() - config.stallThreshold().toNanos();
     return stuck().stream().filter(attempt -> cutoff - attempt.leaseEndsAt() > 0).count() >= slots;
   }
 
-  /** Returns an issue if any slot is stuck. */
+  /** Returns a health issue if any slot is occupied by an attempt that has lost its lease. */
   Optional<HealthIssue> issue() {
     List<Attempt> stuck = stuck();
     Map<String, Integer> counts = new TreeMap<>();
@@ -189,8 +193,8 @@ final class ExecutorSlots {
   }
 
   /**
-   * Whether at most half of the prefetch limit is in use. Waiting until then keeps claim batches
-   * large.
+   * Whether at most half of the prefetch limit is in use. The worker prefetches more jobs only at
+   * that point, which keeps its claim batches large.
    */
   private boolean shouldPrefetch() {
     return maxWaiting() > 0 && waiting.size() <= maxWaiting() / 2;
@@ -232,7 +236,8 @@ final class ExecutorSlots {
 
   /**
    * Records that the thread pool has started or rejected an attempt. Returns true if the caller
-   * must finish the attempt. If the attempt was withdrawn, frees its slot instead.
+   * must finish the attempt. If {@link #withdraw} has already released the claim, frees the slot
+   * and returns false.
    */
   private boolean dequeue(Attempt attempt) {
     if (attempt.transition(StartState.SUBMITTED, StartState.DEQUEUED)) {
@@ -246,8 +251,8 @@ final class ExecutorSlots {
   }
 
   /**
-   * Logs a rejection. Never throws, so that the rest of the batch starts even if logging runs out
-   * of memory.
+   * Logs that the thread pool rejected an attempt. Never throws, so that the rest of the batch
+   * starts even if logging runs out of memory.
    */
   private void warn(Attempt attempt, Throwable failure) {
     try {

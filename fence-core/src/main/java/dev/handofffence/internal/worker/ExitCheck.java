@@ -34,8 +34,8 @@ final class ExitCheck {
       return WorkExit.ambiguous(report(attempt, Problem.HANDOFF_MISSING));
     } else if (exit instanceof WorkExit.Rejected<R> rejected
         && (lacksHandoff || observed instanceof WorkExit.NoEffect)) {
-      // This rejection did not come from a send, so an earlier attempt may still have had an
-      // effect.
+      // This attempt did not call the provider, so the rejection proves nothing about the effect
+      // of earlier attempts. Report only that this attempt had no effect.
       return WorkExit.failedWithoutEffect(rejected.code());
     } else if (observed == null || !contradicts(exit, observed)) {
       return exit;

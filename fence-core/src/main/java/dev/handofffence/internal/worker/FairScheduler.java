@@ -22,8 +22,8 @@ import java.util.stream.Stream;
 /**
  * Chooses the partitions for each claim. The jobs of one contract in one scope form a backlog, and
  * backlogs take turns in round-robin order. Within a backlog, the partition with the highest
- * priority goes first. A backlog that flow control blocks keeps its place in the order. Not
- * thread-safe.
+ * priority goes first. While a backlog is blocked by flow control, it keeps its position in the
+ * order. Not thread-safe.
  *
  * <p>Each partition has a cursor, which is the latest due time claimed so far. Claims start at the
  * cursor to skip dead index entries that have not been vacuumed yet.
@@ -34,20 +34,24 @@ final class FairScheduler {
   private static final int MAX_PARTITIONS = 8;
 
   /**
-   * How far a claim periodically starts before the cursor. This finds jobs whose enqueue committed
-   * after the cursor had passed their due time.
+   * The distance of a rewind. In a rewind, which happens periodically, a claim starts this far
+   * before the cursor. This finds jobs whose enqueue committed after the cursor had passed their
+   * due time.
    */
   private static final long REWIND_MICROS = TimeUnit.SECONDS.toMicros(1);
 
   private static final long REWIND_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /**
-   * How often a claim starts at the beginning of the partition. This finds released jobs, which
-   * keep their old due time.
+   * The minimum interval between rescans. In a rescan, a claim starts at the beginning of the
+   * partition. This finds released jobs, which keep their old due time.
    */
   private static final long RESCAN_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** Rescans use at most about 1/100 of the time. */
+  /**
+   * The rescan interval as a multiple of the duration of the last rescan. This limits rescans to
+   * about 1% of the time.
+   */
   private static final int RESCAN_COST_FACTOR = 100;
 
   private final LongSupplier nanoClock;
@@ -191,9 +195,9 @@ final class FairScheduler {
   }
 
   /**
-   * Advances the schedule after a claim. A partition that filled its quota moves to the back. A
-   * partition with fewer jobs is dropped until a poll finds it again. A partition that the claim
-   * did not reach keeps its place.
+   * Updates the round-robin order after a claim. A partition that filled its quota moves to the
+   * back. A partition with fewer jobs is dropped until a poll finds it again. A partition that the
+   * claim did not reach keeps its position.
    *
    * @param slots the number of jobs requested
    * @param maxPerPartition the quota of each partition
@@ -208,7 +212,6 @@ final class FairScheduler {
     }
     int remaining = slots;
     for (Backlog backlog : selected.subList(0, visited)) {
-
       if (backlog.claimedCount < Math.min(maxPerPartition, remaining)) {
         dropFirstPartition(backlog);
       }
@@ -218,8 +221,8 @@ final class FairScheduler {
   }
 
   /**
-   * Advances the schedule after a claim in which flow control set the quota of each partition. A
-   * partition that received fewer jobs gets its next turn earlier.
+   * Updates the round-robin order after a claim in which flow control set the quota of each
+   * partition. A partition that received fewer jobs gets its next turn earlier.
    */
   void recordAllottedClaims(ClaimBatch batch, long elapsedNanos) {
     moveCursors(batch.jobs(), elapsedNanos);

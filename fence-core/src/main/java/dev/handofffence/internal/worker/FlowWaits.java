@@ -9,9 +9,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Remembers which partitions flow control has refused, so that a worker does not spin on them. This
- * is only a cache: the database enforces every limit and pause. Only {@link #hasProvider} and
- * {@link #release} are thread-safe.
+ * Remembers which partitions must wait because of flow control, so that a worker does not keep
+ * trying to claim their jobs. This is only a cache: the database enforces every limit and pause.
+ * Only {@link #hasProvider} and {@link #release} are thread-safe.
  */
 final class FlowWaits {
 
@@ -19,11 +19,12 @@ final class FlowWaits {
   private static final long RECHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
-   * The recheck interval of a single scope is at least this time multiplied by the number of waits.
-   * This limits the load when hundreds of scopes are waiting.
+   * Slows down rechecks when hundreds of scopes are waiting. The recheck interval for one scope is
+   * at least this time multiplied by the number of current waits.
    */
   private static final long RECHECK_NANOS_PER_SCOPE = TimeUnit.MILLISECONDS.toNanos(5);
 
+  /** The scope key of a wait that applies to every scope. */
   private static final long ALL_SCOPES = 0;
 
   /** The provider names by contract key. */
@@ -34,6 +35,10 @@ final class FlowWaits {
 
   private final Map<Key, Long> waitUntil = new HashMap<>();
 
+  /**
+   * Identifies a wait: either a contract is paused, or a provider is blocked by a limit, a hold or
+   * a circuit breaker.
+   */
   private sealed interface Key {}
 
   private record Paused(long contractKey, long scopeKey) implements Key {}

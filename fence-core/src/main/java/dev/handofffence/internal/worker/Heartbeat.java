@@ -33,8 +33,8 @@ final class Heartbeat {
   private static final Duration INTEGRITY_CHECK_INTERVAL = Duration.ofMinutes(1);
 
   /**
-   * How often the backlog is sampled. The interval is shorter than a minute, so that every minute
-   * has a sample.
+   * How often the size of the backlog is sampled for statistics. The interval is shorter than a
+   * minute, so that every minute has a sample.
    */
   private static final Duration SAMPLE_INTERVAL = Duration.ofSeconds(30);
 
@@ -54,7 +54,7 @@ final class Heartbeat {
   private volatile boolean drainRequested;
   private volatile boolean notificationsRequested;
 
-  /** This and the following fields are confined to the loop's thread. */
+  // Only the loop's thread uses the remaining fields.
   private long nextHeartbeatAt = System.nanoTime();
 
   /** When the last heartbeat was sent. Notifications stop once its TTL has elapsed. */
@@ -147,8 +147,9 @@ final class Heartbeat {
   }
 
   /**
-   * Writes the statistics that are due. Attempt counts are written at most once per heartbeat
-   * interval, although each change between idle and busy causes an extra heartbeat.
+   * Writes the statistics that are due. Attempt counts have their own timer, which limits them to
+   * one write per heartbeat interval. Heartbeats can be more frequent, because the worker also
+   * sends one whenever it becomes idle or busy.
    */
   private void recordStatistics() {
     if (nextFlushAt - System.nanoTime() <= 0) {

@@ -27,8 +27,8 @@ import org.slf4j.LoggerFactory;
  * Runs one attempt: decodes the payload, calls the executor with an active fence, and converts its
  * result or exception to an outcome. Thread-safe.
  *
- * <p>The permit is already committed. A failure before the executor is called has no effect. An
- * exception after that point is ambiguous.
+ * <p>The permit is already committed. If the attempt fails before the executor is called, the
+ * effect cannot have happened. If the executor throws, the outcome is ambiguous.
  */
 final class Invoker {
 
@@ -223,6 +223,10 @@ final class Invoker {
     }
   }
 
+  /**
+   * Sets the outcome of an executor that threw. The outcome is ambiguous, unless the send has
+   * already reported a pending operation.
+   */
   private static void applyException(
       Attempt attempt, Invocation invocation, String code, Throwable failure) {
     if (invocation.observed() instanceof WorkExit.Pending<?> pending) {

@@ -12,7 +12,10 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.MDC;
 
-/** Describes an attempt, a completion callback or a reconciler call to listeners and to the log. */
+/**
+ * The event that listeners receive about an attempt, a completion callback or a reconciler call. It
+ * also supplies the logging context.
+ */
 record JobEvent(
     String contract,
     String scope,

@@ -49,11 +49,10 @@ final class LeaseRenewer {
   }
 
   /**
-   * Renews the leases that are due, and returns the delay until the next renewal in nanoseconds. An
-   * attempt that the thread pool has failed to start in time is withdrawn instead.
+   * Renews the leases that are due, and returns the delay until the next renewal in nanoseconds. If
+   * the thread pool has not started an attempt in time, its claim is released instead of renewed.
    */
   private long renew() throws SQLException {
-
     long now = System.nanoTime();
     List<Attempt> leased = engine.attempts(attempt -> attempt.hasLease(now));
     List<Attempt> due =

@@ -30,8 +30,8 @@ final class Loop {
       new HealthIssue(Problem.STORE_UNAVAILABLE, "a failure that could not be described");
 
   /**
-   * During an iteration, the time of the next one is not known yet. It is set this far ahead, so
-   * that no call of {@link #wakeBy} is ignored.
+   * How far ahead {@link #nextRunAt} is set during an iteration, when the real time is not known
+   * yet. Every call of {@link #wakeBy} then requests an earlier time and wakes the loop.
    */
   private static final long FAR_FUTURE_NANOS = Duration.ofDays(365).toNanos();
 

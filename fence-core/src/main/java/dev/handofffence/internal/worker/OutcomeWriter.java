@@ -35,8 +35,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Records attempt outcomes in batches on a dedicated thread.
  *
- * <p>Outcomes are buffered for 5 ms, or up to 20 ms under sustained load. An urgent outcome flushes
- * the buffer. An outcome that the database skips or rejects is retried individually.
+ * <p>Outcomes are buffered for 5 ms, or up to 20 ms under sustained load. An {@linkplain
+ * Attempt#isUrgent urgent} outcome flushes the buffer. If a batch cannot record an outcome, for
+ * example because its job is locked, that outcome is retried individually.
  */
 final class OutcomeWriter {
 
@@ -55,15 +56,15 @@ final class OutcomeWriter {
   private static final int MAX_BATCH_SIZE = 200;
 
   /**
-   * How long a retry waits for the job's lock. The timeout is short, so that a transaction that an
-   * executor left open does not block other outcomes.
+   * How long a retry waits for the job's lock. An executor may have left a transaction open that
+   * holds this lock. The timeout is short, so that other outcomes are not delayed.
    */
   private static final Duration LOCK_TIMEOUT = Duration.ofMillis(50);
 
   private static final long INITIAL_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
   private static final int MAX_DOUBLINGS = 6;
 
-  /** This many consecutive rejections of different outcomes count as an outage. */
+  /** If the writes of this many different outcomes fail in a row, the worker assumes an outage. */
   private static final int OUTAGE_THRESHOLD = 3;
 
   private final Engine engine;
@@ -74,18 +75,18 @@ final class OutcomeWriter {
   private volatile boolean closed;
   private volatile long flushedAt = System.nanoTime() - MIN_INTERVAL_NANOS;
 
-  /** This and the following fields are confined to the loop's thread. */
+  // Only the loop's thread uses the remaining fields.
   private final List<Attempt> buffer = new ArrayList<>();
 
   private final Map<Attempt, Retry> retries = new LinkedHashMap<>();
   private long sendAt;
-  private int consecutiveRejections;
+  private int consecutiveFailedOutcomes;
 
   /** An outcome that is retried individually. The first retry is due immediately. */
   private static final class Retry {
     long dueAt = System.nanoTime();
     int failures;
-    boolean wasRejected;
+    boolean wasReported;
   }
 
   OutcomeWriter(Engine engine) {
@@ -137,7 +138,7 @@ final class OutcomeWriter {
       for (Attempt attempt : List.copyOf(retries.keySet())) {
         retryIfDue(attempt);
       }
-      connection.open(); // a rejected outcome may have closed the connection
+      connection.open(); // a failed write may have closed the connection
     } catch (SQLException | RuntimeException | Error e) {
       if (!engine.isBackground()) { // runOnce has to return, so it gives up when a lease expires
         drop(HealthIssue.of(e), attempt -> !attempt.hasLease(System.nanoTime()));
@@ -214,8 +215,8 @@ final class OutcomeWriter {
       retries.remove(attempt);
       retries.put(attempt, retry); // moves to the back, so that it cannot starve other outcomes
       if (kind.mayConcernOneRow()) {
-        onRejected(attempt, retry, e);
-        if (consecutiveRejections >= OUTAGE_THRESHOLD && !retries.isEmpty()) {
+        onWriteFailed(attempt, retry, e);
+        if (consecutiveFailedOutcomes >= OUTAGE_THRESHOLD && !retries.isEmpty()) {
           throw e; // marks the loop as failing, which stops claiming
         }
       }
@@ -235,11 +236,14 @@ final class OutcomeWriter {
     return next;
   }
 
-  /** Logs the first rejection of an outcome. Drops the outcome once its lease has expired. */
-  private void onRejected(Attempt attempt, Retry retry, Throwable e) {
-    if (!retry.wasRejected) {
-      retry.wasRejected = true;
-      consecutiveRejections++;
+  /**
+   * Handles a failed write of one outcome. Logs the first failure, and drops the outcome once the
+   * attempt's lease has expired.
+   */
+  private void onWriteFailed(Attempt attempt, Retry retry, Throwable e) {
+    if (!retry.wasReported) {
+      retry.wasReported = true;
+      consecutiveFailedOutcomes++;
       LOG.warn(
           "Failed to record the outcome of job {}: {}", attempt.workId(), Failures.describe(e));
     }
@@ -250,7 +254,7 @@ final class OutcomeWriter {
   }
 
   private void onRecorded(Attempt attempt, NextState next) {
-    consecutiveRejections = 0;
+    consecutiveFailedOutcomes = 0;
     engine.finish(attempt, next);
   }
 

@@ -21,8 +21,9 @@ final class PoolSize {
   private static final int HELD_UNDER_LOAD = 3;
 
   /**
-   * The number of callback slots of a worker with a low concurrency. With four, blocked callbacks
-   * of one scope still leave one slot for other scopes and one for other contracts.
+   * The minimum number of slots for completion callbacks, if the pool is large enough. One scope
+   * can use two of four slots. If its callbacks block, one slot remains for other scopes and one
+   * for other contracts.
    */
   private static final int MIN_CALLBACKS = 4;
 

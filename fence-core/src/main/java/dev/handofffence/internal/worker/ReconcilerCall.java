@@ -38,10 +38,11 @@ final class ReconcilerCall<P, R> {
   private final CallReporter reporter;
 
   /**
-   * Set by the thread that is responsible for releasing the slot. Two threads can compete, because
-   * an application's thread pool can throw after it has started the task.
+   * Ensures that the slot is released once, by the thread that sets this flag. Both the submitting
+   * thread and the task may try, because an application's thread pool can throw after it has
+   * started the task.
    */
-  private final AtomicBoolean hasOwner = new AtomicBoolean();
+  private final AtomicBoolean slotHasOwner = new AtomicBoolean();
 
   ReconcilerCall(Engine engine, AmbiguousWork work, Registration<P, R> registration) {
     this.engine = engine;
@@ -62,7 +63,7 @@ final class ReconcilerCall<P, R> {
       engine.context().reconcilerSlots().acquire(job, contract.leaseDuration());
       config.threadPool().execute(() -> run(cancellation));
     } catch (Throwable e) { // the pool rejected the task or could not create a thread
-      if (hasOwner.compareAndSet(false, true)) {
+      if (slotHasOwner.compareAndSet(false, true)) {
         releaseSlot();
       }
       ApplicationError error = config.redact(e);
@@ -72,7 +73,7 @@ final class ReconcilerCall<P, R> {
   }
 
   private void run(CancellationToken cancellation) {
-    if (hasOwner.compareAndSet(false, true)) {
+    if (slotHasOwner.compareAndSet(false, true)) {
       try {
         engine.stats().reconcilerCalls.incrementAndGet();
         reporter.withMdc(() -> reconcile(cancellation));

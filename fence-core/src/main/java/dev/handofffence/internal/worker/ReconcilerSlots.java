@@ -11,8 +11,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
- * Limits the number of concurrent reconciler calls. Each contract and scope has its own slots, so
- * an unresponsive provider blocks neither executors nor other reconcilers.
+ * Limits the number of concurrent reconciler calls. Each combination of contract and scope has its
+ * own slots, so an unresponsive provider blocks neither executors nor other reconcilers.
  *
  * <p>A call that is still running after its timeout is stuck. A stuck call frees its slot, but it
  * counts toward a second, higher limit on the number of threads. Thread-safe.

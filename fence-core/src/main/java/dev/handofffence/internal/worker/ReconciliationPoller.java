@@ -68,7 +68,7 @@ final class ReconciliationPoller {
 
   /**
    * Starts reconcilers for up to {@code maxJobs} due jobs, and returns how many it started. Tries
-   * each job at most once. Does not wait for the last reconcilers to return.
+   * each job at most once. Some of the reconcilers may still be running when this method returns.
    */
   int startDue(StoreConnection dispatcher, int maxJobs, BooleanSupplier mayContinue)
       throws SQLException {
@@ -109,17 +109,24 @@ final class ReconciliationPoller {
     return slots.has(job.workId()) || engine.context().slots().has(job.workId());
   }
 
-
-/** Claims a job and starts its reconciler. Returns false if the job is no longer available or the worker is shutting down. Shutdown waits for a claim that has begun. */
+  /**
+   * Claims a job and starts its reconciler. Returns false if the job is no longer available or the
+   * worker is shutting down. Shutdown waits for a claim that has begun.
+   */
   private boolean claimAndStart(Due job, StoreConnection runtime) throws SQLException {
-if (!engine.stats().tryBeginClaim()) { return false; }
-try {
-AmbiguousWork work = runtime.inOneRoundTrip(c -> reconciliations.claim(c, job)).orElse(null);
-    if (work == null) {
+    if (!engine.stats().tryBeginClaim()) {
       return false;
     }
-    Registration<?, ?> registration = config.registrations().get(work.contractName());
-    new ReconcilerCall<>(engine, work, registration).start(job, cancellation);
-return true; } finally { engine.stats().endOperation(); }
+    try {
+      AmbiguousWork work = runtime.inOneRoundTrip(c -> reconciliations.claim(c, job)).orElse(null);
+      if (work == null) {
+        return false;
+      }
+      Registration<?, ?> registration = config.registrations().get(work.contractName());
+      new ReconcilerCall<>(engine, work, registration).start(job, cancellation);
+      return true;
+    } finally {
+      engine.stats().endOperation();
+    }
   }
 }

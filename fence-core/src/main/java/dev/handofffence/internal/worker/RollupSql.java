@@ -40,8 +40,9 @@ final class RollupSql {
   }
 
   /**
-   * The arguments of {@code record_attempts}. Each age is computed from the clock when it is bound.
-   * {@code last_age} is bound first, so it cannot exceed {@code first_age}.
+   * The arguments of {@code record_attempts}. The two ages are the microseconds since the last and
+   * the first attempt. Each reads the clock when it is bound. {@code last_age} is bound first, so
+   * that it cannot exceed {@code first_age}.
    */
   private static final ArrayTable<Count> COUNTS =
       new ArrayTable<>(
@@ -56,7 +57,7 @@ final class RollupSql {
               column("work_id", SQLDataType.UUID, Count::latestWorkId)));
 
   /**
-   * Sets a short timeout and takes the epoch lock. Statistics use the heartbeat's connection and
+   * Sets a short timeout and acquires the epoch lock. Statistics use the heartbeat's connection and
    * must not delay the next heartbeat.
    */
   private static final Script PREAMBLE =

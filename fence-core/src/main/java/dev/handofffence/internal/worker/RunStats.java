@@ -27,8 +27,8 @@ final class RunStats {
   private Optional<Problem> stoppedBy = Optional.empty();
 
   /**
-   * Begins the operation for a claim query. Returns false, and begins nothing, after {@link
-   * #rejectClaims}.
+   * Counts a claim query as in progress, and returns true. Once shutdown has called {@link
+   * #rejectClaims}, returns false instead, and the caller must not send the query.
    */
   synchronized boolean tryBeginClaim() {
     if (!rejectsClaims) {
@@ -96,9 +96,20 @@ final class RunStats {
       Optional<Problem> stoppedBy)
       implements RunResult {
 
-@Override
-public String toString() {
-return ("RunResult[claimed=%d, attempts=%d, finished=%d, succeeded=%d, retried=%d,"
- + " suspended=%d, lateOutcomes=%d, reconciled=%d, stoppedBy=%s]").formatted(claimed, attempts, finished, succeeded, retried, suspended, lateOutcomes, reconciled, stoppedBy.orElse(null));
-}}
+    @Override
+    public String toString() {
+      return ("RunResult[claimed=%d, attempts=%d, finished=%d, succeeded=%d, retried=%d,"
+              + " suspended=%d, lateOutcomes=%d, reconciled=%d, stoppedBy=%s]")
+          .formatted(
+              claimed,
+              attempts,
+              finished,
+              succeeded,
+              retried,
+              suspended,
+              lateOutcomes,
+              reconciled,
+              stoppedBy.orElse(null));
+    }
+  }
 }

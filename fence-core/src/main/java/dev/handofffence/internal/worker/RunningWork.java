@@ -22,6 +22,8 @@ final class RunningWork<P, R> implements WorkContext<P, R> {
   final Attempt attempt;
   private final P payload;
   final Invocation invocation;
+
+  /** What a handoff needs to know about this attempt in order to call the provider. */
   final GuardedSend.Attempt sending;
 
   RunningWork(Attempt attempt, P payload, Invocation invocation) {

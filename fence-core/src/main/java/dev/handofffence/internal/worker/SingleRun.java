@@ -17,8 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One call of {@code runOnce}. It has three phases: jobs, reconcilers and completion callbacks.
- * Each phase waits for its calls before the next phase starts.
+ * One call of {@code runOnce}. It has three phases: jobs, reconcilers and completion callbacks. A
+ * phase starts only after the previous one has finished.
  */
 final class SingleRun {
 
@@ -135,7 +135,8 @@ final class SingleRun {
         claimer.awaitCapacity();
       } else if (status == ClaimStatus.NONE_DUE && !claimer.awaitOwnAttempts()) {
         if (stats.claimed.get() == 0) {
-          // Claims and heartbeats detect a failover, but this call has had neither.
+          // A failover is normally detected by a claim or a heartbeat. This run has claimed
+          // nothing and sends no heartbeats, so it checks the server explicitly.
           ServerMonitor server = shared.context.leases().server();
           engine.connections().main().inOneRoundTrip(c -> WorkerSql.checkServer(c, server));
         }

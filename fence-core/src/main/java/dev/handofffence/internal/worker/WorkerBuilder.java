@@ -196,6 +196,10 @@ public final class WorkerBuilder implements Worker.Builder {
     return runOnceState;
   }
 
+  /**
+   * Discards the state of earlier {@code runOnce} calls after a setting has changed. Returns this
+   * builder.
+   */
   private synchronized Worker.Builder changed() {
     runOnceState = null;
     return this;

@@ -31,7 +31,8 @@ record WorkerContext(
   }
 
   /**
-   * Returns the stored contract of a partition. The poll that found the partition has cached it.
+   * Returns a stored contract from the cache. A poll must already have found jobs of this contract,
+   * which fills the cache.
    */
   ContractRow contractRow(long contractKey) {
     return Objects.requireNonNull(leases.contracts().find(contractKey));
