@@ -22,7 +22,10 @@ record ScopeWrite<T>(StoreIdentity store, long scopeKey, SqlFunction<T> change) 
 
   private static final String DEADLOCK = "40P01";
 
-  /** How long deadlocks are retried. This limit matters only if the handoff has no lock timeout. */
+  /**
+   * How long {@link #inSavepoint} keeps retrying after deadlocks with a handoff. Normally, the
+   * handoff's lock timeout ends the deadlock much earlier.
+   */
   private static final Duration MAX_DEADLOCK_WAIT = Duration.ofMinutes(1);
 
   T inNewTransaction(Connection connection) throws SQLException {
@@ -70,7 +73,7 @@ record ScopeWrite<T>(StoreIdentity store, long scopeKey, SqlFunction<T> change) 
       T result = change.apply(transaction);
       RoundTrip.execute(transaction, ScopeWriteSql.END_SAVEPOINT, new Binds());
       return result;
-    } catch (SQLException | RuntimeException failure) {
+    } catch (SQLException | RuntimeException | Error failure) {
       ScopeWriteSql.SAVEPOINT.undo(transaction, failure);
       throw failure;
     }
