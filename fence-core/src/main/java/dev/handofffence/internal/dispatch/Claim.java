@@ -3,8 +3,8 @@ package dev.handofffence.internal.dispatch;
 import java.util.UUID;
 
 /**
- * Identifies one claim of a job. Renewing the lease, handing off and recording the outcome all
- * check that the job still has this lease generation and owner.
+ * Identifies one claim of a job. The worker can renew the lease, perform a handoff or settle the
+ * attempt only while the job still has this lease generation and owner.
  *
  * @param scopeKey the 64-bit hash of the scope's name, by which tables refer to the scope
  * @param leaseGeneration the fencing token, incremented by every claim of the job

@@ -15,10 +15,10 @@ public record ClaimBatch(List<ClaimedWork> jobs, List<Allotment> allotments) {
    * The flow control decision for one partition.
    *
    * @param provider the provider of the contract, or null if it has none
-   * @param quota the maximum number of jobs that could be claimed
-   * @param reason why the partition must wait, or null if there is no wait
-   * @param allScopes whether the wait applies to all scopes
-   * @param waitSeconds the length of the wait, or null if it is unknown
+   * @param quota the maximum number of jobs that the worker was allowed to claim
+   * @param reason why further claims are delayed, such as "paused", or null if they are not
+   * @param allScopes whether the delay applies to all scopes
+   * @param waitSeconds the length of the delay, or null if it is unknown
    */
   public record Allotment(
       @Nullable String provider,

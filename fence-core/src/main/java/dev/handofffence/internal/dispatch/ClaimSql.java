@@ -70,7 +70,9 @@ final class ClaimSql {
   static final ArrayTable<PartitionCursor> PARTITIONS =
       new ArrayTable<>(List.of(CONTRACT_KEY, SCOPE_KEY, RANK, CURSOR_SECONDS));
 
-  /** The contract name of each partition. Passing the names saves flow control a lookup. */
+  /**
+   * The contract name of each partition. Flow control would otherwise have to look up the names.
+   */
   static final Param<String[]> CONTRACT_NAMES = param("contract_names", SQLDataType.CLOB.array());
 
   /** The ID of the worker. */
@@ -93,7 +95,7 @@ final class ClaimSql {
    * #ALLOT} stores it in a transaction-local setting. Null if no flow control applies.
    */
   private static final Field<String> QUOTAS =
-      nullif(SessionSettings.ownSetting("durable.quotas"), inline(""));
+      nullif(SessionSettings.customSetting("durable.quotas"), inline(""));
 
   private static final Field<Instant> NOW = SessionSettings.clock();
   private static final CommonTableExpression<?> LEASED = lease();
@@ -138,6 +140,7 @@ final class ClaimSql {
         row.get(ALLOT_CLAIMS.WAIT_SECONDS));
   }
 
+  /** Returns the maximum number of jobs to claim from the current partition. */
   private static Field<Integer> quota() {
     return coalesce(
         field("({0}::integer[])[{1}]", SQLDataType.INTEGER, QUOTAS, PARTITIONS.ordinality()),
@@ -178,8 +181,8 @@ final class ClaimSql {
 
   /**
    * Leases the locked rows. The update finds them by {@code ctid}, PostgreSQL's physical row
-   * address, which saves an index lookup. It misses a row that another transaction changed after
-   * this statement began. That job stays ready for the next claim.
+   * address, which saves an index lookup. If another transaction changed a row after this statement
+   * began, the update does not find it. That job stays ready for the next claim.
    */
   private static CommonTableExpression<?> lease() {
     return name("leased")
@@ -187,6 +190,7 @@ final class ClaimSql {
             update(DISPATCH)
                 .set(DISPATCH.STATE, inline(DispatchState.leased))
                 .set(DISPATCH.LEASE_OWNER, OWNER)
+                // Skip the generations of any claims that a failover may have lost.
                 .set(
                     DISPATCH.LEASE_GENERATION,
                     greatest(DISPATCH.LEASE_GENERATION, DISPATCH.LOST_GENERATION).plus(inline(1)))

@@ -4,7 +4,8 @@ import dev.handofffence.ProviderSafety;
 import java.time.Duration;
 
 /**
- * The contract settings that a job was enqueued with, as needed by a worker.
+ * The columns of {@code durable.contract} that a worker needs. They hold the settings with which a
+ * job was enqueued.
  *
  * @param key the primary key in {@code durable.contract}
  */

@@ -158,7 +158,10 @@ public final class DispatchPoller {
         row.get(PollSql.CONTRACT_KEY), row.get(PollSql.SCOPE_KEY), row.get(PollSql.RANK));
   }
 
-  /** Returns the overdue jobs of the active epoch, for {@link LostLeases} to recover. */
+  /**
+   * Returns the jobs of the active epoch whose lease, deadline or idempotency window has expired.
+   * {@link LostLeases} recovers them.
+   */
   public List<LostLease> overdue(Connection dispatcher, int limit) throws SQLException {
     Binds binds = StoreSql.bind(new Binds(), store).set(PollSql.LIMIT, limit);
     Results results = new RoundTrip().add(OVERDUE, binds).executePrepared(dispatcher);

@@ -77,9 +77,9 @@ final class EarlyOutcomeSql {
   }
 
   /**
-   * Matches if both this attempt and an earlier one report a success, and there were two effects.
-   * That is never the case for an idempotent contract. For a keyed contract, it is the case if the
-   * results differ.
+   * Matches if the effect happened twice, because both this attempt and an earlier one succeeded.
+   * Two successes count as one effect for an idempotent contract. They also count as one for a
+   * keyed contract, unless their results differ.
    */
   private static Condition isSecondEffect(TransitionRowSql job) {
     Field<ProviderSafety> safety = CONTRACT.PROVIDER_SAFETY;
@@ -93,8 +93,8 @@ final class EarlyOutcomeSql {
 
   /**
    * Looks up the job's early outcome if the flag {@code has_outcome} is set or the exit is pending.
-   * A pending exit cannot rely on the flag: retrying a failed job clears it, although a rejection
-   * may still be stored.
+   * A pending exit needs the lookup even without the flag. When an operator retries a failed job,
+   * the flag is cleared, but the stored rejection remains.
    */
   private static Table<?> find(TransitionRowSql job) {
     Table<?> call =

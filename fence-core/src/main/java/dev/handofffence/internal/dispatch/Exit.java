@@ -15,15 +15,21 @@ public enum Exit {
   REJECTED,
   /** The provider accepted the request and will report the outcome later. */
   PENDING,
-  /** No slot was free. The job is due again immediately and uses no attempt. */
+  /**
+   * Nothing was sent, because the worker had no free slot or was stopping. The job is due again
+   * immediately. Does not count as an attempt.
+   */
   CLAIM_RELEASED,
-  /** An earlier attempt still runs in this worker. The job is delayed and uses no attempt. */
+  /**
+   * The worker could not start the job, for example because an earlier attempt is still running.
+   * The job is delayed. Does not count as an attempt.
+   */
   POSTPONED,
-  /** Nothing was sent, and the executor requests a delay. Uses no attempt. */
+  /** Nothing was sent, and the executor requests a delay. Does not count as an attempt. */
   SNOOZED,
   /** Like {@link #SNOOZED}, but the provider requested the delay. */
   THROTTLED,
-  /** This worker cannot decode the payload or create the executor. Uses no attempt. */
+  /** This worker cannot decode the payload or create the executor. Does not count as an attempt. */
   UNAVAILABLE,
   /** It is unknown whether there was an effect. */
   UNKNOWN,

@@ -35,9 +35,9 @@ import org.jooq.impl.SQLDataType;
  * added to the job's history, but does not change the job's state. If the attempt sent nothing, its
  * permit changes from {@code unresolved} to {@code no_effect}.
  *
- * <p>An outcome also appears to be late if the worker reports it again because the database's first
- * response was lost. The permit then already has the reported state and code, and the outcome is a
- * duplicate.
+ * <p>A worker reports an outcome a second time if the database's response was lost. That report
+ * looks late, because the first one ended the claim. It is recognized as a duplicate, because the
+ * permit already has the reported state and code.
  */
 final class LateSql {
 

@@ -2,7 +2,7 @@ package dev.handofffence.internal.dispatch;
 
 import java.util.UUID;
 
-/** Identifies one lease of a job. */
+/** Identifies one lease by its job and lease generation. */
 interface LeaseKey {
   long scopeKey();
 

@@ -245,7 +245,8 @@ public final class Leases {
    *
    * @param lockTimeout the maximum wait for each lock, after which SQLSTATE 55P03 is thrown
    * @throws dev.handofffence.internal.jdbc.UnusableStoreException if the store ID or epoch does not
-   *     match. For a success or a pending outcome, a different epoch only makes the claim stale.
+   *     match. If only the epoch differs and the outcome is a success or pending, the claim is
+   *     treated as stale instead.
    */
   public NextState finishOne(Connection runtime, AttemptOutcome outcome, Duration lockTimeout)
       throws SQLException {

@@ -82,7 +82,7 @@ public final class PermitResolutionSql {
                             job.get(DISPATCH.SCOPE_KEY),
                             job.get(DISPATCH.WORK_ID),
                             job.get(DISPATCH.LEASE_GENERATION).plus(inline(1)),
-                            inline(0),
+                            inline(0), // the attempt number is unknown
                             job.get(DISPATCH.EPOCH_NO),
                             inline(PermitState.applied),
                             job.get(TransitionSql.NOW),

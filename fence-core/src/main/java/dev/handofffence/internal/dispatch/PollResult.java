@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
  * The result of one poll for due jobs.
  *
  * @param partitions the partitions that have due jobs
- * @param nextDueIn the time until the first job of the other partitions is due, or null if they
- *     have no ready job
+ * @param nextDueIn the time until another scanned partition will have a due job, or null if there
+ *     is no such partition
  * @param isComplete whether the scan reached the last partition; if false, the next poll continues
  *     the scan
  */

@@ -32,7 +32,10 @@ import org.jooq.Select;
 import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
 
-/** Finds due and overdue jobs across all scopes, without taking locks. */
+/**
+ * The queries with which a worker polls all scopes for due jobs, expired leases and missed
+ * deadlines. They lock no rows.
+ */
 final class PollSql {
 
   /** With the next two parameters, identifies the partition from which the scan continues. */
@@ -84,8 +87,8 @@ final class PollSql {
   static final Statement OVERDUE = overdue();
 
   /**
-   * Returns a row if a schedule exists. Scans backward, because the schedules of disabled scopes
-   * stay due and accumulate at the start of the index.
+   * Returns a row if an enabled scope has a schedule. The schedules of disabled scopes stay due and
+   * accumulate at the start of the index, so the scan runs backward to avoid them.
    */
   static final Statement ANY_SCHEDULE =
       Statement.ofRows(

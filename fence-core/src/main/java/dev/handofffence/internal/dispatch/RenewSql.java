@@ -3,8 +3,8 @@ package dev.handofffence.internal.dispatch;
 import static dev.handofffence.generated.Tables.CONTRACT;
 import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.internal.sql.Columns.column;
-import static dev.handofffence.internal.sql.Columns.isScope;
 import static dev.handofffence.internal.sql.Columns.named;
+import static dev.handofffence.internal.sql.Columns.scopeKeyEquals;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.lateral;
@@ -70,7 +70,7 @@ final class RenewSql {
                     Times.plus(DISPATCH.LEASED_AT, CONTRACT.ATTEMPT_TIMEOUT),
                     DISPATCH.DEADLINE_AT))
             .from(locked, CONTRACT)
-            .where(isScope(DISPATCH.SCOPE_KEY, column(locked, DISPATCH.SCOPE_KEY)))
+            .where(scopeKeyEquals(DISPATCH.SCOPE_KEY, column(locked, DISPATCH.SCOPE_KEY)))
             .and(DISPATCH.WORK_ID.eq(column(locked, DISPATCH.WORK_ID)))
             .and(CONTRACT.CONTRACT_KEY.eq(DISPATCH.CONTRACT_KEY)));
   }
@@ -91,6 +91,7 @@ final class RenewSql {
             .from(CLAIMS.rows.table(), lateral(row)));
   }
 
+  /** Matches if this worker still owns the lease and the lease has not expired. */
   private static Condition isLive() {
     return CLAIMS.matches(ROW, LeaseBatchSql.isOwned(ROW).and(ROW.LEASE_EXPIRES_AT.gt(NOW)));
   }

@@ -40,8 +40,9 @@ import org.jooq.impl.SQLDataType;
 
 /**
  * Ends a batch of claims: it locks the jobs, moves them to their next state with {@link
- * TransitionSql}, and settles their permits. The batch contains either outcomes that a worker
- * reports or overdue jobs.
+ * TransitionSql}, and settles their permits. The batch contains either the outcomes that a worker
+ * reports, or overdue jobs. A job is overdue if its lease, deadline or idempotency window has
+ * expired.
  *
  * <p>A job that fails or is canceled needs an update of its row in {@code work}. Each statement
  * therefore locks all {@code work} rows, in key order, and only then the dispatch rows. Locking
@@ -151,7 +152,9 @@ final class SettleSql {
         notBefore.as(ROW.NOT_BEFORE));
   }
 
-  /** Returns the same columns for an overdue job. They are derived from its dispatch row. */
+  /**
+   * Like {@link #reportedColumns}, but derives the values from the dispatch row of an overdue job.
+   */
   private static List<Field<?>> overdueColumns() {
     return List.of(
         when(IS_READY, inline(TransitionSql.text(Exit.EXPIRED)))

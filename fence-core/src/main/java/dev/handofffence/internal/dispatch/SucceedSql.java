@@ -3,7 +3,7 @@ package dev.handofffence.internal.dispatch;
 import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.internal.sql.Columns.column;
-import static dev.handofffence.internal.sql.Columns.isScope;
+import static dev.handofffence.internal.sql.Columns.scopeKeyEquals;
 import static dev.handofffence.internal.sql.Conditions.isNotTrue;
 import static org.jooq.impl.DSL.condition;
 import static org.jooq.impl.DSL.deleteFrom;
@@ -69,7 +69,7 @@ final class SucceedSql {
         .as(
             deleteFrom(DISPATCH)
                 .using(locked)
-                .where(isScope(DISPATCH.SCOPE_KEY, column(locked, DISPATCH.SCOPE_KEY)))
+                .where(scopeKeyEquals(DISPATCH.SCOPE_KEY, column(locked, DISPATCH.SCOPE_KEY)))
                 .and(DISPATCH.WORK_ID.eq(column(locked, DISPATCH.WORK_ID)))
                 .returning(
                     DISPATCH.SCOPE_KEY,
@@ -87,7 +87,7 @@ final class SucceedSql {
                 .set(PERMIT.SETTLED_AT, SessionSettings.clock())
                 .set(PERMIT.RESULT, column(DELETED, RESULT.field()))
                 .from(DELETED)
-                .where(isScope(PERMIT.SCOPE_KEY, column(DELETED, DISPATCH.SCOPE_KEY)))
+                .where(scopeKeyEquals(PERMIT.SCOPE_KEY, column(DELETED, DISPATCH.SCOPE_KEY)))
                 .and(PERMIT.WORK_ID.eq(column(DELETED, DISPATCH.WORK_ID)))
                 .and(PERMIT.LEASE_GENERATION.eq(column(DELETED, DISPATCH.LEASE_GENERATION)))
                 .returning(PERMIT.WORK_ID));

@@ -63,6 +63,7 @@ public final class TimeLimitsSql {
     return when(job.is(AMBIGUOUS), coalesce(job.get(DISPATCH.REPEAT_UNTIL), end));
   }
 
+  /** Matches if the job is ambiguous and a retry would not fit into the idempotency window. */
   static Condition retryMissesWindow(TransitionRowSql job) {
     return isTrue(job.get(RETRY_AT).ge(repeatUntil(job)));
   }
@@ -88,7 +89,7 @@ public final class TimeLimitsSql {
         secondsSinceDue(job, RETRY_AT).minus(Times.seconds(TransitionRulesSql.reconcileDelay(job)));
     return when(usedAttempt(job), budgetAfterAttempt(job))
         .when(job.causedBy(Decision.RETRIED), inline(null, DISPATCH.RETRY_UNTIL))
-        // A released job keeps its due time, so its next transition adds the whole wait.
+        // A released job keeps its due time, so its next transition accounts for the wait.
         .when(job.causedBy(Exit.CLAIM_RELEASED, Decision.RELEASED), job.get(DISPATCH.RETRY_UNTIL))
         .when(job.causedBy(Decision.NOT_APPLIED), extend(job, greatest(suspension, inline(0.0))))
         .otherwise(extend(job, secondsSinceDue(job, RETRY_AT)));

@@ -3,7 +3,7 @@ package dev.handofffence.internal.dispatch;
 import static dev.handofffence.generated.Tables.CONTRACT;
 import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.internal.sql.Columns.column;
-import static dev.handofffence.internal.sql.Columns.isScope;
+import static dev.handofffence.internal.sql.Columns.scopeKeyEquals;
 import static org.jooq.impl.DSL.condition;
 import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.name;
@@ -39,7 +39,7 @@ record TransitionRowSql(CommonTableExpression<?> cte) {
 
   /** Joins this job to another table, given that table's key columns. */
   Condition hasKey(Field<Long> scopeKey, Field<UUID> workId) {
-    return isScope(scopeKey, get(DISPATCH.SCOPE_KEY)).and(workId.eq(get(DISPATCH.WORK_ID)));
+    return scopeKeyEquals(scopeKey, get(DISPATCH.SCOPE_KEY)).and(workId.eq(get(DISPATCH.WORK_ID)));
   }
 
   /** Matches if the job had the given state before the transition. */

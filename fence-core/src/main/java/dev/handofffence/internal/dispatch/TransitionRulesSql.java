@@ -51,7 +51,9 @@ final class TransitionRulesSql {
   /** Lost leases beyond this number count as attempts. */
   private static final short MAX_UNCOUNTED_LOST_LEASES = 100;
 
+  /** A job is suspended after this many consecutive {@link Exit#UNAVAILABLE} exits. */
   private static final int MAX_DECODE_FAILURES = 10;
+
   private static final double MAX_DECODE_BACKOFF_SECONDS = 60;
   private static final double POSTPONE_SECONDS = 5;
 
@@ -154,8 +156,8 @@ final class TransitionRulesSql {
 
   /**
    * Returns the number of attempts that count toward the maximum. Every claim increments that
-   * number, so it is decremented here if the claim does not count. An operator's retry lowers it if
-   * necessary to allow one more attempt.
+   * number, so it is decremented here if the claim does not count. If an operator retries a job
+   * that has no attempts left, the number is lowered to allow one more.
    */
   static Field<Integer> attemptsUsed(TransitionRowSql job, Field<Integer> maxAttempts) {
     Field<Integer> attempt = job.get(DISPATCH.ATTEMPT);

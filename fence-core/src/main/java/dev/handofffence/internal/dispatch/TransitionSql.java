@@ -40,7 +40,7 @@ import org.jooq.impl.SQLDataType;
  * decided    adds NEXT
  * updated    updates the dispatch rows of ready and suspended jobs
  * deleted    deletes the dispatch rows of finished jobs
- * output     updated and deleted together; drives the writes to work, work_event and permit
+ * output     updated and deleted together; input for the writes to work, work_event and permit
  * </pre>
  *
  * <p>To add a rule, write it in {@link TransitionRulesSql}. If it needs another stored column, add

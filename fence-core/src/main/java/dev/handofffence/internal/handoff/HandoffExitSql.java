@@ -11,7 +11,7 @@ import static dev.handofffence.internal.handoff.HandoffSessionSql.MARKER_SETTING
 import static dev.handofffence.internal.handoff.HandoffSessionSql.OPERATION_SAVEPOINT;
 import static dev.handofffence.internal.handoff.HandoffSessionSql.require;
 import static dev.handofffence.internal.sql.SessionSettings.clock;
-import static dev.handofffence.internal.sql.SessionSettings.ownSetting;
+import static dev.handofffence.internal.sql.SessionSettings.customSetting;
 import static dev.handofffence.internal.sql.SessionSettings.set;
 import static dev.handofffence.internal.sql.SessionSettings.setLocally;
 import static org.jooq.impl.DSL.condition;
@@ -61,9 +61,9 @@ final class HandoffExitSql {
       HandoffSessionSql.CURRENT_TRANSACTION_ID.eq(TRANSACTION_ID);
 
   private static final Condition SESSION_IS_UNCHANGED =
-      ownSetting(StoreSql.SCOPES)
+      customSetting(StoreSql.SCOPES)
           .eq(JOB_SCOPES)
-          .and(ownSetting(MARKER_SETTING).eq(CALLBACK_MARKER))
+          .and(customSetting(MARKER_SETTING).eq(CALLBACK_MARKER))
           .and(HandoffSessionSql.CURRENT_USER.eq(USER))
           .and(HandoffSessionSql.CURRENT_SEARCH_PATH.eq(SEARCH_PATH))
           .and(HandoffSessionSql.CURRENT_READ_ONLY.eq(inline("off")))
@@ -97,7 +97,7 @@ final class HandoffExitSql {
    * has the callback's value, and this check fails.
    */
   private static final Field<Integer> REQUIRE_CALLBACK_UNDONE =
-      require(ownSetting(MARKER_SETTING).ne(CALLBACK_MARKER).and(IS_SAME_TRANSACTION));
+      require(customSetting(MARKER_SETTING).ne(CALLBACK_MARKER).and(IS_SAME_TRANSACTION));
 
   /** Restores the caller's settings after a rollback to the callback's savepoint. */
   private static final Statement RESTORE =

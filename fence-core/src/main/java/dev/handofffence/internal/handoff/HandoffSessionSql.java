@@ -1,6 +1,6 @@
 package dev.handofffence.internal.handoff;
 
-import static dev.handofffence.internal.sql.SessionSettings.ownSetting;
+import static dev.handofffence.internal.sql.SessionSettings.customSetting;
 import static dev.handofffence.internal.sql.SessionSettings.setting;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
@@ -55,8 +55,8 @@ final class HandoffSessionSql {
   /** The parameter that is bound to the result of {@link #callbackMarker}. */
   static final Param<String> CALLBACK_MARKER = param("mark", SQLDataType.VARCHAR);
 
-  static final Field<String> SCOPES = ownSetting(StoreSql.SCOPES).as("scopes");
-  static final Field<String> MARKER = ownSetting(MARKER_SETTING).as("marker");
+  static final Field<String> SCOPES = customSetting(StoreSql.SCOPES).as("scopes");
+  static final Field<String> MARKER = customSetting(MARKER_SETTING).as("marker");
   static final Field<String> CURRENT_USER = field("current_user", SQLDataType.VARCHAR);
   static final Field<String> CURRENT_SEARCH_PATH = setting("search_path");
   static final Field<String> CURRENT_READ_ONLY = setting("transaction_read_only");

@@ -13,7 +13,7 @@ import static dev.handofffence.internal.operator.OperatorSql.SCOPE_KEY;
 import static dev.handofffence.internal.operator.OperatorSql.isSameJob;
 import static dev.handofffence.internal.operator.OperatorSql.toText;
 import static dev.handofffence.internal.sql.Columns.column;
-import static dev.handofffence.internal.sql.Columns.isScope;
+import static dev.handofffence.internal.sql.Columns.scopeKeyEquals;
 import static dev.handofffence.internal.sql.JooqCompat.exists;
 import static org.jooq.impl.DSL.coalesce;
 import static org.jooq.impl.DSL.condition;
@@ -390,7 +390,7 @@ final class WorkUpdateSql {
 
   /** Joins a table to {@link #TARGETS}. */
   private static Condition isTarget(Table<?> table) {
-    return isScope(table.field(WORK.SCOPE_KEY), TARGET_SCOPE)
+    return scopeKeyEquals(table.field(WORK.SCOPE_KEY), TARGET_SCOPE)
         .and(table.field(WORK.WORK_ID).eq(TARGET_ID));
   }
 

@@ -29,9 +29,10 @@ final class DiagnosisSql {
   /**
    * The job with the request's scope, contract name and key.
    *
-   * <p>That job may be visible before it is replicated, and must not be reported as a duplicate
-   * while a failover could still lose it. Locking its row writes WAL, which makes this
-   * transaction's commit wait for the synchronous standby. Only a deletion conflicts with the lock.
+   * <p>That job can be visible before it is replicated. The caller must not learn that it exists
+   * while a failover could still lose it, so the query locks its row. The lock writes to the
+   * write-ahead log, which makes this transaction's commit wait for the synchronous standby. Only a
+   * deletion conflicts with the lock.
    */
   private static final Table<?> EXISTING =
       LookupSql.byKey(

@@ -27,9 +27,9 @@ import org.slf4j.LoggerFactory;
  * no threads.
  *
  * <p>The first caller to join a batch is its leader. The leader waits until the previous batch has
- * finished. It then waits briefly for the callers of that batch, because they often enqueue again
- * immediately. Finally, it sends all requests collected so far. If the batch fails, each caller
- * retries its own request.
+ * finished. It then gives the callers of the previous batch a moment to join, because they often
+ * enqueue again immediately. Finally, it sends all requests collected so far. If the batch fails,
+ * each caller retries its own request.
  */
 final class EnqueueBatcher {
 
@@ -204,8 +204,8 @@ final class EnqueueBatcher {
    *
    * <p>A {@link FenceException} means that the connection failed, so the batch may have committed.
    * If the retry is then rejected, the job may exist anyway. The caller therefore gets the
-   * connection failure instead of the rejection. It also gets that failure, without a retry, if its
-   * request was the only one in the batch.
+   * connection failure instead of the rejection. A request that was alone in its batch is not
+   * retried after a connection failure.
    */
   private OperationResult<Enqueued> retrySingle(Batch batch, NewWork work, Throwable failure) {
     if (!(failure instanceof FenceException unavailable)) {

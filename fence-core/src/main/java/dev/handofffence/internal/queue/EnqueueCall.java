@@ -32,8 +32,9 @@ final class EnqueueCall {
           .thenComparing(work -> work.contract().name());
 
   /**
-   * The maximum number of inserts. The second creates missing scope and contract rows. The third is
-   * needed if retention deletes a job with the same key between an insert and its diagnosis.
+   * How many times the insert is tried. The second try also creates missing scope and contract
+   * rows. A third is needed if an existing job with the same key prevented the insert, but
+   * retention has deleted that job since.
    */
   private static final int MAX_ROUNDS = 3;
 
@@ -41,22 +42,23 @@ final class EnqueueCall {
   private final EnqueueSql sql;
   private final Map<UUID, OperationResult<Enqueued>> results = new HashMap<>();
 
-  private List<NewWork> pending;
+  /** The requests that have no result yet. */
+  private List<NewWork> remaining;
 
   EnqueueCall(StoreIdentity store, EnqueueSql sql, List<NewWork> jobs) {
     this.store = store;
     this.sql = sql;
-    this.pending = jobs.stream().sorted(ORDER).toList();
+    this.remaining = jobs.stream().sorted(ORDER).toList();
   }
 
   /** Returns each request's result, keyed by {@link NewWork#id}. */
   Map<UUID, OperationResult<Enqueued>> run(Connection connection) throws SQLException {
     try {
-      for (int round = 0; round < MAX_ROUNDS && !pending.isEmpty(); round++) {
-        sql.insert(connection, store, pending, round > 0).forEach(this::succeed);
+      for (int round = 0; round < MAX_ROUNDS && !remaining.isEmpty(); round++) {
+        sql.insert(connection, store, remaining, round > 0).forEach(this::succeed);
         removeResolved();
-        if (!pending.isEmpty()) {
-          resolve(sql.diagnose(connection, store, pending));
+        if (!remaining.isEmpty()) {
+          resolve(sql.diagnose(connection, store, remaining));
         }
       }
       rejectAll(Problem.COMMAND_IN_PROGRESS);
@@ -74,7 +76,6 @@ final class EnqueueCall {
    * problem is reported if several apply.
    */
   private void resolve(Results diagnosis) {
-
     StoreCheck.problem(StoreSql.store(diagnosis.of(StoreSql.READ)), store)
         .ifPresentOrElse(
             this::rejectAll, () -> diagnosis.of(DiagnosisSql.QUERY).forEach(this::resolve));
@@ -118,10 +119,10 @@ final class EnqueueCall {
   }
 
   private void rejectAll(Problem problem) {
-    pending.forEach(work -> reject(work.id(), problem));
+    remaining.forEach(work -> reject(work.id(), problem));
   }
 
   private void removeResolved() {
-    pending = pending.stream().filter(work -> !results.containsKey(work.id())).toList();
+    remaining = remaining.stream().filter(work -> !results.containsKey(work.id())).toList();
   }
 }

@@ -4,5 +4,8 @@ import dev.handofffence.EnqueueResult;
 import dev.handofffence.WorkState;
 import java.util.UUID;
 
-/** The result for a new or duplicate job. */
+/**
+ * The result of enqueueing a request. It describes the new job or, for a duplicate request, the
+ * existing one.
+ */
 record Enqueued(UUID workId, boolean isDuplicate, WorkState state) implements EnqueueResult {}

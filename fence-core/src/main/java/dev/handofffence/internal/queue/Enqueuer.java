@@ -29,7 +29,10 @@ final class Enqueuer {
 
   private static final NamedSavepoint SAVEPOINT = NamedSavepoint.of("durable_enqueue_all");
 
-  /** The largest payload for group commit, 16 KiB. A larger one would delay the other callers. */
+  /**
+   * The largest payload that is batched with the requests of other threads, 16 KiB. A larger one
+   * would delay the other callers.
+   */
   private static final int MAX_BATCHED_BYTES = 16 << 10;
 
   private final StoreIdentity store;
@@ -37,7 +40,7 @@ final class Enqueuer {
   private final RequestEncoder encoder;
   private final @Nullable EnqueueBatcher batcher;
 
-  /** Creates an enqueuer. A null {@code maxBatchWait} disables group commit. */
+  /** Creates an enqueuer. A null {@code maxBatchWait} disables the {@link EnqueueBatcher}. */
   Enqueuer(
       StoreIdentity store,
       DataSource runtime,

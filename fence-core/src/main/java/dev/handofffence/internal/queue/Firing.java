@@ -97,6 +97,7 @@ record Firing(
     RoundTrip.execute(transaction, Script.of(statements), binds);
   }
 
+  /** Decides which due runs to enqueue and which to skip. */
   private FiringPlan plan() throws SQLException {
     Recurrence recurrence =
         Recurrence.of(
@@ -111,6 +112,7 @@ record Firing(
                 .get(FiringSql.HAS_UNFINISHED_JOB);
     return FiringPlan.of(
         new PlannedRun(schedule.get(SCHEDULE.NEXT_AT), schedule.get(SCHEDULE.NEXT_LABEL)),
+        // A changed schedule has no new runs before the time of the change.
         after -> recurrence.next(after.isBefore(changedAt) ? changedAt : after),
         schedule.get(FiringSql.NOW),
         Schedule.CatchUp.valueOf(schedule.get(SCHEDULE.CATCH_UP)),

@@ -168,6 +168,7 @@ final class FiringSql {
 
   private FiringSql() {}
 
+  /** Returns the scope's name, or SQL NULL if the scope is disabled. */
   private static Field<String> enabledScope() {
     return field(
         select(SCOPE.SCOPE_ID)

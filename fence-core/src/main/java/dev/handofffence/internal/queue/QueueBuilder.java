@@ -109,7 +109,6 @@ public final class QueueBuilder implements WorkQueue.Builder {
 
   @Override
   public StoreQueue build() {
-
     HandoffTimeouts timeouts = new HandoffTimeouts(lockTimeout, statementTimeout, idleTimeout);
     StoreIdentity store =
         storeId != null && epoch != null

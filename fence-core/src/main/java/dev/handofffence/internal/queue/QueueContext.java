@@ -7,8 +7,8 @@ import dev.handofffence.internal.store.StoreIdentity;
 import javax.sql.DataSource;
 
 /**
- * The configuration and services that a queue shares with its workers, and with the queues that its
- * {@code scope} and {@code in} methods return.
+ * The configuration and services that a queue shares with its workers. Queues derived with {@code
+ * WorkQueue.scope()} or {@code WorkQueue.in()} share them too.
  */
 public record QueueContext(
     StoreIdentity store,

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 record QueueTransactions(
     QueueContext context, @Nullable Configuration jooq, @Nullable Connection jdbc) {
 
-  private static final String READ_ONLY = "25006";
+  private static final String READ_ONLY_SQLSTATE = "25006";
 
   QueueTransactions in(Configuration transaction) {
     return new QueueTransactions(context, Objects.requireNonNull(transaction, "transaction"), null);
@@ -97,7 +97,7 @@ record QueueTransactions(
           : CallersTransaction.use(
               jooq != null ? jooq : context.transactions().current().orElseThrow(), statements);
     } catch (SQLException e) {
-      throw READ_ONLY.equals(e.getSQLState())
+      throw READ_ONLY_SQLSTATE.equals(e.getSQLState())
           ? CallersTransaction.required("the transaction is read-only")
           : SqlFailure.ofStatement(operation, e);
     }

@@ -42,7 +42,8 @@ final class RequestTable {
       column(WORK.IDEMPOTENCY_KEY, job -> job.request().key());
   static final ArrayColumn<NewWork, byte[]> PAYLOAD = column(WORK.PAYLOAD, NewWork::payload);
 
-  // The next columns use null for the default value. A column of nulls is sent as an empty array.
+  // In the next five columns, null stands for the default value. This keeps requests small,
+  // because a column that has only nulls is sent as an empty array.
   static final ArrayColumn<NewWork, Integer> RANK =
       column("rank", SQLDataType.INTEGER, job -> rank(job.request()));
   static final ArrayColumn<NewWork, Long> DELAY =

@@ -111,6 +111,10 @@ final class ScheduleSql {
 
   private ScheduleSql() {}
 
+  /**
+   * Stores a schedule, and creates its scope if necessary. {@code template} supplies the scope,
+   * contract and payload of the schedule's jobs.
+   */
   static Results save(Connection transaction, Schedule schedule, NewWork template, Origin origin)
       throws SQLException {
     Binds binds = target(template.scope(), schedule.name());
@@ -143,6 +147,7 @@ final class ScheduleSql {
     return !RoundTrip.query(transaction, DELETE, target(scope, name)).isEmpty();
   }
 
+  /** Returns the parameter values that identify a schedule. */
   static Binds target(String scope, String name) {
     return new Binds().set(SCOPE_KEY, ScopeKey.of(scope)).set(SCOPE_ID, scope).set(NAME, name);
   }

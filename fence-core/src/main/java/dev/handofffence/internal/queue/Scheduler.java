@@ -50,7 +50,7 @@ public final class Scheduler {
   private ScheduleSql.Origin origin = ScheduleSql.Origin.STARTING_WORKER;
   private long nextDeclarationAt = System.nanoTime();
 
-  /** Validates the declarations without accessing the database. */
+  /** Creates a scheduler and validates the declared schedules. Does not access the database. */
   public Scheduler(
       QueueContext context, List<WorkContract<?, ?>> registered, Collection<Schedule> declared) {
     this.context = context;
@@ -93,7 +93,8 @@ public final class Scheduler {
     try {
       write(runtime, template.scopeKey(), tx -> ScheduleSql.save(tx, schedule, template, origin));
     } catch (UnusableStoreException e) {
-      if (e.problem() != Problem.SCOPE_DISABLED) { // other scopes must keep firing
+      // A disabled default scope must not stop the schedules of other scopes.
+      if (e.problem() != Problem.SCOPE_DISABLED) {
         throw e;
       }
     }

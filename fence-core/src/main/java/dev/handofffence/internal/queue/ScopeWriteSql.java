@@ -31,7 +31,7 @@ final class ScopeWriteSql {
   private static final String SAVED_SCOPES = "durable.scopes_before_write";
 
   /**
-   * The lock timeout in a new transaction. It allows time for a running handoff to release the job.
+   * The lock timeout in a new transaction. It allows time for a running handoff to unlock the job.
    */
   private static final String LOCK_TIMEOUT = "10s";
 

@@ -37,7 +37,6 @@ public final class StoreQueue implements WorkQueue {
 
   private final QueueContext context;
   private final String scope;
-
   private final QueueTransactions transactions;
 
   StoreQueue(QueueContext context) {
@@ -47,7 +46,6 @@ public final class StoreQueue implements WorkQueue {
   private StoreQueue(QueueContext context, String scope, QueueTransactions transactions) {
     this.context = context;
     this.scope = scope;
-
     this.transactions = transactions;
   }
 

@@ -60,7 +60,7 @@ final class CronExpression {
       throw invalid(
           "restricts both day fields, which cron dialects interpret differently; set one to '*'");
     }
-    // cron-utils reads SUN as 7, which is correct only at the end of a range.
+    // cron-utils reads SUN as 7, which is correct only at the end of a range. Use 0 elsewhere.
     this.times = parse(text.replaceAll("(?<!-)SUN(-SUN)?", "0"));
     ExecutionTime hours = parse("0 " + fields[1] + " * * *");
     this.everyHour = IntStream.range(0, 24).mapToObj(MIDNIGHT::plusHours).allMatch(hours::isMatch);

@@ -9,9 +9,10 @@ import java.time.zone.ZoneRules;
 /**
  * Evaluates a cron expression in a time zone, including its daylight saving time transitions.
  *
- * <p>If the clocks skip a matching local time, its run takes place at the transition. If they
- * repeat a matching local time, only the first occurrence runs. An expression that matches every
- * hour is exempt from both rules: it runs whenever the clock shows a matching time.
+ * <p>If the clocks go forward past a matching local time, the run takes place at the transition. If
+ * they go back, so that a matching time occurs twice, only the first occurrence runs. An expression
+ * that matches every hour is exempt from both rules: it runs whenever the clock shows a matching
+ * time.
  */
 record CronRule(CronExpression expression, ZoneRules rules) {
   /** Returns the first run after an instant. */

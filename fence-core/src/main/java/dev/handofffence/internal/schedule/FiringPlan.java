@@ -17,13 +17,14 @@ public record FiringPlan(List<PlannedRun> enqueued, List<PlannedRun> skipped, Pl
   private static final int MAX_ENQUEUED = 100;
   private static final int MAX_SKIPPED = 10_000;
 
-  /** With {@code CatchUp.NONE}, a run is skipped if it is later than this. */
+  /** With {@code CatchUp.NONE}, a run is skipped if it is overdue by more than this. */
   private static final Duration MAX_LATENESS = Duration.ofMinutes(1);
 
   /**
    * Applies the catch-up policy to the runs from {@code first} until {@code now}.
    *
-   * @param skipAll true if the schedule is paused, or must wait for its previous job to finish
+   * @param skipAll true if the schedule is paused, or if it forbids overlapping runs and its
+   *     previous job is unfinished
    */
   public static FiringPlan of(
       PlannedRun first,

@@ -5,8 +5,8 @@ import java.time.Instant;
 /**
  * One occurrence of a schedule.
  *
- * @param label identifies the run in the key of its job. It is the UTC time for intervals and for
- *     cron expressions that match every hour, and the local time otherwise.
+ * @param label the planned time as text, which becomes part of the job's key. Intervals and cron
+ *     expressions that match every hour use UTC. Other cron expressions use local time.
  */
 public record PlannedRun(Instant at, String label) {
   static PlannedRun of(Instant at) {

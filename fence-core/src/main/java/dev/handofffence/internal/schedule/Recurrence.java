@@ -72,7 +72,7 @@ public record Recurrence(
     }
   }
 
-  /** Checks the range of an argument and truncates it to seconds. */
+  /** Checks that a time is in the years 1970 to 2999, and truncates it to seconds. */
   public static Instant checkTime(String name, Instant time) {
     if (time.isBefore(Instant.EPOCH) || !time.isBefore(YEAR_3000)) {
       throw Arguments.invalid(name + " must be in the years 1970 to 2999, but was " + time);

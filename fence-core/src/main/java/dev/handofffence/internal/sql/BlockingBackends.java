@@ -17,7 +17,7 @@ public final class BlockingBackends {
 
   private BlockingBackends() {}
 
-  /** Returns the process ids, or an empty list if the error has none. */
+  /** Returns the process IDs, or an empty list if the error has none. */
   public static List<Integer> namedIn(SQLException failure) {
     ServerErrorMessage message =
         failure instanceof PSQLException e ? e.getServerErrorMessage() : null;

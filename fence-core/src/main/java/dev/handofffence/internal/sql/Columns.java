@@ -8,7 +8,7 @@ import org.jooq.Field;
 import org.jooq.Table;
 import org.jooq.impl.DSL;
 
-/** Typed references to the columns of CTEs and derived tables. */
+/** Typed references to the columns of common table expressions (CTEs) and derived tables. */
 public final class Columns {
 
   private Columns() {}
@@ -18,7 +18,7 @@ public final class Columns {
    * the planner uses an index. With a plain {@code =}, a plan that was cached while the table was
    * empty may scan the whole table for each row.
    */
-  public static Condition isScope(Field<Long> scopeKey, Field<Long> value) {
+  public static Condition scopeKeyEquals(Field<Long> scopeKey, Field<Long> value) {
     return DSL.condition("{0} = any (array [{1}])", scopeKey, value);
   }
 

@@ -4,7 +4,10 @@ import org.jooq.Condition;
 import org.jooq.Select;
 import org.jooq.impl.DSL;
 
-/** Replaces {@code DSL} methods whose signatures changed incompatibly in jOOQ 3.20. */
+/**
+ * Replaces {@code DSL} methods whose signatures changed incompatibly in jOOQ 3.20, so that the same
+ * JAR works with earlier and later versions.
+ */
 public final class JooqCompat {
 
   private JooqCompat() {}

@@ -33,7 +33,10 @@ public record NamedSavepoint(Statement set, Statement release, Statement rollbac
     return result;
   }
 
-  /** Rolls back and releases the savepoint. An error is added to {@code failure} as suppressed. */
+  /**
+   * Rolls back and releases the savepoint. If that fails too, the new exception is added to {@code
+   * failure} as a suppressed exception.
+   */
   public void undo(Connection transaction, Throwable failure) {
     try {
       execute(transaction, rollback, release);

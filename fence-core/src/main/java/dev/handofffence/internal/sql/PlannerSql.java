@@ -1,6 +1,6 @@
 package dev.handofffence.internal.sql;
 
-import static dev.handofffence.internal.sql.SessionSettings.ownSetting;
+import static dev.handofffence.internal.sql.SessionSettings.customSetting;
 import static dev.handofffence.internal.sql.SessionSettings.setLocally;
 import static dev.handofffence.internal.sql.SessionSettings.setting;
 import static org.jooq.impl.DSL.inline;
@@ -15,8 +15,8 @@ import org.jooq.Field;
  * of prepared statements. Without these settings, a plan that was cached while a table was small
  * would keep scanning the whole table as it grows.
  *
- * <p>Add the fields to a SELECT list. They take effect with the next statement. In an application's
- * transaction, the previous values must be saved and restored.
+ * <p>To apply a setting, add its {@code Field} constant to a SELECT list. It takes effect with the
+ * next statement. In an application's transaction, the previous values must be saved and restored.
  */
 public final class PlannerSql {
 
@@ -42,7 +42,10 @@ public final class PlannerSql {
   public static final List<Field<String>> USE_INDEXES =
       SETTINGS.stream().map(each -> setLocally(each.getKey(), inline(each.getValue()))).toList();
 
-  /** Saves the application's settings and then applies {@link #USE_INDEXES}. */
+  /**
+   * Saves the application's settings and then applies {@link #USE_INDEXES}. Do not execute it again
+   * before {@link #RESTORE}, because that would overwrite the saved values.
+   */
   public static final Statement OVERRIDE =
       Statement.of(select(copySettings("", SAVED_PREFIX)).select(USE_INDEXES));
 
@@ -50,9 +53,9 @@ public final class PlannerSql {
   public static final Statement RESTORE = Statement.of(select(copySettings(SAVED_PREFIX, "")));
 
   /**
-   * A cheaper form of {@link #OVERRIDE} that saves and disables only {@code enable_seqscan}. The
-   * following statements need an index condition for every table. Otherwise the planner assigns
-   * them a very high cost, which triggers JIT compilation.
+   * A cheaper form of {@link #OVERRIDE} that saves and disables only {@code enable_seqscan}. Use it
+   * only for statements that can read every table through an index. Other statements would get a
+   * very high cost, which triggers JIT compilation.
    */
   public static final List<Field<String>> DISABLE_SEQSCAN =
       List.of(
@@ -64,7 +67,7 @@ public final class PlannerSql {
    * scans, because it is planned before it is executed.
    */
   public static final Field<String> RESTORE_SEQSCAN =
-      setLocally("enable_seqscan", ownSetting(SAVED_SEQSCAN)).as("seqscan");
+      setLocally("enable_seqscan", customSetting(SAVED_SEQSCAN)).as("seqscan");
 
   /** Makes the planner prefer an index that matches the ORDER BY, until the transaction ends. */
   public static final Field<String> NO_SORT = setLocally("enable_sort", inline("off"));

@@ -7,7 +7,7 @@ import org.postgresql.util.PSQLWarning;
 
 /**
  * Detects a commit whose wait for a synchronous standby was canceled (protocol section 3).
- * PostgreSQL reports it as a success with a warning, although a failover would lose it.
+ * PostgreSQL reports it as a success with a warning, although a failover could lose it.
  */
 public final class Replication {
   /**

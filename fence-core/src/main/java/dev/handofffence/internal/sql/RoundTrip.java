@@ -31,9 +31,9 @@ public final class RoundTrip {
   public static final int MAX_STATEMENTS = 250;
 
   /**
-   * The maximum number of scripts in a round trip that {@code send} prepares on the server. Each
-   * different number of scripts is a separate prepared statement on every connection, so this
-   * limits the server's memory use.
+   * With more scripts than this, {@code send} does not use a server-side prepared statement. Every
+   * batch size needs its own prepared statement on every connection, so this maximum limits the
+   * server's memory use.
    */
   public static final int MAX_PREPARED_SCRIPTS = 9;
 
@@ -86,7 +86,7 @@ public final class RoundTrip {
 
   /**
    * Executes all statements and prepares them on the server on first use. Intended for hot paths:
-   * the driver's default waits for the fifth execution on each connection.
+   * by default, the driver prepares a statement only on its fifth execution on a connection.
    */
   public Results executePrepared(Connection connection) throws SQLException {
     return executePrepared(SqlSession.of(connection), null);

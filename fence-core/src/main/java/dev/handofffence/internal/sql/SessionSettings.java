@@ -23,7 +23,7 @@ public final class SessionSettings {
   }
 
   /** Reads a custom setting. Returns an empty string if it is not set. */
-  public static Field<String> ownSetting(String setting) {
+  public static Field<String> customSetting(String setting) {
     return coalesce(
         function("current_setting", SQLDataType.VARCHAR, inline(setting), inline(true)),
         inline(""));
@@ -36,7 +36,7 @@ public final class SessionSettings {
 
   /** Copies the value of one custom setting to another, until the transaction ends. */
   public static Field<String> copy(String from, String to) {
-    return setLocally(to, ownSetting(from));
+    return setLocally(to, customSetting(from));
   }
 
   /** Equivalent to {@code SET LOCAL} if {@code locally} is true, and to {@code SET} otherwise. */

@@ -76,7 +76,7 @@ public final class SqlFailure {
   }
 
   /**
-   * Translates a privilege error of a role that is not a service role.
+   * Translates a privilege error on a connection that uses none of the store's service roles.
    *
    * @param roles describes the service roles of the store
    */

@@ -15,8 +15,8 @@ import org.jooq.impl.DSL;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An immutable statement, rendered once and independently of the caller's jOOQ settings. Every bind
- * value must be a named parameter, and constants must be inlined.
+ * An immutable SQL statement. It is rendered once, and the application's jOOQ settings do not
+ * affect it. Every bind value must be a named parameter, and constants must be inlined.
  */
 public final class Statement {
 

@@ -143,6 +143,7 @@ public final class StatementGuard {
     return aborted;
   }
 
+  /** Waits for the running statement to end. Returns false if the wait times out. */
   private synchronized boolean endsWithin(long millis, PGConnection target) {
     long deadline = System.nanoTime() + MILLISECONDS.toNanos(millis);
     try {

@@ -12,7 +12,7 @@ import java.util.UUID;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
-/** Discovers the store id and active epoch of a database. */
+/** Discovers the store ID and active epoch of a database. */
 public final class ActiveStore {
 
   private ActiveStore() {}

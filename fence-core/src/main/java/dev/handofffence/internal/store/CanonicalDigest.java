@@ -7,7 +7,10 @@ import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/** SHA-256 over length-prefixed values. Digests are persisted, so the encoding must not change. */
+/**
+ * Computes the SHA-256 digest of a sequence of values, each prefixed with its length. Digests are
+ * persisted, so the encoding must not change.
+ */
 public final class CanonicalDigest {
 
   private final MessageDigest digest = sha256();

@@ -24,7 +24,10 @@ import org.jooq.Field;
 /** Stores the exceptions that executors, completion callbacks and reconcilers throw. */
 public final class ErrorSql {
 
-  /** The maximum number of rows per job and source. Further errors overwrite the last row. */
+  /**
+   * The maximum number of rows per job and {@link ErrorSource}. Further errors overwrite the last
+   * row.
+   */
   private static final int MAX_ROWS = 25;
 
   /**

@@ -14,12 +14,16 @@ import java.util.regex.Pattern;
 public final class Fingerprint {
 
   /**
-   * Matches a JSON string, or a JSON number in group 1. Matching strings skips the digits in them.
+   * Matches a JSON string or number, and captures a number in group 1. Strings are matched so that
+   * digits inside them are not mistaken for numbers.
    */
   private static final Pattern STRING_OR_NUMBER =
       Pattern.compile("\"(?:[^\"\\\\]++|\\\\.)*+\"|(-?\\d++(?:\\.\\d++)?(?:[eE][+-]?\\d{1,9})?)");
 
-  /** Prevents a number such as 1E+999999999 from being expanded. */
+  /**
+   * The largest scale at which a number is written without an exponent. Without a limit,
+   * 1E+999999999 would expand to a billion digits.
+   */
   private static final int MAX_PLAIN_SCALE = 100;
 
   private Fingerprint() {}

@@ -19,7 +19,10 @@ public final class HistorySql {
 
   private HistorySql() {}
 
-  /** Inserts one entry per row. The compiler checks the column types of the query. */
+  /**
+   * Inserts one entry for each row of a query. The query must select the time, scope key, lease
+   * generation, job ID, event, code, actor and reason, in that order.
+   */
   public static InsertReturningStep<?> insert(
       Select<Record8<Instant, Long, Integer, UUID, String, String, String, String>> entries) {
     return insertInto(

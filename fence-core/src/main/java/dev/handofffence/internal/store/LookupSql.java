@@ -72,7 +72,7 @@ public final class LookupSql {
 
   /**
    * Finds a job by key. The redundant BETWEEN conditions keep the lookup fast if the planner
-   * chooses the index on the key instead of the primary key.
+   * chooses the index on {@code idempotency_key} instead of the primary key.
    */
   private static final Statement FIND =
       Statement.ofRows(
@@ -113,8 +113,9 @@ public final class LookupSql {
    * Selects columns of the {@code work} row with the given scope, contract name and key.
    *
    * <p>The query uses BETWEEN and ORDER BY instead of {@code =} so that the planner picks the index
-   * on the key, which is the only index with that order. While a scope is small, the primary key
-   * looks equally cheap, and a cached plan that used it would later scan the whole scope.
+   * on {@code idempotency_key}, which is the only index with that order. While a scope is small,
+   * the primary key looks equally cheap, and a cached plan that used it would later scan the whole
+   * scope.
    */
   public static <R extends Record> SelectForUpdateStep<R> byKey(
       SelectFromStep<R> columns, Field<Long> scopeKey, Field<String> contract, Field<String> key) {

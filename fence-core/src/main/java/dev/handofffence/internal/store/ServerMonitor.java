@@ -34,7 +34,7 @@ public final class ServerMonitor {
    * Evaluates the result of {@link ServerSql#READ}.
    *
    * @throws UnusableStoreException DUR411 if the server is a former primary. The connection is
-   *     aborted, so that its pool replaces it
+   *     aborted, so that its pool replaces it.
    */
   public void observe(Connection connection, Results results) throws SQLException {
     Row server = results.of(ServerSql.READ).single();
@@ -58,7 +58,7 @@ public final class ServerMonitor {
     }
   }
 
-  /** Returns the ID of the latest failover that needs an operator. */
+  /** Returns the ID of the latest failover that no operator has acknowledged. */
   public Optional<Integer> unacknowledgedFailover() {
     return Optional.ofNullable(unacknowledged.get());
   }

@@ -14,12 +14,11 @@ import dev.handofffence.internal.sql.Statement;
 import org.jooq.Condition;
 import org.jooq.Field;
 
-/** Building blocks that protect a transaction against failovers (protocol section 4). */
+/** SQL fragments that protect a transaction against failovers (protocol section 4). */
 public final class ServerSql {
   /**
    * Detects a new failover and, if there is one, marks the affected jobs as ambiguous. Select this
-   * field after {@link StoreSql#EPOCH_LOCK}. Read jobs in a later statement, so that it sees the
-   * changes.
+   * field after {@link StoreSql#EPOCH_LOCK}. Only later statements see the changes to the jobs.
    */
   public static final Field<?> CHECK = StoreSql.call(new CheckServer());
 

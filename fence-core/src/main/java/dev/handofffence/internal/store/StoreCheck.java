@@ -7,7 +7,10 @@ import dev.handofffence.internal.jdbc.UnusableStoreException;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Validates the store row: first the schema version, then the store id, then the epoch. */
+/**
+ * Checks that this process may use the store, based on the row in {@code durable.store}. The schema
+ * version is checked first, then the store ID, then the epoch.
+ */
 public final class StoreCheck {
 
   /** The minimum schema version that this library requires. */

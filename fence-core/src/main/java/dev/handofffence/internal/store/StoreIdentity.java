@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The store and epoch that a runtime expects.
  *
- * @param storeId the id assigned by the first migration
+ * @param storeId the ID assigned by the first migration
  * @param epoch the epoch that must be active
  */
 public record StoreIdentity(UUID storeId, UUID epoch) {

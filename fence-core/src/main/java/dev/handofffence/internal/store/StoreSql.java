@@ -59,7 +59,7 @@ public final class StoreSql {
 
   /**
    * Sets a one-minute idle timeout for this transaction, unless one is already configured.
-   * Otherwise a stalled worker could hold the locks of a completion event indefinitely.
+   * Otherwise a stalled process could hold its row locks indefinitely.
    */
   public static final Field<String> LIMIT_IDLE_TIME =
       when(
@@ -122,15 +122,18 @@ public final class StoreSql {
   }
 
   /**
-   * Acquires the advisory lock of the epoch or a scope exclusively. A waiting request blocks new
-   * shared locks, so the statement makes repeated short attempts until {@link #LOCK_TIMEOUT}
-   * expires. Read the rows that the lock protects in a later statement.
+   * Acquires an exclusive advisory lock on the epoch or a scope. One long wait would block all new
+   * shared locks, so the statement waits briefly and retries until {@link #LOCK_TIMEOUT} expires.
+   * Read the rows that the lock protects in a later statement.
    */
   public static Statement lockExclusively(Field<Long> key) {
     return Statement.of(select(call(new LockExclusively(), key, Times.ofMicros(LOCK_TIMEOUT))));
   }
 
-  /** Calls a function of the schema that returns void, for which jOOQ generates no field. */
+  /**
+   * Calls a void function in the {@code durable} schema. jOOQ generates no {@code Field} for such
+   * functions.
+   */
   public static Field<Object> call(Routine<Void> function, Field<?>... arguments) {
     return DSL.function(function.getQualifiedName(), SQLDataType.OTHER, arguments);
   }
