@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.handofffence.fixture.DurableDatabase;
+import dev.handofffence.store.WorkStore;
 import dev.handofffence.testing.PostgresServer;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -43,13 +44,7 @@ class MigrationsTest {
   void emptyDatabase_isMigratedByTheOwner() throws SQLException {
     assertThat(DurableDatabase.flyway(superuser).migrate().migrationsExecuted).isPositive();
 
-    assertThat(
-            queryValue(
-                """
-                SELECT string_agg(DISTINCT relowner::regrole::text, ' ') FROM pg_class
-                WHERE relnamespace = 'durable'::regnamespace
-                """))
-        .isEqualTo(DurableDatabase.OWNER);
+    assertThat(relationOwners()).isEqualTo(DurableDatabase.OWNER);
   }
 
   /** Simulates an old server by raising the version that the script requires. */
@@ -114,13 +109,20 @@ class MigrationsTest {
     String separator = dataSource.getUrl().contains("?") ? "&" : "?";
     dataSource.setUrl(
         dataSource.getUrl() + separator + "options=-c%20role=" + DurableDatabase.OWNER);
+    assertThat(queryValue("SELECT current_user")).isEqualTo(DurableDatabase.OWNER);
 
-    try (var connection = dataSource.getConnection();
-        var statement = connection.createStatement();
-        var rows = statement.executeQuery("SELECT current_user")) {
-      rows.next();
-      assertThat(rows.getString(1)).isEqualTo(DurableDatabase.OWNER);
-    }
+    WorkStore.of(dataSource).deploy();
+
+    assertThat(relationOwners()).isEqualTo(DurableDatabase.OWNER);
+  }
+
+  /** Returns the roles that own the library's tables, indexes and views, separated by spaces. */
+  private String relationOwners() throws SQLException {
+    return queryValue(
+        """
+                SELECT string_agg(DISTINCT relowner::regrole::text, ' ') FROM pg_class
+                WHERE relnamespace = 'durable'::regnamespace
+                """);
   }
 
   private void run(String sql) throws SQLException {

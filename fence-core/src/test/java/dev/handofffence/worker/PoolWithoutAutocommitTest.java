@@ -55,7 +55,12 @@ class PoolWithoutAutocommitTest {
 
   @Test
   void job_isEnqueuedRunAndListed() {
-    UUID work = store.enqueue(contract);
+    UUID work =
+        store
+            .queue(runtimePool)
+            .scope(Store.SCOPE)
+            .enqueueAndCommit(Store.request(contract))
+            .workId();
     assertThat(store.state(work)).as("committed").isEqualTo("ready");
 
     worker.runOnce(1, Duration.ofMinutes(5));

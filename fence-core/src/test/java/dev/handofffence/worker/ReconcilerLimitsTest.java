@@ -230,22 +230,28 @@ class ReconcilerLimitsTest {
   @Test
   void checkedExceptionFromThreadPool_leaksNoSlot() {
     WorkContract<String, String> contract = newContract();
-
     UUID work = ambiguousJob(contract);
+    int rejections = 20; // more than the worker has slots
+    AtomicInteger submissions = new AtomicInteger();
     Worker.Builder builder =
-        store
-            .builder()
+        newWorker(contract, returning(Evidence.applied(null)))
             .threadPool(
                 task -> {
-                  throw ReconcilerLimitsTest.<Error>sneakyThrow(new IOException("full"));
-                })
-            .register(
-                Body.executor(contract, RETURNS_AMBIGUOUS, returning(Evidence.applied(null))));
+                  if (submissions.incrementAndGet() <= rejections) {
+                    throw ReconcilerLimitsTest.<Error>sneakyThrow(new IOException("full"));
+                  }
+                  new Thread(task).start();
+                });
 
-    for (int i = 0; i < 20; i++) {
-      assertThat(builder.runOnce(100, Duration.ofMinutes(5)).reconcilerCalls()).isZero();
+    // All runs of one builder share their slots, so a leaked slot would block the next submission.
+    for (int run = 1; run <= rejections; run++) {
+      assertThat(builder.runOnce(1, Duration.ofMinutes(5)).reconcilerCalls()).isZero();
+      assertThat(submissions).hasValue(run);
       makeReconciliationDue(work);
     }
+
+    assertThat(builder.runOnce(1, Duration.ofMinutes(5)).reconciled()).isEqualTo(1);
+    assertThat(store.state(work)).isEqualTo("succeeded");
   }
 
   @Test

@@ -337,18 +337,17 @@ class ReconcilerTest {
 
   @Test
   void firstReconciliation_isDelayed() {
-    WorkContract<String, String> contract = newContract();
+    WorkContract<String, String> contract =
+        newContract().timeout(Duration.ofHours(2)).leaseDuration(Duration.ofHours(1));
     Worker.Builder builder = newWorker(contract, (work, token) -> Evidence.applied(null));
     UUID work = store.enqueue(contract);
-    builder.runOnce(100, Duration.ofMinutes(5));
+    String beforeRun = store.database.queryValue("SELECT clock_timestamp()");
 
-    assertThat(
-            store.database.queryValue(
-                "SELECT reconcile_at - clock_timestamp() BETWEEN interval '10 s' AND interval '30 s'"
-                    + " FROM durable.dispatch WHERE work_id = '"
-                    + work
-                    + "'"))
-        .isEqualTo("t");
+    assertThat(builder.runOnce(100, Duration.ofMinutes(5)).reconcilerCalls()).isZero();
+
+    String isDueOneLeaseAfterTheAttempt =
+        "reconcile_at - interval '1 hour' BETWEEN '" + beforeRun + "' AND clock_timestamp()";
+    assertThat(store.dispatch(work, isDueOneLeaseAfterTheAttempt)).isEqualTo("t");
   }
 
   @Test

@@ -148,13 +148,15 @@ class StuckCallTest {
     List<UUID> jobs = List.of(store.enqueue(contract), store.enqueue(contract));
     Worker.Builder builder = store.worker(contract, failing).concurrency(1);
     PrintStream originalErr = System.err;
+    FailingLog log = new FailingLog("failed: executor_exception");
+    System.setErr(log);
     try (Worker worker = WorkerFixture.fastPolling(builder).start()) {
-      System.setErr(new FailingLog());
       jobs.forEach(work -> WorkerFixture.untilSucceeded(store, work));
       WorkerFixture.until(() -> worker.health().isHealthy());
     } finally {
       System.setErr(originalErr);
     }
+    assertThat(log.failures).hasPositiveValue();
   }
 
   @Test
@@ -174,28 +176,32 @@ class StuckCallTest {
                   threads.execute(task);
                 });
     PrintStream originalErr = System.err;
-    System.setErr(new FailingLog());
+    FailingLog log = new FailingLog("the thread pool threw");
+    System.setErr(log);
     try (Worker worker = WorkerFixture.fastPolling(builder).start()) {
       jobs.forEach(work -> WorkerFixture.untilSucceeded(store, work));
       WorkerFixture.until(() -> worker.health().isHealthy());
     } finally {
       System.setErr(originalErr);
     }
+    assertThat(log.failures).hasPositiveValue();
   }
 
-  /**
-   * A replacement for {@code System.err} that throws when the worker logs a failure of an executor
-   * or the thread pool.
-   */
+  /** A replacement for {@code System.err} that throws when a line contains the given text. */
   private static final class FailingLog extends PrintStream {
 
-    FailingLog() {
+    private final AtomicInteger failures = new AtomicInteger();
+    private final String text;
+
+    FailingLog(String text) {
       super(OutputStream.nullOutputStream(), true, StandardCharsets.UTF_8);
+      this.text = text;
     }
 
     @Override
     public void println(String line) {
-      if (line.contains("has an ambiguous outcome") || line.contains("the thread pool threw")) {
+      if (line.contains(text)) {
+        failures.incrementAndGet();
         throw new OutOfMemoryError("Java heap space");
       }
     }
