@@ -25,7 +25,7 @@ final class AuditOptions {
       names = "--command-id",
       paramLabel = "ID",
       description = "Makes the command idempotent: repeating it with the same ID resumes it.")
-  private @Nullable String id;
+  private @Nullable String commandId;
 
   String actor() {
     return actor == null ? System.getProperty("user.name") : actor;
@@ -33,6 +33,6 @@ final class AuditOptions {
 
   AuditInfo toAuditInfo() {
     AuditInfo audit = AuditInfo.reason(reason).actor(actor());
-    return id == null ? audit : audit.commandId(id);
+    return commandId == null ? audit : audit.commandId(commandId);
   }
 }

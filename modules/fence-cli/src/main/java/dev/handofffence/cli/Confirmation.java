@@ -63,6 +63,7 @@ final class Confirmation {
     return console == null ? "" : Objects.requireNonNullElse(console.readLine("%s", prompt), "");
   }
 
+  /** Prompts the user unless {@code --yes} was passed, and returns whether to proceed. */
   boolean confirm(StoreCommand command, String question) {
     if (skipsPrompt || terminal.apply(question + " [y/N] ").strip().matches("(?i)y|yes")) {
       return true;
@@ -71,6 +72,7 @@ final class Confirmation {
     return false;
   }
 
+  /** Formats a number of jobs, such as "1 job" or "1,200 jobs". */
   static String jobs(long count) {
     return count == 1 ? "1 job" : "%,d jobs".formatted(count);
   }

@@ -21,6 +21,7 @@ final class ConflictCommands {
 
   private ConflictCommands() {}
 
+  /** Returns the ID that users pass to {@code acknowledge}: the job ID and the conflict number. */
   private static String id(WorkConflict conflict) {
     return conflict.work().workId() + "/" + conflict.number();
   }

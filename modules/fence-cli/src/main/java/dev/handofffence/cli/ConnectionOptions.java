@@ -15,7 +15,7 @@ import picocli.CommandLine.Option;
 final class ConnectionOptions {
 
   /** The driver property that corresponds to each of these psql environment variables. */
-  private static final Map<String, PGProperty> VARIABLES =
+  private static final Map<String, PGProperty> PROPERTY_BY_VARIABLE =
       Map.of(
           "PGSSLMODE", PGProperty.SSL_MODE,
           "PGSSLROOTCERT", PGProperty.SSL_ROOT_CERT,
@@ -87,7 +87,7 @@ final class ConnectionOptions {
                     + "/"
                     + URLEncoder.encode(database(), StandardCharsets.UTF_8),
                 Map.of());
-    for (var variable : new TreeMap<>(VARIABLES).entrySet()) {
+    for (var variable : new TreeMap<>(PROPERTY_BY_VARIABLE).entrySet()) {
       String value = optionOrEnvironment(null, variable.getKey(), "");
       if (!value.isEmpty()) {
         result = result.withDefault(variable.getValue().getName(), value);

@@ -18,8 +18,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * The {@code fence console} command, which serves the web console on localhost. The console has no
- * login, so a random path in its URL acts as the password.
+ * The {@code fence console} command, which serves the web console on localhost. Users are not
+ * authenticated, so a random path in the URL acts as the password.
  */
 @Command(
     name = "console",

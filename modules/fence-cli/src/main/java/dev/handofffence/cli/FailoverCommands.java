@@ -46,25 +46,25 @@ final class FailoverCommands {
               "acknowledged",
               "actor",
               "reason");
-      operator().pendingFailover().ifPresent(this::warnAboutPending);
+      operator().pendingFailover().ifPresent(this::warnAboutUnrecordedFailover);
       Map<Integer, Long> ambiguous = operator().ambiguousJobsByFailover();
-      for (FailoverView each : operator().failovers()) {
+      for (FailoverView failover : operator().failovers()) {
         rows.add(
-            each.id(),
-            each.detectedAt(),
-            each.kind(),
-            each.lossless(),
-            each.ambiguousJobs(),
-            ambiguous.getOrDefault(each.id(), 0L),
-            each.acknowledgedAt().orElse(null),
-            each.actor().orElse(null),
-            each.reason().orElse(null));
+            failover.id(),
+            failover.detectedAt(),
+            failover.kind(),
+            failover.lossless(),
+            failover.ambiguousJobs(),
+            ambiguous.getOrDefault(failover.id(), 0L),
+            failover.acknowledgedAt().orElse(null),
+            failover.actor().orElse(null),
+            failover.reason().orElse(null));
       }
       rows.print(out(), asJson);
       return ExitCode.OK;
     }
 
-    private void warnAboutPending(FailoverView.Kind kind) {
+    private void warnAboutUnrecordedFailover(FailoverView.Kind kind) {
       err().println("A failover or restore (" + kind + ") has not been recorded yet.");
       err()
           .println("It will be listed after the next worker start, enqueue, pause or job command.");

@@ -9,7 +9,10 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The options that select jobs. */
+/**
+ * The command-line arguments that select jobs: an optional key or ID, and filters such as {@code
+ * --state}.
+ */
 final class FilterOptions {
 
   @Parameters(
@@ -50,10 +53,10 @@ final class FilterOptions {
   private @Nullable Instant since;
 
   boolean hasCriteria() {
-    return key != null || isFiltered();
+    return key != null || hasFilterOption();
   }
 
-  private boolean isFiltered() {
+  private boolean hasFilterOption() {
     return keyPrefix != null
         || scope != null
         || state != null
@@ -67,7 +70,7 @@ final class FilterOptions {
         ? "No jobs match."
         : "No job has the key or ID "
             + key
-            + (isFiltered()
+            + (hasFilterOption()
                 ? " and matches the other filters."
                 : ". Keys must match exactly; try --key-prefix.");
   }

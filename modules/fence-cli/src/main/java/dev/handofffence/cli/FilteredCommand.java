@@ -24,8 +24,12 @@ abstract class FilteredCommand extends StoreCommand {
 
   @Mixin private Confirmation confirmation;
 
-  private long reportedAt = System.nanoTime();
+  private long lastProgressNanos = System.nanoTime();
 
+  /**
+   * Applies the command to the matching jobs. If the user must confirm, this method is first called
+   * with an operator in dry-run mode.
+   */
   abstract CommandResult execute(WorkOperator operator, WorkFilter filter, AuditInfo audit);
 
   @Override
@@ -51,8 +55,8 @@ abstract class FilteredCommand extends StoreCommand {
   }
 
   private void reportProgress(CommandResult progress) {
-    if (System.nanoTime() - reportedAt > PROGRESS_INTERVAL_NANOS) {
-      reportedAt = System.nanoTime();
+    if (System.nanoTime() - lastProgressNanos > PROGRESS_INTERVAL_NANOS) {
+      lastProgressNanos = System.nanoTime();
       err().println(Confirmation.jobs(progress.changed()) + " processed");
     }
   }

@@ -101,8 +101,9 @@ final class InitCommand extends StoreCommand {
   }
 
   /**
-   * Drops the roles that this command created before it failed. They would be unusable: their
-   * passwords were never printed, and running the command again keeps existing passwords.
+   * Drops the roles that this command created before it failed. Their passwords were never printed,
+   * so nobody could use them. A second run would not help, because it does not reset the passwords
+   * of existing roles.
    */
   private void dropNewRoles(RolesSql roles) {
     for (String role : newRoles) {
@@ -117,11 +118,11 @@ final class InitCommand extends StoreCommand {
   }
 
   /**
-   * Fails if the store already has roles with another prefix. Granting privileges to the new roles
-   * would revoke them from the roles that the application is using.
+   * Fails if the store already has roles with another prefix. Deploying with new roles would revoke
+   * the privileges of the existing roles, which the application is still using.
    */
   private void refuseToReplaceRoles(RolesSql roles) {
-    if (roles.hasOtherOperatorThan(prefix + "_operator")) {
+    if (roles.hasOperatorOtherThan(prefix + "_operator")) {
       throw usageError(
           "The store already has roles that do not start with "
               + prefix
@@ -159,8 +160,8 @@ final class InitCommand extends StoreCommand {
   }
 
   /**
-   * Creates a login role unless it exists, adds its credentials to the printed properties, and
-   * returns its name.
+   * Creates a role unless it exists, and returns its name. Adds the name to the printed properties,
+   * along with the password if the role is new.
    */
   private String createRole(RolesSql roles, String role, String propertyPrefix)
       throws SQLException {
@@ -170,7 +171,7 @@ final class InitCommand extends StoreCommand {
       return role;
     }
     String password = Passwords.next();
-    roles.createLogin(role);
+    roles.createRole(role);
     newRoles.add(role);
     roles.setPassword(role, password);
     properties.put(propertyPrefix + ".password", password);

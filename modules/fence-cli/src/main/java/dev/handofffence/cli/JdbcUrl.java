@@ -12,7 +12,7 @@ import picocli.CommandLine.TypeConversionException;
 
 /** A JDBC URL, split into the address and the URL-encoded parameters. */
 record JdbcUrl(String address, Map<String, String> parameters) {
-  private static final Pattern CREDENTIAL = Pattern.compile("(?i)user|.*password");
+  private static final Pattern CREDENTIAL_PARAMETER = Pattern.compile("(?i)user|.*password");
 
   /** Returns a copy with the parameter added, unless this URL already sets it. */
   JdbcUrl withDefault(String name, String value) {
@@ -24,6 +24,7 @@ record JdbcUrl(String address, Map<String, String> parameters) {
     return new JdbcUrl(address, all);
   }
 
+  /** Returns the complete URL, including any user name and passwords. Do not print it. */
   String withCredentials() {
     return parameters.isEmpty()
         ? address
@@ -36,7 +37,7 @@ record JdbcUrl(String address, Map<String, String> parameters) {
   @Override
   public String toString() {
     Map<String, String> settings = new LinkedHashMap<>(parameters);
-    settings.keySet().removeIf(CREDENTIAL.asMatchPredicate());
+    settings.keySet().removeIf(CREDENTIAL_PARAMETER.asMatchPredicate());
     return new JdbcUrl(address, settings).withCredentials();
   }
 

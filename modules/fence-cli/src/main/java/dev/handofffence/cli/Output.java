@@ -47,7 +47,7 @@ final class Output {
     return result.changed() == 0 ? ExitCode.NO_MATCH : ExitCode.OK;
   }
 
-  /** Prints the jobs of a dry run by contract, state and code. */
+  /** Prints how many jobs a dry run would change, grouped by contract, state and code. */
   static void printCounts(PrintWriter out, CommandResult result) {
     result.preview().counts().forEach((label, count) -> out.printf("  %,d %s%n", count, label));
   }
@@ -79,8 +79,9 @@ final class Output {
   }
 
   /**
-   * Suggests the next command, or returns null if none is needed. Uses the job ID, because keys are
-   * not unique across scopes and contracts.
+   * Returns advice on what the operator should do with a job, or null if no action is needed.
+   * Suggested commands identify the job by ID, because keys are not unique across scopes and
+   * contracts.
    */
   static @Nullable String nextStep(WorkView work) {
     if (work.isPurged()) {

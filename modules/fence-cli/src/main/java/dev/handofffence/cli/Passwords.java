@@ -7,12 +7,12 @@ import java.util.Base64;
 final class Passwords {
 
   private static final SecureRandom RANDOM = new SecureRandom();
-  private static final int BYTES = 18;
+  private static final int RANDOM_BYTES = 18;
 
   private Passwords() {}
 
   static String next() {
-    byte[] random = new byte[BYTES];
+    byte[] random = new byte[RANDOM_BYTES];
     RANDOM.nextBytes(random);
     return Base64.getUrlEncoder().encodeToString(random);
   }

@@ -20,7 +20,7 @@ import org.postgresql.PGConnection;
 final class RolesSql {
 
   /** The session defaults that {@code fence doctor} expects. */
-  private static final Map<String, String> SETTINGS =
+  private static final Map<String, String> SESSION_DEFAULTS =
       Map.of(
           "lock_timeout", "2s",
           "statement_timeout", "10s",
@@ -46,6 +46,7 @@ final class RolesSql {
     }
   }
 
+  /** Returns whether the connected user is a member of the role. */
   static boolean mayActAs(DataSource database, String role) throws SQLException {
     try (Connection connection = database.getConnection()) {
       return DSL.using(connection, SQLDialect.POSTGRES)
@@ -61,22 +62,23 @@ final class RolesSql {
     }
   }
 
-  boolean hasOtherOperatorThan(String role) {
+  boolean hasOperatorOtherThan(String role) {
     return !rolesOf("operator").stream().allMatch(role::equals);
   }
 
   /**
-   * Returns the roles for a service, such as {@code operator}. The store records such a role by
-   * granting it a privilege on that service's column of {@code durable.service_role}.
+   * Returns the roles that are assigned to a task, such as {@code operator}. The relation {@code
+   * durable.service_role} has one column per task. A role is assigned to a task if it has a
+   * privilege on that column.
    */
-  private List<String> rolesOf(String service) {
+  private List<String> rolesOf(String task) {
     return db.fetch(
             """
             select pg_get_userbyid(g.grantee)::text
             from pg_catalog.pg_class c join pg_catalog.pg_attribute a on a.attrelid = c.oid, aclexplode(a.attacl) g
             where c.relnamespace = to_regnamespace('durable') and c.relname = 'service_role' and a.attname = ?
             """,
-            service)
+            task)
         .getValues(0, String.class);
   }
 
@@ -110,7 +112,7 @@ final class RolesSql {
             .and("rolsuper or rolbypassrls or rolcreaterole or rolcreatedb"));
   }
 
-  void createLogin(String role) {
+  void createRole(String role) {
     db.execute("create role {0} login", name(role));
   }
 
@@ -126,7 +128,7 @@ final class RolesSql {
   }
 
   void setSessionDefaults(String role) {
-    SETTINGS.forEach(
+    SESSION_DEFAULTS.forEach(
         (setting, value) ->
             db.execute(
                 "alter role {0} in database {1} set {2} = {3}",

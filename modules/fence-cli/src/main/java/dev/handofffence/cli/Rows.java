@@ -21,7 +21,7 @@ final class Rows {
       new ObjectMapper().enable(SerializationFeature.INDENT_OUTPUT);
 
   /** Control characters, line separators and bidirectional overrides. */
-  private static final Pattern UNSAFE =
+  private static final Pattern UNSAFE_CHARACTERS =
       Pattern.compile("[\\p{Cc}\\x{2028}-\\x{202e}\\x{2066}-\\x{2069}]");
 
   private final List<String> columns;
@@ -35,7 +35,10 @@ final class Rows {
     return new Rows(List.of(columns));
   }
 
-  /** Adds a row. Null values and empty optionals are omitted. */
+  /**
+   * Adds a row, given one value per column. Null values and empty optionals are omitted from the
+   * output.
+   */
   Rows add(@Nullable Object... values) {
     Map<String, Object> row = new LinkedHashMap<>();
     for (int i = 0; i < values.length; i++) {
@@ -136,7 +139,7 @@ final class Rows {
    * the terminal or forge a line of output.
    */
   static String escape(String text) {
-    return UNSAFE
+    return UNSAFE_CHARACTERS
         .matcher(text)
         .replaceAll(match -> "\\\\u%04x".formatted((int) match.group().charAt(0)));
   }

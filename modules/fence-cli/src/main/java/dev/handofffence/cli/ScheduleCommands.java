@@ -50,18 +50,18 @@ final class ScheduleCommands {
               "last",
               "skipped",
               "error");
-      for (ScheduleView each : operator().schedules(search, limit)) {
+      for (ScheduleView schedule : operator().schedules(search, limit)) {
         rows.add(
-            each.scope(),
-            each.name(),
-            each.contract(),
-            each.timing(),
-            each.declared(),
-            each.status().name().toLowerCase(Locale.ROOT),
-            each.nextRunAt(),
-            each.lastRunAt(),
-            each.skippedRuns(),
-            each.error());
+            schedule.scope(),
+            schedule.name(),
+            schedule.contract(),
+            schedule.timing(),
+            schedule.declared(),
+            schedule.status().name().toLowerCase(Locale.ROOT),
+            schedule.nextRunAt(),
+            schedule.lastRunAt(),
+            schedule.skippedRuns(),
+            schedule.error());
       }
       rows.print(out(), asJson);
       return ExitCode.OK;
@@ -82,6 +82,7 @@ final class ScheduleCommands {
 
     @Mixin private AuditOptions audit;
 
+    /** Applies the command and returns whether the schedule changed. */
     abstract boolean apply(AuditInfo info);
 
     @Override

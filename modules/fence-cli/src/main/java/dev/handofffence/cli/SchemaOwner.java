@@ -5,8 +5,8 @@ import java.util.Optional;
 import javax.sql.DataSource;
 
 /**
- * Provides connections that switch to the role that owns the schema. That role usually cannot log
- * in itself.
+ * Provides connections that act as the schema owner. The owner role usually cannot log in, so each
+ * connection logs in as the CLI's user and then switches roles.
  */
 final class SchemaOwner {
 

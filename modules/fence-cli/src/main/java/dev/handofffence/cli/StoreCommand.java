@@ -38,7 +38,10 @@ abstract class StoreCommand implements Callable<Integer> {
     return WorkOperator.of(database.dataSource());
   }
 
-  /** Lists jobs, and reports on standard error if the list is truncated. */
+  /**
+   * Returns up to {@code limit} matching jobs. If there may be more, prints a warning and the given
+   * advice to standard error.
+   */
   final List<WorkView> list(FilterOptions filters, int limit, String advice) {
     WorkOperator operator = operator();
     // Request one extra job, if the maximum allows it, to find out whether there are more.

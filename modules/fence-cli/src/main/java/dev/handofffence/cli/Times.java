@@ -16,7 +16,7 @@ import picocli.CommandLine.TypeConversionException;
 final class Times {
 
   private static final Pattern DURATION = Pattern.compile("(\\d+)(s|m|h|d)");
-  private static final DateTimeFormatter LOCAL =
+  private static final DateTimeFormatter LOCAL_TIMESTAMP =
       DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss", Locale.ROOT)
           .withZone(ZoneId.systemDefault());
 
@@ -31,7 +31,9 @@ final class Times {
 
   /** Formats a table cell. Instants use the local time zone. */
   static String text(@Nullable Object value) {
-    return value instanceof Instant instant ? LOCAL.format(instant) : String.valueOf(value);
+    return value instanceof Instant instant
+        ? LOCAL_TIMESTAMP.format(instant)
+        : String.valueOf(value);
   }
 
   /** Parses durations such as {@code 90s}, {@code 15m}, {@code 24h} and {@code 30d}. */

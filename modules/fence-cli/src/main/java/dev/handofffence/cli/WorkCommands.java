@@ -294,7 +294,7 @@ final class WorkCommands {
           paramLabel = "CODE",
           description =
               "The provider definitively rejected the request. The job fails with this code.")
-      private @Nullable String rejection;
+      private @Nullable String rejectionCode;
     }
 
     @Override
@@ -302,8 +302,8 @@ final class WorkCommands {
       if (result != null && !outcome.isApplied) {
         throw usageError("--result requires --applied.");
       }
-      if (outcome.rejection != null) {
-        return operator.resolve(filter, Evidence.rejected(outcome.rejection), audit);
+      if (outcome.rejectionCode != null) {
+        return operator.resolve(filter, Evidence.rejected(outcome.rejectionCode), audit);
       }
       return operator.resolve(
           filter, outcome.isApplied ? Evidence.applied(result) : Evidence.notApplied(), audit);

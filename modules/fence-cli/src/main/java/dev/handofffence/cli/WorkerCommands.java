@@ -51,13 +51,13 @@ final class WorkerCommands {
 
   /** The base class of commands that select workers by ID or name. */
   @SuppressWarnings("NullAway.Init") // picocli sets the fields
-  abstract static class Request extends PreviewableCommand {
+  abstract static class Change extends PreviewableCommand {
 
     @Parameters(paramLabel = "WORKER", description = "The worker's ID or name.")
     private String worker;
 
-    /** Records the request for a worker. Returns false if the worker has stopped. */
-    abstract boolean send(UUID id);
+    /** Requests that a worker drain or resume. Returns false if the worker has stopped. */
+    abstract boolean applyTo(UUID id);
 
     @Override
     final int execute() {
@@ -69,7 +69,7 @@ final class WorkerCommands {
                       candidate.displayName().equals(worker)
                           || candidate.workerId().toString().equals(worker))
               .toList();
-      long updated = running.stream().filter(candidate -> send(candidate.workerId())).count();
+      long updated = running.stream().filter(candidate -> applyTo(candidate.workerId())).count();
       if (updated == 0) {
         err().println("No running worker has this ID or name. See fence workers list.");
         return ExitCode.NO_MATCH;
@@ -84,17 +84,17 @@ final class WorkerCommands {
   @Command(
       name = "drain",
       description = "Stops a worker from claiming jobs. Running attempts continue.")
-  static final class Drain extends Request {
+  static final class Drain extends Change {
     @Override
-    boolean send(UUID id) {
+    boolean applyTo(UUID id) {
       return operator().drain(id);
     }
   }
 
   @Command(name = "resume", description = "Lets a drained worker claim jobs again.")
-  static final class Resume extends Request {
+  static final class Resume extends Change {
     @Override
-    boolean send(UUID id) {
+    boolean applyTo(UUID id) {
       return operator().resume(id);
     }
   }

@@ -50,7 +50,7 @@ public final class MigratedSchemaGenerator extends JavaGenerator {
   private static final String HISTORY_TABLE = "flyway_schema_history";
   private static final String LIBRARY_SCHEMA = "durable";
 
-  /** The part of the library's schema that applications may use. */
+  /** A regular expression for the objects in the library's schema that applications may use. */
   private static final String PUBLIC_OBJECTS = "work_status|read_scope";
 
   @Override
@@ -67,7 +67,7 @@ public final class MigratedSchemaGenerator extends JavaGenerator {
     try {
       String inputs = inputs(base, migrations);
       if (Files.exists(inputsFile) && Files.readString(inputsFile).equals(inputs)) {
-        // The sources are up to date. Mark the forced types as used, or jOOQ would report them.
+        // The sources are up to date. Keep jOOQ from warning about unused forced types.
         database.getConfiguredForcedTypes().forEach(database::markUsed);
         return;
       }

@@ -54,7 +54,8 @@ enum Action {
    * Executes the action.
    *
    * @param result the provider's result, or null if it is unknown
-   * @param runAt the value of {@link #timeField}
+   * @param runAt the new start time in UTC, such as {@code 2030-01-31T09:00}; used only by {@link
+   *     #RESCHEDULE}
    */
   CommandResult execute(
       WorkOperator operator,

@@ -29,11 +29,11 @@ record AttemptsSection(WorkDetails details, List<WorkError> errors, boolean show
         "{}{}{}",
         Layout.section(
             "Attempts", attempts.isEmpty() ? Html.of("<p>No attempt is recorded.</p>") : attempts),
-        latest(ErrorSource.CALLBACK, "Last callback error"),
-        latest(ErrorSource.RECONCILER, "Last reconciler error"));
+        latestError(ErrorSource.CALLBACK, "Last callback error"),
+        latestError(ErrorSource.RECONCILER, "Last reconciler error"));
   }
 
-  private Optional<Html> latest(ErrorSource source, String title) {
+  private Optional<Html> latestError(ErrorSource source, String title) {
     return errors.stream()
         .filter(error -> error.source() == source)
         .max(Comparator.comparing(WorkError::recordedAt))
@@ -43,25 +43,25 @@ record AttemptsSection(WorkDetails details, List<WorkError> errors, boolean show
   }
 
   private Html attempt(PermitView permit) {
-    List<Html> facts = new ArrayList<>();
-    permit.worker().ifPresent(worker -> facts.add(Layout.fact("Worker", worker)));
-    facts.add(Layout.fact("Started", Labels.timestamp(permit.grantedAt())));
-    facts.add(
-        Layout.fact(
+    List<Html> entries = new ArrayList<>();
+    permit.worker().ifPresent(worker -> entries.add(Layout.detail("Worker", worker)));
+    entries.add(Layout.detail("Started", Labels.timestamp(permit.grantedAt())));
+    entries.add(
+        Layout.detail(
             "Handoff",
             permit.handedOffAt().map(Labels::timestamp).orElse(Html.of("None recorded"))));
     permit
         .settledAt()
-        .ifPresent(time -> facts.add(Layout.fact("Finished", Labels.timestamp(time))));
+        .ifPresent(time -> entries.add(Layout.detail("Finished", Labels.timestamp(time))));
     permit
         .reference()
-        .ifPresent(reference -> facts.add(Layout.fact("Reference", Labels.code(reference))));
+        .ifPresent(reference -> entries.add(Layout.detail("Reference", Labels.code(reference))));
     return Html.of(
         "<div class=\"attempt\"><h3>Attempt {} {} {}</h3><dl>{}</dl>{}</div>\n",
         permit.attempt(),
         outcome(permit.state()),
         permit.code().map(Labels::code),
-        facts,
+        entries,
         errors.stream()
             .filter(
                 error ->

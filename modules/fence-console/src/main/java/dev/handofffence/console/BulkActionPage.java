@@ -14,14 +14,15 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Previews an action on the selected rows or on all matches of a search, and applies it to exactly
- * those jobs.
+ * Applies an action to several jobs in two steps. First, the user previews the action on the
+ * selected rows or on all matches of a search. When the user confirms, the action is applied only
+ * to the jobs in that preview.
  */
 final class BulkActionPage {
 
   /**
-   * The prefix of the checkbox names, followed by the job ID. The names must differ because {@link
-   * ConsoleRequest} keeps only one value per name.
+   * The name of a row's checkbox is this prefix followed by the job ID. Each checkbox needs its own
+   * name, because {@link ConsoleRequest} keeps only one value per name.
    */
   private static final String ROW_FIELD_PREFIX = "row.";
 
@@ -77,28 +78,28 @@ final class BulkActionPage {
         """,
         context.path("/work"),
         criteria.hidden(),
-        context.token(subject()),
+        context.token(previewSubject()),
         actions,
         Action.timeField(""),
         criteria.isEmpty() ? Html.EMPTY : Html.of("<button>Preview all matches</button>"));
   }
 
-  /** Returns the text that the CSRF token of the preview form signs. See {@link FormTokens}. */
-  private String subject() {
+  /** Returns the text to sign in the preview form's CSRF token. See {@link FormTokens}. */
+  private String previewSubject() {
     return "preview " + criteria.query();
   }
 
   /**
-   * Returns the text that the CSRF token of the confirmation form signs, so that it confirms only
-   * the previewed action and jobs.
+   * Returns the text to sign in the confirmation form's CSRF token. The token is then valid only
+   * for the previewed action and jobs.
    */
-  private String subject(Action action, String jobs) {
+  private String confirmationSubject(Action action, String jobs) {
     return "confirm " + criteria.query() + " " + action.value() + " " + runAt + " " + jobs;
   }
 
   /**
-   * Handles both forms. The first requests a preview. The second confirms the preview, and carries
-   * its jobs in the {@code jobs} field.
+   * Handles a request for a preview, or the confirmation of a preview. Only a confirmation has the
+   * {@code jobs} field, which lists the previewed jobs.
    */
   ConsoleResponse submit() {
     ConsoleRequest request = context.request();
@@ -107,7 +108,11 @@ final class BulkActionPage {
     if (action.isEmpty()
         || !context
             .tokens()
-            .isValid(request, jobs.isPresent() ? subject(action.get(), jobs.get()) : subject())) {
+            .isValid(
+                request,
+                jobs.isPresent()
+                    ? confirmationSubject(action.get(), jobs.get())
+                    : previewSubject())) {
       return ErrorPage.of(request, 403, ErrorPage.STALE_FORM);
     } else if (action.get().lacksTime(runAt)) {
       return ErrorPage.of(request, 400, ErrorPage.TIME_REQUIRED);
@@ -127,7 +132,7 @@ final class BulkActionPage {
           400,
           "/work",
           "Preview",
-          Html.of("{}{}", Layout.notice("bad", "Select at least one job."), backLink()));
+          Html.of("{}{}", Layout.messageBox("bad", "Select at least one job."), backLink()));
     }
     return preview(
         action.get(), action.get().execute(operator.dryRun(), filter, null, runAt, audit));
@@ -153,7 +158,7 @@ final class BulkActionPage {
                 """,
             context.path("/work"),
             criteria.hidden(),
-            context.token(subject(action, jobs)),
+            context.token(confirmationSubject(action, jobs)),
             runAt,
             jobs,
             action.value(),
@@ -181,7 +186,7 @@ final class BulkActionPage {
             action.bulkLabel(),
             Labels.count(result.changed(), "job would change", "jobs would change"),
             criteria.describe(),
-            action == Action.RESCHEDULE ? Layout.fact("New start time (UTC)", runAt) : Html.EMPTY,
+            action == Action.RESCHEDULE ? Layout.detail("New start time (UTC)", runAt) : Html.EMPTY,
             context.field("reason"),
             counts,
             confirmation(action, PreviewedJobs.encode(result.preview().jobs())),
@@ -195,7 +200,8 @@ final class BulkActionPage {
         "Done",
         Html.of(
             "{}{}{}",
-            Layout.notice("good", Labels.count(result.changed(), "job changed", "jobs changed")),
+            Layout.messageBox(
+                "good", Labels.count(result.changed(), "job changed", "jobs changed")),
             refused(result),
             backLink()));
   }

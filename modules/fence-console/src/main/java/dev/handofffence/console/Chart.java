@@ -21,9 +21,14 @@ record Chart(List<Bucket> buckets, List<Series> series) {
       DateTimeFormatter.ofPattern("HH:mm", Locale.ROOT).withZone(ZoneOffset.UTC);
 
   private static final int HEIGHT = 120;
+
+  /** The distance from the start of one bar to the start of the next, in SVG units. */
   private static final int BAR_SPACING = 10;
 
-  /** A layer of the bars. Its value is empty where there is no data. */
+  /**
+   * One quantity, drawn as a colored segment of each bar. {@code value} returns empty for an
+   * interval without data.
+   */
   record Series(String name, String cssClass, Function<Bucket, Optional<Long>> value) {
 
     static Series of(String name, String cssClass, ToLongFunction<Bucket> value) {
@@ -66,7 +71,10 @@ record Chart(List<Bucket> buckets, List<Series> series) {
             .toList());
   }
 
-  /** Rounds up to an even multiple of a power of ten, so that the middle label is round too. */
+  /**
+   * Returns the top value of the y-axis. The peak is rounded up to a multiple of 2, 20, 200 and so
+   * on, so that the label halfway up the axis is also a round number.
+   */
   private static long axisMaximum(long peak) {
     long unit = 2;
     while (peak > unit * 10) {

@@ -34,13 +34,13 @@ final class ConflictSection {
     <dl>{}{}{}{}</dl>{}</section>
     """,
         Labels.conflict(conflict.kind()),
-        Layout.fact("Reported", Labels.timestamp(conflict.recordedAt())),
-        Layout.fact("Source", conflict.source()),
-        conflict.reference().map(reference -> Layout.fact("Reference", Labels.code(reference))),
+        Layout.detail("Reported", Labels.timestamp(conflict.recordedAt())),
+        Layout.detail("Source", conflict.source()),
+        conflict.reference().map(reference -> Layout.detail("Reference", Labels.code(reference))),
         conflict
             .result()
             .filter(result -> context.request().user().has(ConsoleUser.Permission.READ_PAYLOADS))
-            .map(result -> Layout.fact("Result", Labels.code(result))),
+            .map(result -> Layout.detail("Result", Labels.code(result))),
         context.form(
             "/conflicts",
             subject(conflict),
@@ -54,7 +54,8 @@ final class ConflictSection {
   }
 
   /**
-   * Returns the text that the form's CSRF token signs, so that it is valid only for this conflict.
+   * Returns the text to sign in the form's CSRF token. The token is then valid only for this
+   * conflict.
    */
   private static String subject(WorkConflict conflict) {
     return subject(conflict.work().workId(), conflict.number());
@@ -66,7 +67,7 @@ final class ConflictSection {
 
   ConsoleResponse submit() {
     String subject = subject(context.field("job"), context.field("number"));
-    return context.ifSigned(
+    return context.ifTokenValid(
         subject,
         () -> {
           context.operator().conflicts().stream()

@@ -32,10 +32,13 @@ public final class ConsoleServer implements AutoCloseable {
       Pattern.compile("localhost|\\d+(\\.\\d+){3}|\\[[0-9a-f:.]+]");
 
   /**
-   * The maximum size of a request body. It fits the longest list of previewed jobs after URL
-   * encoding.
+   * The maximum size of a request body. The largest form confirms a bulk action and lists all of
+   * its jobs. The factor allows for URL encoding and the other fields.
    */
   private static final int MAX_FORM_BYTES = 4 * PreviewedJobs.MAX_LENGTH;
+
+  /** The content length with which the JDK's server sends a response without a body. */
+  private static final int NO_BODY = -1;
 
   private final HttpServer server;
   private final RequestThreads threads;
@@ -125,12 +128,12 @@ public final class ConsoleServer implements AutoCloseable {
         .forEach((name, values) -> headers.put(name.toLowerCase(Locale.ROOT), values.get(0)));
     Optional<ConsoleUser> user = users.apply(headers);
     if (user.isEmpty()) {
-      exchange.sendResponseHeaders(403, -1);
+      exchange.sendResponseHeaders(403, NO_BODY);
       return;
     }
     byte[] form = exchange.getRequestBody().readNBytes(MAX_FORM_BYTES + 1);
     if (form.length > MAX_FORM_BYTES) {
-      exchange.sendResponseHeaders(413, -1);
+      exchange.sendResponseHeaders(413, NO_BODY);
       return;
     }
     URI uri = exchange.getRequestURI();
@@ -153,7 +156,7 @@ public final class ConsoleServer implements AutoCloseable {
 
   private static void send(HttpExchange exchange, int status, byte[] body) throws IOException {
     boolean hasBody = body.length > 0 && !exchange.getRequestMethod().equals("HEAD");
-    exchange.sendResponseHeaders(status, hasBody ? body.length : -1);
+    exchange.sendResponseHeaders(status, hasBody ? body.length : NO_BODY);
     if (hasBody) {
       exchange.getResponseBody().write(body);
     }

@@ -29,7 +29,7 @@ final class ContractsPage {
       return context.page(
           "/contracts",
           "Contracts",
-          Layout.notice("plain", "No unfinished, failed or canceled jobs."));
+          Layout.messageBox("plain", "No unfinished, failed or canceled jobs."));
     }
     List<String> columns = new ArrayList<>(List.of("Contract"));
     STATES.forEach(state -> columns.add(Labels.capitalized(state)));

@@ -15,10 +15,11 @@ import java.util.Set;
  * The top of the job page: whether the effect happened, the job's status, and its IDs at the
  * provider.
  *
- * @param flow the pause, limit, hold or circuit breaker that delays the job, if any
+ * @param flowWait the pause, limit, hold or circuit breaker that delays the job, if any
  * @param content the payload and result, or empty if the user may not read them
  */
-record EffectSection(WorkDetails details, Optional<FlowWait> flow, Optional<WorkContent> content) {
+record EffectSection(
+    WorkDetails details, Optional<FlowWait> flowWait, Optional<WorkContent> content) {
 
   /**
    * The longest result shown in this section. Longer results appear only in the payload section.
@@ -35,17 +36,17 @@ record EffectSection(WorkDetails details, Optional<FlowWait> flow, Optional<Work
     """,
         Labels.lower(details.effect()),
         Labels.capitalized(details.effect()),
-        answer(),
+        describeEffect(),
         work.suspendReason().map(reason -> Labels.nextStep(reason, work.ambiguous())),
         Labels.status(work.status()),
         details
             .runningAttempt()
             .filter(attempt -> work.status() == WorkStatus.RUNNING)
             .map(Labels::running)
-            .orElseGet(() -> Labels.explanation(Explanation.of(work, flow))),
+            .orElseGet(() -> Labels.explanation(Explanation.of(work, flowWait))),
         work.code().map(Labels::code),
-        Layout.fact("Provider key", Labels.code(work.providerKey())),
-        details.reference().map(reference -> Layout.fact("Reference", Labels.code(reference))),
+        Layout.detail("Provider key", Labels.code(work.providerKey())),
+        details.reference().map(reference -> Layout.detail("Reference", Labels.code(reference))),
         result());
   }
 
@@ -55,10 +56,11 @@ record EffectSection(WorkDetails details, Optional<FlowWait> flow, Optional<Work
         .flatMap(WorkContent::result)
         .filter(bytes -> bytes.length <= MAX_RESULT_BYTES)
         .map(
-            bytes -> Layout.fact("Result", Labels.code(new String(bytes, StandardCharsets.UTF_8))));
+            bytes ->
+                Layout.detail("Result", Labels.code(new String(bytes, StandardCharsets.UTF_8))));
   }
 
-  private String answer() {
+  private String describeEffect() {
     WorkState state = details.work().state();
     if (details.work().isPurged()) {
       return "The payload and history were purged. Only the final state remains.";

@@ -20,7 +20,7 @@ final class ErrorPage {
     Html content =
         Html.of(
             "{}<p><a href=\"{}/\">Back to the overview</a></p>",
-            Layout.notice("bad", text),
+            Layout.messageBox("bad", text),
             request.basePath());
     return ConsoleResponse.page(status, Layout.page(request, "", "Request failed", content));
   }

@@ -10,10 +10,10 @@ import java.util.Map;
 /** Lists and retries failing completion callbacks and reconcilers. */
 final class FailingCallsPage {
 
-  private static final int LIMIT = 100;
+  private static final int MAX_ROWS = 100;
 
-  /** The prefix of the text that the form's CSRF token signs. See {@link FormTokens}. */
-  private static final String SUBJECT = "calls ";
+  /** The form's CSRF token signs this prefix followed by the search criteria. */
+  private static final String CSRF_SUBJECT_PREFIX = "calls ";
 
   private final PageContext context;
 
@@ -25,18 +25,18 @@ final class FailingCallsPage {
     return show(Html.EMPTY);
   }
 
-  private ConsoleResponse show(Html notice) {
+  private ConsoleResponse show(Html message) {
     SearchCriteria criteria = SearchCriteria.of(context.request());
     List<FailingCall> calls =
-        context.operator().failingCalls(criteria.filter(context.operator()), LIMIT + 1);
+        context.operator().failingCalls(criteria.filter(context.operator()), MAX_ROWS + 1);
     return context.page(
         "/attention",
         "Callbacks and reconcilers",
         Html.of(
             "{}{}",
-            notice,
+            message,
             calls.isEmpty()
-                ? Layout.notice("plain", "No matching callback or reconciler is failing.")
+                ? Layout.messageBox("plain", "No matching callback or reconciler is failing.")
                 : section(criteria, calls)));
   }
 
@@ -45,7 +45,7 @@ final class FailingCallsPage {
     List<FailingCall> calls =
         context
             .operator()
-            .failingCalls(WorkFilter.byId(work.workId()).withScope(work.scope()), LIMIT);
+            .failingCalls(WorkFilter.byId(work.workId()).withScope(work.scope()), MAX_ROWS);
     return calls.isEmpty()
         ? Html.EMPTY
         : section(new SearchCriteria(Map.of(SearchCriteria.KEY, work.workId().toString())), calls);
@@ -58,16 +58,16 @@ final class FailingCallsPage {
     <p>Workers keep retrying with backoff. After fixing the cause, you can retry now. This does not repeat the effect.{}</p>
     {}{}</section>
     """,
-        calls.size() > LIMIT
-            ? " Only the newest " + LIMIT + " are shown; the retry applies to all."
+        calls.size() > MAX_ROWS
+            ? " Only the newest " + MAX_ROWS + " are shown; the retry applies to all."
             : "",
         Layout.table(
             "Failing calls",
             List.of("Key", "Contract", "Call", "Exception", "Calls", "Next call"),
-            calls.stream().limit(LIMIT).map(this::row).toList()),
+            calls.stream().limit(MAX_ROWS).map(this::row).toList()),
         context.form(
             "/calls",
-            SUBJECT + criteria.query(),
+            CSRF_SUBJECT_PREFIX + criteria.query(),
             criteria.hidden(),
             Html.button("retry", "Retry now")));
   }
@@ -84,15 +84,15 @@ final class FailingCallsPage {
 
   ConsoleResponse submit() {
     SearchCriteria criteria = SearchCriteria.of(context.request());
-    return context.ifSigned(
-        SUBJECT + criteria.query(),
+    return context.ifTokenValid(
+        CSRF_SUBJECT_PREFIX + criteria.query(),
         () -> {
           CommandResult result =
               context.operator().retryCalls(criteria.filter(context.operator()), context.audit());
           return show(
               Html.of(
                   "{}{}",
-                  Layout.notice(
+                  Layout.messageBox(
                       "good",
                       Labels.count(result.changed(), "call is due now", "calls are due now")),
                   BulkActionPage.refused(result)));

@@ -7,8 +7,8 @@ import java.util.List;
 /** The part of the Store page that lists failovers and restores, with forms to acknowledge them. */
 final class FailoverSection {
 
-  /** The prefix of the text that the form's CSRF token signs. See {@link FormTokens}. */
-  private static final String SUBJECT = "failover ";
+  /** The form's CSRF token signs this prefix followed by the failover's ID. */
+  private static final String CSRF_SUBJECT_PREFIX = "failover ";
 
   private final PageContext context;
 
@@ -66,13 +66,13 @@ final class FailoverSection {
         "Review failover #" + failover.id(),
         context.form(
             "/failovers",
-            SUBJECT + failover.id(),
+            CSRF_SUBJECT_PREFIX + failover.id(),
             fields,
             Html.button("acknowledge", "Acknowledge")));
   }
 
   ConsoleResponse submit() {
-    return context.ifSigned(SUBJECT + context.field("failover"), this::acknowledge);
+    return context.ifTokenValid(CSRF_SUBJECT_PREFIX + context.field("failover"), this::acknowledge);
   }
 
   private ConsoleResponse acknowledge() {
@@ -82,6 +82,6 @@ final class FailoverSection {
     } else {
       context.operator().acknowledgeFailover(id, context.audit());
     }
-    return new StorePage(context).show(Layout.notice("good", "Failover acknowledged."));
+    return new StorePage(context).show(Layout.messageBox("good", "Failover acknowledged."));
   }
 }

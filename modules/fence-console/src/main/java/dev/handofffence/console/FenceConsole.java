@@ -34,7 +34,7 @@ public final class FenceConsole {
 
   private static final Logger LOG = LoggerFactory.getLogger(FenceConsole.class);
   private static final int SECRET_BYTES = 32;
-  private static final String INSUFFICIENT_PRIVILEGE = "42501";
+  private static final String SQLSTATE_INSUFFICIENT_PRIVILEGE = "42501";
 
   private final DataSource operator;
   private final DataSource viewer;
@@ -105,7 +105,7 @@ public final class FenceConsole {
       return ErrorPage.of(request, ErrorPage.status(e.problem()), String.valueOf(e.getMessage()));
     } catch (DataAccessException e) {
       LOG.warn("Console request failed with SQLSTATE {}", e.sqlState());
-      return e.sqlState().equals(INSUFFICIENT_PRIVILEGE)
+      return e.sqlState().equals(SQLSTATE_INSUFFICIENT_PRIVILEGE)
           ? ErrorPage.of(
               request,
               403,

@@ -21,7 +21,7 @@ final class Labels {
   private static final DateTimeFormatter TIMESTAMP =
       DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss", Locale.ROOT).withZone(ZoneOffset.UTC);
 
-  /** A maximum of this many attempts or more is displayed as no maximum. */
+  /** A job that allows at least this many attempts is displayed without its attempt limit. */
   private static final int UNLIMITED_ATTEMPTS = 1_000;
 
   private static final int MAX_KEY_LENGTH = 36;
@@ -113,7 +113,7 @@ final class Labels {
     return time.toMinutes() > 0 ? time.toMinutes() + " min" : time.toSeconds() + " s";
   }
 
-  /** Describes a suspend reason, or shows any other code verbatim. */
+  /** Renders a code. If the code is a suspend reason, renders its description instead. */
   static Html reason(String code) {
     return Arrays.stream(SuspendReason.values())
         .filter(reason -> lower(reason).equals(code))
@@ -143,6 +143,7 @@ final class Labels {
     };
   }
 
+  /** Returns the display text for an event in a job's history. */
   static String event(String event) {
     return switch (event) {
       case "enqueued" -> "Enqueued";

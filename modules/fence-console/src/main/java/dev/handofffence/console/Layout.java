@@ -3,7 +3,10 @@ package dev.handofffence.console;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The page layout and shared components. */
+/**
+ * Renders the HTML that all console pages share: the page frame, sections, tables and message
+ * boxes.
+ */
 final class Layout {
 
   private record Tab(String path, String name) {}
@@ -92,8 +95,8 @@ final class Layout {
     return Html.of("<section><h2>{}</h2>{}</section>\n", title, content);
   }
 
-  /** Renders an entry of a description list. */
-  static Html fact(String name, Object value) {
+  /** Renders a name and its value as an entry of an HTML description list. */
+  static Html detail(String name, Object value) {
     return Html.of("<dt>{}</dt><dd>{}</dd>\n", name, value);
   }
 
@@ -101,7 +104,7 @@ final class Layout {
    * Renders a message box. {@code kind} is a CSS class, such as {@code good}, {@code bad} or {@code
    * plain}.
    */
-  static Html notice(String kind, Object text) {
+  static Html messageBox(String kind, Object text) {
     return Html.of("<p class=\"notice {}\" role=\"status\">{}</p>\n", kind, text);
   }
 

@@ -17,9 +17,13 @@ import java.util.stream.Stream;
  */
 final class NeedsAttentionPage {
 
+  /**
+   * Jobs are listed once the oldest of their group has been running or due for longer than this.
+   */
   private static final Duration LATE_AFTER = Duration.ofMinutes(5);
+
   private static final int MAX_CONFLICTS = 25;
-  private static final String FAILED = "Failed";
+  private static final String FAILED_TITLE = "Failed";
 
   private final List<Html> sections = new ArrayList<>();
 
@@ -53,10 +57,10 @@ final class NeedsAttentionPage {
         late(counts, WorkStatus.QUEUED));
     addWorkers();
     if (sections.isEmpty()) {
-      sections.add(Layout.notice("good", "Nothing is stuck."));
+      sections.add(Layout.messageBox("good", "Nothing is stuck."));
     }
     addJobs(
-        FAILED,
+        FAILED_TITLE,
         Html.of(
             "After an outage, retry the {}. A bulk retry skips jobs that the provider rejected.",
             context.link("/work?state=failed&since=hour", "failures of the last hour")),
@@ -96,21 +100,21 @@ final class NeedsAttentionPage {
   }
 
   private void addFailovers() {
-    List<FailoverView> open =
+    List<FailoverView> unacknowledged =
         context.operator().failovers().stream()
             .filter(each -> each.acknowledgedAt().isEmpty())
             .toList();
     addSection(
         "Database failovers",
-        open.size(),
+        unacknowledged.size(),
         Html.of("Commits may have been lost. {}.", context.link("/store", "Review the failover")),
-        FailoverSection.table(open));
+        FailoverSection.table(unacknowledged));
   }
 
   private void addConflicts() {
-    List<WorkConflict> open = context.operator().conflicts();
+    List<WorkConflict> unacknowledged = context.operator().conflicts();
     List<List<Object>> rows =
-        open.stream()
+        unacknowledged.stream()
             .limit(MAX_CONFLICTS)
             .map(
                 conflict ->
@@ -121,9 +125,11 @@ final class NeedsAttentionPage {
             .toList();
     addSection(
         "Conflicts",
-        open.size(),
+        unacknowledged.size(),
         "A reported outcome contradicts the job's record."
-            + (open.size() > rows.size() ? " The oldest " + MAX_CONFLICTS + " are shown." : ""),
+            + (unacknowledged.size() > rows.size()
+                ? " The oldest " + MAX_CONFLICTS + " are shown."
+                : ""),
         Layout.table("Conflicts", List.of("Key", "Reason", "Reported"), rows));
   }
 
@@ -192,7 +198,8 @@ final class NeedsAttentionPage {
               Html.of(
                   "{} {}",
                   title,
-                  Labels.badge(title.equals(FAILED) ? "plain" : "urgent", Labels.count(count))),
+                  Labels.badge(
+                      title.equals(FAILED_TITLE) ? "plain" : "urgent", Labels.count(count))),
               Html.of("<p>{}</p>{}", advice, table)));
     }
   }

@@ -8,7 +8,7 @@ import dev.handofffence.operator.WorkerView;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The conditions that the overview reports above its charts, most urgent first. */
+/** Builds the alerts at the top of the overview page, most urgent first. */
 final class OverviewAlerts {
 
   private static final int MAX_OUTAGES = 3;
@@ -24,7 +24,7 @@ final class OverviewAlerts {
     OverviewAlerts collector = new OverviewAlerts(context);
     collector.addStoreProblems(statistics);
     collector.addOutages(statistics);
-    collector.addDelays();
+    collector.addFailingCallsAndPauses();
     return collector.alerts;
   }
 
@@ -55,6 +55,10 @@ final class OverviewAlerts {
     return !worker.isLost() && worker.stoppedAt().isEmpty() && worker.drainRequestedAt().isEmpty();
   }
 
+  /**
+   * Adds alerts for groups of jobs that are retrying with the same code, which suggests a provider
+   * outage.
+   */
   private void addOutages(WorkStatistics statistics) {
     statistics.unfinished().stream()
         .filter(count -> count.status() == WorkStatus.RETRYING && count.code().isPresent())
@@ -74,7 +78,7 @@ final class OverviewAlerts {
                     "Show jobs"));
   }
 
-  private void addDelays() {
+  private void addFailingCallsAndPauses() {
     long calls =
         context.operator().failingCallCounts().stream().mapToLong(FailingCall.Count::count).sum();
     if (calls > 0) {
@@ -96,13 +100,13 @@ final class OverviewAlerts {
     }
   }
 
-  private void add(String kind, Object text, String path, String action) {
+  private void add(String cssClass, Object text, String path, String linkText) {
     alerts.add(
         Html.of(
             "<p class=\"notice {}\">{} <a href=\"{}\">{}</a></p>\n",
-            kind,
+            cssClass,
             text,
             context.path(path),
-            action));
+            linkText));
   }
 }

@@ -8,7 +8,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The charts of the overview, and their values as a table. */
+/**
+ * Renders the throughput, failure and backlog charts of the overview page, and a table of their
+ * values.
+ */
 record OverviewCharts(WorkStatistics statistics) {
 
   private static final Series SUCCEEDED = Series.of("Succeeded", "bar-good", Bucket::succeeded);

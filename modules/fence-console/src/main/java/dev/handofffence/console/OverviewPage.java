@@ -11,7 +11,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 
-/** Shows what is failing, since when, and whether the backlog is shrinking. */
+/** The console's home page. It shows alerts, job counts, charts, and failures grouped by cause. */
 final class OverviewPage {
 
   private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(30);

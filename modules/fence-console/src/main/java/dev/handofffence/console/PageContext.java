@@ -42,7 +42,10 @@ record PageContext(
     return link(WorkPage.PATH + work.workId(), Labels.shortened(work.key()));
   }
 
-  /** Renders a signed form that asks for a reason, or nothing for a read-only user. */
+  /**
+   * Renders a form with a CSRF token and a required Reason field. Renders nothing for a read-only
+   * user. See {@link #token} for the meaning of {@code subject}.
+   */
   Html form(String relativePath, String subject, Object fields, Object buttons) {
     return canOperate()
         ? Html.of(
@@ -61,7 +64,7 @@ record PageContext(
    * Runs the handler if the submitted CSRF token is valid for the subject. Otherwise responds with
    * status 403.
    */
-  ConsoleResponse ifSigned(String subject, Supplier<ConsoleResponse> handler) {
+  ConsoleResponse ifTokenValid(String subject, Supplier<ConsoleResponse> handler) {
     return tokens.isValid(request, subject)
         ? handler.get()
         : ErrorPage.of(request, 403, ErrorPage.STALE_FORM);

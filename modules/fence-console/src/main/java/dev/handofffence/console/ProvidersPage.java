@@ -27,8 +27,8 @@ import java.util.stream.Stream;
 final class ProvidersPage {
 
   private static final String PATH = "/providers";
-  private static final String PROVIDER = "provider:";
-  private static final String CONTRACT = "contract:";
+  private static final String PROVIDER_PREFIX = "provider:";
+  private static final String CONTRACT_PREFIX = "contract:";
   private static final String UNCHANGED = "Nothing changed.";
 
   private final PageContext context;
@@ -41,16 +41,16 @@ final class ProvidersPage {
     return show(200, Html.EMPTY);
   }
 
-  private ConsoleResponse show(int status, Html notice) {
+  private ConsoleResponse show(int status, Html message) {
     List<PauseView> pauses = context.operator().pauses();
     List<ProviderView> providers = providers(pauses);
-    List<Html> parts = new ArrayList<>(List.of(notice));
+    List<Html> parts = new ArrayList<>(List.of(message));
     pauses.forEach(pause -> parts.add(resumeSection(pause.target(), describe(pause))));
     providers.stream()
         .filter(ProvidersPage::isHeld)
         .forEach(provider -> parts.add(resumeSection(provider.target(), state(provider))));
     if (providers.isEmpty()) {
-      parts.add(Layout.notice("plain", "No job has been enqueued yet."));
+      parts.add(Layout.messageBox("plain", "No job has been enqueued yet."));
     } else {
       parts.add(
           Layout.table(
@@ -152,8 +152,8 @@ final class ProvidersPage {
     String jobs =
         target
             .provider()
-            .map(PROVIDER::concat)
-            .or(() -> target.contract().map(CONTRACT::concat))
+            .map(PROVIDER_PREFIX::concat)
+            .or(() -> target.contract().map(CONTRACT_PREFIX::concat))
             .orElse("");
     return Html.of(
         "<section class=\"alert\"><h2>{}</h2><p>{}</p>{}</section>\n",
@@ -175,9 +175,10 @@ final class ProvidersPage {
     <option value="scope">All jobs of a scope</option></select></label>
     <label>Scope<input name="scope" placeholder="all scopes"></label>
     """,
-            options(PROVIDER, providers.stream().map(ProviderView::name)),
+            options(PROVIDER_PREFIX, providers.stream().map(ProviderView::name)),
             options(
-                CONTRACT, providers.stream().flatMap(provider -> provider.contracts().stream())));
+                CONTRACT_PREFIX,
+                providers.stream().flatMap(provider -> provider.contracts().stream())));
     return Layout.section(
         "Pause",
         Html.of(
@@ -196,7 +197,7 @@ final class ProvidersPage {
     <label>Per<select name="seconds"><option value="1">second</option><option value="60">minute</option>
     <option value="3600">hour</option><option value="86400">day</option></select></label>
     """,
-            options(PROVIDER, providers.stream().map(ProviderView::name)));
+            options(PROVIDER_PREFIX, providers.stream().map(ProviderView::name)));
     return Layout.section(
         "Override a limit",
         Html.of(
@@ -209,23 +210,23 @@ final class ProvidersPage {
                     Html.button("limit", "Set limit"), Html.button("reset", "Remove override")))));
   }
 
-  private static List<Html> options(String kind, Stream<String> names) {
+  private static List<Html> options(String prefix, Stream<String> names) {
     return names
         .distinct()
-        .map(name -> Html.of("<option value=\"{}\">{}</option>", kind + name, name))
+        .map(name -> Html.of("<option value=\"{}\">{}</option>", prefix + name, name))
         .toList();
   }
 
   ConsoleResponse submit() {
-    return context.ifSigned(
+    return context.ifTokenValid(
         PATH,
         () -> {
           try {
-            return show(200, Layout.notice("good", execute()));
+            return show(200, Layout.messageBox("good", execute()));
           } catch (FenceException e) {
             return show(
                 ErrorPage.status(e.problem()),
-                Layout.notice("bad", String.valueOf(e.getMessage())));
+                Layout.messageBox("bad", String.valueOf(e.getMessage())));
           }
         });
   }
@@ -233,7 +234,9 @@ final class ProvidersPage {
   private String execute() {
     FlowTarget target =
         new FlowTarget(
-            selected(PROVIDER), selected(CONTRACT), context.request().parameter("scope"));
+            selected(PROVIDER_PREFIX),
+            selected(CONTRACT_PREFIX),
+            context.request().parameter("scope"));
     WorkOperator operator = context.operator();
     AuditInfo audit = context.audit();
     return switch (context.field("action")) {
@@ -248,12 +251,16 @@ final class ProvidersPage {
     };
   }
 
-  private Optional<String> selected(String kind) {
+  /**
+   * Returns the provider or contract name from the {@code jobs} field, which has a value such as
+   * {@code provider:payments}. Returns empty if the value does not start with the prefix.
+   */
+  private Optional<String> selected(String prefix) {
     return context
         .request()
         .parameter("jobs")
-        .filter(jobs -> jobs.startsWith(kind))
-        .map(jobs -> jobs.substring(kind.length()));
+        .filter(jobs -> jobs.startsWith(prefix))
+        .map(jobs -> jobs.substring(prefix.length()));
   }
 
   private Limit limit() {

@@ -18,8 +18,12 @@ import java.util.function.Supplier;
  * server has its own timeouts, but they can only be set for the whole JVM.
  */
 final class RequestThreads implements Executor, AutoCloseable {
+  /** The maximum number of concurrent requests, including those waiting for network I/O. */
   private static final int MAX_EXCHANGES = 256;
+
+  /** The maximum number of requests that run application or database code at the same time. */
   private static final int MAX_HANDLERS = 8;
+
   private static final long SHUTDOWN_TIMEOUT_SECONDS = 5;
 
   private final ThreadPoolExecutor threads =
@@ -49,7 +53,10 @@ final class RequestThreads implements Executor, AutoCloseable {
         });
   }
 
-  /** Runs application or database code, with bounded concurrency and without the timeout. */
+  /**
+   * Runs application or database code on the current thread, first waiting if too many handlers are
+   * running. The I/O timeout is disabled during this call and restarts afterward.
+   */
   <T> T handle(Supplier<T> handler) {
     stopTimeout();
     handlers.acquireUninterruptibly();

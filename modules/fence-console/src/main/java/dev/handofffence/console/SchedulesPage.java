@@ -23,11 +23,11 @@ final class SchedulesPage {
     return show(Html.EMPTY);
   }
 
-  private ConsoleResponse show(Html notice) {
+  private ConsoleResponse show(Html message) {
     List<ScheduleView> schedules = context.operator().schedules(context.field("search"), MAX_ROWS);
-    List<Html> parts = new ArrayList<>(List.of(notice, search()));
+    List<Html> parts = new ArrayList<>(List.of(message, search()));
     if (schedules.isEmpty()) {
-      parts.add(Layout.notice("plain", "No schedules found."));
+      parts.add(Layout.messageBox("plain", "No schedules found."));
     } else {
       parts.add(
           Layout.table(
@@ -44,7 +44,7 @@ final class SchedulesPage {
               schedules.stream().map(this::row).toList()));
       if (schedules.size() == MAX_ROWS) {
         parts.add(
-            Layout.notice(
+            Layout.messageBox(
                 "plain",
                 "Showing the " + MAX_ROWS + " that are due first. Filter to find others."));
       }
@@ -116,8 +116,8 @@ final class SchedulesPage {
   }
 
   ConsoleResponse submit() {
-    return context.ifSigned(
-        PATH, () -> show(Layout.notice("good", execute() ? "Done." : "Nothing changed.")));
+    return context.ifTokenValid(
+        PATH, () -> show(Layout.messageBox("good", execute() ? "Done." : "Nothing changed.")));
   }
 
   private boolean execute() {

@@ -31,6 +31,7 @@ record SearchCriteria(Map<String, String> fields) {
   static final String CODE = "code";
   static final String SINCE = "since";
 
+  /** The allowed values of the {@code since} field, and how far back each one searches. */
   static final Map<String, Duration> PERIODS = periods();
 
   private static final Map<String, String> LABELS =
@@ -107,13 +108,15 @@ record SearchCriteria(Map<String, String> fields) {
     return entries;
   }
 
+  /** Renders the criteria as hidden form fields. */
   List<Html> hidden() {
     return Html.hidden(fields);
   }
 
   /**
-   * Builds the filter. A UUID is treated as a job ID if that job exists, and otherwise as a key.
-   * Text that ends with an asterisk or matches no key exactly is treated as a key prefix.
+   * Converts the criteria to a filter. The text in the "Key or ID" field is tried as a job ID, then
+   * as an exact key. If neither matches a job, it is used as a key prefix, without any trailing
+   * asterisk.
    */
   WorkFilter filter(WorkOperator operator) {
     WorkFilter filter = WorkFilter.all();

@@ -19,13 +19,13 @@ import java.util.stream.Stream;
 final class SearchPage {
 
   /**
-   * The number of jobs shown at first. It is small because PostgreSQL reads about 20 pages for each
-   * listed job.
+   * The number of jobs shown at first. It is small because PostgreSQL reads about 20 disk blocks
+   * for each listed job.
    */
   private static final int DEFAULT_LIMIT = 25;
 
   private static final int MAX_LIMIT = 1_000;
-  private static final String MORE = "more";
+  private static final String SHOW_MORE_PARAMETER = "more";
 
   private static final List<String> COLUMNS =
       List.of("Key", "Contract", "State", "Details", "Attempt", "Changed");
@@ -43,7 +43,8 @@ final class SearchPage {
   SearchPage(PageContext context) {
     this.context = context;
     this.criteria = SearchCriteria.of(context.request());
-    this.limit = context.request().parameter(MORE).isPresent() ? MAX_LIMIT : DEFAULT_LIMIT;
+    this.limit =
+        context.request().parameter(SHOW_MORE_PARAMETER).isPresent() ? MAX_LIMIT : DEFAULT_LIMIT;
   }
 
   ConsoleResponse show() {
@@ -60,7 +61,7 @@ final class SearchPage {
           400,
           "/work",
           "Jobs",
-          Html.of("{}{}", form(), Layout.notice("bad", String.valueOf(e.getMessage()))));
+          Html.of("{}{}", form(), Layout.messageBox("bad", String.valueOf(e.getMessage()))));
     }
     if (matches.size() == 1 && filter.namesJobs()) {
       return ConsoleResponse.redirect(context.path(WorkPage.PATH + matches.get(0).workId()));
@@ -135,7 +136,7 @@ final class SearchPage {
 
   private Html results(List<WorkView> matches) {
     if (matches.isEmpty()) {
-      return Layout.notice("plain", "No jobs match.");
+      return Layout.messageBox("plain", "No jobs match.");
     }
     boolean canOperate = context.canOperate();
     return Html.of(
@@ -152,7 +153,8 @@ final class SearchPage {
     } else if (limit == MAX_LIMIT) {
       return Html.of("The newest {} matches", MAX_LIMIT);
     }
-    String showAllUrl = context.path("/work") + "?" + criteria.query() + "&" + MORE + "=1";
+    String showAllUrl =
+        context.path("/work") + "?" + criteria.query() + "&" + SHOW_MORE_PARAMETER + "=1";
     return Html.of(
         "The newest {} matches (<a href=\"{}\">show up to {}</a>)",
         DEFAULT_LIMIT,

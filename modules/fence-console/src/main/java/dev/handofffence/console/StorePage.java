@@ -12,6 +12,7 @@ import java.util.UUID;
 /** Shows diagnostics and the active epoch, and releases jobs after a rotation. */
 final class StorePage {
 
+  /** The diagnostics report transactions that have been open for longer than this. */
   private static final Duration MAX_TRANSACTION_AGE = Duration.ofMinutes(1);
 
   private final PageContext context;
@@ -24,8 +25,7 @@ final class StorePage {
     return show(Html.EMPTY);
   }
 
-  ConsoleResponse show(Html notice) {
-
+  ConsoleResponse show(Html message) {
     long suspendedJobs =
         context.operator().counts().stream()
             .filter(count -> count.code().equals(Optional.of("epoch_changed")))
@@ -43,7 +43,7 @@ final class StorePage {
             <p>Unfinished jobs are then suspended until you release them on this page.</p></section>
             <section><h2>Identity</h2><dl><dt>Store</dt><dd>{}</dd><dt>Active epoch</dt><dd>{}</dd></dl></section>
             """,
-            notice,
+            message,
             new FailoverSection(context).render(),
             suspendedJobs > 0 ? releaseSection(suspendedJobs) : Html.EMPTY,
             diagnostics(),
@@ -52,8 +52,8 @@ final class StorePage {
   }
 
   /**
-   * Renders the diagnostics, or a button that runs them. They run only on request because they read
-   * every job.
+   * Renders the results of the diagnostics, or a button to run them. Diagnostics run only on
+   * request because they read every job.
    */
   private Html diagnostics() {
     if (context.field("diagnose").isEmpty()) {
@@ -99,7 +99,7 @@ final class StorePage {
   }
 
   /**
-   * Returns the text that the CSRF token of the release form signs. It includes the epoch, so that
+   * Returns the text to sign in the release form's CSRF token. The text includes the epoch, so that
    * an old form cannot release the jobs of a later rotation.
    */
   private String releaseSubject() {
@@ -119,7 +119,8 @@ final class StorePage {
     return show(
         Html.of(
             "{}{}",
-            Layout.notice("good", Labels.count(outcome.changed(), "job released", "jobs released")),
+            Layout.messageBox(
+                "good", Labels.count(outcome.changed(), "job released", "jobs released")),
             BulkActionPage.refused(outcome)));
   }
 }

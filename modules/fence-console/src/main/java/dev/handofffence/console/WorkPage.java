@@ -28,11 +28,12 @@ final class WorkPage {
 
   static final String PATH = "/work/";
 
+  /** The maximum number of bytes shown for a binary payload or result. */
   private static final int MAX_HEX_BYTES = 512;
 
   /**
-   * The problems that mean an action does not apply to the job's state. The page hides such an
-   * action instead of explaining why it is unavailable.
+   * If a dry run reports one of these problems, the action does not apply to the job's state, and
+   * the page hides it. For any other problem, the page explains why the action is unavailable.
    */
   private static final Set<Problem> NOT_APPLICABLE =
       Set.of(Problem.TRANSITION_REJECTED, Problem.WORK_TERMINAL, Problem.NOT_AMBIGUOUS);
@@ -47,7 +48,7 @@ final class WorkPage {
     return show(
         200,
         context.request().parameter("done").isPresent()
-            ? Layout.notice("good", "Action applied.")
+            ? Layout.messageBox("good", "Action applied.")
             : Html.EMPTY);
   }
 
@@ -62,7 +63,7 @@ final class WorkPage {
     }
   }
 
-  private ConsoleResponse show(int status, Html notice) {
+  private ConsoleResponse show(int status, Html message) {
     Optional<WorkDetails> found = find();
     if (found.isEmpty()) {
       return ErrorPage.of(context.request(), 404, "Job not found. It may have been purged.");
@@ -77,14 +78,14 @@ final class WorkPage {
             """
     {}{}{}{}<div class="columns"><div>{}{}</div><div>{}{}{}</div></div>
     """,
-            notice,
+            message,
             new EffectSection(details, operator.waiting(work), stored).render(),
             new ConflictSection(context).render(details),
             new FailingCallsPage(context).section(work),
             new AttemptsSection(details, operator.errors(work), readsPayloads).render(),
             Layout.section("History", timeline(details)),
             choices(work),
-            Layout.section("Details", facts(work)),
+            Layout.section("Details", detailList(work)),
             stored.map(WorkPage::content));
     return context.page(status, "/work", work.key(), content);
   }
@@ -243,8 +244,8 @@ final class WorkPage {
   }
 
   /**
-   * Returns the text that the form's CSRF token signs, so that it is valid only for this revision
-   * of the job.
+   * Returns the text to sign in the form's CSRF token. The token is then valid only for this
+   * revision of the job.
    */
   private static String subject(String work, String revision) {
     return "work " + work + " " + revision;
@@ -258,7 +259,7 @@ final class WorkPage {
     if (!context.tokens().isValid(request, subject(id, revision)) || action.isEmpty()) {
       return ErrorPage.of(request, 403, ErrorPage.STALE_FORM);
     } else if (action.get().lacksTime(context.field("runAt"))) {
-      return show(400, Layout.notice("bad", ErrorPage.TIME_REQUIRED));
+      return show(400, Layout.messageBox("bad", ErrorPage.TIME_REQUIRED));
     }
     WorkOperator operator = context.operator();
     CommandResult outcome =
@@ -273,10 +274,10 @@ final class WorkPage {
     if (outcome.changed() == 1) {
       return ConsoleResponse.redirect(context.path(PATH + id) + "?done=1");
     }
-    return show(409, Layout.notice("bad", refusal(action.get(), outcome.refused())));
+    return show(409, Layout.messageBox("bad", refusalMessage(action.get(), outcome.refused())));
   }
 
-  private static String refusal(Action action, Map<Problem, Long> refused) {
+  private static String refusalMessage(Action action, Map<Problem, Long> refused) {
     if (action == Action.APPLIED && refused.containsKey(Problem.RESULT_INVALID)) {
       return "Nothing was changed: enter the provider result in the contract's result format.";
     }
@@ -290,29 +291,30 @@ final class WorkPage {
         .orElse("Nothing was changed: the job no longer exists.");
   }
 
-  private static Html facts(WorkView work) {
-    List<Html> facts = new ArrayList<>();
+  private static Html detailList(WorkView work) {
+    List<Html> entries = new ArrayList<>();
 
-    add(facts, "Scope", work.scope());
-    add(facts, "Contract", work.contractName() + ", version " + work.contractVersion());
-    add(facts, "ID", work.workId());
+    add(entries, "Scope", work.scope());
+    add(entries, "Contract", work.contractName() + ", version " + work.contractVersion());
+    add(entries, "ID", work.workId());
 
-    add(facts, "Attempts", Labels.attempts(work));
-    add(facts, "Provider safety", Labels.safety(work.providerSafety()));
+    add(entries, "Attempts", Labels.attempts(work));
+    add(entries, "Provider safety", Labels.safety(work.providerSafety()));
     work.dueAt()
         .filter(due -> work.state() == WorkState.READY)
-        .ifPresent(due -> add(facts, "Due", Labels.timestamp(due)));
-    work.repeatUntil().ifPresent(end -> add(facts, "Safe to repeat until", Labels.timestamp(end)));
-    work.deadline().ifPresent(deadline -> add(facts, "Deadline", Labels.timestamp(deadline)));
+        .ifPresent(due -> add(entries, "Due", Labels.timestamp(due)));
+    work.repeatUntil()
+        .ifPresent(end -> add(entries, "Safe to repeat until", Labels.timestamp(end)));
+    work.deadline().ifPresent(deadline -> add(entries, "Deadline", Labels.timestamp(deadline)));
     work.cancelRequestedAt()
         .ifPresent(
-            requestedAt -> add(facts, "Cancellation requested", Labels.timestamp(requestedAt)));
-    add(facts, "Revision", work.revision());
-    return Html.of("<dl>{}</dl>", facts);
+            requestedAt -> add(entries, "Cancellation requested", Labels.timestamp(requestedAt)));
+    add(entries, "Revision", work.revision());
+    return Html.of("<dl>{}</dl>", entries);
   }
 
-  private static void add(List<Html> facts, String name, Object value) {
-    facts.add(Layout.fact(name, value));
+  private static void add(List<Html> entries, String name, Object value) {
+    entries.add(Layout.detail(name, value));
   }
 
   private static Html content(WorkContent content) {

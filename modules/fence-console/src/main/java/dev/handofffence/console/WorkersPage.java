@@ -36,11 +36,11 @@ final class WorkersPage {
     return show(Html.EMPTY);
   }
 
-  private ConsoleResponse show(Html notice) {
+  private ConsoleResponse show(Html message) {
     List<WorkerView> workers = context.operator().workers();
     Html list =
         workers.isEmpty()
-            ? Layout.notice("plain", "No worker has registered yet.")
+            ? Layout.messageBox("plain", "No worker has registered yet.")
             : Layout.table("Workers", columns(), workers.stream().map(this::row).toList());
     return context.page(
         "/workers",
@@ -51,7 +51,7 @@ final class WorkersPage {
             <p>After a restore from a backup,
             <a href="{}#restored">rotate the epoch</a>.</p>
             """,
-            notice,
+            message,
             list,
             context.path("/store")));
   }
@@ -93,7 +93,8 @@ final class WorkersPage {
   }
 
   /**
-   * Returns the text that the form's CSRF token signs, so that it is valid only for this worker.
+   * Returns the text to sign in the form's CSRF token. The token is then valid only for this
+   * worker.
    */
   private static String subject(String worker) {
     return "worker " + worker;
@@ -112,7 +113,7 @@ final class WorkersPage {
             : context.operator().resume(id);
     return show(
         isUpdated
-            ? Layout.notice("good", "The request takes effect at the next heartbeat.")
-            : Layout.notice("bad", "That worker has stopped."));
+            ? Layout.messageBox("good", "The request takes effect at the next heartbeat.")
+            : Layout.messageBox("bad", "That worker has stopped."));
   }
 }

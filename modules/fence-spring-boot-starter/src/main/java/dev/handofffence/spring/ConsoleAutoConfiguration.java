@@ -35,14 +35,14 @@ class ConsoleAutoConfiguration {
   @Bean
   @ConditionalOnMissingBean
   ConsoleUsers fenceConsoleUsers(FenceProperties properties) {
-    return request -> byRoles(properties.console().roles(), request);
+    return request -> userFromRoles(properties.console().roles(), request);
   }
 
   /**
    * Maps a user's application roles to console permissions. A user needs at least one of the
    * configured roles: being logged in is not enough, because customers log in too.
    */
-  private static Optional<ConsoleUser> byRoles(Roles roles, HttpServletRequest request) {
+  private static Optional<ConsoleUser> userFromRoles(Roles roles, HttpServletRequest request) {
     Principal principal = request.getUserPrincipal();
     Set<Permission> permissions = EnumSet.noneOf(Permission.class);
     if (hasAnyRole(roles.operate(), request)) {

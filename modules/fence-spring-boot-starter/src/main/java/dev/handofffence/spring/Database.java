@@ -14,13 +14,15 @@ import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 import org.springframework.jdbc.datasource.UserCredentialsDataSourceAdapter;
 
 /**
- * Holds the application's DataSource, and creates data sources that connect to the same database as
- * other roles. Those are not registered as beans, because Spring Boot would then stop
+ * Holds the application's DataSource, and creates additional data sources for other roles in the
+ * same database. The additional data sources are not beans, because Spring Boot would then stop
  * auto-configuring the application's DataSource.
  */
 final class Database {
 
   private final DataSource source;
+
+  /** The JDBC URL for additional roles, or null to copy the settings of the application's pool. */
   private final @Nullable String roleUrl;
 
   private Database(DataSource source, @Nullable String roleUrl) {
@@ -62,7 +64,6 @@ final class Database {
 
   /** Returns the application's database role. */
   String user() {
-
     try (Connection connection = source.getConnection()) {
       return connection.getMetaData().getUserName();
     } catch (SQLException e) {

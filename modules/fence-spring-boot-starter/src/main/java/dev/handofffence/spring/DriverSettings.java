@@ -14,8 +14,8 @@ import org.springframework.util.ClassUtils;
 
 /**
  * Creates unpooled data sources with the same driver settings as the application's pool, such as
- * TLS. The settings are read from the pool, because the URL in a connection's metadata omits those
- * that were passed as properties.
+ * TLS. The settings are read from the pool itself. The URL in a connection's metadata is not
+ * enough, because it omits settings that were passed as driver properties.
  */
 final class DriverSettings {
 

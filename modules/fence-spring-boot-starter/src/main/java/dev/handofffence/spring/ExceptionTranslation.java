@@ -45,8 +45,8 @@ record ExceptionTranslation(Object target) implements InvocationHandler {
   }
 
   /**
-   * Chooses the Spring exception by SQLSTATE. It gets the library's message, because PostgreSQL's
-   * message may contain application data.
+   * Returns the Spring exception for the failure's SQLSTATE. The exception uses the library's
+   * message instead of PostgreSQL's, which may contain application data.
    */
   private static RuntimeException translate(String task, DataAccessException failure) {
     SQLException cause = new SQLException(failure.getMessage(), failure.sqlState(), failure);

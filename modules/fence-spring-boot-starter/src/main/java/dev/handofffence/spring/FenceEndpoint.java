@@ -21,7 +21,7 @@ import org.springframework.boot.actuate.endpoint.annotation.ReadOperation;
 final class FenceEndpoint {
 
   /** A job is reported as overdue once it has been due for longer than this. */
-  private static final Duration OVERDUE = Duration.ofMinutes(1);
+  private static final Duration OVERDUE_AFTER = Duration.ofMinutes(1);
 
   private final @Nullable Worker worker;
   private final @Nullable WorkOperator operator;
@@ -53,7 +53,7 @@ final class FenceEndpoint {
   }
 
   private static boolean isOverdue(WorkCount count) {
-    return count.state() == WorkState.READY && count.age().compareTo(OVERDUE) > 0;
+    return count.state() == WorkState.READY && count.age().compareTo(OVERDUE_AFTER) > 0;
   }
 
   private static boolean isRetrying(WorkCount count) {

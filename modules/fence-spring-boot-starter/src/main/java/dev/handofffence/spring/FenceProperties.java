@@ -9,7 +9,7 @@ import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
- * Configuration properties. The parameter descriptions become the IDE metadata.
+ * The {@code fence.*} configuration properties. IDEs show the parameter descriptions as help text.
  *
  * @param enabled Whether to configure Handoff Fence.
  * @param roleUrl JDBC URL for additional roles. Defaults to the URL and driver properties of the
@@ -44,8 +44,8 @@ record FenceProperties(
    * @param mode Whether to migrate the schema at startup or only validate it.
    * @param synchronousReplication Whether only synchronous standbys are promoted. Requires deploy
    *     mode. Defaults to the stored setting.
-   * @param sentinel Whether to detect disk snapshots and crashes as possible data loss. Requires
-   *     deploy mode. Defaults to the stored setting.
+   * @param sentinel Whether to treat crashes and restored disk snapshots as possible data loss.
+   *     Requires deploy mode. Defaults to the stored setting.
    */
   record Schema(
       @DefaultValue("check") SchemaMode mode,
@@ -96,7 +96,8 @@ record FenceProperties(
   /**
    * Tracing settings.
    *
-   * @param relation Whether the first attempt links to the enqueueing trace or continues it.
+   * @param relation Whether the first attempt continues the trace that enqueued the job (parent) or
+   *     starts a new trace with a link to it (link).
    */
   record Tracing(@DefaultValue("link") Relation relation) {
 

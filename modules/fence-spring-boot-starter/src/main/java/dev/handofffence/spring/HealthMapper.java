@@ -10,7 +10,10 @@ final class HealthMapper {
 
   private HealthMapper() {}
 
-  /** Returns the Actuator status code. A starting or stopping worker is not DOWN. */
+  /**
+   * Returns the Actuator status code. A worker that is starting or stopping is OUT_OF_SERVICE
+   * rather than DOWN, because it has not failed.
+   */
   static String status(WorkerHealth health) {
     return switch (health.state()) {
       case HEALTHY -> "UP";

@@ -64,11 +64,14 @@ final class OpenTransactions implements BeanPostProcessor, PriorityOrdered {
     return false;
   }
 
+  /**
+   * Returns whether a transaction is active that began without notifying a {@link BeginListener}.
+   */
   private static boolean isUntracked() {
     return TransactionSynchronizationManager.isActualTransactionActive()
         && TransactionSynchronizationManager.isSynchronizationActive()
         && TransactionSynchronizationManager.getSynchronizations().stream()
-            .noneMatch(Completion.class::isInstance);
+            .noneMatch(EndListener.class::isInstance);
   }
 
   /**
@@ -99,7 +102,7 @@ final class OpenTransactions implements BeanPostProcessor, PriorityOrdered {
               // of an enclosing JPA transaction.
               .filter(key -> !TransactionSynchronizationManager.hasResource(key));
       started.ifPresent(key -> TransactionSynchronizationManager.bindResource(key, true));
-      TransactionSynchronizationManager.registerSynchronization(new Completion(started));
+      TransactionSynchronizationManager.registerSynchronization(new EndListener(started));
     }
   }
 
@@ -107,7 +110,7 @@ final class OpenTransactions implements BeanPostProcessor, PriorityOrdered {
    * Unbinds the {@link TransactionKey} when the transaction ends, before the application's
    * after-commit callbacks run.
    */
-  private record Completion(Optional<TransactionKey> transaction)
+  private record EndListener(Optional<TransactionKey> transaction)
       implements TransactionSynchronization, PriorityOrdered {
 
     @Override

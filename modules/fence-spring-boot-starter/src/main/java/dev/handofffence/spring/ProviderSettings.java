@@ -15,7 +15,8 @@ import org.springframework.boot.context.properties.source.InvalidConfigurationPr
 import org.springframework.boot.convert.DurationUnit;
 
 /**
- * The limits of a provider. Omitted values default to those declared in the code.
+ * The limits of a provider. They are configured under {@code fence.providers.NAME}. Omitted values
+ * default to those declared in the code.
  *
  * @param limit Limit for all scopes together.
  * @param limitPerScope Limit for each scope.

@@ -15,6 +15,11 @@ import org.springframework.beans.factory.SmartInitializingSingleton;
 final class RetentionScheduler implements SmartInitializingSingleton, DisposableBean {
 
   private static final Logger LOG = LoggerFactory.getLogger(RetentionScheduler.class);
+
+  /**
+   * The time limit of one purge call. Between calls, the thread checks whether the application is
+   * stopping.
+   */
   private static final Duration STOP_CHECK_INTERVAL = Duration.ofSeconds(1);
 
   private final WorkStore store;

@@ -8,7 +8,10 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.InitializingBean;
 
-/** Deploys the schema after the application's migrations and before the database is used. */
+/**
+ * Deploys the library's schema at startup if {@code fence.schema.mode} is {@code deploy}. This
+ * happens after the application's migrations and before other beans use the database.
+ */
 final class SchemaDeployment implements InitializingBean {
 
   private final FenceProperties properties;

@@ -12,15 +12,15 @@ import java.time.Duration;
  */
 record ShutdownTimeouts(Duration drain, Duration stop) {
 
-  private static final Duration MARGIN = Duration.ofSeconds(3);
+  private static final Duration MAX_SAFETY_MARGIN = Duration.ofSeconds(3);
   private static final Duration MAX_STOP_TIMEOUT = Duration.ofSeconds(10);
 
   /**
-   * Subtracts a safety margin from Spring's timeout. Up to a third of the remainder is for
-   * stopping, and the rest is for draining.
+   * Divides Spring's timeout between draining and stopping, after subtracting a safety margin.
+   * Stopping gets up to a third of the time, and draining gets the rest.
    */
   static ShutdownTimeouts within(Duration phaseTimeout) {
-    Duration usable = phaseTimeout.minus(min(MARGIN, phaseTimeout.dividedBy(4)));
+    Duration usable = phaseTimeout.minus(min(MAX_SAFETY_MARGIN, phaseTimeout.dividedBy(4)));
     Duration stop = min(MAX_STOP_TIMEOUT, usable.dividedBy(3));
     return new ShutdownTimeouts(usable.minus(stop), stop);
   }

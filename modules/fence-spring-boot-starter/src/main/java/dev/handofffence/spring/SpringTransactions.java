@@ -22,8 +22,11 @@ import org.springframework.transaction.support.TransactionTemplate;
 /** Begins and joins Spring transactions on the queue's DataSource. */
 final class SpringTransactions implements TransactionRunner {
 
-  /** The key of the Spring transaction in a Configuration's data map. */
-  private static final String STATUS = SpringTransactions.class.getName();
+  /**
+   * The key under which Spring's {@link TransactionStatus} is stored in jOOQ's {@link
+   * Configuration#data()}.
+   */
+  private static final String STATUS_KEY = SpringTransactions.class.getName();
 
   private final DataSource database;
   private final Supplier<PlatformTransactionManager> manager;
@@ -59,7 +62,7 @@ final class SpringTransactions implements TransactionRunner {
 
   private <T> T run(TransactionalCallable<T> body, TransactionStatus status) {
     Configuration joined = joined();
-    joined.data(STATUS, status);
+    joined.data(STATUS_KEY, status);
     try {
       return body.run(joined);
     } catch (RuntimeException | Error e) {
@@ -71,7 +74,7 @@ final class SpringTransactions implements TransactionRunner {
 
   @Override
   public void flush(Configuration transaction) {
-    if (transaction.data(STATUS) instanceof TransactionStatus status) {
+    if (transaction.data(STATUS_KEY) instanceof TransactionStatus status) {
       status.flush();
     }
   }
@@ -81,6 +84,10 @@ final class SpringTransactions implements TransactionRunner {
     return OpenTransactions.existsOn(database) ? Optional.of(joined()) : Optional.empty();
   }
 
+  /**
+   * Returns whether Spring has bound the connection to this thread without an open transaction, as
+   * in an after-commit callback.
+   */
   @Override
   public boolean isOutsideTransaction(Connection connection) throws SQLException {
     return TransactionSynchronizationManager.getResource(database) instanceof ConnectionHolder bound

@@ -13,7 +13,10 @@ final class TransactionManagers {
 
   private TransactionManagers() {}
 
-  /** Returns the primary manager if it matches the DataSource, otherwise the first match. */
+  /**
+   * Returns a transaction manager for the DataSource. If there are several, prefers the primary
+   * bean and otherwise returns the first.
+   */
   static PlatformTransactionManager of(
       DataSource database, ObjectProvider<PlatformTransactionManager> managers) {
     PlatformTransactionManager primary = managers.getIfUnique();

@@ -28,6 +28,6 @@ final class CountGauge {
         totals.entrySet().stream()
             .<Row<?>>map(total -> Row.of(total.getKey(), total.getValue()))
             .toList(),
-        true);
+        /* overwrite= */ true);
   }
 }

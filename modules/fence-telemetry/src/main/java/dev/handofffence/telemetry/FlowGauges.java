@@ -9,8 +9,9 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Gauges for providers and pauses. To limit the number of time series, the gauge of blocked
- * providers counts the affected scopes instead of having a scope tag.
+ * The flow control gauges: running jobs per provider, blocked providers and active pauses. A
+ * provider is blocked while its jobs cannot be claimed, which can apply to individual scopes.
+ * Blocked scopes are counted rather than tagged, to limit the number of time series.
  */
 final class FlowGauges {
 

@@ -38,8 +38,8 @@ final class StoreGauges implements AutoCloseable {
   private static final long INTERVAL_NANOS = Duration.ofSeconds(15).toNanos();
 
   /**
-   * After a refresh, the thread waits at least this many times as long as the refresh took. On a
-   * large store, the queries therefore run at most about 5% of the time.
+   * The minimum ratio of the wait after a refresh to the duration of that refresh. Even on a large
+   * store, the queries therefore run at most about 5% of the time.
    */
   private static final int MIN_IDLE_RATIO = 20;
 
@@ -52,7 +52,10 @@ final class StoreGauges implements AutoCloseable {
   private final CountGauge failingCalls;
   private final CountGauge pending;
   private final CountGauge conflicts;
+
+  /** Converts an outcome code to the value of the {@code code} tag. */
   private final Function<Optional<String>, String> codeTag;
+
   private final CountDownLatch stopped = new CountDownLatch(1);
   private boolean lastRefreshFailed;
 
@@ -153,9 +156,11 @@ final class StoreGauges implements AutoCloseable {
     setJobs(pending, counts, each -> each.state() == WorkState.PENDING);
   }
 
-  void updateConflicts(List<WorkConflict> open) {
+  void updateConflicts(List<WorkConflict> unacknowledged) {
     conflicts.set(
-        open.stream(), each -> tags(each.work().contractName(), "kind", each.kind()), each -> 1);
+        unacknowledged.stream(),
+        each -> tags(each.work().contractName(), "kind", each.kind()),
+        each -> 1);
   }
 
   void updateSchedules(List<ScheduleView.Count> counts) {
@@ -166,8 +171,8 @@ final class StoreGauges implements AutoCloseable {
   }
 
   void updateFailovers(List<FailoverView> all) {
-    long open = all.stream().filter(each -> each.acknowledgedAt().isEmpty()).count();
-    failovers.register(List.of(Row.of(Tags.empty(), open)), true);
+    long unacknowledged = all.stream().filter(each -> each.acknowledgedAt().isEmpty()).count();
+    failovers.register(List.of(Row.of(Tags.empty(), unacknowledged)), true);
   }
 
   void updateFailingCalls(List<FailingCall.Count> counts) {

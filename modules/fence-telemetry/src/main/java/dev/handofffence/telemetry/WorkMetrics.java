@@ -88,7 +88,7 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
    */
   private static final int MAX_CODES = 100;
 
-  private static final Duration[] BUCKETS = {
+  private static final Duration[] HISTOGRAM_BUCKETS = {
     Duration.ofMillis(100),
     Duration.ofMillis(500),
     Duration.ofSeconds(1),
@@ -199,7 +199,7 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
     return Timer.builder(name)
         .description(description)
         .tag("contract", event.contract())
-        .serviceLevelObjectives(BUCKETS)
+        .serviceLevelObjectives(HISTOGRAM_BUCKETS)
         .register(registry);
   }
 

@@ -40,12 +40,15 @@ public final class WorkTraces implements WorkListener {
   private static final AttributeKey<String> CODE = AttributeKey.stringKey("fence.code");
   private static final AttributeKey<String> ERROR = AttributeKey.stringKey("error.type");
 
+  /**
+   * The longest value that {@link WorkRequest#header} accepts. Longer trace headers are omitted.
+   */
   private static final int MAX_HEADER_LENGTH = 1_000;
 
   private final Tracer tracer;
   private final boolean continuesTrace;
 
-  /** The attempt that is running on the current thread. */
+  /** The span of the attempt that is running on the current thread. */
   @SuppressWarnings("ThreadLocalUsage") // the state is per listener instance
   private final ThreadLocal<@Nullable ActiveSpan> activeSpan = new ThreadLocal<>();
 
@@ -67,7 +70,8 @@ public final class WorkTraces implements WorkListener {
   }
 
   /**
-   * Continues the enqueueing trace in the first attempt. Retries start linked traces.
+   * Adds a job's first attempt to the trace that enqueued the job. Each retry starts a new trace
+   * with a link to the original one.
    *
    * @param telemetry provides the tracer
    * @return a listener to add to the queue
@@ -98,16 +102,16 @@ public final class WorkTraces implements WorkListener {
   @Override
   @SuppressWarnings("MustBeClosedChecker") // closed by onAttemptFinished on the same thread
   public void onAttemptStarted(Event event) {
-    Context request =
+    Context enqueueContext =
         W3CTraceContextPropagator.getInstance()
             .extract(Context.root(), event.headers(), Headers.INSTANCE);
-    SpanContext link = Span.fromContext(request).getSpanContext();
+    SpanContext link = Span.fromContext(enqueueContext).getSpanContext();
     SpanBuilder builder =
         span("process", event.contract(), SpanKind.CONSUMER)
             .setAttribute(MESSAGE_ID, event.workId().toString())
             .setAttribute(ATTEMPT, (long) event.attempt());
     if (continuesTrace && event.attempt() == 1) {
-      builder.setParent(request);
+      builder.setParent(enqueueContext);
     } else {
       builder.setNoParent();
       if (link.isValid()) {
@@ -131,8 +135,8 @@ public final class WorkTraces implements WorkListener {
   }
 
   /**
-   * Ends the attempt's span. The span is marked as an error if the attempt ended with a code; a
-   * successful attempt has none.
+   * Ends the attempt's span. The span is marked as an error if the attempt ended with a code. A
+   * successful attempt has a code only if its result is missing or could not be stored.
    */
   @Override
   public void onAttemptFinished(Event event) {
@@ -175,6 +179,7 @@ public final class WorkTraces implements WorkListener {
         .setAttribute(OPERATION, operation);
   }
 
+  /** Lets OpenTelemetry read the trace context from a job's headers. */
   private enum Headers implements TextMapGetter<Map<String, String>> {
     INSTANCE;
 
