@@ -183,7 +183,17 @@ from
           fetch next 1 rows only
         )
       ) as reference,
-      pg_catalog.concat(durable.work.final_state, durable.work.revision) as work_version
+      pg_catalog.concat(
+        durable.work.final_state,
+        durable.work.revision,
+        cast(
+          pg_catalog.date_part(
+            'epoch',
+            pg_catalog.pg_postmaster_start_time()
+          )
+          as numeric
+        )
+      ) as work_version
     from durable.work
       join durable.work_state
         on (
@@ -241,7 +251,17 @@ where (
     where (
       durable.work.scope_key = :scope_key
       and durable.work.work_id = cast(:work_id as uuid)
-      and pg_catalog.concat(durable.work.final_state, durable.work.revision) = :work_version
+      and pg_catalog.concat(
+        durable.work.final_state,
+        durable.work.revision,
+        cast(
+          pg_catalog.date_part(
+            'epoch',
+            pg_catalog.pg_postmaster_start_time()
+          )
+          as numeric
+        )
+      ) = :work_version
     )
     for no key update skip locked
   )

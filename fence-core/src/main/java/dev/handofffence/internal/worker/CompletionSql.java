@@ -28,6 +28,7 @@ import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.sql.Times;
 import dev.handofffence.internal.store.ErrorSql;
 import dev.handofffence.internal.store.LookupSql;
 import dev.handofffence.internal.store.StoreIdentity;
@@ -81,10 +82,17 @@ final class CompletionSql {
 
   /**
    * Identifies a job's state by its final state and revision. The value changes when a failed or
-   * canceled job is retried or finishes again.
+   * canceled job is retried or finishes again. It also includes the server's start time, because
+   * after a failover a job can finish again with the same revision but a different result.
    */
   private static final Field<String> CURRENT_VERSION =
-      SessionSettings.function("concat", SQLDataType.VARCHAR, WORK.FINAL_STATE, WORK.REVISION);
+      SessionSettings.function(
+          "concat",
+          SQLDataType.VARCHAR,
+          WORK.FINAL_STATE,
+          WORK.REVISION,
+          Times.seconds(SessionSettings.function("pg_postmaster_start_time", SQLDataType.INSTANT))
+              .cast(SQLDataType.NUMERIC));
 
   static final Field<UUID> EVENT_WORK = named("event_work", SQLDataType.UUID);
 

@@ -1,0 +1,61 @@
+package dev.handofffence.internal.worker;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkQueue;
+import dev.handofffence.fixture.DurableDatabase;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.worker.CompletionEvent.Quota;
+import dev.handofffence.testing.PostgresServer;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * A worker reads a job's result when it claims the completion event. If a restore loses that result
+ * and the job succeeds again, the callback must not receive the old result.
+ */
+@Tag("slow")
+class CompletionRestoreTest {
+
+  @AutoClose private final PostgresServer server = PostgresServer.startDurable();
+  private final DurableDatabase database = DurableDatabase.create(server);
+  private final WorkContract<String, String> contract =
+      Store.definition(ProviderSafety.IDEMPOTENT).notifyOnCompletion();
+
+  @Test
+  void eventClaimedBeforeRestore_isNotDelivered() throws SQLException {
+    WorkQueue.of(database.runtime()).enqueueAndCommit(Store.request(contract));
+    server.backUp();
+    Row stale = finishJobAndClaimEvent();
+    server.restore();
+    Row current = finishJobAndClaimEvent();
+
+    try (Connection runtime = database.runtime().getConnection()) {
+      assertThat(CompletionSql.delete(runtime, database.store(), stale)).isFalse();
+      assertThat(CompletionSql.delete(runtime, database.store(), current)).isTrue();
+    }
+  }
+
+  private Row finishJobAndClaimEvent() throws SQLException {
+    try (Connection connection = database.superuser().getConnection();
+        var statement = connection.createStatement()) {
+      statement.execute(
+          """
+          WITH finished AS (DELETE FROM durable.dispatch RETURNING scope_key, work_id)
+          INSERT INTO durable.permit (scope_key, work_id, lease_generation, attempt, epoch_no, granted_at, settled_at, state)
+          SELECT scope_key, work_id, 1, 1, 1, now(), now(), 'applied' FROM finished
+          """);
+      var backlog = CompletionSql.find(connection, List.of(contract.name() + "/1")).get(0);
+      return CompletionSql.claim(connection, database.store(), List.of(new Quota(backlog, 1)))
+          .get(0)
+          .row();
+    }
+  }
+}
