@@ -8,6 +8,7 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
+import dev.handofffence.fixture.PageReads;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.WorkRows;
 import dev.handofffence.operator.AuditInfo;
@@ -175,14 +176,14 @@ class PlansTest {
   }
 
   private static String usedIndexes(Store store, Connection session) throws SQLException {
-    flushCounters(session);
+    store.database.flushStatistics(session);
     return store.database.queryValue(
         "SELECT string_agg(indexrelname, ' ' ORDER BY indexrelname) FROM pg_stat_user_indexes"
             + " WHERE relname IN ('dispatch', 'work') AND idx_scan > 0");
   }
 
   private static long primaryKeyReads(Store store, SteppedWorker worker) throws SQLException {
-    flushCounters(worker.connection);
+    store.database.flushStatistics(worker.connection);
     return Long.parseLong(
         store.database.queryValue(
             "SELECT idx_tup_read FROM pg_stat_user_indexes WHERE indexrelname = 'dispatch_pk'"));
@@ -231,6 +232,7 @@ class PlansTest {
   private final class PageCounter implements AutoCloseable {
 
     private final Store store;
+    private final PageReads pageReads;
     private final SteppedWorker worker;
     private final Connection dispatcher;
     private final DispatchPoller poller;
@@ -238,6 +240,7 @@ class PlansTest {
 
     PageCounter(Store store) throws SQLException {
       this.store = store;
+      this.pageReads = new PageReads(store.database);
       this.worker = new SteppedWorker(store);
       this.dispatcher = store.database.dispatcher().getConnection();
       this.poller =
@@ -327,21 +330,9 @@ class PlansTest {
     }
 
     private int countPages(Connection session, Step step) throws SQLException {
-      long before = pages(session);
+      long before = pageReads.total(session);
       step.run();
-      return (int) (pages(session) - before);
-    }
-
-    /**
-     * Flushes the session's statistics and returns the total page reads of the store's tables and
-     * indexes.
-     */
-    private long pages(Connection session) throws SQLException {
-      flushCounters(session);
-      return Long.parseLong(
-          store.database.queryValue(
-              "SELECT sum(heap_blks_hit + heap_blks_read + coalesce(idx_blks_hit + idx_blks_read, 0))"
-                  + " FROM pg_statio_user_tables WHERE schemaname = 'durable'"));
+      return (int) (pageReads.total(session) - before);
     }
 
     @Override
@@ -357,12 +348,6 @@ class PlansTest {
             worker.finish(
                 claims.stream().map(claim -> SteppedWorker.outcome(claim, exit)).toList()))
         .doesNotContainNull();
-  }
-
-  private static void flushCounters(Connection session) throws SQLException {
-    try (var statement = session.createStatement()) {
-      statement.execute("SELECT pg_stat_force_next_flush()");
-    }
   }
 
   @FunctionalInterface

@@ -13,6 +13,7 @@ import dev.handofffence.fixture.Concurrently;
 import dev.handofffence.fixture.CountingConnections;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.EnqueueFixture;
+import dev.handofffence.fixture.PageReads;
 import dev.handofffence.fixture.Waits;
 import dev.handofffence.fixture.WorkRows;
 import dev.handofffence.internal.codec.PayloadCodecs;
@@ -45,6 +46,7 @@ class EnqueueSqlTest {
           "receipts.send", PayloadCodecs.text(), PayloadCodecs.text(), ProviderSafety.IDEMPOTENT);
 
   @AutoClose private final DurableDatabase database = DurableDatabase.create();
+  private final PageReads pageReads = new PageReads(database);
   private final RequestEncoder encoder = new RequestEncoder(UUID.randomUUID(), 1024);
 
   /**
@@ -167,25 +169,15 @@ class EnqueueSqlTest {
   /** Enqueues the jobs and returns the number of table and index pages that were accessed. */
   private int enqueue(Connection connection, List<NewWork> jobs) {
     try {
-      long before = pages(connection);
+      long before = pageReads.total(connection);
       assertThat(
               new EnqueueCall(database.store(), EnqueueSql.LIBRARY_TRANSACTION, jobs)
                   .run(connection))
           .hasSize(jobs.size());
-      return (int) (pages(connection) - before);
+      return (int) (pageReads.total(connection) - before);
     } catch (SQLException e) {
       throw new IllegalStateException(e);
     }
-  }
-
-  private long pages(Connection connection) throws SQLException {
-    try (var statement = connection.createStatement()) {
-      statement.execute("SELECT pg_stat_force_next_flush()");
-    }
-    return Long.parseLong(
-        database.queryValue(
-            "SELECT sum(heap_blks_hit + heap_blks_read + coalesce(idx_blks_hit + idx_blks_read, 0))"
-                + " FROM pg_statio_user_tables WHERE schemaname = 'durable'"));
   }
 
   private List<NewWork> requests(String prefix, int count) {

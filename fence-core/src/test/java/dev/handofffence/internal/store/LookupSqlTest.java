@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
 import dev.handofffence.fixture.DurableDatabase;
+import dev.handofffence.fixture.PageReads;
 import dev.handofffence.fixture.WorkRows;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -21,6 +22,7 @@ class LookupSqlTest {
       WorkContract.of("send", String.class, String.class, ProviderSafety.IDEMPOTENT);
 
   @AutoClose private final DurableDatabase database = DurableDatabase.create();
+  private final PageReads pageReads = new PageReads(database);
 
   /** Lookups must stay efficient with stale statistics. */
   @Test
@@ -67,18 +69,8 @@ class LookupSqlTest {
 
   /** Looks up the job and returns the number of table and index pages that were read. */
   private long find(Connection connection, UUID work) throws SQLException {
-    long before = pages(connection);
+    long before = pageReads.total(connection);
     assertThat(LookupSql.find(connection, TENANT, work.toString(), SEND.name())).isPresent();
-    return pages(connection) - before;
-  }
-
-  private long pages(Connection connection) throws SQLException {
-    try (var statement = connection.createStatement()) {
-      statement.execute("SELECT pg_stat_force_next_flush()");
-    }
-    return Long.parseLong(
-        database.queryValue(
-            "SELECT sum(heap_blks_hit + heap_blks_read + coalesce(idx_blks_hit + idx_blks_read, 0))"
-                + " FROM pg_statio_user_tables WHERE schemaname = 'durable'"));
+    return pageReads.total(connection) - before;
   }
 }
