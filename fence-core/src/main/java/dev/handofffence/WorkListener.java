@@ -98,6 +98,16 @@ public interface WorkListener {
     Optional<String> code();
 
     /**
+     * {@return whether this event reports a failed attempt, completion callback or reconciler call}
+     * An attempt has failed unless it succeeded, is pending, was snoozed, or released its claim,
+     * for example during a shutdown. Always false outside {@code onAttemptFinished}, {@code
+     * onOutcomeRecorded} and {@code onCallFailed}.
+     */
+    default boolean failed() {
+      return false;
+    }
+
+    /**
      * {@return the exception of the attempt or call, if any} If the {@link ErrorRedactor} changed a
      * message, this is a redacted copy of the exception.
      */

@@ -43,6 +43,15 @@ public enum Exit {
   /** The deadline or the idempotency window passed while the job was ready. */
   EXPIRED;
 
+  /** Whether listeners see this exit as a failed attempt. */
+  public boolean isFailure() {
+    return switch (this) {
+      case SUCCEEDED, PENDING, SNOOZED, CLAIM_RELEASED, POSTPONED -> false;
+      case RETRY, NO_EFFECT, REJECTED, THROTTLED, UNAVAILABLE, UNKNOWN, RECONCILE, LOST, EXPIRED ->
+          true;
+    };
+  }
+
   /** Whether the exit is evidence that the provider has applied or may still apply the request. */
   public boolean wasAccepted() {
     return this == SUCCEEDED || this == PENDING;

@@ -18,7 +18,7 @@ import org.postgresql.PGConnection;
  * the database even when the pool is exhausted. A broken connection is replaced on the next use.
  *
  * <p>Connecting fails with DUR101 if the isolation level or a driver option is unsupported.
- * Thread-safe: round trips run one at a time, in arrival order.
+ * Thread-safe: calls run one at a time, in arrival order.
  */
 public final class StoreConnection implements AutoCloseable {
 
@@ -63,7 +63,7 @@ public final class StoreConnection implements AutoCloseable {
     try {
       Connection current = getOrConnect();
       if (clock.getAsLong() - lastUsedAt > MAX_IDLE_NANOS
-          && !inOneRoundTrip(VALIDATION_TIMEOUT, c -> c.isValid(0))) {
+          && !execute(VALIDATION_TIMEOUT, c -> c.isValid(0))) {
         abort(current);
         close();
         getOrConnect();
@@ -77,13 +77,16 @@ public final class StoreConnection implements AutoCloseable {
     return connection != null;
   }
 
-  /** Runs one round trip in autocommit mode, with the default network timeout. */
-  public <T> T inOneRoundTrip(SqlFunction<T> statements) throws SQLException {
-    return inOneRoundTrip(NETWORK_TIMEOUT, statements);
+  /** Runs statements with exclusive use of the connection and the default network timeout. */
+  public <T> T execute(SqlFunction<T> statements) throws SQLException {
+    return execute(NETWORK_TIMEOUT, statements);
   }
 
-  /** Runs one round trip in autocommit mode, and discards the connection if it times out. */
-  public <T> T inOneRoundTrip(Duration timeout, SqlFunction<T> statements) throws SQLException {
+  /**
+   * Runs statements with exclusive use of the connection, which is in autocommit mode. The timeout
+   * applies to each round trip. If it expires, the connection is discarded.
+   */
+  public <T> T execute(Duration timeout, SqlFunction<T> statements) throws SQLException {
     lock.lock();
     try {
       return send(timeout, statements);
@@ -93,7 +96,7 @@ public final class StoreConnection implements AutoCloseable {
   }
 
   /**
-   * Runs one round trip if the connection is open and becomes free within the timeout. Otherwise
+   * Runs statements if the connection is open and becomes free within the timeout. Otherwise
    * returns empty.
    */
   public <T> Optional<T> ifAvailable(Duration timeout, SqlFunction<T> statements)
@@ -109,8 +112,8 @@ public final class StoreConnection implements AutoCloseable {
   }
 
   /**
-   * Runs one round trip for a component that does not own this connection. If the connection was
-   * closed before the call, it is closed again afterward.
+   * Runs statements for a component that does not own this connection. If the connection was closed
+   * before the call, it is closed again afterward.
    */
   @SuppressWarnings("try") // the body does not use the resource
   public <T> T borrow(SqlFunction<T> statements) throws SQLException {

@@ -151,8 +151,7 @@ public final class Scheduler {
   private <T> T write(StoreConnection runtime, long scopeKey, SqlFunction<T> change)
       throws SQLException {
     try {
-      return runtime.inOneRoundTrip(
-          new ScopeWrite<>(context.store(), scopeKey, change)::inNewTransaction);
+      return runtime.execute(new ScopeWrite<>(context.store(), scopeKey, change)::inNewTransaction);
     } catch (FenceException e) {
       throw new UnusableStoreException(e.problem(), "schedules cannot be written");
     }

@@ -158,9 +158,17 @@ final class Attempt {
 
   /** Describes this attempt for a listener. */
   JobEvent event(@Nullable WorkState state, @Nullable String eventCode, long durationNanos) {
+    return baseEvent().with(state, eventCode, /* failed= */ false, error, durationNanos);
+  }
+
+  /** Creates a listener event that reports this attempt's outcome. */
+  JobEvent outcomeEvent(@Nullable WorkState state, long durationNanos) {
+    return baseEvent().with(state, code, exit.isFailure(), error, durationNanos);
+  }
+
+  private JobEvent baseEvent() {
     return JobEvent.of(
-            contractRow.name(), claim().scope(), workId(), claim().attempt(), work.headers())
-        .with(state, eventCode, error, durationNanos);
+        contractRow.name(), claim().scope(), workId(), claim().attempt(), work.headers());
   }
 
   long nanosSinceClaim() {

@@ -61,11 +61,11 @@ final class CallReporter {
         call.attempt(),
         error.summary(),
         error.throwable());
-    config.queue().listener().onCallFailed(call.with(null, label, error, 0));
+    config.queue().listener().onCallFailed(call.with(null, label, /* failed= */ true, error, 0));
     ErrorSql.Entry entry =
         new ErrorSql.Entry(ScopeKey.of(call.scope()), call.workId(), source, call.attempt(), error);
     try (StoreConnection runtime = new StoreConnection(config.runtimeDataSource())) {
-      runtime.inOneRoundTrip(c -> CompletionSql.recordFailure(c, config.store(), entry));
+      runtime.execute(c -> CompletionSql.recordFailure(c, config.store(), entry));
     } catch (SQLException | RuntimeException e) { // the claim has already scheduled the retry
       LOG.warn("Job {}: failed to store the error: {}", call.workId(), Failures.describe(e));
     }

@@ -206,7 +206,7 @@ final class Claimer {
       for (Map.Entry<String, Provider> each : contracts.providers().entrySet()) {
         connections
             .forClaims()
-            .inOneRoundTrip(
+            .execute(
                 c -> {
                   leases.declare(c, each.getKey(), each.getValue());
                   return true;
@@ -221,8 +221,7 @@ final class Claimer {
     long sentAt = System.nanoTime();
     int maxPerPartition = (slots + partitions.size() - 1) / partitions.size(); // rounds up
     StoreConnection runtime = connections.forClaims();
-    ClaimBatch batch =
-        runtime.inOneRoundTrip(c -> leases.claim(c, partitions, slots, maxPerPartition));
+    ClaimBatch batch = runtime.execute(c -> leases.claim(c, partitions, slots, maxPerPartition));
     lastClaimNanos = System.nanoTime() - sentAt;
     if (batch.allotments().isEmpty()) {
       scheduler.recordClaims(batch.jobs(), slots, maxPerPartition, lastClaimNanos);
@@ -247,10 +246,10 @@ final class Claimer {
 
   private void poll() throws SQLException {
     long startedAt = System.nanoTime();
-    PollResult poll = connections.forPolls().inOneRoundTrip(poller::poll);
+    PollResult poll = connections.forPolls().execute(poller::poll);
     while (!poll.isComplete() && poll.partitions().stream().allMatch(waits::isWaiting)) {
       scheduler.add(poll.partitions());
-      poll = connections.forPolls().inOneRoundTrip(poller::poll);
+      poll = connections.forPolls().execute(poller::poll);
     }
     long now = System.nanoTime();
     nextPollAt = now + Math.max(MIN_POLL_INTERVAL_NANOS, POLL_COST_FACTOR * (now - startedAt));
@@ -268,9 +267,9 @@ final class Claimer {
       return;
     }
     List<LostLease> overdue =
-        connections.forPolls().inOneRoundTrip(c -> poller.overdue(c, MAX_BATCH_SIZE));
+        connections.forPolls().execute(c -> poller.overdue(c, MAX_BATCH_SIZE));
     if (!overdue.isEmpty()) {
-      connections.forClaims().inOneRoundTrip(c -> lostLeases.settle(c, overdue)).stream()
+      connections.forClaims().execute(c -> lostLeases.settle(c, overdue)).stream()
           .filter(Objects::nonNull)
           .forEach(engine.stats()::recordOutcome);
     }

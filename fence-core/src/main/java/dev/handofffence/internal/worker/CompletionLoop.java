@@ -182,7 +182,7 @@ final class CompletionLoop {
     quotas.removeIf(scheduler::resumeDeferred);
     if (!quotas.isEmpty()) {
       scheduler.claimed(
-          quotas, runtime.inOneRoundTrip(c -> CompletionSql.claim(c, config.store(), quotas)));
+          quotas, runtime.execute(c -> CompletionSql.claim(c, config.store(), quotas)));
     }
     startWaiting();
     return true;

@@ -92,7 +92,7 @@ final class Connections {
       }
     }
     try (StoreConnection extra = new StoreConnection(runtime)) {
-      return extra.inOneRoundTrip(timeout, statements);
+      return extra.execute(timeout, statements);
     }
   }
 }

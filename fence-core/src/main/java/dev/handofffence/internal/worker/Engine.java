@@ -143,7 +143,7 @@ final class Engine {
       if (next != null) {
         rollups.add(attempt);
         if (attempt.wasExecutorCalled()) {
-          JobEvent event = attempt.event(next.state(), attempt.code(), attempt.nanosSinceClaim());
+          JobEvent event = attempt.outcomeEvent(next.state(), attempt.nanosSinceClaim());
           context.listener().onOutcomeRecorded(event);
         }
         stats.recordOutcome(next);

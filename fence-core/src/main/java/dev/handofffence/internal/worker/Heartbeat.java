@@ -112,7 +112,7 @@ final class Heartbeat {
     if (!config.useNotifications()) {
       return Math.min(LISTEN_TIMEOUT.toNanos(), nextHeartbeatAt - System.nanoTime());
     }
-    List<String> received = connection.inOneRoundTrip(c -> WakeSql.await(c, LISTEN_TIMEOUT));
+    List<String> received = connection.execute(c -> WakeSql.await(c, LISTEN_TIMEOUT));
     notificationLimit.received(received.size());
     if (received.contains(WakeSql.ALL_WORKERS) || received.contains(config.workerId().toString())) {
       onWake.run();
@@ -123,7 +123,7 @@ final class Heartbeat {
   private void sendHeartbeat(boolean notify) throws SQLException {
     long sentAt = System.nanoTime();
     WorkerSql.HeartbeatResult result =
-        connection.inOneRoundTrip(
+        connection.execute(
             c -> WorkerSql.sendHeartbeat(c, server, config, notify, notificationsRequested));
     StoreCheck.require(result.store(), config.store());
     checkIntegrity();
@@ -168,7 +168,7 @@ final class Heartbeat {
    */
   private void checkIntegrity() throws SQLException {
     if (nextIntegrityCheckAt - System.nanoTime() <= 0) {
-      List<String> problems = connection.inOneRoundTrip(IntegritySql::sample);
+      List<String> problems = connection.execute(IntegritySql::sample);
       if (!problems.isEmpty()) {
         throw new UnusableStoreException(Problem.SCHEMA_INCONSISTENT, String.join("; ", problems));
       }
@@ -179,7 +179,7 @@ final class Heartbeat {
   /** Warns once if the role bypasses row-level security, which would otherwise go unnoticed. */
   private void warnIfPrivileged() throws SQLException {
     if (!roleChecked) {
-      Set<String> attributes = connection.inOneRoundTrip(RoleInspection::privilegedAttributes);
+      Set<String> attributes = connection.execute(RoleInspection::privilegedAttributes);
       roleChecked = true;
       attributes.retainAll(BYPASS_ATTRIBUTES);
       if (!attributes.isEmpty()) {
@@ -194,7 +194,7 @@ final class Heartbeat {
   private void deregister() {
     try {
       if (connection.isOpen()) {
-        connection.inOneRoundTrip(DEREGISTER_TIMEOUT, c -> WorkerSql.deregister(c, config));
+        connection.execute(DEREGISTER_TIMEOUT, c -> WorkerSql.deregister(c, config));
         rollups.flush(connection);
       }
     } catch (SQLException | RuntimeException e) {

@@ -90,7 +90,7 @@ final class Invoker {
     } finally {
       attempt.markExecutorCalled(invocation.mayHaveSent(attempt.contractRow().providerSafety()));
       long elapsed = System.nanoTime() - startedAt;
-      listener.onAttemptFinished(attempt.event(WorkState.LEASED, attempt.code(), elapsed));
+      listener.onAttemptFinished(attempt.outcomeEvent(WorkState.LEASED, elapsed));
     }
   }
 

@@ -23,6 +23,7 @@ record JobEvent(
     int attempt,
     Optional<WorkState> state,
     Optional<String> code,
+    boolean failed,
     Optional<Throwable> error,
     Duration duration,
     Map<String, String> headers)
@@ -32,12 +33,13 @@ record JobEvent(
   static JobEvent of(
       String contract, String scope, UUID workId, int attempt, Map<String, String> headers) {
     return new JobEvent(
-        contract, scope, workId, attempt, empty(), empty(), empty(), Duration.ZERO, headers);
+        contract, scope, workId, attempt, empty(), empty(), false, empty(), Duration.ZERO, headers);
   }
 
   JobEvent with(
       @Nullable WorkState state,
       @Nullable String code,
+      boolean failed,
       @Nullable ApplicationError error,
       long durationNanos) {
     return new JobEvent(
@@ -47,6 +49,7 @@ record JobEvent(
         attempt,
         Optional.ofNullable(state),
         Optional.ofNullable(code),
+        failed,
         Optional.ofNullable(error).map(ApplicationError::throwable),
         Duration.ofNanos(durationNanos),
         headers);

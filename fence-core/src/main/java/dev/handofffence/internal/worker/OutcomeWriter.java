@@ -173,8 +173,7 @@ final class OutcomeWriter {
       List<ErrorSql.Entry> errors =
           batch.stream().map(Attempt::errorToStore).filter(Objects::nonNull).toList();
       List<@Nullable NextState> states =
-          connection.inOneRoundTrip(
-              c -> engine.context().leases().finish(c, outcomes, responses, errors));
+          connection.execute(c -> engine.context().leases().finish(c, outcomes, responses, errors));
       for (int i = 0; i < batch.size(); i++) {
         NextState next = states.get(i);
         if (next == null) {
@@ -198,7 +197,7 @@ final class OutcomeWriter {
       return;
     }
     try {
-      onRecorded(attempt, connection.inOneRoundTrip(c -> recordOne(c, attempt)));
+      onRecorded(attempt, connection.execute(c -> recordOne(c, attempt)));
       retries.remove(attempt);
     } catch (UnusableStoreException e) {
       // After an epoch rotation, accepted requests can still be recorded as late outcomes.

@@ -118,7 +118,7 @@ final class ReconciliationPoller {
       return false;
     }
     try {
-      AmbiguousWork work = runtime.inOneRoundTrip(c -> reconciliations.claim(c, job)).orElse(null);
+      AmbiguousWork work = runtime.execute(c -> reconciliations.claim(c, job)).orElse(null);
       if (work == null) {
         return false;
       }

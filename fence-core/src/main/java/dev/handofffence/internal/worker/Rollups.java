@@ -84,7 +84,7 @@ final class Rollups {
 
   private static void send(StoreConnection connection, RoundTrip write) {
     try {
-      connection.inOneRoundTrip(c -> write.send(c, null));
+      connection.execute(c -> write.send(c, null));
     } catch (SQLException | RuntimeException e) {
       LOG.info("Failed to record statistics: {}", Failures.describe(e));
     }

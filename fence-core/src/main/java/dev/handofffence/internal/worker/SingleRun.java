@@ -138,7 +138,7 @@ final class SingleRun {
           // A failover is normally detected by a claim or a heartbeat. This run has claimed
           // nothing and sends no heartbeats, so it checks the server explicitly.
           ServerMonitor server = shared.context.leases().server();
-          engine.connections().main().inOneRoundTrip(c -> WorkerSql.checkServer(c, server));
+          engine.connections().main().execute(c -> WorkerSql.checkServer(c, server));
         }
         return;
       }

@@ -2,12 +2,15 @@ package dev.handofffence.internal.jdbc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import com.zaxxer.hikari.HikariDataSource;
 import dev.handofffence.FenceException;
 import dev.handofffence.fixture.DurableDatabase;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Objects;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
@@ -55,7 +58,12 @@ class AutocommitConnectionTest {
       pool.setPassword(DurableDatabase.PASSWORD);
       pool.setMaximumPoolSize(1);
       pool.setConnectionTimeout(250);
-      try (Connection borrowed = pool.getConnection()) {
+      // The short timeout also applies to opening the first connection, so retry until it is open.
+      try (Connection borrowed =
+          await()
+              .atMost(Duration.ofMinutes(5))
+              .ignoreExceptions()
+              .until(pool::getConnection, Objects::nonNull)) {
         assertThat(borrowed.isClosed()).isFalse();
         assertThatThrownBy(() -> AutocommitConnection.with(pool, "Testing", c -> true))
             .isInstanceOf(FenceException.class)

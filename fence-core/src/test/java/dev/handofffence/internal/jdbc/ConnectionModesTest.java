@@ -29,7 +29,7 @@ class ConnectionModesTest {
     String firstOption = options.split(" ", -1)[0];
     try (StoreConnection storeConnection =
         new StoreConnection(database.runtimeWith(options.split(" ", -1)))) {
-      assertThatThrownBy(() -> storeConnection.inOneRoundTrip(connection -> connection))
+      assertThatThrownBy(() -> storeConnection.execute(connection -> connection))
           .isInstanceOfSatisfying(
               UnusableStoreException.class,
               e -> {

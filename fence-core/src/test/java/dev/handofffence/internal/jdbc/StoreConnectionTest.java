@@ -45,7 +45,7 @@ class StoreConnectionTest {
   }
 
   private static int backendPid(StoreConnection connection) throws SQLException {
-    return connection.inOneRoundTrip(
+    return connection.execute(
         c -> {
           try (var statement = c.createStatement();
               var row = statement.executeQuery("SELECT pg_backend_pid()")) {

@@ -1,6 +1,6 @@
 package dev.handofffence.internal.sql;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
+import static java.util.concurrent.TimeUnit.MINUTES;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -28,11 +28,15 @@ class StatementGuardTest {
 
   @Test
   void cancelRequest_isRepeatedUntilExit() throws Exception {
-    StatementGuard guard = new StatementGuard(Threads.QUERY_CANCELER);
+    StatementGuard guard =
+        new StatementGuard(
+            Threads.QUERY_CANCELER,
+            /* initialDelayMillis= */ 1,
+            /* abortTimeoutMillis= */ Long.MAX_VALUE);
     guard.enter(connection);
     guard.cancel();
 
-    assertThat(requests.tryAcquire(4, 10, SECONDS)).as("four requests, all lost").isTrue();
+    assertThat(requests.tryAcquire(4, 5, MINUTES)).as("four requests, all lost").isTrue();
     guard.exit();
   }
 

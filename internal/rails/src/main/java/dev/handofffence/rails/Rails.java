@@ -19,7 +19,7 @@ final class Rails {
       "HandoffCallTest,HandoffOutcomeTest,RefusalOrderTest,SqlStateTest,JobIdentityTest,"
           + "RunOnceExitTest,RunOnceFenceTest,RunOnceTest,RunOnceTokenTest,ClaimRaceTest,StoppedRunTest,"
           + "ConnectionLossTest,ContractTest,TransitionTest,OutcomeRecordingTest,OverdueTest,ShopTest,"
-          + "TenantsTest,WorkerWakeTest#workerWithoutNotifications_polls,"
+          + "TenantsTest,ScheduleTest,CancelTest,WorkerWakeTest#workerWithoutNotifications_polls,"
           + "!StoppedRunTest#otherIsolationLevel_stopsTheRun,"
           + "!StoppedRunTest#failedRun_keepsTheSlotsOfRunningAttempts,"
           + "!ConnectionLossTest#readOnlyServer_causesAReconnect,"

@@ -6,7 +6,7 @@ import picocli.CommandLine.Option;
 
 /** The options that say who runs a command and why. They are recorded for auditing. */
 @SuppressWarnings("NullAway.Init") // picocli sets the fields
-final class AuditOptions {
+class AuditOptions {
 
   @Option(
       names = "--reason",
@@ -21,18 +21,11 @@ final class AuditOptions {
       description = "The name recorded for auditing (default: the OS user).")
   private @Nullable String actor;
 
-  @Option(
-      names = "--command-id",
-      paramLabel = "ID",
-      description = "Makes the command idempotent: repeating it with the same ID resumes it.")
-  private @Nullable String commandId;
-
   String actor() {
     return actor == null ? System.getProperty("user.name") : actor;
   }
 
   AuditInfo toAuditInfo() {
-    AuditInfo audit = AuditInfo.reason(reason).actor(actor());
-    return commandId == null ? audit : audit.commandId(commandId);
+    return AuditInfo.reason(reason).actor(actor());
   }
 }

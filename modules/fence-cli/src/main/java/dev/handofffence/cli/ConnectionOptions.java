@@ -96,7 +96,7 @@ final class ConnectionOptions {
     return result.withDefault("user", user());
   }
 
-  String user() {
+  private String user() {
     return optionOrEnvironment(user, "PGUSER", System.getProperty("user.name"));
   }
 

@@ -67,7 +67,7 @@ final class EpochCommands {
     @ArgGroup(multiplicity = "1")
     private RestoreChoice choice;
 
-    @Mixin private AuditOptions audit;
+    @Mixin private IdempotentAuditOptions audit;
 
     @Mixin private Confirmation confirmation;
 

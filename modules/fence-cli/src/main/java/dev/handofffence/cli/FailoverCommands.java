@@ -76,14 +76,15 @@ final class FailoverCommands {
   abstract static class Review extends PreviewableCommand {
     @Parameters(paramLabel = "ID", description = "The ID shown by fence failover list.")
     int id;
-
-    @Mixin AuditOptions audit;
   }
 
   @Command(
       name = "acknowledge",
       description = "Clears the alert for a failover. Ambiguous jobs stay ambiguous.")
+  @SuppressWarnings("NullAway.Init") // picocli sets the fields
   static final class Acknowledge extends Review {
+    @Mixin private AuditOptions audit;
+
     @Override
     int execute() {
       operator().acknowledgeFailover(id, audit.toAuditInfo());
@@ -103,7 +104,10 @@ final class FailoverCommands {
         "Declares that a failover lost no commits, so that its jobs continue.",
         "If commits were lost, these jobs can repeat their effects."
       })
+  @SuppressWarnings("NullAway.Init") // picocli sets the fields
   static final class NoDataLoss extends Review {
+    @Mixin private IdempotentAuditOptions audit;
+
     @Override
     int execute() {
       Rows.of("changed")

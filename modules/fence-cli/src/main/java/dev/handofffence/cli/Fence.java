@@ -158,7 +158,8 @@ public final class Fence {
     return ExitCode.FAILED;
   }
 
-  private static void printError(PrintWriter err, @Nullable String message) {
+  /** Prints a message with passwords masked and control characters escaped. */
+  static void printError(PrintWriter err, @Nullable String message) {
     JdbcUrl.redact(String.valueOf(message)).lines().map(Rows::escape).forEach(err::println);
   }
 

@@ -17,7 +17,7 @@ abstract class FilteredCommand extends StoreCommand {
   private static final long PROGRESS_INTERVAL_NANOS = Duration.ofSeconds(1).toNanos();
 
   @Mixin private FilterOptions filters;
-  @Mixin private AuditOptions audit;
+  @Mixin private IdempotentAuditOptions audit;
 
   @Option(names = "--all", description = "Selects all jobs. Required if no key or filter is given.")
   private boolean selectsAll;
@@ -48,7 +48,7 @@ abstract class FilteredCommand extends StoreCommand {
       if (e.problem() != Problem.SEVERAL_JOBS_MATCH) {
         throw e;
       }
-      err().println(e.getMessage());
+      Fence.printError(err(), e.getMessage());
       err().println("Pass the job ID, or the key with --scope or --contract.");
       return ExitCode.USAGE;
     }

@@ -96,7 +96,7 @@ final class FlowCommands {
     @Option(names = "--scope", paramLabel = "NAME", description = "Only the jobs of this scope.")
     private @Nullable String scope;
 
-    @Mixin private AuditOptions audit;
+    @Mixin private IdempotentAuditOptions audit;
 
     /** Applies the command and returns whether anything changed. */
     abstract boolean apply(FlowTarget target, AuditInfo info);

@@ -55,6 +55,7 @@ final class InitCommand extends StoreCommand {
       RolesSql roles = new RolesSql(connection);
       if (singleRole) {
         deployWithSingleRole(roles);
+        properties.put("spring.datasource.username", connection.getMetaData().getUserName());
       } else {
         try {
           deployWithRestrictedRoles(roles);
@@ -81,7 +82,6 @@ final class InitCommand extends StoreCommand {
                 .orElseGet(database::dataSource))
         .deploy();
     roles.setSessionDefaults(roles.currentUser());
-    properties.put("spring.datasource.username", database.user());
   }
 
   private void deployWithRestrictedRoles(RolesSql roles) throws SQLException {

@@ -49,7 +49,10 @@ final class Output {
 
   /** Prints how many jobs a dry run would change, grouped by contract, state and code. */
   static void printCounts(PrintWriter out, CommandResult result) {
-    result.preview().counts().forEach((label, count) -> out.printf("  %,d %s%n", count, label));
+    result
+        .preview()
+        .counts()
+        .forEach((label, count) -> out.printf("  %,d %s%n", count, Rows.escape(label)));
   }
 
   static Rows jobs(List<WorkView> jobs) {

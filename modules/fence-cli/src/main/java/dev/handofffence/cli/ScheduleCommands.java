@@ -80,7 +80,7 @@ final class ScheduleCommands {
         description = "The schedule's scope (default: default).")
     String scope = "default";
 
-    @Mixin private AuditOptions audit;
+    @Mixin private IdempotentAuditOptions audit;
 
     /** Applies the command and returns whether the schedule changed. */
     abstract boolean apply(AuditInfo info);

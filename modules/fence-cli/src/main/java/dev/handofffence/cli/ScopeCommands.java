@@ -43,7 +43,7 @@ final class ScopeCommands {
     @Parameters(paramLabel = "NAME", description = "The scope to disable.")
     private String scope;
 
-    @Mixin private AuditOptions audit;
+    @Mixin private IdempotentAuditOptions audit;
 
     @Mixin private Confirmation confirmation;
 

@@ -36,7 +36,8 @@ final class StatsCommand extends StoreCommand {
     if (contract != null && !statistics.contracts().contains(contract)) {
       err()
           .println(
-              "No such contract. Known contracts: " + String.join(", ", statistics.contracts()));
+              "No such contract. Known contracts: "
+                  + Rows.escape(String.join(", ", statistics.contracts())));
       return ExitCode.NO_MATCH;
     }
     Rows causes = causes(statistics);

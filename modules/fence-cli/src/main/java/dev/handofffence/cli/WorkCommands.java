@@ -190,14 +190,7 @@ final class WorkCommands {
               error.message(),
               error.stackTrace());
           if (!asJson) {
-            out()
-                .printf(
-                    "%s  %s  %s %d%n%s%n%n",
-                    work.key(),
-                    Times.text(error.recordedAt()),
-                    error.source(),
-                    error.number(),
-                    error.stackTrace());
+            print(work, error);
           }
         }
       }
@@ -207,6 +200,24 @@ final class WorkCommands {
         err().println("No exception is stored.");
       }
       return searchExitCode(!jobs.isEmpty(), filters);
+    }
+
+    /**
+     * Prints a heading and the stack trace. The trace is indented so that an exception message
+     * cannot forge a heading.
+     */
+    private void print(WorkView work, WorkError error) {
+      out()
+          .printf(
+              "%s  %s  %s %d%n",
+              Rows.escape(work.key()),
+              Times.text(error.recordedAt()),
+              error.source(),
+              error.number());
+      for (String line : error.stackTrace().lines().toList()) {
+        out().println("  " + Rows.escape(line.replace("\t", "    ")));
+      }
+      out().println();
     }
   }
 

@@ -3,9 +3,14 @@ package dev.handofffence.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExecutor;
+import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.testing.PostgresServer;
+import dev.handofffence.worker.Worker;
+import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
@@ -107,6 +112,46 @@ class CliSecurityTest {
     assertThat(SHELL.fence("work", "show", "order-1", "--json").out())
         .contains("forged")
         .doesNotContain("\033", "\233", rightToLeftOverride);
+  }
+
+  /** An executor that throws an exception with the payload as its message. */
+  private record ThrowingExecutor(WorkContract<String, String> contract)
+      implements WorkExecutor<String, String> {
+    @Override
+    public WorkExit<String> execute(WorkContext<String, String> work) {
+      throw new IllegalStateException(work.payload());
+    }
+  }
+
+  @Test
+  void stackTrace_isEscapedAndIndented() {
+    var contract = WorkContract.of("mail", String.class, String.class, ProviderSafety.IDEMPOTENT);
+    String rightToLeftOverride = Character.toString(0x202e);
+    queue.enqueueAndCommit(contract.request("mail-1", "x\nforged" + rightToLeftOverride));
+    Worker.builder(queue)
+        .register(new ThrowingExecutor(contract))
+        .runOnce(1, Duration.ofMinutes(5));
+
+    assertThat(SHELL.fence("work", "errors", "mail-1").out())
+        .doesNotContain(rightToLeftOverride, "\nforged")
+        .contains("\n  forged", "\n      at ");
+  }
+
+  /** The library rejects such a name, but a role with write access can store it directly. */
+  @Test
+  void controlCharactersInAContractName_doNotReachTheTerminal() {
+    try (Shell shell = new Shell()) {
+      shell.init();
+      WorkQueue.of(PostgresServer.shared().superuser(shell.database))
+          .enqueueAndCommit(CHARGE.request("order-1", "a note"));
+      shell.sql("UPDATE durable.contract SET name = 'forged' || chr(27)");
+
+      String preview = shell.fence("work cancel --all --dry-run --reason test".split(" ")).out();
+      String knownContracts = shell.fence("stats", "--contract", "unknown").err();
+
+      assertThat(preview).contains("forged").doesNotContain("\033");
+      assertThat(knownContracts).contains("forged").doesNotContain("\033");
+    }
   }
 
   @Test

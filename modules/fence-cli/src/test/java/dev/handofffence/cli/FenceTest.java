@@ -30,6 +30,8 @@ import org.jooq.DSLContext;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the CLI against a real database. */
 class FenceTest {
@@ -361,6 +363,40 @@ class FenceTest {
           .containsPattern("needsAttention +0");
       assertThat(SHELL.fence("status").out()).contains("restricted");
     }
+  }
+
+  @Test
+  void initWithASingleRole_printsTheUserFromTheUrl() {
+    try (Shell shell = new Shell()) {
+      Map<String, String> environment = shell.environment();
+      String user = environment.get("PGUSER");
+      environment.put("PGUSER", "someone_else");
+      String url =
+          "jdbc:postgresql://%s:%s/%s?user=%s"
+              .formatted(
+                  environment.get("PGHOST"), environment.get("PGPORT"), shell.database, user);
+
+      assertThat(Shell.run(environment, "init", "--single-role", "--url", url).out().lines())
+          .contains("spring.datasource.username=" + user);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "erase job order-1 --contract charge",
+        "erase scope acme",
+        "epoch rotate",
+        "failover acknowledge 1",
+        "conflicts acknowledge 1"
+      })
+  void commandThatStoresNoCommandId_rejectsTheOption(String command) {
+    Shell.Result result =
+        Shell.run(
+            Map.of("PGPORT", "1"), (command + " --reason test --command-id INC-42").split(" "));
+
+    assertThat(result.exit()).isEqualTo(ExitCode.USAGE);
+    assertThat(result.err()).contains("Unknown option", "--command-id");
   }
 
   @Test

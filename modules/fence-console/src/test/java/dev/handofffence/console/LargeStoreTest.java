@@ -59,7 +59,8 @@ class LargeStoreTest {
             "/work?contract=charge-card&since=week",
             "/work/" + work,
             "/work?q=finished-*",
-            "/work?q=order-in",
+            "/work?q=order-",
+            "/work?q=no-such-key",
             "/attention",
             "/calls",
             "/providers",
@@ -73,5 +74,8 @@ class LargeStoreTest {
       assertThat(response.statusCode()).as(page).isIn(200, 303);
       assertThat(buffersRead).as("%s: %s", stage, page).isBetween(1L, (long) MAX_BUFFERS);
     }
+    assertThat(fixture.get("olga", "/work?q=order-").body())
+        .as("the results of the prefix search")
+        .contains("order-ambiguous", "order-failed");
   }
 }

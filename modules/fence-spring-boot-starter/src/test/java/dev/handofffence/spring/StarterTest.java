@@ -7,7 +7,7 @@ import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkState;
-import dev.handofffence.spring.ShopApplication.Bank;
+import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.spring.ShopApplication.ChargeCard;
 import dev.handofffence.spring.ShopApplication.Orders;
 import dev.handofffence.worker.Worker;
@@ -18,6 +18,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.SpringApplication;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
 import org.springframework.dao.DataIntegrityViolationException;
 
 /**
@@ -80,8 +81,28 @@ class StarterTest {
   }
 
   @Test
-  void applicationBeans_areNotReplaced() {
+  void starter_addsNoDataSourceBean() {
     assertThat(application.getBeanNamesForType(DataSource.class)).hasSize(1);
-    assertThat(bean(Bank.class).calls).isNotNull();
+  }
+
+  /** Defines a bean that the starter would otherwise provide. */
+  static class CustomOperator {
+    @Bean
+    WorkOperator customOperator(DataSource dataSource) {
+      return WorkOperator.of(dataSource);
+    }
+  }
+
+  @Test
+  void applicationBeans_areNotReplaced() {
+    try (ConfigurableApplicationContext customized =
+        new SpringApplication(ShopApplication.class, CustomOperator.class)
+            .run(
+                DATABASE.settings(
+                    "--spring.main.web-application-type=none", "--fence.worker.enabled=false"))) {
+      assertThat(customized.getBeanNamesForType(WorkOperator.class))
+          .containsExactly("customOperator");
+    }
+    assertThat(application.getBeanNamesForType(WorkOperator.class)).containsExactly("workOperator");
   }
 }

@@ -53,7 +53,7 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
   public static final String FAILOVERS = "fence.failovers.unacknowledged";
 
   /** Gauge: failing completion callbacks and reconcilers, by contract and source. */
-  static final String FAILING_CALLS = "fence.calls.failing";
+  public static final String FAILING_CALLS = "fence.calls.failing";
 
   /** Gauge: pending jobs, whose provider will report the outcome later, by contract and code. */
   public static final String PENDING = "fence.work.pending";
@@ -203,7 +203,8 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
         .register(registry);
   }
 
-  private String codeTag(Optional<String> code) {
+  /** Returns the value of the {@code code} tag, subject to {@link #MAX_CODES}. */
+  String codeTag(Optional<String> code) {
     if (code.isEmpty()) {
       return "none";
     }
@@ -211,7 +212,12 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
     if (codes.contains(text)) {
       return text;
     }
-    return codes.size() < MAX_CODES && codes.add(text) ? text : "other";
+    synchronized (codes) {
+      if (codes.size() < MAX_CODES) {
+        codes.add(text);
+      }
+      return codes.contains(text) ? text : "other";
+    }
   }
 
   /** Stops refreshing the store-wide gauges. */

@@ -135,8 +135,8 @@ public final class WorkTraces implements WorkListener {
   }
 
   /**
-   * Ends the attempt's span. The span is marked as an error if the attempt ended with a code. A
-   * successful attempt has a code only if its result is missing or could not be stored.
+   * Ends the attempt's span. The span is marked as an error if the attempt {@linkplain Event#failed
+   * failed}.
    */
   @Override
   public void onAttemptFinished(Event event) {
@@ -146,15 +146,11 @@ public final class WorkTraces implements WorkListener {
     }
     activeSpan.remove();
     attempt.scope.close();
-    event
-        .code()
-        .ifPresent(
-            code ->
-                attempt
-                    .span
-                    .setAttribute(CODE, code)
-                    .setAttribute(ERROR, code)
-                    .setStatus(StatusCode.ERROR));
+    event.code().ifPresent(code -> attempt.span.setAttribute(CODE, code));
+    if (event.failed()) {
+      attempt.span.setStatus(StatusCode.ERROR);
+      event.code().ifPresent(code -> attempt.span.setAttribute(ERROR, code));
+    }
     event.error().ifPresent(attempt.span::recordException);
     attempt.span.end();
   }

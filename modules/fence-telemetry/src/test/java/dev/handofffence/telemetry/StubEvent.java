@@ -12,15 +12,19 @@ import java.util.UUID;
  * a worker.
  */
 record StubEvent(
-    int attempt, Optional<WorkState> state, Optional<String> code, Map<String, String> headers)
+    int attempt,
+    Optional<WorkState> state,
+    Optional<String> code,
+    boolean failed,
+    Map<String, String> headers)
     implements WorkListener.Event {
 
   static StubEvent success() {
-    return new StubEvent(1, Optional.of(WorkState.SUCCEEDED), Optional.empty(), Map.of());
+    return new StubEvent(1, Optional.of(WorkState.SUCCEEDED), Optional.empty(), false, Map.of());
   }
 
   static StubEvent failure(String code) {
-    return new StubEvent(1, Optional.of(WorkState.READY), Optional.of(code), Map.of());
+    return new StubEvent(1, Optional.of(WorkState.READY), Optional.of(code), true, Map.of());
   }
 
   @Override
@@ -45,6 +49,6 @@ record StubEvent(
 
   @Override
   public Optional<Throwable> error() {
-    return code.map(IllegalStateException::new);
+    return failed ? code.map(IllegalStateException::new) : Optional.empty();
   }
 }

@@ -31,9 +31,13 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -186,6 +190,28 @@ class WorkMetricsTest {
     assertThat(registry.find(WorkMetrics.ATTEMPTS).counters()).hasSize(101);
     assertThat(registry.get(WorkMetrics.ATTEMPTS).tag("code", "other").counter().count())
         .isEqualTo(900);
+  }
+
+  @Test
+  void threadsThatRaceOnANewCode_bothUseItAsTheTag() {
+    // Each instance accepts only 100 codes, so many instances are needed to make a race likely.
+    List<WorkMetrics> instances =
+        Stream.generate(() -> new WorkMetrics(registry)).limit(5_000).toList();
+    List<String> codes = IntStream.range(0, 100).mapToObj(i -> "code_" + i).toList();
+    Set<String> tags = ConcurrentHashMap.newKeySet();
+    Runnable tagAllCodes =
+        () -> {
+          for (WorkMetrics instance : instances) {
+            codes.forEach(code -> tags.add(instance.codeTag(Optional.of(code))));
+          }
+        };
+
+    CompletableFuture<Void> otherThread = CompletableFuture.runAsync(tagAllCodes);
+    tagAllCodes.run();
+    otherThread.join();
+    instances.forEach(WorkMetrics::close);
+
+    assertThat(tags).hasSameElementsAs(codes);
   }
 
   @Test

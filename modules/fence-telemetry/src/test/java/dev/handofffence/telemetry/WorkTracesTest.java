@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkRequest;
+import io.opentelemetry.api.common.AttributeKey;
 import io.opentelemetry.api.trace.Span;
 import io.opentelemetry.api.trace.StatusCode;
 import io.opentelemetry.context.Scope;
@@ -51,7 +52,11 @@ class WorkTracesTest {
       WorkTraces traces, int attempt, String code, Map<String, String> headers) {
     StubEvent event =
         new StubEvent(
-            attempt, Optional.empty(), Optional.of(code).filter(c -> !c.isEmpty()), headers);
+            attempt,
+            Optional.empty(),
+            Optional.of(code).filter(c -> !c.isEmpty()),
+            !code.isEmpty(),
+            headers);
     traces.onAttemptStarted(event);
     traces.onHandoff(event);
     traces.onAttemptFinished(event);
@@ -106,5 +111,20 @@ class WorkTracesTest {
   void jobWithoutTraceContext_startsANewTrace() {
     simulateAttempt(WorkTraces.linked(telemetry), 1, "", Map.of());
     assertThat(span("process charge-card").getLinks()).isEmpty();
+  }
+
+  @Test
+  void snoozedAttempt_hasACodeButIsNotAnError() {
+    WorkTraces traces = WorkTraces.linked(telemetry);
+    StubEvent snooze =
+        new StubEvent(1, Optional.empty(), Optional.of("not_ready"), false, Map.of());
+    traces.onAttemptStarted(snooze);
+    traces.onAttemptFinished(snooze);
+
+    SpanData process = span("process charge-card");
+    assertThat(process.getStatus().getStatusCode()).isEqualTo(StatusCode.UNSET);
+    assertThat(process.getAttributes().asMap())
+        .containsEntry(AttributeKey.stringKey("fence.code"), "not_ready")
+        .doesNotContainKey(AttributeKey.stringKey("error.type"));
   }
 }
