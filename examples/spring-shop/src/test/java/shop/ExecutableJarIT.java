@@ -20,8 +20,9 @@ class ExecutableJarIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
   /**
-   * JVM options that simulate a machine with 16 cores. The long timeouts make blocked handoffs keep
-   * their connections for the whole test.
+   * JVM options that simulate a machine with 16 cores. With that many cores, the pool size is what
+   * limits the default concurrency. The options also raise the timeouts, so that handoffs that wait
+   * for a row lock keep their connections for the whole test.
    */
   private static final String[] OPTIONS = {
     "-XX:ActiveProcessorCount=16",

@@ -24,8 +24,8 @@ import java.util.Objects;
  * first response for each idempotency key.
  *
  * <p>The payment method selects the response: {@code pm_card_visa} succeeds, {@code pm_declined} is
- * declined, {@code pm_500} charges but returns HTTP 500, and any other {@code pm_STATUS} creates a
- * PaymentIntent with that status.
+ * declined, {@code pm_500} charges but returns HTTP 500, and any other name creates a PaymentIntent
+ * whose status is the text after {@code pm_}.
  */
 final class FakeStripe implements AutoCloseable {
 

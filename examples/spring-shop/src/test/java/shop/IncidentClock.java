@@ -63,7 +63,10 @@ final class IncidentClock {
         """);
   }
 
-  /** Makes the one-minute buckets consecutive, with the newest one {@code age} minutes old. */
+  /**
+   * Changes the timestamps of the one-minute buckets so that there are no gaps between them and the
+   * newest is {@code age} minutes old. Deletes the 30-minute buckets.
+   */
   private void renumberBuckets(int age) {
     for (String table : List.of("attempt_rollup", "backlog_sample")) {
       sql.execute(

@@ -13,7 +13,8 @@ import java.util.concurrent.TimeUnit;
  * Controls a {@link CancellationToken}. The token can be canceled explicitly, by a parent token or
  * by a timeout. Cancellation is permanent. Thread-safe.
  *
- * <p>Close a source that has parents or a timeout to release its registrations.
+ * <p>If a source has parent tokens or a timeout, close it after use. Closing detaches it from its
+ * parents and stops its timers.
  *
  * <pre>{@code
  * try (var source = CancellationSource.linkedTo(work.cancellation())) {
@@ -64,7 +65,8 @@ public final class CancellationSource implements AutoCloseable {
           timer.cancel(false);
           onTimeout.close(); // The timer may have expired without having run the action yet.
         });
-    // The future is ignored, because no caller could handle the failure of an action.
+    // The future fails if an onCancel action throws. It is ignored, because there is no caller
+    // to report that exception to.
     CompletableFuture<Void> unused =
         timer
             .completeOnTimeout(true, timeout.toNanos(), TimeUnit.NANOSECONDS)

@@ -14,7 +14,8 @@ public interface ErrorRedactor {
 
   /**
    * Returns the message to show for an exception. Also called for each cause and suppressed
-   * exception. If this method throws, all messages are omitted.
+   * exception. If this method throws, the library omits the messages of the exception, its causes
+   * and its suppressed exceptions.
    *
    * @param error the original exception
    * @return the message, or null to omit it

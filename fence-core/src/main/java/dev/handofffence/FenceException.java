@@ -5,12 +5,13 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Thrown for API misuse and infrastructure failures. Use {@link #problem()} to distinguish the
- * causes.
+ * Thrown for API misuse and infrastructure failures. {@link #problem()} identifies the failure by
+ * its entry in the catalog of diagnostic codes.
  *
- * <p>The message normally consists of the problem's code, its summary, an optional detail and its
- * fix. The message has only the code and the detail in two cases: the detail ends with a period, or
- * the problem is an {@linkplain Problem#INVALID_REQUEST invalid argument}.
+ * <p>The message normally consists of the diagnostic code, a summary, the optional {@code detail}
+ * argument and a suggested fix. A detail that ends with a period is treated as a complete
+ * explanation and replaces the summary and the fix. So does any detail of an {@linkplain
+ * Problem#INVALID_REQUEST invalid argument}.
  *
  * <p>The message never contains payloads, keys, scopes, SQL or server messages. The cause may
  * contain them.

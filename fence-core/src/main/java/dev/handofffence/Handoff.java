@@ -15,13 +15,14 @@ import org.jspecify.annotations.Nullable;
  *     .thenSend(key -> payments.charge(key, work.payload()));
  * }</pre>
  *
- * @param <T> the type of the value returned by the callback
+ * @param <T> the type of the value that a {@link WorkContext#handOffWith} callback passes to the
+ *     provider call; {@code Void} for {@code handOff}
  * @param <R> the result type
  */
 public interface Handoff<T, R> {
 
   /**
-   * Sets the exit to use if the callback denies the handoff. Default: {@code
+   * Sets the exit to use if the handoff callback denies the provider call. Default: {@code
    * failedWithoutEffect("denied")}.
    *
    * @param exit the exit for a denied handoff
@@ -45,8 +46,8 @@ public interface Handoff<T, R> {
 
   /**
    * Runs and commits the handoff, then calls the provider once on the current thread, without
-   * holding a transaction or connection. The call is skipped if the handoff was not prepared or the
-   * attempt has been canceled.
+   * holding a transaction or connection. The call is skipped if the handoff is denied, is refused
+   * or fails, or if the attempt has been canceled.
    *
    * @param send the provider call
    * @return the exit to return from {@link WorkExecutor#execute}; the cause of a failure is logged

@@ -3,7 +3,8 @@ package dev.handofffence;
 import org.jooq.Configuration;
 
 /**
- * Checks the application's authorization and records a handoff, using jOOQ.
+ * The application's part of a handoff, using jOOQ. It checks that the provider call is authorized
+ * and records the call in the application's ledger, if there is one.
  *
  * <p>The callback must only access the database through the given transaction. It must not call the
  * provider, commit, roll back or open another connection (protocol section 8).
@@ -14,12 +15,11 @@ import org.jooq.Configuration;
 public interface HandoffCallback<X extends Exception> {
 
   /**
-   * Checks that the effect is still authorized and records the handoff.
+   * Checks that the effect is still authorized and writes the application's ledger row, if any.
    *
    * @param transaction the transaction passed to the fence
    * @param cancellation the token passed to the fence
-   * @return true if the handoff was authorized and recorded; false to deny it and roll back the
-   *     callback's writes
+   * @return true to authorize the handoff; false to deny it and roll back the callback's writes
    * @throws X if the callback fails; rethrown unchanged after its writes are rolled back
    */
   boolean authorizeAndRecord(Configuration transaction, CancellationToken cancellation) throws X;

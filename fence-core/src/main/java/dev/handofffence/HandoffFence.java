@@ -23,10 +23,10 @@ import org.jooq.Configuration;
  * closes your transaction, and its locks are held until the transaction completes. Call the fence
  * before acquiring application locks.
  *
- * <p><b>Durability.</b> A prepared handoff inserts a handoff record and raises {@code
- * synchronous_commit} to at least {@code on} until your transaction ends. Do not lower it again. If
- * an attempt loses its lease and has no handoff record, the library assumes that nothing was sent
- * and retries the job.
+ * <p><b>Durability.</b> When it prepares a handoff, the fence inserts a handoff record into the
+ * store and raises {@code synchronous_commit} to at least {@code on} until your transaction ends.
+ * Do not lower it again. If an attempt loses its lease and has no handoff record, the library
+ * assumes that nothing was sent and retries the job.
  *
  * <p><b>Timeouts.</b> The fence does not change your timeouts. It logs one warning per queue if
  * {@code lock_timeout}, {@code statement_timeout} or {@code idle_in_transaction_session_timeout} is
@@ -42,8 +42,9 @@ import org.jooq.Configuration;
  * <p><b>Driver.</b> The fence requires pgjdbc in query mode {@code extended} or {@code
  * extendedForPrepared}. With {@code autosave} enabled, version 42.7.10 or later is required.
  *
- * <p><b>Cancellation.</b> Canceling the token also cancels any statement that the callback is
- * running. If the call has not returned five seconds later, its connection is aborted.
+ * <p><b>Cancellation.</b> Canceling the token passed to {@code execute} also cancels any statement
+ * that the callback is running. If {@code execute} has not returned five seconds later, its
+ * connection is aborted.
  *
  * <p><b>Threads.</b> A fence is valid only while its {@link WorkExecutor#execute} invocation is
  * running. Any thread may use it, but calls must not overlap.
@@ -58,17 +59,17 @@ public interface HandoffFence {
    * @param <X> the checked exception that the callback may throw
    * @param transaction an open READ COMMITTED transaction with autocommit disabled
    * @param authorizeAndRecordHandoff called at most once, with the same transaction and token; must
-   *     return true only after checking authorization and recording the handoff
+   *     return true only after checking authorization and recording the handoff in your own tables
    * @param cancellation a token that aborts lock waits and running statements
    * @return a success with the callback's decision, or a failure that names the first check that
    *     failed (protocol section 6)
    * @throws X if the callback fails; rethrown unchanged after its writes are rolled back
    * @throws IllegalStateException if another call on this fence is in progress
    * @throws FenceException DUR101 or DUR115 if the transaction is unsuitable; it is left unchanged
-   * @throws java.util.concurrent.CancellationException if the token is canceled before the final
-   *     decision
-   * @throws HandoffViolationException if the callback swallowed an SQL error or changed the
-   *     session; its writes are rolled back
+   * @throws java.util.concurrent.CancellationException if the token is canceled before the fence
+   *     has finished its checks
+   * @throws HandoffViolationException if the callback swallowed an SQL error or changed the role or
+   *     a session setting; its writes are rolled back
    * @throws HandoffCleanupException if the transaction state is unknown; roll back and close the
    *     connection
    * @throws org.jooq.exception.DataAccessException if one of the fence's statements fails; the
@@ -86,17 +87,17 @@ public interface HandoffFence {
    * @param <X> the checked exception that the callback may throw
    * @param transaction an open READ COMMITTED transaction with autocommit disabled
    * @param authorizeAndRecordHandoff called at most once, with the same transaction and token; must
-   *     return true only after checking authorization and recording the handoff
+   *     return true only after checking authorization and recording the handoff in your own tables
    * @param cancellation a token that aborts lock waits and running statements
    * @return a success with the callback's decision, or a failure that names the first check that
    *     failed (protocol section 6)
    * @throws X if the callback fails; rethrown unchanged after its writes are rolled back
    * @throws IllegalStateException if another call on this fence is in progress
    * @throws FenceException DUR101 or DUR115 if the transaction is unsuitable; it is left unchanged
-   * @throws java.util.concurrent.CancellationException if the token is canceled before the final
-   *     decision
-   * @throws HandoffViolationException if the callback swallowed an SQL error or changed the
-   *     session; its writes are rolled back
+   * @throws java.util.concurrent.CancellationException if the token is canceled before the fence
+   *     has finished its checks
+   * @throws HandoffViolationException if the callback swallowed an SQL error or changed the role or
+   *     a session setting; its writes are rolled back
    * @throws HandoffCleanupException if the transaction state is unknown; roll back and close the
    *     connection
    * @throws org.jooq.exception.DataAccessException if one of the fence's statements fails; the

@@ -6,6 +6,6 @@ package dev.handofffence;
  */
 public interface HandoffResult {
 
-  /** {@return whether the callback authorized and recorded the handoff} */
+  /** {@return whether the fence's checks passed and the handoff callback returned true} */
   boolean handoffPrepared();
 }

@@ -3,7 +3,7 @@ package dev.handofffence;
 import java.util.Objects;
 
 /**
- * The result of an operation that can be rejected: either a value or a {@link Problem}. Immutable.
+ * The result of a call that the library can reject: either a value or a {@link Problem}. Immutable.
  *
  * <p>Expected rejections are returned as values. Misuse and infrastructure failures are thrown as
  * exceptions.

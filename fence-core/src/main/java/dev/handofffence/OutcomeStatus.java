@@ -14,6 +14,9 @@ public enum OutcomeStatus {
   DUPLICATE,
   /** The outcome contradicts the job's record. It was stored and reported to operators. */
   CONFLICT,
-  /** The job does not exist in this scope or its key has expired. Nothing was stored. */
+  /**
+   * The job does not exist in this scope, or retention has already deleted its key. Nothing was
+   * stored.
+   */
   NOT_FOUND
 }

@@ -2,7 +2,8 @@ package dev.handofffence;
 
 /**
  * Serializes payloads and results. Implementations must be thread-safe and deterministic: if equal
- * payloads produce different bytes, a duplicate request is rejected as a conflict (DUR102).
+ * payloads produce different bytes, a repeated request appears to have a different payload and
+ * fails with DUR102.
  *
  * @param <T> the value type
  */

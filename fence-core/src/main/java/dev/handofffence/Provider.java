@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
  *     .circuitBreaker(5, Duration.ofSeconds(30));
  * }</pre>
  *
- * <p>A worker stores the providers of its contracts when it starts. The settings then apply to all
- * workers and to jobs that are already enqueued. To remove a limit or the circuit breaker, declare
- * the provider without that setting.
+ * <p>When a worker starts, it writes the settings of its contracts' providers to the database. The
+ * settings then apply to all workers and to jobs that are already enqueued. To remove a limit or
+ * the circuit breaker, declare the provider without that setting.
  *
  * @see WorkContract#provider(Provider)
  */

@@ -142,7 +142,8 @@ public final class RetryPolicy {
    * worker, a limit, a snooze or an operator does not count. To limit how late a job may run, use
    * {@link WorkRequest#deadline(java.time.Instant)}. Default: unlimited.
    *
-   * @param maxAge 1 ms to 3,660 days, and greater than the last offset of a schedule
+   * @param maxAge 1 ms to 3,660 days, and greater than the last offset if the policy was created
+   *     with {@link #schedule}
    * @return a copy with this setting
    * @throws FenceException DUR100 if the value is out of range
    */

@@ -70,8 +70,9 @@ public final class Schedule {
    * Creates a schedule in local time. Requires {@code com.cronutils:cron-utils}.
    *
    * <p>If a daylight saving transition skips a planned time, the schedule fires when the gap ends.
-   * If a transition repeats a planned time, the schedule fires once. An expression that matches all
-   * 24 hours is exempt from these rules and keeps firing at regular intervals.
+   * If a transition repeats a planned time, the schedule fires once. These two rules do not apply
+   * to an expression that matches every hour of the day, such as {@code 15 * * * *}. It fires
+   * whenever the clock shows a matching time.
    *
    * @param <P> the payload type
    * @param name unique in its scope; 1 to 160 characters from {@code A-Z a-z 0-9 . _ : -}
@@ -82,7 +83,7 @@ public final class Schedule {
    * @param payload the payload of every job
    * @return the schedule
    * @throws FenceException DUR100 if an argument is invalid, the expression never fires or
-   *     restricts both day fields, or cron-utils is missing
+   *     restricts both the day of month and the day of week, or cron-utils is missing
    */
   public static <P> Schedule cron(
       String name, String expression, String zone, WorkContract<P, ?> contract, P payload) {

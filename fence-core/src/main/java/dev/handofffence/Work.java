@@ -20,9 +20,9 @@ public interface Work<P, R> {
    * {@return the idempotency key to send to the provider; it is the same for every attempt,
    * including operator retries}
    *
-   * <p>The key is derived from the store ID, scope, contract name, key and encoded payload. If a
-   * failover or restore loses the job, enqueueing the same request again therefore produces the
-   * same provider key.
+   * <p>This provider key is derived from the store ID, scope, contract name, {@linkplain #key job
+   * key} and encoded payload. If a failover or restore loses the job, enqueueing the same request
+   * again therefore produces the same provider key.
    */
   UUID providerKey();
 

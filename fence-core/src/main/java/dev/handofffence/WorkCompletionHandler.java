@@ -11,8 +11,9 @@ import org.jooq.DSLContext;
  * jobs, enqueue the next job in that transaction.
  *
  * <p>Callbacks of different jobs run concurrently. A callback fails if it throws, leaves its
- * transaction aborted or exceeds the worker's stall threshold. It is then retried until it
- * succeeds, with a delay that doubles from 1 second to 15 minutes.
+ * transaction aborted or runs longer than the worker's {@code stallThreshold} setting (60 seconds
+ * by default). It is then retried until it succeeds, with a delay that doubles from 1 second to 15
+ * minutes.
  *
  * @param <P> the payload type
  * @param <R> the result type

@@ -20,7 +20,7 @@ public interface WorkContext<P, R> extends Work<P, R> {
    * releases the connection. It calls the provider only after the commit is confirmed. If an
    * earlier stage fails, the provider is not called and the retry policy applies.
    *
-   * @param callback checks authorization and records the handoff
+   * @param callback checks authorization and records the handoff in your own tables
    * @return the handoff, which does not run until {@code thenSend} or {@code thenSubmit} is called
    */
   Handoff<Void, R> handOff(Callback callback);
@@ -57,8 +57,8 @@ public interface WorkContext<P, R> extends Work<P, R> {
   interface Callback {
 
     /**
-     * Checks that the effect is still authorized and records the handoff. Lock the rows that the
-     * decision depends on.
+     * Checks that the effect is still authorized and records the handoff in your own tables, for
+     * example by updating the status of an order. Lock the rows that the decision depends on.
      *
      * @param tx the handoff transaction
      * @return true to proceed; false to deny the handoff and roll back the callback's writes

@@ -28,7 +28,8 @@ import java.util.regex.Pattern;
  * }</pre>
  *
  * <p>The name is part of each job's identity and must remain stable, so do not derive it from a
- * class name. Changing a contract's settings does not affect jobs that are already enqueued.
+ * class name. Changing a contract's settings does not affect jobs that are already enqueued, except
+ * for the {@link #provider(Provider) provider} setting.
  *
  * @param <P> the payload type
  * @param <R> the result type
@@ -130,8 +131,8 @@ public final class WorkContract<P, R> {
   /**
    * Creates a request to enqueue a job.
    *
-   * @param key the idempotency key, unique per scope and contract name; 1 to 200 printable
-   *     characters, compared exactly
+   * @param key the application's identifier for the job, unique per scope and contract name; 1 to
+   *     200 printable characters, compared exactly
    * @param payload the job's input
    * @return a request with default options
    * @throws FenceException DUR100 if the key is invalid
@@ -171,9 +172,9 @@ public final class WorkContract<P, R> {
 
   /**
    * Declares how long the provider remembers an idempotency key (protocol section 5). The window
-   * starts with the job's first ambiguous attempt. The job is retried only if a full attempt {@link
-   * #timeout(Duration) timeout} still fits into the window. Otherwise the job is suspended for a
-   * reconciler or an operator. Default: 24 hours.
+   * starts with the job's first ambiguous attempt. The job is retried only if the next attempt
+   * could run for its full {@link #timeout(Duration) timeout} before the window ends. Otherwise the
+   * job is suspended for a reconciler or an operator. Default: 24 hours.
    *
    * @param window longer than the timeout, and at most 3,660 days
    * @return a copy with this setting

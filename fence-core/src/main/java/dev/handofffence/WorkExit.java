@@ -55,10 +55,10 @@ public sealed interface WorkExit<R> {
   }
 
   /**
-   * Reports that the provider refused the request without an effect and asked for a delay, as with
-   * HTTP 429 and {@code Retry-After}. The job is delayed in the same way as by {@link #snooze}. All
-   * other jobs of the same {@link Provider} are held for the same time, up to one hour. If the
-   * contract declares no provider, the hold applies to the jobs of that contract.
+   * Reports that the provider did not process the request and asked for a delay, as with HTTP 429
+   * and {@code Retry-After}. The job is delayed in the same way as by {@link #snooze}. All other
+   * jobs of the same {@link Provider} are held for the same time, up to one hour. If the contract
+   * declares no provider, the hold applies to the jobs of that contract.
    *
    * @param <R> the result type
    * @param code the reason to record in the job history
@@ -95,8 +95,9 @@ public sealed interface WorkExit<R> {
   /**
    * Reports that the provider has definitively rejected the request, for example because a card was
    * declined. The job fails. For {@link ProviderSafety#PROVIDER_KEYED}, this also proves that
-   * earlier ambiguous attempts had no effect. Do not use this exit for errors that the provider
-   * returns before it looks up the key, such as HTTP 401 or 429.
+   * earlier ambiguous attempts had no effect: if one had succeeded, the provider would have
+   * recognized the idempotency key and returned that success. Do not use this exit for errors that
+   * the provider returns before it looks up the key, such as HTTP 401 or 429.
    *
    * @param <R> the result type
    * @param code the reason to record in the job history

@@ -23,7 +23,7 @@ import org.jooq.Configuration;
  * }</pre>
  *
  * <p>A job is identified by its scope, contract name and key. Enqueueing it again with the same
- * payload returns the existing job; a different payload is a conflict.
+ * payload returns the existing job; with a different payload, the call fails with DUR102.
  *
  * <p>Rejected requests and an unavailable store (DUR103) cause a {@link FenceException}. Other
  * database errors cause a {@link org.jooq.exception.DataAccessException}.
@@ -143,7 +143,7 @@ public interface WorkQueue {
    * @param contract the job's contract
    * @param key the job's key
    * @return the job, which may be {@linkplain Work#isPurged purged}, or empty if it does not exist
-   *     or its key has expired
+   *     or retention has deleted its key
    * @throws FenceException DUR100 if the key is invalid
    */
   <P, R> Optional<Work<P, R>> find(WorkContract<P, R> contract, String key);
@@ -168,8 +168,8 @@ public interface WorkQueue {
    *
    * <p>The schedule fires <b>until it is deleted</b>, on any worker that has an executor for its
    * contract. Use this for application data, such as subscriptions. For a schedule that is defined
-   * in code, use {@code Worker.Builder.schedule} instead. Such a schedule stops firing when you
-   * remove it from the code.
+   * in code, use {@code Worker.Builder.schedule} instead. A schedule declared on the worker stops
+   * firing when you remove it from the code.
    *
    * @param schedule the schedule
    * @throws FenceException if the payload is invalid (DUR100) or the scope is disabled
@@ -209,9 +209,10 @@ public interface WorkQueue {
    * section 7). Uses the current transaction if there is one. Call it before locking application
    * rows, and keep the transaction short.
    *
-   * <p>Outcomes may arrive early, late or repeatedly. A success applies to the whole job; a
-   * rejection applies only to the operation with the given reference. A finished job is never
-   * changed.
+   * <p>Outcomes may arrive early, late or repeatedly. A job with several attempts may have created
+   * several operations at the provider. The success of any of them counts as the success of the
+   * job. A rejection applies only to the operation with the given reference. A finished job is
+   * never changed.
    *
    * @param <R> the result type
    * @param contract the job's contract
@@ -300,7 +301,8 @@ public interface WorkQueue {
 
     /**
      * Allows handoff transactions to reach the same database through an additional endpoint, such
-     * as a connection pooler.
+     * as a connection pooler. This is required if they use a different address than the queue's
+     * data source.
      *
      * @param jdbcUrl the endpoint's PostgreSQL JDBC URL
      * @return this builder

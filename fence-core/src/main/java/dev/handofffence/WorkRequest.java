@@ -171,7 +171,7 @@ public final class WorkRequest<P, R> {
     return contract;
   }
 
-  /** {@return the idempotency key} */
+  /** {@return the application's key for the job} */
   public String key() {
     return key;
   }

@@ -34,8 +34,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Calls the public API by reflection with null, boundary and random values in each parameter. Every
- * value object that passes validation becomes an input for the methods that use the database.
+ * Calls the public API by reflection with null, boundary and random values in each parameter. The
+ * test first builds value objects, such as requests and filters, from these values. Those that pass
+ * validation are then passed to the methods that access the database.
  */
 @SuppressWarnings("NullAway") // passes null on purpose
 @Tag("slow")

@@ -33,8 +33,7 @@ class CancelDeadlockTest {
   @Test
   void deadlockWithAHandoff_doesNotLoseTheCancellation() throws Exception {
     // PostgreSQL checks for a deadlock only once per lock wait, so it can miss one that forms
-    // later.
-    // The long timeout simulates that case for the handoff's session.
+    // later. To simulate that, a long deadlock_timeout keeps the handoff's session from checking.
     database.execute("ALTER DATABASE " + database.name() + " SET deadlock_timeout = '1h'");
     WorkQueue queue =
         WorkQueue.builder(database.runtime())
@@ -57,7 +56,7 @@ class CancelDeadlockTest {
       Waits.untilBlockedBy(database, backend);
 
       var cancel = Background.start(() -> queue.in(caller.connection()).cancel(CHARGE, "order-17"));
-      // Wait until the cancellation has retried its lock. Each try has a different start time.
+      // Wait until the cancellation has retried its lock. Each try has a new pg_locks.waitstart.
       Set<String> lockWaits = new HashSet<>();
       Awaitility.await()
           .atMost(Duration.ofMinutes(5))

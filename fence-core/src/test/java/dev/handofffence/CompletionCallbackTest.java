@@ -314,8 +314,8 @@ class CompletionCallbackTest {
   }
 
   /**
-   * Returns the notes that the job's completion callbacks committed. The first 37 characters, which
-   * are the job ID and a space, are removed.
+   * Returns the text of each row that the job's completion callbacks committed to {@code
+   * app.marker}. The leading job ID and space (37 characters) are removed.
    */
   private static List<String> completions(UUID work) {
     String notes =

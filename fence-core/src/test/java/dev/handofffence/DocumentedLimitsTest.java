@@ -140,6 +140,7 @@ class DocumentedLimitsTest {
     return worker().pollInterval(min, max);
   }
 
+  /** Returns a retry schedule. Each offset specifies the time of one attempt. */
   private static RetryPolicy schedule(List<Duration> offsets, Duration maxAge) {
     return RetryPolicy.schedule(offsets).maxAge(maxAge);
   }

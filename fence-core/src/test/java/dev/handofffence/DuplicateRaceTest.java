@@ -72,7 +72,7 @@ class DuplicateRaceTest {
   }
 
   @Test
-  void blockedRequestWithDifferentPayload_conflictsAfterCommit() throws SQLException {
+  void blockedRequestWithDifferentPayload_failsAfterCommit() throws SQLException {
     try (CallerSession first = CallerSession.open(database)) {
       enqueue(first, request("k1", "one"));
       var second = startBlockedEnqueue(first, request("k1", "other"));

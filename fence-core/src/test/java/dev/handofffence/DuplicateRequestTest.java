@@ -103,7 +103,7 @@ class DuplicateRequestTest {
   }
 
   @Test
-  void conflict_warnsThatNewKeysMeanANewEffect() {
+  void differentPayload_failsAndWarnsThatANewKeyCausesAnotherEffect() {
     assertRejected(
         Problem.IDEMPOTENCY_CONFLICT,
         () -> fixture.queue().enqueueAndCommit(request("k1", "other")));

@@ -157,8 +157,8 @@ class EnqueueTransactionTest {
 
   /**
    * The store's ID, epoch and schema version are checked twice: in the SQL that inserts the job,
-   * and in Java by {@code StoreCheck}. If only the Java check failed, the caller would get an
-   * exception although the job had been written.
+   * and in Java by {@code StoreCheck}. The two checks must agree. If the SQL check passed and the
+   * Java check failed, the caller would get an exception although the job had been written.
    */
   @ParameterizedTest
   @ValueSource(

@@ -228,7 +228,8 @@ class HandoffExitsTest {
 
   /**
    * The transaction runner rolls back but returns normally. The same can happen when an application
-   * swallows an SQL error and then commits.
+   * swallows an SQL error, because PostgreSQL turns the commit of an aborted transaction into a
+   * rollback.
    */
   @Test
   void unconfirmedCommit_isRetried() {
@@ -308,7 +309,10 @@ class HandoffExitsTest {
     assertNotSent(attempted, "ready");
   }
 
-  /** The provider call is interrupted even if an earlier cancellation action throws. */
+  /**
+   * Losing the lease cancels the attempt's token, which interrupts the provider call. This must
+   * work even if the executor has registered an {@code onCancel} action that throws.
+   */
   @Test
   @Tag("slow")
   void blockedSend_isInterruptedWhenLeaseExpires() throws Exception {

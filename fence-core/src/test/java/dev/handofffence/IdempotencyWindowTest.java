@@ -26,6 +26,7 @@ class IdempotencyWindowTest {
 
   @AutoClose private static final Store store = new Store();
 
+  /** Runs due jobs against a fake payment provider and simulates elapsed time. */
   private final Billing billing = new Billing(store);
 
   @Test

@@ -76,7 +76,7 @@ class JobIdentityTest {
   }
 
   @Test
-  void sameKeyWithDifferentPayload_conflicts() {
+  void sameKeyWithDifferentPayload_fails() {
     assertConflict("k1", "other");
   }
 

@@ -32,7 +32,8 @@ class ManyWorkersTest {
   @Test
   void twentyWorkersAtTenJobsPerSecond_needAtMostThreeClaimStatementsPerJob() throws Exception {
     DSLContext db = DSL.using(database.dataSource(), SQLDialect.POSTGRES);
-    // Count claim statements with a statement-level trigger, which fires even if no job is claimed.
+    // Every claim statement contains an INSERT into durable.permit. A statement-level trigger on
+    // that table counts the statements, including those that claim no job.
     db.execute(
         """
         CREATE SEQUENCE public.claims;

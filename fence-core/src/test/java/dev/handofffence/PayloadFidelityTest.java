@@ -101,7 +101,7 @@ class PayloadFidelityTest {
   }
 
   @Test
-  void conflictInABatch_namesTheRequest() {
+  void keyReusedWithDifferentPayloadInBatch_errorNamesTheRequest() {
     var contract = contract(Price.class);
     queue.enqueueAndCommit(contract.request("b", new Price(BigDecimal.ONE, "\" 1.0")));
     Price other = new Price(BigDecimal.ONE, "\" 1.00");

@@ -32,7 +32,9 @@ class RetryBudgetTest {
 
   @AutoClose private static final Store store = new Store();
 
+  /** Runs due jobs against a fake payment provider and simulates elapsed time. */
   private final Billing billing = new Billing(store);
+
   private final WorkContract<String, String> contract =
       Store.definition(ProviderSafety.MANUAL_RESOLUTION, ONE_DAY);
 

@@ -20,6 +20,7 @@ class ScopeCollisionTest {
     WorkContract<String, String> charge = Store.definition(ProviderSafety.PROVIDER_KEYED);
     WorkQueue queue = store.queue().scope("intruder");
     UUID job = queue.enqueueAndCommit(charge.request("order-1", "a note")).workId();
+    // Rename the stored scope to "victim" but keep its hash, so that "intruder" collides with it.
     ScopedRows.simulateCollision(store.database);
     String before = store.snapshotOf(job);
     WorkFilter filter = WorkFilter.all().withScope("intruder");

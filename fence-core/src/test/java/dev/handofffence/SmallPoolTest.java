@@ -27,8 +27,9 @@ import org.junit.jupiter.api.Timeout;
 import org.springframework.jdbc.datasource.AbstractDataSource;
 
 /**
- * Tests that a pool of ten connections is enough for a worker with eight slots. No thread may hold
- * two connections at once, or any connection during a provider call.
+ * Tests that a pool of ten connections is enough for a worker with eight slots. The worker keeps
+ * two connections open for its own use. Apart from those, a thread may hold only one connection at
+ * a time, and none during a provider call.
  */
 @Timeout(300)
 class SmallPoolTest {

@@ -24,7 +24,9 @@ class StartTimeTest {
 
   @AutoClose private static final Store store = new Store();
 
+  /** Runs due jobs against a fake payment provider and simulates elapsed time. */
   private final Billing billing = new Billing(store);
+
   private final WorkContract<String, String> contract =
       Store.definition(ProviderSafety.MANUAL_RESOLUTION, Store.LONG_BACKOFF);
 

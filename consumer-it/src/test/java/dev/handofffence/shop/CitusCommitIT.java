@@ -214,7 +214,8 @@ class CitusCommitIT {
 
   /**
    * Creates an order and crashes the data node between PREPARE TRANSACTION and COMMIT PREPARED. The
-   * job is then visible, but the order stays invisible until {@link CitusShop#recover} is called.
+   * job is stored on the coordinator, so it becomes visible. The order is stored on the data node,
+   * and stays invisible until {@link CitusShop#recover} finishes the two-phase commit.
    */
   private void commitOrderOnlyOnTheCoordinator(String... earlierStatements) {
     CitusNode node = shop.nodeOf(1);

@@ -40,8 +40,8 @@ class CitusLoadIT {
   private static final int CHARGES_BETWEEN_FAULTS = 25;
 
   /**
-   * The job that sends a receipt. The completion callback of a charge enqueues it. The receipt
-   * provider does not deduplicate requests.
+   * The contract for sending receipts. The completion callback of a successful charge enqueues one
+   * such job. The receipt provider does not deduplicate requests.
    */
   private static final WorkContract<Charge, String> RECEIPT =
       WorkContract.of("send-receipt", Charge.class, String.class, ProviderSafety.MANUAL_RESOLUTION);
@@ -150,8 +150,8 @@ class CitusLoadIT {
   }
 
   /**
-   * Creates orders until the test stops, pausing while about 150 receipts are outstanding. The
-   * estimate expects a receipt for only 90% of the orders, because some charges are denied and some
+   * Creates orders until the test stops, pausing whenever the workers are 150 receipts behind. Only
+   * about 90% of the orders are expected to get a receipt, because some charges are denied and some
    * receipt jobs are suspended.
    */
   private void createOrders(Orders orders) {

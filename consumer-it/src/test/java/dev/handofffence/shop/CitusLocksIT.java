@@ -86,7 +86,8 @@ class CitusLocksIT {
 
   /**
    * While a shard move commits, Citus's metadata already shows the shard on its new node, but open
-   * sessions still send their queries to the old node.
+   * sessions still send their queries to the old node. A handoff that starts then would lock the
+   * old copy of the row, which does not block a revocation on the new node.
    */
   @Test
   void handoffThatStartsWhileAMoveCommits_doesNotSend() {

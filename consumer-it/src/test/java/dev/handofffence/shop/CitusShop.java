@@ -142,7 +142,10 @@ final class CitusShop implements AutoCloseable {
     admin.execute("UPDATE durable.completion_event SET due_at = now()");
   }
 
-  /** Returns an executor that runs a hook in each completion callback, before the shop's update. */
+  /**
+   * Returns an executor that runs a hook in each completion callback, before {@link
+   * ChargeCard#onCompletion} updates the order.
+   */
   WorkExecutor<Charge, String> onCompletion(WorkCompletionHandler<Charge, String> hook) {
     return new Executor(
         chargeCard::execute,

@@ -28,7 +28,8 @@ final class ObservedPool implements DataSource, AutoCloseable {
   }
 
   /**
-   * Marks the current thread as an executor thread, so that {@link #nestedAcquisition()} covers it.
+   * Marks the current thread as an executor thread. {@link #nestedAcquisition()} ignores unmarked
+   * threads.
    */
   void watchThisThread() {
     executorThreads.add(Thread.currentThread());

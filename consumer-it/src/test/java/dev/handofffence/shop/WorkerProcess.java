@@ -171,8 +171,8 @@ final class WorkerProcess implements AutoCloseable {
   }
 
   /**
-   * Runs the worker's callback transactions and can pause before their commit. It assumes that the
-   * first transaction is the handoff and the second is the completion callback.
+   * Runs the transactions of the handoff and of the completion callback, and can pause before
+   * either commits. It assumes that each runs once, in that order.
    */
   private static final class PausingRunner implements TransactionRunner {
 

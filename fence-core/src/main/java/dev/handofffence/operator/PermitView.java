@@ -15,8 +15,9 @@ import java.util.Optional;
  * @param settledAt when the outcome was first recorded; empty while the attempt is running
  * @param code the code with which the attempt ended; later evidence does not change it
  * @param reference the provider's ID of a pending operation
- * @param worker the worker's name, or its ID once retention has removed the worker; empty if the
- *     permit was created from evidence
+ * @param worker the worker's name, or its ID once retention has removed the worker. Empty if the
+ *     library created the permit afterward to record a confirmed effect, for example because a
+ *     restore lost the original permit
  */
 public record PermitView(
     int attempt,

@@ -8,7 +8,8 @@ import java.util.TreeMap;
 /**
  * The jobs that a {@linkplain WorkOperator#dryRun() dry run} would change (protocol section 7).
  *
- * @param jobs the jobs and their revisions; pass them to {@link WorkFilter#exactly} to confirm
+ * @param jobs the jobs and their revisions; pass them to {@link WorkFilter#exactly} to run the
+ *     command on exactly these jobs
  * @param counts the number of jobs per label. A label consists of the contract, status and code,
  *     such as {@code charge-card failed provider_503}
  */

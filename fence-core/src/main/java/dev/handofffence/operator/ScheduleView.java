@@ -17,7 +17,9 @@ import java.util.UUID;
  * @param nextRunAt the next planned time
  * @param lastRunAt the planned time of the last job
  * @param lastWorkId the ID of the last job
- * @param skippedRuns the total number of runs skipped by a pause or the catch-up or overlap policy
+ * @param skippedRuns the total number of runs that were skipped because the schedule was paused,
+ *     the planned time was missed ({@code Schedule.CatchUp}), or the previous job was unfinished
+ *     ({@code Schedule.Overlap})
  * @param lastSkippedAt the planned time of the last skipped run
  * @param error the code or exception class with which the schedule is failing
  */

@@ -10,8 +10,8 @@ import java.util.Optional;
  *
  * @param contract the contract name
  * @param status the status of the jobs
- * @param code the suspend reason, the final code or the code of the last attempt; empty before the
- *     first attempt
+ * @param code the reason why the jobs are suspended, the code with which they finished, or
+ *     otherwise the code of their last attempt; empty before the first attempt
  * @param count the number of jobs
  * @param age how long the oldest job has been due, leased, suspended or finished; zero if all are
  *     due in the future

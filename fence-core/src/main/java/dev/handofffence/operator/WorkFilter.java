@@ -37,7 +37,7 @@ public final class WorkFilter {
    * Selects exactly the given jobs for a command. A job whose revision has changed is refused
    * (DUR112). Adding a condition to this filter, or using it in a query, throws DUR100.
    *
-   * @param jobs the approved jobs, usually from {@link Preview#jobs()}
+   * @param jobs the jobs and their expected revisions, usually from {@link Preview#jobs()}
    * @return the filter
    */
   public static WorkFilter exactly(List<WorkRevision> jobs) {
@@ -45,9 +45,10 @@ public final class WorkFilter {
   }
 
   /**
-   * Matches an idempotency key. Jobs of different scopes or contracts may share a key.
+   * Matches the application's key for a job, such as {@code order-17}. Jobs of different scopes or
+   * contracts may share a key.
    *
-   * @param key the idempotency key
+   * @param key the job's key
    * @return a filter with only this condition
    * @throws FenceException DUR100 unless the key has 1 to 200 printable characters
    */
@@ -76,9 +77,10 @@ public final class WorkFilter {
   }
 
   /**
-   * Matches an idempotency key. Jobs of different scopes or contracts may share a key.
+   * Matches the application's key for a job, such as {@code order-17}. Jobs of different scopes or
+   * contracts may share a key.
    *
-   * @param key the idempotency key
+   * @param key the job's key
    * @return a copy with this condition
    * @throws FenceException DUR100 unless the key has 1 to 200 printable characters
    */
@@ -126,8 +128,8 @@ public final class WorkFilter {
   }
 
   /**
-   * Matches idempotency keys that start with a prefix, which is case-sensitive and has no
-   * wildcards. Commands apply to all matches. If the filter can match succeeded jobs, {@link
+   * Matches jobs whose key starts with a prefix, which is case-sensitive and has no wildcards.
+   * Commands apply to all matches. If the filter can match succeeded jobs, {@link
    * WorkOperator#list} searches at most 1,000 matching keys per scope, in descending key order.
    *
    * @param prefix 1 to 200 printable characters
@@ -209,7 +211,7 @@ public final class WorkFilter {
     return with(copy -> copy.includesScheduled = true);
   }
 
-  /** {@return whether a bulk retry or reschedule may move scheduled jobs} */
+  /** {@return whether a bulk retry or reschedule may move jobs with a future start time} */
   public boolean includesScheduled() {
     return criteria.includesScheduled;
   }
@@ -224,7 +226,7 @@ public final class WorkFilter {
     return criteria.key != null || criteria.workId != null || criteria.jobs != null;
   }
 
-  /** {@return the idempotency key, if set} */
+  /** {@return the job's key, if set} */
   public Optional<String> key() {
     return Optional.ofNullable(criteria.key);
   }

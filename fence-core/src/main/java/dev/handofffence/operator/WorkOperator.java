@@ -75,8 +75,9 @@ public interface WorkOperator {
    * Lists matching jobs.
    *
    * <p>The search can miss older matches. In a single scope, it examines the newest 20,000 jobs.
-   * Across scopes, it examines the newest 2,000 jobs in each batch of 100 scopes. If the filter has
-   * a key, ID or state, an index narrows the search before these limits apply.
+   * Multiple scopes are searched in batches of 100, and the newest 2,000 jobs of each batch are
+   * examined. If the filter has a key, ID or state, an index narrows the search before these limits
+   * apply.
    *
    * @param filter the jobs to list
    * @param limit the maximum number of results, 1 to 1,000
@@ -115,12 +116,15 @@ public interface WorkOperator {
   boolean acknowledge(WorkConflict conflict, AuditInfo audit);
 
   /**
-   * Loads the exceptions of a job's attempts, completion callbacks and reconcilers. Show them only
-   * to users who may read its {@link #content}.
+   * Loads the exceptions of a job's attempts, completion callbacks and reconcilers. Exception
+   * messages can contain application data, so show them only to users who may read the job's {@link
+   * #content}.
+   *
+   * <p>For each of these three kinds of call, the store keeps the errors of the first 24 calls and
+   * the latest error.
    *
    * @param work a job from {@link #list}
-   * @return for each source, the errors of the first 24 calls and the latest error, oldest first;
-   *     empty if the job has been purged
+   * @return the errors, oldest first; empty if the job has been purged
    */
   List<WorkError> errors(WorkView work);
 
@@ -159,8 +163,8 @@ public interface WorkOperator {
    * following jobs are skipped (DUR131):
    *
    * <ul>
-   *   <li>scheduled jobs, unless selected with {@link WorkFilter#includingScheduled()} or {@link
-   *       WorkStatus#SCHEDULED}
+   *   <li>scheduled jobs (ready jobs with a future start time), unless selected with {@link
+   *       WorkFilter#includingScheduled()} or {@link WorkStatus#SCHEDULED}
    *   <li>canceled jobs, unless selected with {@link WorkFilter#withState}
    *   <li>rejected jobs, unless selected with {@link WorkFilter#withCode}
    * </ul>
@@ -303,8 +307,8 @@ public interface WorkOperator {
   boolean resume(FlowTarget target, AuditInfo audit);
 
   /**
-   * Replaces the declared limit of a provider, or of one scope within it. The override replaces
-   * both concurrency and rate, and survives deployments.
+   * Overrides the limit that the application declares for a provider, or for that provider's jobs
+   * in one scope. The override replaces both concurrency and rate, and survives deployments.
    *
    * @param target a provider, optionally in one scope
    * @param limit the new limit
@@ -381,8 +385,9 @@ public interface WorkOperator {
    * repeat their effects.</b>
    *
    * <p>The command is idempotent. It first clears the ambiguity in one transaction, which blocks
-   * enqueues and claims. Some of the jobs may have been suspended by an attempt or a cancellation.
-   * A second step resolves those jobs as not applied.
+   * enqueues and claims. That transaction skips a suspended job if its cancellation was requested
+   * or one of its attempts ended after the failover. The command then resolves the skipped jobs as
+   * not applied.
    *
    * @param failoverId see {@link FailoverView#id}
    * @param audit the actor and reason
@@ -394,11 +399,14 @@ public interface WorkOperator {
 
   /**
    * Pauses all claims for a planned switchover, and waits for running attempts to finish. The wait
-   * is limited to half the duration of the pause. If a worker reaches the new primary during the
-   * pause, no waiting job becomes ambiguous. Enqueueing continues.
+   * is limited to half the duration of the pause. Enqueueing continues.
    *
-   * <p>The pause can be extended but not shortened. If the switchover lost the update that
-   * shortened it, the new primary would wrongly assume that no job had been claimed.
+   * <p>If a worker connects to the new primary before the pause ends, the library knows that the
+   * old primary cannot have started any waiting job. These jobs therefore do not become ambiguous.
+   *
+   * <p>The pause can be extended but not shortened. An update that ended it early could be lost in
+   * the switchover. The new primary would then still show the pause, although workers had resumed
+   * claiming jobs.
    *
    * @param pause how long to pause, from one second to one hour
    * @return true if no attempt is running; false on timeout or interrupt. Attempts that still run

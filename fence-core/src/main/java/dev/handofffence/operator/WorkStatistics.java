@@ -6,7 +6,9 @@ import java.util.Optional;
 import java.util.function.ToLongFunction;
 
 /**
- * Recent throughput, failures and backlog in all scopes. Times are by the database clock.
+ * Recent throughput, failures and backlog in all scopes. The backlog consists of queued jobs, which
+ * are due but not yet claimed, and retrying jobs, which are waiting for another attempt. Times are
+ * by the database clock.
  *
  * <p>Workers report attempts with their heartbeat, so the numbers lag by one heartbeat interval,
  * and a crashed worker's last attempts are missing. Use them for monitoring, not for accounting.

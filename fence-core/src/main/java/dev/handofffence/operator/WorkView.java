@@ -57,10 +57,16 @@ public interface WorkView {
   /** {@return the suspend reason, if the job is suspended} */
   Optional<SuspendReason> suspendReason();
 
-  /** {@return the final code, or the code of the last unsuccessful attempt} */
+  /**
+   * {@return the code with which the job finished, or else the code of the last unsuccessful
+   * attempt}
+   */
   Optional<String> code();
 
-  /** {@return a number that increases with every change; zero once the job has succeeded} */
+  /**
+   * {@return the job's version number for optimistic locking} It increases with every change except
+   * a lease renewal. A succeeded job no longer has a stored revision and returns zero.
+   */
   long revision();
 
   /** {@return the number of attempts counted against the retry policy} */

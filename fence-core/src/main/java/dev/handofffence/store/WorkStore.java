@@ -52,12 +52,12 @@ public interface WorkStore {
    * installs the triggers that docs/citus.md describes.
    *
    * <p>A new store records its migrations in {@code durable.durable_schema_history}. A store that
-   * was created with plain Flyway keeps its history table, whatever its name and schema. An
-   * existing store without a history table is validated but not migrated.
+   * was created with plain Flyway keeps its Flyway history table, whatever its name and schema. An
+   * existing store without a Flyway history table is validated but not migrated.
    *
    * @return this store
-   * @throws FenceException DUR401 if the schema is too old and has no history table; DUR402 if it
-   *     is too new for this library
+   * @throws FenceException DUR401 if the schema is too old and has no Flyway history table; DUR402
+   *     if it is too new for this library
    * @throws org.jooq.exception.DataAccessException if a role does not exist or could bypass
    *     row-level security; no privileges are changed
    * @throws IllegalStateException if Flyway is not on the class path
@@ -117,8 +117,8 @@ public interface WorkStore {
 
   /**
    * Enables the sentinel, a row in an unlogged table that PostgreSQL discards during crash
-   * recovery. A missing sentinel reveals a restore that keeps the WAL timeline, such as one from a
-   * disk snapshot.
+   * recovery. The library normally detects a restore by a change of the WAL timeline. Restoring a
+   * disk snapshot keeps the timeline but causes crash recovery, so the missing sentinel reveals it.
    *
    * <p>With the sentinel enabled, an ordinary crash also counts as possible data loss. If the
    * server does not expose its WAL timeline, even a clean restart counts as possible data loss. The
@@ -130,7 +130,8 @@ public interface WorkStore {
 
   /**
    * Removes finished jobs, idempotency keys, operator commands and inactive workers that are older
-   * than the policy allows. Unfinished jobs and jobs with a pending completion callback are kept.
+   * than the policy allows. Unfinished jobs and jobs whose completion callback has yet to run are
+   * kept.
    *
    * <p>Commits after each batch of up to 1,000 rows and skips locked jobs, so it can run
    * concurrently with workers and other purges. If the time runs out or the thread is interrupted,
@@ -155,7 +156,8 @@ public interface WorkStore {
    * @param contract the name of the job's contract
    * @param key the job's key
    * @param actor who erases the job, 1 to 200 characters
-   * @param reason the reason, 1 to 2,000 characters; retained like an operator command
+   * @param reason the reason, 1 to 2,000 characters; kept until retention removes it along with the
+   *     records of operator commands
    * @return false if there is no such job
    * @throws FenceException DUR425 if the job is unfinished, or has a pending completion callback or
    *     an unacknowledged conflict; DUR100 if an argument is invalid
@@ -170,7 +172,8 @@ public interface WorkStore {
    *
    * @param scope the scope to erase
    * @param actor who erases the scope, 1 to 200 characters
-   * @param reason the reason, 1 to 2,000 characters; retained like an operator command
+   * @param reason the reason, 1 to 2,000 characters; kept until retention removes it along with the
+   *     records of operator commands
    * @return the number of jobs that this call erased
    * @throws FenceException DUR113 if the scope does not exist; DUR425 if it is not disabled, or has
    *     unfinished jobs or unacknowledged conflicts; DUR100 if an argument is invalid
@@ -181,7 +184,8 @@ public interface WorkStore {
    * Checks the schema version, tables, triggers and row-level security. If the store uses
    * restricted roles, also checks that they have the privileges they need.
    *
-   * <p>Also reads all jobs to detect a partial copy, so the time grows with the size of the store.
+   * <p>Also reads all jobs to detect missing rows, for example after only some tables were copied
+   * from another database. The check therefore takes time that grows with the size of the store.
    * Connect as the owner, runtime or operator role.
    *
    * @return the problems found; empty if there are none

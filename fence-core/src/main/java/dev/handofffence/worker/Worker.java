@@ -29,7 +29,8 @@ public interface Worker extends AutoCloseable {
   /**
    * Creates a builder with the default settings.
    *
-   * @param queue the queue whose jobs the worker runs, in all scopes
+   * @param queue a queue with the default scope. A worker always runs the jobs of all scopes and
+   *     cannot be limited to one
    * @return a new builder
    * @throws dev.handofffence.FenceException DUR100 if the queue has a scope other than {@code
    *     default}
@@ -74,9 +75,9 @@ public interface Worker extends AutoCloseable {
     Builder register(WorkExecutor<?, ?>... executors);
 
     /**
-     * Declares schedules in the default scope. A schedule is fired only by workers that declare it,
-     * so removing it from the code stops it. If workers define the same schedule differently, the
-     * worker that started last takes precedence.
+     * Declares schedules in the default scope. Only workers that declare a schedule enqueue its
+     * jobs, so removing the declaration stops the schedule. If workers define the same schedule
+     * differently, the worker that started last takes precedence.
      *
      * @param schedules the schedules; register an executor for each of their contracts before
      *     starting the worker
@@ -86,9 +87,10 @@ public interface Worker extends AutoCloseable {
     Builder schedule(Schedule... schedules);
 
     /**
-     * Changes individual settings of the provider with the same name, for example from a
-     * configuration file. Settings that the argument omits keep their declared values. This method
-     * therefore cannot remove a limit or a circuit breaker, even with {@code Limit.none()}.
+     * Overrides individual settings of a provider that a contract declares, for example with values
+     * from a configuration file. The provider is matched by name. Settings that the argument omits
+     * keep their declared values. This method therefore cannot remove a limit or a circuit breaker,
+     * even with {@code Limit.none()}.
      *
      * <p>Starting the worker fails with DUR100 if no registered contract uses the provider. For a
      * contract that declares no provider, use the contract's name as the provider name.
@@ -136,7 +138,8 @@ public interface Worker extends AutoCloseable {
 
     /**
      * Sets the poll interval, which doubles after each empty poll. Default: 20 ms to 2 seconds. It
-     * returns to the minimum when the worker finds a job without being notified.
+     * returns to the minimum when a regular poll finds a job, but not when LISTEN/NOTIFY triggered
+     * the poll.
      *
      * @param min the initial interval: 1 ms to 1 hour
      * @param max the maximum interval: {@code min} to 1 hour

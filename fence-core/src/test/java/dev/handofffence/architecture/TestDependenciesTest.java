@@ -11,7 +11,10 @@ import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 
-/** Checks that behavior tests and their fixtures use the public API, as an application would. */
+/**
+ * Checks that tests and fixtures outside the {@code internal} packages use the public API, as an
+ * application would.
+ */
 @AnalyzeClasses(packages = "dev.handofffence", importOptions = ImportOption.OnlyIncludeTests.class)
 @ArchTag("slow")
 class TestDependenciesTest {

@@ -4,11 +4,14 @@ package dev.handofffence.crash;
 enum Breakpoint {
   /** The claim and its permit are committed, and the executor has done nothing yet. */
   CLAIMED,
-  /** The executor has started but has not called the fence. */
+  /**
+   * The executor has reported the attempt's start to the fake provider, but has not begun the
+   * handoff.
+   */
   STARTED,
   /** The fence has prepared the handoff, but the transaction has not committed. */
   DECIDED,
-  /** The handoff has committed, but the provider has not been called. */
+  /** The handoff has committed, but the request for the effect has not been sent. */
   HANDED_OFF,
   /** The provider has responded, but the outcome has not been recorded. */
   SENT,

@@ -39,7 +39,8 @@ record BreakpointExecutor(
   @Override
   public WorkExit<String> execute(WorkContext<String, String> work) throws Exception {
     breakpoints.reach(Breakpoint.CLAIMED);
-    String startMarker = provider.begin(work);
+    // Report the start of the attempt to the fake provider. This does not cause the effect.
+    String startTime = provider.begin(work);
     breakpoints.reach(Breakpoint.STARTED);
     try (Connection transaction = database.getConnection()) {
       transaction.setAutoCommit(false);
@@ -51,6 +52,8 @@ record BreakpointExecutor(
       }
       HandoffResult handoff = decision.orElseThrow();
       if (!handoff.handoffPrepared()) {
+        // The callback denied the handoff because an earlier attempt wrote the ledger row. That
+        // attempt may have had the effect.
         transaction.rollback();
         return WorkExit.ambiguous("prepared_earlier");
       }
@@ -59,7 +62,7 @@ record BreakpointExecutor(
       work.fence().requireCommitted(handoff);
     }
     breakpoints.reach(Breakpoint.HANDED_OFF);
-    provider.send(work, startMarker, true);
+    provider.send(work, startTime, true);
     breakpoints.reach(Breakpoint.SENT);
     return WorkExit.succeeded("sent");
   }

@@ -45,7 +45,9 @@ enum Fault {
       fixture.enqueue(PROVIDER_KEYED);
       BlockedWorker late = fixture.blockWorkerAt(Breakpoint.STARTED);
       fixture.loseLeases();
-      // This worker stays blocked. Recording its success would correct the permit and hide the bug.
+      // A second worker calls the provider. With the bug, the first worker then settles the second
+      // worker's permit as no_effect. The second worker stays blocked, because recording its
+      // success would correct that permit and hide the bug.
       fixture.blockWorkerAt(Breakpoint.SENT);
       late.resume();
     }

@@ -4,12 +4,15 @@ import dev.handofffence.fixture.ChildJvm;
 import dev.handofffence.testing.history.Violation;
 import java.util.stream.Collectors;
 
-/** A child process that runs a fault's scenario and prints the violated rules. */
+/**
+ * A child process that runs the scenario for a deliberate bug (a {@link Fault}) and prints the
+ * protocol rules that the history checker reports as violated.
+ */
 final class FaultMain {
 
   private FaultMain() {}
 
-  /** Arguments: the fault and a value for {@code FENCE_TEST_JDBC_URL}. */
+  /** Runs the scenario. The arguments are the fault's name and the test server's JDBC URL. */
   public static void main(String[] arguments) throws Exception {
     ChildJvm.exitWithParent(() -> {});
     System.setProperty("FENCE_TEST_JDBC_URL", arguments[1]);

@@ -7,8 +7,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Checks that the source text that each {@link Fault} replaces still exists. {@link
- * PlantedFaultTest} depends on that text, but is too slow to run in the default build.
+ * Each {@link Fault} introduces a deliberate bug by replacing text in the library's source. This
+ * test checks that the text still exists. {@link PlantedFaultTest} depends on that text, but is too
+ * slow to run in the default build.
  */
 class FaultSourceTest {
 

@@ -23,7 +23,10 @@ class PausedWorkerTest {
 
   @AutoClose private final CrashFixture fixture = new CrashFixture();
 
-  /** An open handoff blocks lease recovery, so the claim stays current. */
+  /**
+   * An uncommitted handoff holds locks on its job's rows. No other worker can recover the expired
+   * lease, so the paused worker still owns the job.
+   */
   @Test
   void workerPausedInItsHandoff_keepsItsJobsAndFinishesThem() {
     fixture.enqueueAll();
@@ -148,9 +151,9 @@ class PausedWorkerTest {
   }
 
   /**
-   * Checks a job whose outcome arrived after its claim was lost.
+   * Checks a job for which the resumed worker reported a late outcome.
    *
-   * @param lostPermit the expected permit state of the lost claim
+   * @param lostPermit the expected state of the resumed worker's permit
    */
   private void assertFinalState(
       ProviderSafety safety, String state, int effects, String lostPermit) {

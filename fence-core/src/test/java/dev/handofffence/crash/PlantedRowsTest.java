@@ -15,9 +15,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests the history checker by adding a limit, pause or failover, or changing a schedule, after the
- * jobs have run. The history then appears as if the library had ignored that row, so the checker
- * must report a violation.
+ * Tests the history checker by editing the store after the jobs have run. Each test inserts or
+ * updates the row of a limit, pause, failover or schedule. The history then appears as if the
+ * library had ignored that row, so the checker must report a violation.
  */
 class PlantedRowsTest {
 

@@ -516,7 +516,8 @@ final class ProblemFixture implements AutoCloseable {
   private static Problem thrownBy(ThrowingCallable call) {
     FenceException thrown = catchThrowableOfType(FenceException.class, call);
     assertThat(thrown).hasMessageStartingWith(thrown.problem().code());
-    // A DUR100 message states the violated rule instead of the generic fix.
+    // Messages include the advice from Problem.fix(). An INVALID_REQUEST message instead says
+    // which validation failed.
     if (thrown.problem() != Problem.INVALID_REQUEST) {
       assertThat(thrown).hasMessageContaining(thrown.problem().fix());
     }

@@ -41,8 +41,8 @@ class OutcomeOrderTest {
 
   /**
    * Returns all sequences of steps that start with {@code done}. A lease can be lost only while the
-   * job is leased, and a reconciler runs only afterward. A finished job is neither canceled nor
-   * reconciled.
+   * job is leased, and a reconciler runs only when the job is no longer leased. A finished job is
+   * neither canceled nor reconciled.
    */
   private static Stream<List<Step>> orders(List<Step> done) {
     boolean leased = !done.contains(Step.REPORT) && !done.contains(Step.LEASE_LOSS);

@@ -18,8 +18,8 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Tests how provider responses, such as rejections, change a job's state. Also tests executors that
- * return an exit that contradicts the provider's response.
+ * Tests how provider responses, such as rejections, change a job's state. Also tests executors
+ * whose exit contradicts the provider's response.
  */
 class ProviderResponseTest {
 

@@ -58,7 +58,8 @@ class FailoverRecoveryTest {
 
   /**
    * A failover can rewind the application's sequences, so a different order may reuse the key of a
-   * lost job. That order must still be charged.
+   * lost job. That order must still be charged. Its different payload gives it a different provider
+   * key, so the provider does not treat it as a duplicate.
    */
   @Test
   void keyOfALostJob_isChargedAgainOnlyWithAnotherPayload() {
@@ -221,7 +222,7 @@ class FailoverRecoveryTest {
     merchant.enqueue("order");
     for (int i = 0; i < 3; i++) {
       failOver();
-      // Configuring detection also records the pending failover, without running a job.
+      // As a side effect, this call detects and records the failover without running a job.
       merchant.store.useSentinel(false);
     }
 
@@ -231,7 +232,10 @@ class FailoverRecoveryTest {
     assertThat(merchant.states("order")).containsOnly(READY);
   }
 
-  /** The replay period ends once the failover has been acknowledged and an hour has passed. */
+  /**
+   * For a {@code RECONCILE_BEFORE_RETRY} contract, the replay period ends once an operator has
+   * acknowledged the failover and an hour has passed since its detection.
+   */
   @Test
   void newJobs_areReconciledFirstDuringTheReplayPeriod() {
     failOver();

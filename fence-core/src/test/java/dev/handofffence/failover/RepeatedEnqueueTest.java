@@ -42,8 +42,9 @@ class RepeatedEnqueueTest {
   private final WorkOperator operator = merchant.operator;
 
   /**
-   * Sets the simulated database clock back by 100 days. Polling uses the real time, so jobs are
-   * found only while the simulated time is in the past.
+   * Sets the simulated database clock back by 100 days. Due times come from this clock, but polling
+   * compares them with the real time. Starting in the past lets a test advance the clock without
+   * making its jobs due in the real future.
    */
   @BeforeEach
   void startInThePast() {
@@ -214,7 +215,10 @@ class RepeatedEnqueueTest {
     assertThat(effects("order")).containsOnly(Effect.NO);
   }
 
-  /** Charges an order, lets the replication lag elapse, and loses all jobs in a failover. */
+  /**
+   * Charges an order and advances the clock by {@code lag}. Then simulates a failover to a standby
+   * that has not received any of the jobs.
+   */
   private void chargeAndLose(Duration lag) {
     merchant.enqueue("order");
     merchant.run();

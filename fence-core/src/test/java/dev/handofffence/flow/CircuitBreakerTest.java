@@ -51,7 +51,8 @@ class CircuitBreakerTest {
       probes.add(flow.run(contract, DOWN).size());
     }
 
-    // Each element covers 5 minutes. A failed probe doubles the cooldown, up to 15 minutes.
+    // Each element is the number of probes in one 5-minute step. A failed probe doubles the wait
+    // before the next probe, up to 15 minutes.
     assertThat(probes).containsExactly(1, 0, 1, 0, 0, 1, 0, 0, 1, 0, 0, 1);
     assertThat(flow.ready(contract).stream().mapToInt(WorkView::attempt).sum()).isEqualTo(2);
     flow.advance(Duration.ofMinutes(15));

@@ -39,8 +39,8 @@ import org.junit.jupiter.api.Test;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /**
- * Tests that pauses, concurrency limits and rate limits hold across three worker processes that are
- * killed at random. The limits apply both per provider and per scope.
+ * Tests that pauses, concurrency limits and rate limits hold across three worker processes, even if
+ * they are killed at random. The limits apply both per provider and per scope.
  */
 @Tag("slow")
 class ClusterLimitsTest {
@@ -145,7 +145,10 @@ class ClusterLimitsTest {
     assertThat(HistoryChecker.check(flow.store.database.superuser())).as("seed %d", seed).isEmpty();
   }
 
-  /** The test moves the limiter's clock, so the result does not depend on the machine's speed. */
+  /**
+   * The test simulates each day by moving the rate limit's stored timestamps into the past, so the
+   * result does not depend on the machine's speed.
+   */
   @Test
   void killedWorkers_useNinetyPercentOfTheAllowance_inEqualShares() throws Exception {
     flow.store.database.execute(
@@ -181,7 +184,8 @@ class ClusterLimitsTest {
           .isCloseTo(calls / 3, withinPercentage(10));
     }
     assertThat(HistoryChecker.check(flow.store.database.superuser())).isEmpty();
-    // If the workers reached the concurrency limit, the history violates a limit that is one lower.
+    // To prove that the workers reached the concurrency limit, lower the limit by one. The history
+    // checker must then report a violation.
     flow.store.database.execute("UPDATE durable.provider SET concurrency = concurrency - 1");
     assertThat(HistoryChecker.check(flow.store.database.superuser()))
         .as("every slot was used")

@@ -164,8 +164,8 @@ class CallbackViolationTest extends HandoffFixture {
   }
 
   /**
-   * A denial must roll back the callback's writes. That is impossible if the callback replaces the
-   * savepoint after writing, so the fence must throw.
+   * A denial must roll back the callback's writes. That is impossible if the callback writes and
+   * then releases and recreates the {@code durable_cb} savepoint, so the fence must throw.
    */
   @ParameterizedTest
   @ValueSource(
@@ -204,8 +204,8 @@ class CallbackViolationTest extends HandoffFixture {
   }
 
   /**
-   * The callback creates a savepoint with the same name as the fence's. A rollback to that name
-   * would reach only the newer savepoint, and leave the callback's writes in place.
+   * The callback creates a savepoint with the same name as the fence's outer savepoint. A rollback
+   * to that name would reach only the newer savepoint, and leave the callback's writes in place.
    */
   @ParameterizedTest
   @ValueSource(

@@ -136,7 +136,10 @@ class CallerConfigurationTest extends HandoffFixture {
     }
   }
 
-  /** With {@code THROW_NONE}, jOOQ hides SQL errors. The fence must still throw its own. */
+  /**
+   * With {@code THROW_NONE}, jOOQ hides SQL errors. The fence must still throw an exception if one
+   * of its own statements fails.
+   */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void settingThatSwallowsErrors_doesNotHideFenceErrors(boolean hasListener) throws Exception {

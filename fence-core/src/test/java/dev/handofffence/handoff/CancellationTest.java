@@ -71,7 +71,7 @@ class CancellationTest extends HandoffFixture {
   }
 
   @Test
-  void tokenCanceledAfterTheLockQuery_isSeenBeforeTheDecision() throws Exception {
+  void tokenCanceledAfterTheLockQuery_rollsBackTheCall() throws Exception {
     CancellationSource source = new CancellationSource();
     Connection intercepted = cancelingAfterRoundTrip(1, source);
 

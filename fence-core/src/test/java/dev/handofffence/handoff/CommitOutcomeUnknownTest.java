@@ -104,7 +104,7 @@ class CommitOutcomeUnknownTest extends HandoffFixture {
     assertThat(sent).isEmpty();
   }
 
-  /** Verification fails while the COMMIT is still in transit. */
+  /** {@code requireCommitted} throws as long as the COMMIT has not reached the server. */
   @Test
   void commitInTransit_isInProgress() throws Exception {
     try (WireFault commit = proxy.hold(before("COMMIT"))) {

@@ -44,7 +44,10 @@ class DriverModesTest extends HandoffFixture {
     assertEveryOutcome(options);
   }
 
-  /** Autosave requires pgjdbc 42.7.10. The tag lets builds with an older driver skip this test. */
+  /**
+   * The fence supports the driver's autosave option only with pgjdbc 42.7.10 or later. The tag lets
+   * builds with an older driver skip this test.
+   */
   @Tag("autosave")
   @ParameterizedTest
   @ValueSource(

@@ -31,7 +31,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.postgresql.PGConnection;
 
-/** The caller's jOOQ listeners observe the fence and cannot change its decision. */
+/** The caller's jOOQ listeners see the fence's SQL, but cannot change the result of a handoff. */
 class ExecuteListenerTest extends HandoffFixture {
 
   @Test
@@ -74,7 +74,8 @@ class ExecuteListenerTest extends HandoffFixture {
 
   /**
    * When a check after the callback fails, the fence's SQL deliberately divides by zero (SQLSTATE
-   * 22012). The listener sees that error, but the caller still gets a refusal.
+   * 22012), so that PostgreSQL skips the remaining statements of the round trip. The listener sees
+   * that error, but the caller still gets a refusal.
    */
   @Test
   void exceptionTranslator_doesNotChangeARefusalAfterTheCallback() throws Exception {
@@ -119,7 +120,7 @@ class ExecuteListenerTest extends HandoffFixture {
 
   @ParameterizedTest
   @MethodSource("interferingListeners")
-  void interferingListener_doesNotChangeTheDecision(ExecuteListener listener) throws Exception {
+  void interferingListener_doesNotChangeTheResult(ExecuteListener listener) throws Exception {
     for (boolean approve : List.of(false, true)) {
       String operation = work.id() + " " + approve;
       var result =

@@ -25,9 +25,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Checks the writes, savepoints, locks and scope setting that remain after each outcome of a fence
- * call (docs/protocol.md, section 6). The caller writes a marker row with {@code mark} before the
- * call, and the callback writes a ledger row with {@code record}.
+ * Checks the writes, savepoints, locks and {@code durable.scopes} setting that remain after each
+ * outcome of a fence call (docs/protocol.md, section 6). The caller writes a marker row with {@code
+ * mark} before the call, and the callback writes a ledger row with {@code record}.
  */
 class HandoffOutcomeTest extends HandoffFixture {
 
@@ -47,7 +47,7 @@ class HandoffOutcomeTest extends HandoffFixture {
     assertNothingLocked();
   }
 
-  /** Earlier permits are neither checked nor locked. */
+  /** The permits of the job's earlier attempts are neither checked nor locked. */
   @Test
   void permitOfAnEarlierClaim_isIgnored() throws Exception {
     database.execute(
@@ -201,7 +201,7 @@ class HandoffOutcomeTest extends HandoffFixture {
   }
 
   @Test
-  void tokenCanceledAfterTheDecision_hasNoEffect() throws Exception {
+  void tokenCanceledAfterTheCall_hasNoEffect() throws Exception {
     CancellationSource source = new CancellationSource();
     HandoffResult result =
         callFence((tx, token) -> record(tx, "decided"), source.token()).orElseThrow();

@@ -130,7 +130,10 @@ class KilledBackendTest extends HandoffFixture {
         .isExactlyInstanceOf(HandoffCleanupException.class);
   }
 
-  /** The cleanup timeout is five seconds regardless of the application's settings. */
+  /**
+   * After the callback, the fence runs its final checks and releases its savepoints. This cleanup
+   * times out after five seconds, regardless of the application's settings.
+   */
   @Test
   @Tag("slow")
   void serverUnresponsiveDuringTheFinalChecks_throwsCleanupExceptionAfterFiveSeconds()
@@ -150,7 +153,7 @@ class KilledBackendTest extends HandoffFixture {
 
   /**
    * The proxy holds back the statement, so the fence's cancel requests find nothing to cancel on
-   * the server.
+   * the server. After five seconds, the fence aborts the connection instead.
    */
   @ParameterizedTest
   @ValueSource(strings = {"SAVEPOINT durable_op", "INSERT INTO app.ledger"})

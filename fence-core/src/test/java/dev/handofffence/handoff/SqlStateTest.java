@@ -23,11 +23,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * A PostgreSQL error is thrown with its SQLSTATE and never becomes a refusal. The transaction stays
- * usable and keeps its scope and earlier writes.
+ * usable and keeps its {@code durable.scopes} setting and earlier writes.
  */
 class SqlStateTest extends HandoffFixture {
 
-  /** SQL that selects the SQLSTATE with which the function {@code app.raise()} fails. */
+  /** SQL that sets the SQLSTATE with which the function {@code app.raise()} fails. */
   private static final String SET_ERROR_STATE = "SET LOCAL app.raise = '%s'";
 
   /**
@@ -121,6 +121,7 @@ class SqlStateTest extends HandoffFixture {
     assertUsable("grant");
   }
 
+  /** The callback is not at fault, so there must be no {@code HandoffViolationException}. */
   @Test
   void grantRevokedDuringTheCallback_is42501AndNotAViolation() throws Exception {
     mark(caller.connection(), "revoked");

@@ -192,8 +192,8 @@ class UsageErrorTest extends HandoffFixture {
   }
 
   /**
-   * The copy has the same store ID, epoch, job, claim and permit, so the fence can recognize it
-   * only by the connection's URL.
+   * The test copies the store to another database, including its ID, epoch, job, claim and permit.
+   * The fence can tell the copy from the original only by the connection's URL.
    */
   @Test
   void transactionOnACopyOfTheStore_isRefused() throws Exception {

@@ -107,9 +107,10 @@ class ApprovedCommandTest {
   }
 
   /**
-   * After the preview, one previewed job and one new job are charged and become ambiguous. The
-   * confirmed command must skip both. Resolving them as not applied would charge them a second
-   * time.
+   * An operator previews a command that resolves two ambiguous jobs as not applied. Before the
+   * operator confirms the command, the job "changed" is retried and the job "new" is enqueued. Both
+   * charge the customer and end as ambiguous. The confirmed command must skip both, because
+   * resolving them as not applied would repeat their charges.
    */
   @Test
   void confirmation_coversOnlyThePreviewedJobsAndRevisions() {

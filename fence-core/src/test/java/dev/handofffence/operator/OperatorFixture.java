@@ -54,7 +54,9 @@ public class OperatorFixture implements AutoCloseable {
         .retryPolicy(retry);
   }
 
-  /** Returns SQL that makes a scope visible to the current transaction. */
+  /**
+   * Returns SQL that lets the current transaction access a scope's rows under row-level security.
+   */
   public String setScopeSql(String scope) {
     return "SELECT set_config('durable.scopes', '{" + scopeKey(scope) + "}', true)";
   }

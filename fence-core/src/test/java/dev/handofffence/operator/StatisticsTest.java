@@ -126,8 +126,8 @@ class StatisticsTest {
   }
 
   /**
-   * Counts the rows written to the statistics table with a check constraint that increments a
-   * sequence.
+   * Adds a check constraint to the statistics table in order to count writes. The constraint
+   * increments a sequence for each row that is written.
    */
   @Test
   void writes_doNotGrowWithTheNumberOfJobs() {

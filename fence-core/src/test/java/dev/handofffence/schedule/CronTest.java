@@ -43,8 +43,8 @@ class CronTest {
           "10 0-23 * * *", t -> t.getMinute() == 10);
 
   /**
-   * The expressions that match every hour. They keep their interval when the clocks change, so they
-   * also fire in a repeated hour and do not make up for a skipped one.
+   * The expressions that match every hour. If a clock change repeats an hour, they fire in both
+   * occurrences of that hour. If it skips an hour, their runs in that hour are omitted.
    */
   private static final Set<String> EVERY_HOUR_EXPRESSIONS = Set.of("*/15 * * * *", "10 0-23 * * *");
 

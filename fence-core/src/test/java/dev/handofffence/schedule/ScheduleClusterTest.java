@@ -80,8 +80,8 @@ class ScheduleClusterTest {
   }
 
   /**
-   * Kills workers after they enqueue a run but before they advance its schedule. A trigger blocks
-   * them at that point while the test holds advisory lock 42.
+   * Kills workers after they enqueue a run but before they advance the schedule to its next planned
+   * time. A trigger blocks them at that point while the test holds advisory lock 42.
    */
   @Test
   void killsBetweenEnqueueAndAdvance_giveOneEffectPerPlannedTime() throws Exception {

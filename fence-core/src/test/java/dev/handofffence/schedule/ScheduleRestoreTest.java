@@ -123,7 +123,10 @@ class ScheduleRestoreTest {
     }
   }
 
-  /** Runs and reconciles the lost runs in a restored database, and checks the results. */
+  /**
+   * Lets a worker enqueue and process the jobs that are missing from a restored database. Checks
+   * that no effect is repeated.
+   */
   private void recover(DataSource restored) {
     WorkOperator operator = WorkOperator.of(restored);
     assertThat(operator.list(WorkFilter.all(), 10)).isEmpty();

@@ -191,7 +191,8 @@ class ScheduleTest {
 
   @Test
   void worker_pollsForSchedulesOnlyIfOneExists() {
-    // Without this privilege, the poll for due schedules fails.
+    // With access to only one column, the worker can check whether any schedule exists, but a poll
+    // for due schedules would fail. The absence of errors therefore shows that it did not poll.
     store.database.execute(
         "REVOKE SELECT ON durable.schedule_queue FROM %1$s; GRANT SELECT (due_at) ON durable.schedule_queue TO %1$s"
             .formatted(DurableDatabase.DISPATCHER));
@@ -293,7 +294,10 @@ class ScheduleTest {
     return operator.schedules("default", 1).get(0);
   }
 
-  /** Moves the clock of every schedule forward. */
+  /**
+   * Simulates elapsed time by increasing each schedule's {@code clock_offset}, which the library
+   * adds to the database's current time.
+   */
   private void advanceDays(int days) {
     store.database.execute(
         "UPDATE durable.schedule SET clock_offset = clock_offset + t, due_at = due_at - t FROM make_interval(hours => %d) t"

@@ -13,8 +13,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests that each database role is denied the operations that it does not need, even on a scope
- * that is visible to it.
+ * Tests that each database role is denied the operations that it does not need, even on rows that
+ * row-level security allows it to access.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class PrivilegesTest {
@@ -41,9 +41,10 @@ class PrivilegesTest {
 
   @Test
   void functions_pinTheirSearchPath() {
-    // Lists the functions that lack a fixed search_path. Plain functions with a SQL-standard body
-    // are exempt, because PostgreSQL resolves the names in such a body when it creates the
-    // function. Setting search_path on them would also prevent inlining.
+    // Lists the functions that lack a fixed search_path. A function with a SQL-standard body does
+    // not need one, because PostgreSQL resolves its names when the function is created. Setting
+    // search_path would also prevent inlining. Such a function is therefore exempt, unless it is
+    // SECURITY DEFINER or already has a SET clause.
     assertThat(
             database.queryValue(
                 """
@@ -56,10 +57,10 @@ class PrivilegesTest {
   }
 
   /**
-   * The retention functions run with the owner's privileges. This attack shadows {@code
-   * timestamptz} with a temporary domain whose check constraint grants access to the caller. By
-   * default, PostgreSQL would find the temporary type first. The functions prevent that by listing
-   * {@code pg_temp} last in their search path.
+   * The retention functions run with the owner's privileges. This test tries to exploit that by
+   * shadowing {@code timestamptz} with a temporary domain whose check constraint grants access to
+   * the caller. By default, PostgreSQL would find the temporary type first. The functions prevent
+   * that by listing {@code pg_temp} last in their search path.
    */
   @ParameterizedTest
   @ValueSource(

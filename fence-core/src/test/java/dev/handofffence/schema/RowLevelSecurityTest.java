@@ -30,7 +30,10 @@ class RowLevelSecurityTest {
   private static final String REFUSED = "refused";
   private static final String NO_ROWS = "0 rows";
 
-  /** The SQLSTATEs for insufficient privilege and for the append-only trigger. */
+  /**
+   * The SQLSTATEs for insufficient privilege and for a change that a trigger rejects because the
+   * table is append-only.
+   */
   private static final List<String> REFUSALS = List.of("42501", "55000");
 
   private final DurableDatabase database = DurableDatabase.create();
@@ -72,8 +75,9 @@ class RowLevelSecurityTest {
   }
 
   /**
-   * Also verifies that the table has test data, without which the other tests would prove nothing.
-   * If this test fails for a new table, add a row to {@link ScopedRows}.
+   * Checks that a transaction can read the scope that it lists. This also shows that the table has
+   * test data, without which the other tests would prove nothing. If this test fails for a new
+   * table, add a row to {@link ScopedRows}.
    */
   @ParameterizedTest
   @MethodSource("tables")

@@ -51,7 +51,7 @@ class CheckTest {
   }
 
   @Test
-  void serviceWithoutAnyPrivileges_isReported() {
+  void serviceRoleWithoutAnyPrivileges_isReported() {
     database.execute("REVOKE ALL ON ALL TABLES IN SCHEMA durable FROM fence_it_runtime");
 
     assertThat(messages()).containsExactly("No role has the runtime privileges.");

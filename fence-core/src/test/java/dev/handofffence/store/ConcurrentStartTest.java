@@ -65,8 +65,8 @@ class ConcurrentStartTest {
   }
 
   /**
-   * An advisory lock cannot prevent this race, because the lock applies to one database and roles
-   * are shared by the whole server.
+   * Roles are shared by the whole server, so scripts in different databases can race to create the
+   * same role. An advisory lock cannot prevent this race, because it applies to only one database.
    */
   @RepeatedTest(3)
   void exampleRoles_canBeCreatedFromSeveralDatabasesConcurrently() throws Exception {

@@ -38,7 +38,7 @@ class ErasureTest {
   private final WorkOperator operator = WorkOperator.of(database.pool(DurableDatabase.OPERATOR));
 
   @Test
-  void erasedJob_keepsNoDigestAndIsStillADuplicate() {
+  void erasedJob_keepsNoFingerprintAndIsStillADuplicate() {
     var request = CHARGE.request("order-1", "1980-02-03").header("user", "anna@example.com");
     queue.enqueueAndCommit(request);
     operator.cancel(WorkFilter.byKey("order-1"), AUDIT);

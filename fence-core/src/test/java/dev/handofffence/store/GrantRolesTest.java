@@ -16,8 +16,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests {@code grant-roles.sql}, which sets the privileges of the restricted roles. If a role is
- * unsafe, the script must name it in the error and leave all privileges unchanged.
+ * Tests {@code grant-roles.sql}, which sets the privileges of the restricted roles. If a role could
+ * bypass its restrictions, for example as a superuser, the script must name that role in the error
+ * and leave all privileges unchanged.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class GrantRolesTest {
@@ -250,8 +251,8 @@ class GrantRolesTest {
   }
 
   /**
-   * The trigger's error may contain application data, so the library must not copy it into its own
-   * message.
+   * An application's event trigger can make a GRANT fail. The trigger's error may contain
+   * application data, so the library must not copy it into its own message.
    */
   @Test
   void applicationTriggerError_appearsOnlyInTheCause() {

@@ -40,8 +40,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests retention, which removes the data of a finished job after one time to live (TTL), and its
- * key after a second, longer TTL.
+ * Tests retention, which has two time-to-live (TTL) settings. A finished job is purged when the
+ * work TTL expires. Its key is removed when the longer key TTL expires.
  */
 class RetentionTest {
 

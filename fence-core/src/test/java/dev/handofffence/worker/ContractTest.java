@@ -56,7 +56,7 @@ class ContractTest {
   }
 
   @Test
-  void executorRegisteredBetweenRuns_isUsedByTheNextRun() {
+  void executorRegisteredBetweenRunOnceCalls_isUsedByTheNextCall() {
     WorkContract<String, String> first = Store.definition(ProviderSafety.IDEMPOTENT);
     WorkContract<String, String> second = Store.definition(ProviderSafety.IDEMPOTENT);
     Worker.Builder worker = store.worker(first, SUCCEEDING_EXECUTOR);

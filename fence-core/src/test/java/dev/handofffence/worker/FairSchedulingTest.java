@@ -22,8 +22,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests that a scope with a large or high-priority backlog does not starve other scopes. Most tests
- * insert a large backlog in one scope, and check that a short run still reaches the few jobs of
- * another scope.
+ * insert a large backlog in one scope, and check that a {@code runOnce} call with a small job limit
+ * still runs the few jobs of another scope.
  */
 @Timeout(300)
 class FairSchedulingTest {
@@ -99,7 +99,7 @@ class FairSchedulingTest {
    * round-robin where the previous call stopped.
    */
   @Test
-  void everyScope_isServedAcrossRuns() {
+  void everyScope_isServedAcrossRunOnceCalls() {
     var contract = Store.definition(ProviderSafety.IDEMPOTENT);
     Worker.Builder worker = newWorker(4, contract);
     insertBacklog(contract, 5);

@@ -87,8 +87,8 @@ class InterruptedTest {
   }
 
   /**
-   * Runs one attempt and returns the job's ID. After the attempt, its thread stores its interrupt
-   * status in {@code interrupted}.
+   * Runs one attempt and returns the job's ID. When the attempt has ended, {@code interrupted} is
+   * set to the interrupt status of the thread that ran it.
    */
   private UUID run(Body<String, String> body, AtomicBoolean interrupted) {
     return run(defaultContract, body, interrupted);

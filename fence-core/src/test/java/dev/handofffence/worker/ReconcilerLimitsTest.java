@@ -70,7 +70,8 @@ class ReconcilerLimitsTest {
       UUID work = store.enqueue(other);
 
       Waits.until(store.database, hasSucceededSql(work));
-      // The worker updates its count of running calls shortly after the outcome commits.
+      // running() counts attempts and reconcilers. Shortly after the outcome of the other job
+      // commits, only the blocked reconcilers remain.
       WorkerFixture.until(() -> worker.health().running() == reconcileCount.get());
       mayReturn.countDown();
     }
@@ -172,7 +173,7 @@ class ReconcilerLimitsTest {
   }
 
   @Test
-  void oneRun_reconcilesAllJobsOfAScope() {
+  void runOnce_reconcilesAllJobsOfAScope() {
     WorkContract<String, String> contract = newContract();
     Worker.Builder builder = newWorker(contract, returning(Evidence.applied(null)));
     for (int i = 0; i < 10; i++) {
@@ -243,7 +244,8 @@ class ReconcilerLimitsTest {
                   new Thread(task).start();
                 });
 
-    // All runs of one builder share their slots, so a leaked slot would block the next submission.
+    // All runOnce calls on one builder share the same slots. If each rejection leaked a slot, the
+    // worker would run out of slots and stop submitting tasks to the thread pool.
     for (int run = 1; run <= rejections; run++) {
       assertThat(builder.runOnce(1, Duration.ofMinutes(5)).reconcilerCalls()).isZero();
       assertThat(submissions).hasValue(run);
@@ -266,7 +268,9 @@ class ReconcilerLimitsTest {
   }
 
   /**
-   * If the worker did not wait, it would call the reconciler after reporting that it has stopped.
+   * A worker claims an ambiguous job before it calls the reconciler. If {@code drain} did not wait
+   * for a claim in progress, the worker would call the reconciler after reporting that it has
+   * stopped.
    */
   @Test
   void drain_waitsForAReconcilerClaimInProgress() throws SQLException {

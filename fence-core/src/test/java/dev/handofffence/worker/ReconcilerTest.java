@@ -306,7 +306,7 @@ class ReconcilerTest {
   }
 
   @Test
-  void canceledRun_callsNoReconciler() {
+  void canceledRunOnce_callsNoReconciler() {
     WorkContract<String, String> contract = newContract();
     Worker.Builder builder = newWorker(contract, (work, token) -> Evidence.applied(null));
     ambiguousJob(builder, contract);

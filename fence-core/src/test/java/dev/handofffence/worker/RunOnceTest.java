@@ -67,9 +67,9 @@ class RunOnceTest {
   }
 
   /**
-   * A job can enter the queue with an old due time, for example when it is released. The next
-   * {@code runOnce} call must find it, even though the previous call has already polled past that
-   * time.
+   * A worker normally continues its search from the due time of the last job that it claimed.
+   * However, a job can enter the queue with an earlier due time, for example if its enqueue commits
+   * late. The next {@code runOnce} call must still find that job.
    */
   @Test
   void jobThatWasDueBeforeTheLastRun_isFound() {
@@ -140,8 +140,9 @@ class RunOnceTest {
   }
 
   /**
-   * {@code runOnce} never prefetches, so it claims no further job while both slots are occupied. A
-   * second call on the same builder shares those slots.
+   * {@code runOnce} never prefetches, so it claims no further job while the worker's two slots are
+   * occupied. Concurrent {@code runOnce} calls on one builder share their slots, so the second call
+   * claims nothing either.
    */
   @Test
   void permits_neverExceedFreeSlots() throws Exception {
@@ -178,8 +179,9 @@ class RunOnceTest {
   }
 
   /**
-   * Simulates an executor that returns with its transaction still open. The transaction's row lock
-   * delays the outcome of that job only.
+   * Simulates an executor that returns with its transaction still open. The transaction locks the
+   * job's dispatch row, so the worker must wait to record that job's outcome. Other jobs still
+   * finish.
    */
   @Test
   void lockedJob_doesNotBlockTheOthers() throws Exception {

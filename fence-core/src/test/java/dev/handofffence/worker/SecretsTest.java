@@ -45,7 +45,8 @@ import org.postgresql.ds.PGSimpleDataSource;
  * messages, {@code toString()} or logs.
  *
  * <p>Every secret value in these tests contains the marker "hush", which the assertions search for.
- * The worker's error redactor is configured to omit the messages of application exceptions.
+ * The library logs the messages of application exceptions by default, so these tests suppress them
+ * with the {@code errorRedactor} setting.
  */
 @Timeout(300)
 class SecretsTest {

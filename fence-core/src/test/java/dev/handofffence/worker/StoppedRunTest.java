@@ -177,8 +177,9 @@ class StoppedRunTest {
   }
 
   /**
-   * The first {@code runOnce} call loses its connections while an attempt is still running. That
-   * attempt keeps its slot, so a second call on the same builder can use only the other slot.
+   * The worker has two slots. The first {@code runOnce} call loses its connections while an attempt
+   * is still running. That attempt keeps its slot, so a second call on the same builder can use
+   * only the other slot.
    */
   @Test
   void failedRun_keepsTheSlotsOfRunningAttempts() throws Exception {

@@ -326,8 +326,10 @@ class StuckCallTest {
   }
 
   /**
-   * A database outage that outlasts a lease makes all running attempts count as stuck. If workers
-   * reported {@code STALLED} immediately, liveness probes would then restart every busy worker.
+   * An attempt counts as stuck if it is still running after its lease has expired. Leases cannot be
+   * renewed during a database outage, so all attempts can become stuck at once. A worker therefore
+   * waits for {@code stallThreshold} before it reports the health state {@code STALLED}. Otherwise,
+   * liveness checks would restart every busy worker during an outage.
    */
   @Test
   void stuckSlots_doNotStallTheWorkerBeforeTheThreshold() {

@@ -147,8 +147,9 @@ class WorkerConnectionsTest {
   }
 
   /**
-   * Beyond the first ten slots, the recommended pool size grows by one connection for every four
-   * slots. It is 35 for 100 slots and 60 for 200.
+   * The recommended pool has three connections for the worker, one for each of the first ten slots,
+   * and one for every four further slots. That makes 35 connections for 100 slots, and 60 for 200
+   * slots.
    */
   @Test
   void highConcurrency_doesNotNeedOneConnectionPerSlot() {

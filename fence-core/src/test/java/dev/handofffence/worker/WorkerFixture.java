@@ -126,8 +126,8 @@ final class WorkerFixture {
   }
 
   /**
-   * Waits until a worker has marked itself as idle. From then on, enqueueing a job sends that
-   * worker a notification.
+   * Waits until a worker has recorded in the database that it is idle. From then on, enqueueing a
+   * job wakes that worker with a PostgreSQL {@code NOTIFY}.
    */
   static void untilIdle(Store store) {
     until(() -> isTrue(store, "SELECT count(*) > 0 FROM durable.worker WHERE idle_until > now()"));

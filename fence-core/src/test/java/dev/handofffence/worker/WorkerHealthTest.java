@@ -115,7 +115,8 @@ class WorkerHealthTest {
             .start()) {
       WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
       String heartbeat = lastHeartbeatTime();
-      // Wait for the next heartbeat. The heartbeat interval is longer than the stall threshold.
+      // Let time pass without a poll by waiting for the next heartbeat. Heartbeats are 200 ms
+      // apart, which exceeds the 100 ms without progress after which this worker reports STALLED.
       WorkerFixture.until(() -> !lastHeartbeatTime().equals(heartbeat));
 
       assertThat(worker.health().detail().orElse("")).doesNotContain("claims");

@@ -12,7 +12,8 @@ import org.junit.jupiter.api.Timeout;
 
 /**
  * Tests that a worker requests notifications of new jobs only while it is idle. It requests them by
- * setting its idle marker, the {@code idle_until} column of its row in {@code durable.worker}.
+ * setting its idle marker, the {@code idle_until} column of its row in {@code durable.worker}. The
+ * marker expires unless the worker's heartbeat extends it.
  */
 @Timeout(300)
 class WorkerIdleTest {

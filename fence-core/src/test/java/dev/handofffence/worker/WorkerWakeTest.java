@@ -203,8 +203,9 @@ class WorkerWakeTest {
   }
 
   /**
-   * Terminates the worker's listening session, which it identifies by the session's latest query.
-   * Retries until it finds the session, because that query is different during a heartbeat.
+   * Terminates the session whose latest query in {@code pg_stat_activity} is the worker's {@code
+   * LISTEN}. That session also sends the heartbeats and shows a different query during each one, so
+   * this method retries until it finds a match.
    */
   private void killListener() {
     WorkerFixture.until(

@@ -59,7 +59,9 @@ record DbSchedulerTasks(DSLContext db, ProviderClient provider) {
 
   /**
    * Like {@link #ledger}, but a later attempt queries the provider for the outcome of the earlier
-   * one. In addition, an attempt does not send once half of its lease has elapsed.
+   * one. In addition, an attempt does not send if it has been running for more than half of {@link
+   * WorkerMain#LEASE}. That constant is how long db-scheduler waits before it restarts the task of
+   * an unresponsive worker.
    */
   private void lookup(int id) {
     long startedAt = System.nanoTime();

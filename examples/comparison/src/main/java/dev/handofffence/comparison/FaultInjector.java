@@ -5,14 +5,17 @@ import dev.handofffence.comparison.Scenario.Point;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Injects the fault of a {@link Scenario} into one payment, in the same way for both libraries.
- * Thread-safe.
+ * Injects the fault of a {@link Scenario} into one payment, in the same way for Handoff Fence and
+ * db-scheduler. Thread-safe.
  */
 final class FaultInjector {
 
   private final Scenario scenario;
 
-  /** Applies the scenario's change, such as revoking the customer's authorization. */
+  /**
+   * Changes the application's data during the fault, for example by revoking the customer's
+   * authorization.
+   */
   private final Runnable change;
 
   private final CompletableFuture<Boolean> reached = new CompletableFuture<>();
@@ -26,8 +29,10 @@ final class FaultInjector {
   }
 
   /**
-   * Injects the fault into the first attempt that reaches the fault point. If the fault kills or
-   * freezes the process, this method blocks until {@link #release}.
+   * Handles an HTTP request that shows how far an attempt has progressed. The fault is injected
+   * into the first attempt that reaches {@link Scenario#point}. For a kill or freeze, this method
+   * only blocks the request until {@link #release}, so that {@link Harness} can signal the worker
+   * process in the meantime.
    *
    * @return false if the request must fail
    */

@@ -86,9 +86,9 @@ final class FaultMatrix {
   }
 
   /**
-   * Returns a key that is equal for scenarios that can share one {@link Harness#run}. The groups
-   * run in the order of {@link #ROWS}. Failovers are listed last there, because a failover also
-   * affects jobs that are enqueued after it.
+   * Returns the scenario's group. All scenarios of a group run in one call of {@link Harness#run}.
+   * The groups run in the order of {@link #ROWS}. Failovers are listed last there, because a
+   * failover also affects jobs that are enqueued after it.
    */
   private static Enum<?> runGroup(Scenario row) {
     if (row.change().isGlobal()) {

@@ -19,8 +19,9 @@ import javax.sql.DataSource;
 import org.jooq.DSLContext;
 
 /**
- * Implements the payment job on Handoff Fence. Each {@link Strategy} for this library uses this
- * executor with a different contract, and one adds a reconciler.
+ * Implements the payment job on Handoff Fence. {@link Strategy#KEYED}, {@link Strategy#MANUAL} and
+ * {@link Strategy#RECONCILER} each use this executor with a different contract. The last also has a
+ * reconciler.
  */
 class FencedCharge implements WorkExecutor<Integer, String> {
 
@@ -105,8 +106,8 @@ class FencedCharge implements WorkExecutor<Integer, String> {
   }
 
   /**
-   * Reports the fence's decision to the harness. The listener runs on the attempt's thread between
-   * the handoff's commit and the send, so the harness can also inject a fault there.
+   * Reports the result of each handoff to the test harness. The listener runs on the attempt's
+   * thread between the handoff's commit and the send, so the harness can also inject a fault there.
    */
   private record HandoffListener(ProviderClient provider) implements WorkListener {
 

@@ -14,9 +14,10 @@ import javax.sql.DataSource;
 import org.awaitility.Awaitility;
 
 /**
- * Runs payments in worker processes and injects faults. If a scenario kills or freezes the worker,
- * its attempt first blocks at the point that the scenario specifies. Once all these attempts are
- * blocked, the harness sends SIGKILL or SIGSTOP to the workers.
+ * Runs payments in worker processes and injects faults. Each payment has a {@link Scenario}, which
+ * specifies a fault and the step at which it occurs. If the fault is a killed or frozen worker, the
+ * payment's attempt blocks at that step. Once all such attempts are blocked, the harness sends
+ * SIGKILL or SIGSTOP to the workers.
  */
 final class Harness implements AutoCloseable {
 
@@ -37,7 +38,10 @@ final class Harness implements AutoCloseable {
     return database.pool;
   }
 
-  /** Runs one payment per scenario and strategy. A run can contain kills or freezes, not both. */
+  /**
+   * Runs one payment per scenario and strategy. The scenarios of one call may kill workers or
+   * freeze them, but not both.
+   */
   List<Result> run(List<Scenario> scenarios, List<Strategy> strategies, int processes)
       throws IOException {
     List<Fault> faults =
@@ -121,7 +125,7 @@ final class Harness implements AutoCloseable {
     if (fault == Fault.FREEZE) {
       progress.accept("SIGCONT");
       workers.signal("CONT");
-      // Shutting down earlier would cancel the attempts and hide late sends.
+      // A shutdown cancels attempts, so first wait to see whether the resumed ones still send.
       awaitEach(blocked, "resumed attempt", tracked -> tracked.injector.isResumedAttemptFinished());
       workers.shutDown();
       awaitEach(blocked, "final status", this::hasFinalStatus);

@@ -20,7 +20,8 @@ public final class Main {
   private Main() {}
 
   /**
-   * Runs the quickstart or the fault matrix on a temporary database.
+   * Runs the quickstart demo on a temporary database. With {@code -Dmatrix}, it instead tests every
+   * implementation against every fault and updates the tables in docs/comparison.md.
    *
    * @param args unused
    */

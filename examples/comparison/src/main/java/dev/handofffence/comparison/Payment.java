@@ -15,8 +15,8 @@ record Payment(int id, Strategy strategy, Scenario scenario) {
   }
 
   /**
-   * Returns the tenant. A scenario that disables its tenant gets a separate one, so that other
-   * payments are not affected.
+   * Returns the tenant. If the scenario disables the tenant, the payment gets a tenant of its own,
+   * so that other payments are not affected.
    */
   String tenant() {
     return scenario.change() == Change.TENANT_DISABLED ? "tenant-" + id : "shop";

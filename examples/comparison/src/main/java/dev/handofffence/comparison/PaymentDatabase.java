@@ -101,7 +101,10 @@ final class PaymentDatabase implements AutoCloseable {
     pool.getHikariPoolMXBean().softEvictConnections();
   }
 
-  /** Moves every timestamp of the application and of both queues into the past. */
+  /**
+   * Moves every timestamp of the application, Handoff Fence and db-scheduler into the past, to
+   * simulate that time has passed.
+   */
   void advanceTime(Duration time) {
     superuser.transaction(
         tx -> {

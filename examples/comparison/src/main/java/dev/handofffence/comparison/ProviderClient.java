@@ -24,7 +24,8 @@ record ProviderClient(String url) {
   }
 
   /**
-   * Reports that an attempt has reached a point. The server may inject a fault before it responds.
+   * Reports that an attempt has reached the given step, such as the start of the send. The server
+   * may inject a fault before it responds.
    */
   void reportPoint(int payment, Point point) {
     post(payment, "reach/" + point);

@@ -21,7 +21,7 @@ import java.util.concurrent.Executors;
  */
 final class ProviderServer implements AutoCloseable {
 
-  /** A payment with its charges, its fault injector and the fence's last decision. */
+  /** A payment with its charges, its fault injector and the result of its last handoff. */
   static final class TrackedPayment {
     final Payment payment;
     final FaultInjector injector;

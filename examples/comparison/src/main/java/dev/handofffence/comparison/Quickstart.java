@@ -45,9 +45,9 @@ record Quickstart(Harness harness, Consumer<String> out) {
   List<Result> showKills() throws IOException {
     out.accept("\n2. " + PAYMENTS + " payments per library; the provider has no idempotency keys.");
     out.accept(
-        "   Workers are killed with "
+        "   For each library, killing workers interrupts "
             + KILLED_PER_POINT
-            + " payments per library at each of four points:");
+            + " payments at each of four points:");
     out.accept("   before the check, after the check, in the send, and after the send.");
     List<Strategy> strategies = List.of(Strategy.PLAIN, Strategy.RECONCILER);
     List<Result> results = runKills(harness, strategies);

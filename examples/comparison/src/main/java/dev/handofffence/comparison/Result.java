@@ -8,7 +8,8 @@ import dev.handofffence.comparison.Scenario.Point;
  *
  * @param charges the number of charges in the provider's ledger
  * @param status what the application has recorded
- * @param decision the fence's last decision; empty for db-scheduler
+ * @param decision the result of the last handoff: {@code prepared}, {@code denied} or the code of a
+ *     refusal; empty for db-scheduler
  */
 record Result(Payment payment, int charges, Status status, String decision) {
 
@@ -20,8 +21,8 @@ record Result(Payment payment, int charges, Status status, String decision) {
 
   /**
    * Formats this result for a table in docs/comparison.md. The number of charges is followed by H
-   * if a human has to resolve the payment, or by R if the recorded status is wrong. Incorrect
-   * outcomes are bold.
+   * if a human has to resolve the payment, or by R if the recorded status is wrong. The text is
+   * bold for a wrong status, a duplicate charge, or a charge after the authorization was revoked.
    */
   String cell() {
     Scenario scenario = payment.scenario();

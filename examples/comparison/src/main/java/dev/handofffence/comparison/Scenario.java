@@ -13,7 +13,10 @@ record Scenario(Fault fault, Point point, Change change, boolean honorsKeys) {
   static final Scenario UNDISTURBED = of(Fault.STALL, Point.BEFORE_CHECK);
 
   enum Fault {
-    /** The attempt waits only until the change has committed, and keeps its lease. */
+    /**
+     * The attempt pauses briefly while the scenario's {@link Change} is committed. The worker keeps
+     * its lease.
+     */
     STALL,
     /** The request fails with HTTP 504. */
     TIMEOUT,
@@ -34,8 +37,8 @@ record Scenario(Fault fault, Point point, Change change, boolean honorsKeys) {
     /** Before the transaction that checks the payment's authorization. */
     BEFORE_CHECK,
     /**
-     * After that transaction has committed. The worker may still check by its own clock whether its
-     * lease has expired.
+     * After that transaction has committed. Some implementations check the lease once more after
+     * this point, using the worker's clock.
      */
     AFTER_CHECK,
     /** Inside the provider's client, before the request is sent. */
@@ -56,7 +59,10 @@ record Scenario(Fault fault, Point point, Change change, boolean honorsKeys) {
      */
     FAILOVER;
 
-    /** Whether the change affects every payment and therefore needs a run of its own. */
+    /**
+     * Whether the change affects every payment and therefore needs a separate call of {@link
+     * Harness#run}.
+     */
     boolean isGlobal() {
       return this == KEY_EXPIRES || this == FAILOVER;
     }

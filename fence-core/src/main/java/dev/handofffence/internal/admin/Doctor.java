@@ -147,9 +147,9 @@ final class Doctor {
   }
 
   /**
-   * Reports prepared statements that a connection pooler such as PgBouncer may not support. A
-   * pooler is present if the process ID that the driver received on connecting differs from that of
-   * the server process.
+   * Adds a finding if the driver uses server-side prepared statements through a connection pooler
+   * such as PgBouncer, which may not support them. A pooler is present if the process ID that the
+   * driver received on connecting differs from that of the server process.
    */
   private void checkPooler() throws SQLException {
     PGConnection driver = connection.unwrap(PGConnection.class);

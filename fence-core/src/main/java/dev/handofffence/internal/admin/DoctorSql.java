@@ -82,9 +82,9 @@ final class DoctorSql {
               .coerce(NAME, SECONDS));
 
   /**
-   * Finds sessions that hold the advisory lock of the epoch or a scope in a way that the library
-   * never does. Such a session is either outside a transaction (its virtual transaction ID ends in
-   * "/0"), or its role has no access to the schema.
+   * Finds sessions that misuse the library's advisory locks, which guard the epoch and each scope.
+   * Such a session is either outside a transaction (its virtual transaction ID ends in "/0"), or
+   * its role has no access to the schema.
    */
   static final Statement UNEXPECTED_LOCKS =
       Statement.ofRows(

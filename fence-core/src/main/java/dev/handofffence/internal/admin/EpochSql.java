@@ -26,8 +26,9 @@ final class EpochSql {
   static final Param<String> REASON = param("reason", SQLDataType.VARCHAR);
 
   /**
-   * Acquires the epoch lock exclusively, and activates the next epoch if the expected one is still
-   * active. It then reads the store row, so that the caller can see whether the rotation happened.
+   * Acquires the advisory lock that guards the epoch in exclusive mode, and activates the next
+   * epoch if the expected one is still active. It then reads the store row, so that the caller can
+   * see whether the rotation happened.
    */
   static final Script ROTATE =
       Script.of(

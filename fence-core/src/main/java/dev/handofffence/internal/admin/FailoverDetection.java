@@ -25,8 +25,9 @@ final class FailoverDetection {
   }
 
   /**
-   * Reports unsafe replication settings and failovers that need attention. The query for an
-   * unrecorded failover runs last, because only the owner, operator and viewer roles may run it.
+   * Reports unsafe replication settings and failovers that need attention. Only the owner, operator
+   * and viewer roles may query for a failover that no worker has recorded yet. That query runs
+   * last, so that other roles get the remaining findings before it fails.
    */
   static void diagnose(Connection connection, Findings findings) throws SQLException {
     diagnoseSettings(RoundTrip.query(connection, ReplicationSql.SETTINGS).single(), findings);
@@ -47,7 +48,7 @@ final class FailoverDetection {
     if (pending != null) {
       findings.add(
           "No worker has connected since a failover or restore (" + pending + ").",
-          "Start a worker. It marks the jobs that could have run as ambiguous before it claims any.");
+          "Start a worker. Before claiming any job, it finds the jobs that could have run before the failover and marks them as ambiguous.");
     }
   }
 

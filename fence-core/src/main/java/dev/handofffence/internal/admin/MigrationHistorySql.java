@@ -54,8 +54,9 @@ record MigrationHistorySql(String schema, String table) {
               .coerce(SCHEMA, TABLE));
 
   /**
-   * Returns the history table to use, or empty if the store was created without one, for example
-   * from renumbered copies of the scripts.
+   * Returns the history table to use, or empty if the store exists but has no such table. This
+   * happens, for example, if the application copied the library's scripts into its own migrations
+   * under different version numbers.
    */
   static Optional<MigrationHistorySql> find(DataSource owner) {
     return OwnerConnection.with(

@@ -53,7 +53,10 @@ final class ReplicationSql {
   static final Field<String> STANDBY_NAMES =
       SessionSettings.setting("synchronous_standby_names").as("standby_names");
 
-  /** The kind of a failover that has happened but has not been recorded yet, or null. */
+  /**
+   * The kind of failover, such as "promotion" of a standby, that has happened but has not been
+   * recorded yet. Null if there is none.
+   */
   static final Field<String> PENDING_KIND = Routines.pendingFailover().as("pending_kind");
 
   static final Statement SETTINGS =

@@ -24,8 +24,9 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies a retention policy in three phases: it deletes the records of old workers, purges
- * finished jobs, and deletes expired keys. Each batch of rows is a separate transaction.
+ * Applies a retention policy in three phases: it deletes the records of workers that no longer send
+ * heartbeats, purges finished jobs, and deletes expired tombstones (the keys of purged jobs). Each
+ * batch of rows is a separate transaction.
  */
 final class Retention {
   private static final int BATCH_SIZE = 1_000;

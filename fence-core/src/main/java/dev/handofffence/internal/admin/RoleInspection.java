@@ -56,7 +56,7 @@ public final class RoleInspection {
         RESET_GRANTS);
   }
 
-  /** Reports everything that gives this role more access than its service needs. */
+  /** Reports everything that gives this role more access than it needs for its task. */
   void checkExcessPrivileges() throws SQLException {
     List<String> groups = CatalogSql.values(query(RoleSql.MEMBERSHIPS));
     if (!groups.isEmpty()) {

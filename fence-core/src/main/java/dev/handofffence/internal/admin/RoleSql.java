@@ -110,8 +110,8 @@ final class RoleSql {
               .coerce(OBJECT, COLUMN, PRIVILEGE));
 
   /**
-   * The privileges that a service, such as "runtime", needs. Has the same columns as {@link
-   * #GRANTS}.
+   * The privileges that a service role needs. The {@link #SERVICE} parameter names the kind of
+   * role, such as "runtime". The result has the same columns as {@link #GRANTS}.
    */
   static final Statement REQUIRED_GRANTS =
       Statement.ofRows(

@@ -16,9 +16,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares a value with its decoded copy, field by field. The {@code equals} method of an
- * application class is not sufficient: beans often have none, and entities compare only their IDs.
- * Not thread-safe.
+ * Compares a value, field by field, with the copy that results from encoding and then decoding it.
+ * The {@code equals} method of an application class is not sufficient: beans often have none, and
+ * entities compare only their IDs. Not thread-safe.
  */
 final class DeepComparison {
 

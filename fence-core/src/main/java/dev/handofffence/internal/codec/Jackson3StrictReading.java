@@ -85,8 +85,8 @@ final class Jackson3StrictReading extends ValueDeserializerModifier {
 
   /**
    * Serializes each value that it reads, and rejects the value if the output differs from the
-   * input. For example, a field may have changed from epoch milliseconds to {@code Instant}.
-   * Jackson alone would silently read the stored number as seconds.
+   * input. For example, a field may have changed from a Unix timestamp in milliseconds to {@code
+   * Instant}. Jackson alone would silently read the stored number as seconds.
    */
   private final class ScalarDeserializer extends DelegatingDeserializer {
 

@@ -21,7 +21,8 @@ import java.util.stream.Stream;
  * Identifies fields that may be absent: those with an {@code Optional} type or any annotation named
  * {@code Nullable}.
  *
- * <p>Absent values are omitted, so adding an optional field does not change existing fingerprints.
+ * <p>Null and empty {@code Optional} values of these fields are omitted from the JSON, so adding an
+ * optional field does not change existing fingerprints.
  */
 final class OptionalFields {
 

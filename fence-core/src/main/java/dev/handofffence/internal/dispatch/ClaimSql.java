@@ -190,7 +190,8 @@ final class ClaimSql {
             update(DISPATCH)
                 .set(DISPATCH.STATE, inline(DispatchState.leased))
                 .set(DISPATCH.LEASE_OWNER, OWNER)
-                // Skip the generations of any claims that a failover may have lost.
+                // A failover may have lost claims whose workers are still running. Do not reuse
+                // their generations, for which lost_generation is the assumed upper bound.
                 .set(
                     DISPATCH.LEASE_GENERATION,
                     greatest(DISPATCH.LEASE_GENERATION, DISPATCH.LOST_GENERATION).plus(inline(1)))

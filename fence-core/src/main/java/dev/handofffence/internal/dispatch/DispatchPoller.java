@@ -98,8 +98,8 @@ public final class DispatchPoller {
 
   /**
    * Loads the contracts that a scan has returned for the first time. Returns true if this worker
-   * can run one of them. The scan must then be repeated, because it skips the partitions of unknown
-   * contracts.
+   * can run one of them. The scan must then be repeated, because it returned only one partition of
+   * each new contract.
    */
   private boolean loadNewContracts(Connection dispatcher, Rows partitions) throws SQLException {
     Set<Long> unknown = new HashSet<>();

@@ -93,8 +93,9 @@ final class EarlyOutcomeSql {
 
   /**
    * Looks up the job's early outcome if the flag {@code has_outcome} is set or the exit is pending.
-   * A pending exit needs the lookup even without the flag. When an operator retries a failed job,
-   * the flag is cleared, but the stored rejection remains.
+   * An operator's retry clears the flag but keeps any stored rejection. The new attempt may then
+   * return a pending exit for the operation that was already rejected. Pending exits therefore
+   * always need the lookup.
    */
   private static Table<?> find(TransitionRowSql job) {
     Table<?> call =

@@ -31,8 +31,9 @@ import org.jooq.Select;
 import org.jooq.impl.SQLDataType;
 
 /**
- * Records a late outcome, which an attempt reports after it has lost its claim. The outcome is
- * added to the job's history, but does not change the job's state. If the attempt sent nothing, its
+ * Records a late outcome, which an attempt reports after it has lost its claim. The statement adds
+ * the outcome to the job's history without changing the job's state. Successful and pending
+ * outcomes are left to the caller; see {@link #WAS_ACCEPTED}. If the attempt sent nothing, its
  * permit changes from {@code unresolved} to {@code no_effect}.
  *
  * <p>A worker reports an outcome a second time if the database's response was lost. That report

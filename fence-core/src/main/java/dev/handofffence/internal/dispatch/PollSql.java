@@ -87,8 +87,8 @@ final class PollSql {
   static final Statement OVERDUE = overdue();
 
   /**
-   * Returns a row if an enabled scope has a schedule. The schedules of disabled scopes stay due and
-   * accumulate at the start of the index, so the scan runs backward to avoid them.
+   * Returns a row if an enabled scope has a schedule. The schedules of disabled scopes never run,
+   * so their due times become the oldest in the index. The scan runs backward to avoid them.
    */
   static final Statement ANY_SCHEDULE =
       Statement.ofRows(

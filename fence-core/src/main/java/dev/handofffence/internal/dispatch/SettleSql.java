@@ -44,9 +44,10 @@ import org.jooq.impl.SQLDataType;
  * reports, or overdue jobs. A job is overdue if its lease, deadline or idempotency window has
  * expired.
  *
- * <p>A job that fails or is canceled needs an update of its row in {@code work}. Each statement
- * therefore locks all {@code work} rows, in key order, and only then the dispatch rows. Locking
- * both rows job by job could deadlock with a handoff.
+ * <p>A job that fails or is canceled has its final state written to {@code work}, so that row must
+ * be locked as well as the dispatch row. To prevent deadlocks, each statement follows the lock
+ * order of protocol section 3: first all of the batch's {@code work} rows, sorted by primary key,
+ * and then the dispatch rows.
  */
 final class SettleSql {
 

@@ -28,7 +28,7 @@ import org.jooq.impl.SQLDataType;
 /**
  * The fast path for recording successful attempts. It deletes each job's dispatch row and stores
  * the result in the permit. The row in {@code work} needs no update, because a job with neither a
- * dispatch row nor a final state counts as succeeded.
+ * dispatch row nor a value in {@code work.final_state} counts as succeeded.
  *
  * <p>The statement skips a job that is locked, or for which a webhook or an earlier attempt has
  * already reported an outcome. {@link SettleSql} handles those jobs.

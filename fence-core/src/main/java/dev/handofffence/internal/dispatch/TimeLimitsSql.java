@@ -70,8 +70,9 @@ public final class TimeLimitsSql {
 
   /**
    * Matches if the retry budget allows no further attempt. After a failed attempt, the retry time
-   * must be within the budget. When a job is resolved as not applied, its suspension time ({@code
-   * due_at}) must be within the budget. Other transitions never exhaust the budget.
+   * must be within the budget. When a job is resolved as not applied, it must have been suspended
+   * before the budget ran out; {@code due_at} holds the time of suspension. Other transitions never
+   * exhaust the budget.
    */
   static Condition budgetExhausted(TransitionRowSql job) {
     Condition afterAttempt = usedAttempt(job).and(job.get(RETRY_AT).ge(budgetAfterAttempt(job)));

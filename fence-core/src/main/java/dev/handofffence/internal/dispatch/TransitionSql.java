@@ -38,7 +38,7 @@ import org.jooq.impl.SQLDataType;
  * facts      adds contract settings, OUTCOME_UNKNOWN, ATTEMPTS_USED
  * evaluated  adds AMBIGUOUS, RETRY_AT
  * decided    adds NEXT
- * updated    updates the dispatch rows of ready and suspended jobs
+ * updated    updates the dispatch rows of ready, pending and suspended jobs
  * deleted    deletes the dispatch rows of finished jobs
  * output     updated and deleted together; input for the writes to work, work_event and permit
  * </pre>
@@ -122,7 +122,8 @@ public final class TransitionSql {
   static final Field<Boolean> AMBIGUOUS = named("next_ambiguous", SQLDataType.BOOLEAN);
   static final Field<Instant> RETRY_AT = named("retry_at", SQLDataType.INSTANT);
 
-  // Values of NEXT. Any other value is a suspension reason.
+  // Values of NEXT. Any other value is a suspension reason. A pending job is stored as suspended,
+  // with the reason awaiting_outcome.
   static final String READY = "ready";
   static final String SUCCEEDED = "succeeded";
   static final String FAILED = "failed";
@@ -205,9 +206,9 @@ public final class TransitionSql {
   }
 
   /**
-   * Updates the jobs that stay unfinished. The join uses the primary key, not the {@code ctid}. If
-   * a row changed just before it was locked, this statement cannot see the row at its new {@code
-   * ctid}.
+   * Updates the jobs that stay unfinished. The join uses the primary key, because a join on the
+   * physical row address ({@code ctid}) could miss a row. A row that changed just before it was
+   * locked has a new address, which this statement's snapshot cannot see.
    */
   private static CommonTableExpression<?> updateDispatch(TransitionRowSql job) {
     Condition ready = TransitionRulesSql.becomesReady(job);

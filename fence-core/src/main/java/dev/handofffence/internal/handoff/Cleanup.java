@@ -51,8 +51,8 @@ final class Cleanup {
   }
 
   /**
-   * Executes a script that rolls back to a savepoint. Does nothing in a transaction without
-   * savepoints, because its owner rolls back the whole transaction.
+   * Executes a script that rolls back to a savepoint. Does nothing if the transaction was begun
+   * only for this handoff, because the code that began it then rolls it back as a whole.
    */
   void rollBack(Script rollback) {
     if (owner.needsSavepoints()) {

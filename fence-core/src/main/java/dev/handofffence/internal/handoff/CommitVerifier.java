@@ -60,7 +60,7 @@ public final class CommitVerifier {
     try {
       return query(connection -> TransactionOutcomeSql.hasRecord(connection, claim));
     } catch (FenceException | DataAccessException e) {
-      return true; // an outage must not discard a reported success
+      return true; // a database outage must not make the worker reject the executor's success
     }
   }
 
@@ -83,9 +83,9 @@ public final class CommitVerifier {
       throw new FenceException(problem.get());
     }
     return switch (String.valueOf(status(connection, handoff))) {
-      // The transaction may have committed after the first lookup, so repeat it. If the record
-      // is still missing, it was rolled back to a savepoint, or a crash let another transaction
-      // reuse the ID.
+      // Look for the record again, because the commit may have happened just now. If it is still
+      // missing, either a rollback to a savepoint removed it, or the status belongs to another
+      // transaction that received the same ID after a server crash.
       case "committed" ->
           recordedOutcome(connection, claim, handoff).orElse(TransactionOutcome.ABORTED);
       case "aborted" -> TransactionOutcome.ABORTED;

@@ -50,9 +50,9 @@ final class HandoffCall {
   }
 
   /**
-   * The SQLSTATEs of an unsupported transaction mode. The first comes from the fence's own check of
-   * the mode. 25001 means that it is too late to change the isolation level, and 25006 that the
-   * transaction is read-only.
+   * The SQLSTATEs of an unsupported transaction mode. {@code CHECK_FAILED} means that the fence
+   * found the transaction to be read-only or not READ COMMITTED. 25001 means that it is too late to
+   * change the isolation level, and 25006 that the transaction is read-only.
    */
   private static final Set<String> UNSUPPORTED_MODE =
       Set.of(FenceErrors.CHECK_FAILED, "25001", "25006");

@@ -29,8 +29,9 @@ import org.jooq.Field;
 import org.jooq.impl.SQLDataType;
 
 /**
- * The fence's round trip before the handoff callback (protocol section 6, steps 2 to 8). It locks
- * the epoch, the scope and the job's rows, in that order, and inserts the handoff record.
+ * The fence's round trip before the handoff callback (protocol section 6, steps 2 to 8). It
+ * acquires shared advisory locks on the epoch and then on the scope, locks the job's rows, and
+ * inserts the handoff record.
  *
  * <p>Each of the three locking steps is a separate statement. Every statement takes a new snapshot,
  * so it sees the changes that committed while the previous one waited for its lock.

@@ -43,7 +43,8 @@ import org.jooq.impl.SQLDataType;
 /**
  * The scripts that end a fence call: the final checks after the handoff callback, the rollbacks,
  * and the queries that explain a failure (protocol section 6, steps 9 and 10). {@link
- * HandoffSessionSql} describes the savepoints and the marker setting that they use.
+ * HandoffSessionSql} defines their savepoints and the <em>marker</em>, a transaction-local setting
+ * that the fence sets to a random value just before the callback.
  *
  * <p>A failed check raises an SQL error, so PostgreSQL skips the rest of the script, including any
  * COMMIT. Check and rollback scripts start with a savepoint command, which keeps the driver's
@@ -74,9 +75,10 @@ final class HandoffExitSql {
   /**
    * Checks the lease, the deadline and the session, and then restores the caller's settings.
    *
-   * <p>A callback could set {@code durable.scopes} to the job's scope for the whole session. That
-   * value would pass the check and stay on the pooled connection. If the setting was empty before
-   * the call, it is therefore cleared at session level.
+   * <p>The setting {@code durable.scopes} lists the scopes that row-level security makes visible. A
+   * callback could set it to the job's scope for the whole session. That value would pass the check
+   * and stay on the pooled connection. If the setting was empty before the call, it is therefore
+   * cleared at session level.
    */
   private static final List<Field<?>> CHECK_AND_RESTORE =
       List.of(
@@ -94,7 +96,7 @@ final class HandoffExitSql {
   /**
    * Verifies that a rollback returned to a point before the callback. If the callback created a
    * savepoint with the same name as the fence's, the rollback stops there. The marker then still
-   * has the callback's value, and this check fails.
+   * has its random value, and this check fails.
    */
   private static final Field<Integer> REQUIRE_CALLBACK_UNDONE =
       require(customSetting(MARKER_SETTING).ne(CALLBACK_MARKER).and(IS_SAME_TRANSACTION));

@@ -31,7 +31,8 @@ public final class InvocationBinder {
   /**
    * Creates the binder for a worker.
    *
-   * @throws IllegalCallerException if the lookup does not belong to the worker's invoker
+   * @throws IllegalCallerException if the lookup does not belong to the worker's {@code Invoker}
+   *     class
    */
   public static InvocationBinder open(
       Lookup invoker, StoreIdentity store, FenceSettings settings, CommitVerifier verifier) {

@@ -11,7 +11,9 @@ enum RowRefusal {
   SCOPE_DISABLED(Problem.SCOPE_DISABLED),
   WORK_NOT_FOUND(Problem.WORK_NOT_FOUND),
   WORK_FAILED_OR_CANCELED(Problem.WORK_TERMINAL),
-  /** A job with neither a dispatch row nor a final state has succeeded. */
+  /**
+   * The job has succeeded: its dispatch row is gone, and it has neither failed nor been canceled.
+   */
   DISPATCH_ABSENT(Problem.WORK_TERMINAL),
   CLAIM_LOST(Problem.CLAIM_LOST),
   PERMIT_ABSENT(Problem.PERMIT_INVALID),

@@ -13,7 +13,10 @@ public enum FailureKind {
   UNAVAILABLE(Problem.STORE_UNAVAILABLE),
   /** The schema is missing or incomplete. */
   SCHEMA_MISSING(Problem.SCHEMA_MISSING),
-  /** A grant is missing: the role scripts were not run after the last migration. */
+  /**
+   * A grant is missing: the SQL scripts that grant privileges to the restricted roles were not run
+   * after the last migration.
+   */
   NOT_GRANTED(Problem.SCHEMA_INCONSISTENT),
   /** A lock timeout, deadlock, serialization failure or canceled statement. Nothing was changed. */
   BUSY(null),

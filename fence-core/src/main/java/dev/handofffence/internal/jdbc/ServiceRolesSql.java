@@ -15,9 +15,10 @@ import org.jooq.Field;
 import org.jooq.impl.SQLDataType;
 
 /**
- * Finds the database roles of a store. {@code durable.service_role} has one column for each
- * service, such as "runtime". A privilege on that column assigns a role to the service. The
- * privileges are looked up in the system catalog, which every role can read.
+ * Finds the database roles of a store. The task of a role, such as "runtime", is called its
+ * service. {@code durable.service_role} has one column for each service, and a role is assigned to
+ * a service by granting it a privilege on that column. The privileges are looked up in the system
+ * catalog, which every role can read.
  */
 public final class ServiceRolesSql {
 

@@ -13,7 +13,7 @@ import java.util.stream.Collectors;
  * It is safe to log and to store.
  *
  * @param throwable the exception for the log and for listeners
- * @param summary the class, problem code and SQLSTATE, which no redactor removes
+ * @param summary the class, diagnostic code and SQLSTATE, which no redactor removes
  * @param message the redacted message, at most 1,000 characters
  * @param stackTrace the redacted stack trace, at most 16,000 characters
  */

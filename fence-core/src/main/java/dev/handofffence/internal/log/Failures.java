@@ -26,11 +26,11 @@ public final class Failures {
   private Failures() {}
 
   /**
-   * Returns the class name, plus the first problem code and SQLSTATE in the cause chain. Never
+   * Returns the class name, plus the first diagnostic code and SQLSTATE in the cause chain. Never
    * throws.
    */
   public static String describe(Throwable failure) {
-    // The problem code already identifies a FenceException, so name the class of its cause.
+    // The diagnostic code already identifies a FenceException, so name the class of its cause.
     Throwable cause = failure.getClass() == FenceException.class ? failure.getCause() : null;
     String type = Objects.requireNonNullElse(cause, failure).getClass().getName();
     try {

@@ -31,7 +31,7 @@ public record ApplicationCommands(Connection transaction, StoreIdentity store, S
     if (result.changed() > 0) {
       return RescheduleResult.RESCHEDULED;
     }
-    // A purged job is skipped without a refusal, and counts as finished.
+    // If the job was neither changed nor refused, it has been purged and counts as finished.
     return switch (result.refused().keySet().stream().findAny().orElse(Problem.WORK_TERMINAL)) {
       case WORK_TERMINAL -> RescheduleResult.FINISHED;
       case DEADLINE_PASSED, IDEMPOTENCY_WINDOW_PASSED -> RescheduleResult.TOO_LATE;

@@ -53,8 +53,9 @@ final class BulkCommand {
     Search search = Search.of(context, spec.filter(), spec.candidates());
     boolean hasResult = spec.result() != null;
     if (hasResult && !spec.filter().namesJobs() && totalChanged(command, search) > 0) {
-      // An earlier call with this command ID has stored the result for one job. Stop here,
-      // because the filter may now match a different job, which must not get the same result.
+      // The operator supplied a job result, and an earlier call with this command ID has already
+      // stored it for one job. Stop here, because the filter may now match a different job, which
+      // must not get the same result.
       return CommandResult.of(context.dryRun() ? 0 : 1, Map.of());
     }
     return run(

@@ -29,8 +29,9 @@ import org.jspecify.annotations.Nullable;
  * @param filter how the caller selected the jobs
  * @param code the job's code if the command finishes it
  * @param result the result of the effect, or null if there is none
- * @param wasRestored whether a restore may have lost commits of earlier epochs. It is false only
- *     for a release in which the operator states that there was no restore.
+ * @param wasRestored whether to assume that the database was restored from a backup, which makes
+ *     the jobs of earlier epochs ambiguous. It is true unless an operator releases jobs and states
+ *     that there was no restore.
  * @param startTime the new start time; used only by a reschedule
  */
 record CommandSpec(
@@ -144,8 +145,8 @@ record CommandSpec(
   }
 
   /**
-   * Whether the filter is specific enough to start this job. Canceled, rejected and scheduled jobs
-   * were stopped or delayed on purpose, so the filter must select them explicitly.
+   * Whether the filter is specific enough to retry or reschedule this job. Canceled, rejected and
+   * scheduled jobs were stopped or delayed on purpose, so the filter must select them explicitly.
    */
   private boolean isRequested(LockedWork work) {
     if (filter.namesJobs()) {

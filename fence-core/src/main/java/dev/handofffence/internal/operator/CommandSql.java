@@ -42,11 +42,15 @@ import org.jooq.impl.SQLDataType;
 
 /**
  * The statements that all operator commands share. They begin the transaction, find earlier
- * executions of the same command, and write the audit records.
+ * executions of the same command, and write the audit records. A target is a job, scope or setting
+ * (such as a pause) to which a command applies.
  */
 final class CommandSql {
 
-  /** The number of jobs or settings that the command changed for one target. */
+  /**
+   * The number of changes to record for a target. It is 0 or 1, except when a scope is disabled:
+   * then it is the number of jobs that were suspended.
+   */
   static final Param<Long> AFFECTED = param("affected", SQLDataType.BIGINT);
 
   static final Param<String> JSON_TEXT = param("text", SQLDataType.CLOB);
@@ -56,7 +60,9 @@ final class CommandSql {
   static final Param<String> COMMAND_ID = param("command_id", SQLDataType.VARCHAR);
   static final Param<byte[]> FINGERPRINT = param("fingerprint", SQLDataType.BLOB);
 
-  /** A job that a command applies to, and the ID under which the command is stored for that job. */
+  /**
+   * The ID under which a command is stored for one target, and the job ID if the target is a job.
+   */
   record Target(String commandId, UUID workId) {}
 
   private static final ArrayColumn<Target, String> COMMAND_IDS =
@@ -84,8 +90,8 @@ final class CommandSql {
   private static final String LOCK_TIMEOUT = "10s";
 
   /**
-   * Starts a command's transaction: locks the epoch, checks for a failover and makes the scope
-   * visible. Not for use in an application's transaction.
+   * Starts a command's transaction: acquires the epoch lock, checks for a failover and declares the
+   * scope for row-level security. Not for use in an application's transaction.
    */
   static final Script BEGIN =
       Script.of(
@@ -165,8 +171,9 @@ final class CommandSql {
   }
 
   /**
-   * Counts the stored IDs that start with {@code commandId:}. The prefix is written as a range, so
-   * that the index can be used. The range ends at the semicolon, which follows the colon in ASCII.
+   * Counts the audit records of a command. Their IDs have the form {@code commandId:targetId}, so
+   * they share the prefix {@code commandId:}. The prefix is written as a range, so that the index
+   * can be used. The range ends at the semicolon, which follows the colon in ASCII.
    */
   private static Statement countChanged() {
     Table<?> commands =

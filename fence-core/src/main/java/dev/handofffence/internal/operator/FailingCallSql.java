@@ -44,7 +44,10 @@ final class FailingCallSql {
           .where(CONTRACT.CONTRACT_KEY.eq(FAILING_CALL.CONTRACT_KEY))
           .asField("contract_name");
 
-  /** Counts the failing calls in a batch of scopes, by contract and source. */
+  /**
+   * Counts the failing calls in a batch of scopes, by contract and by source (completion callback
+   * or reconciler).
+   */
   static final Statement COUNTS = counts();
 
   /** Returns a row for each job in {@link CommandSql#TARGETS} that has a failing call. */
@@ -106,9 +109,9 @@ final class FailingCallSql {
   }
 
   /**
-   * Sets a future due time to now. Skips locked rows, such as the completion event of a running
-   * callback. The update finds the rows by their physical location ({@code ctid}), so it needs no
-   * join.
+   * Makes the rows of the selected jobs due now, unless they are already due. Skips locked rows,
+   * such as the completion event of a running callback. The update finds the rows by their physical
+   * location ({@code ctid}), so it needs no join.
    */
   private static ResultQuery<?> makeDue(Table<?> table, Field<UUID> workId, Field<Instant> dueAt) {
     Field<Object> ctid = named("ctid", SQLDataType.OTHER);

@@ -42,7 +42,7 @@ final class FailoverSql {
 
   static final Statement PENDING = Statement.ofRows(select(PENDING_KIND));
 
-  /** Counts the ambiguous jobs in a batch of scopes, by the failover that marked them. */
+  /** Counts the ambiguous jobs in a batch of scopes, by the failover that made them ambiguous. */
   static final Statement COUNT_BY_FAILOVER =
       Statement.ofRows(
           select(DISPATCH.FAILOVER_ID, ROW_COUNT)

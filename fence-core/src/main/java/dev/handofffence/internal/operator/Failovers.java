@@ -60,8 +60,9 @@ record Failovers(OperatorContext context) {
     Results confirmed = execute(FailoverSql.CONFIRM_NO_DATA_LOSS, binds);
     long cleared =
         confirmed.of(FailoverSql.CONFIRM_NO_DATA_LOSS).single().get(FailoverSql.CLEARED_JOBS);
-    // The statement skips suspended jobs that have a cancellation request or that ended an
-    // attempt after the failover. Resolve those jobs as not applied.
+    // A suspended job cannot simply become ready if it has a cancellation request, or if one of its
+    // attempts ended after the failover. CONFIRM_NO_DATA_LOSS leaves such jobs ambiguous. The
+    // failover was their only cause of ambiguity, so resolve them as not applied.
     WorkFilter suspended =
         WorkFilter.exactly(context.query(FailoverSql.AMBIGUOUS, binds).map(FailoverSql::job));
     CommandSpec resolve =

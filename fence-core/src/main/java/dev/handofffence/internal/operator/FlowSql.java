@@ -69,7 +69,8 @@ final class FlowSql {
 
   /**
    * Returns a row if the target is valid: its provider or contract exists, it names only a scope,
-   * or it is already paused. A contract without a declared provider also counts as a provider.
+   * or it is already paused. If a contract declares no provider, the contract's name is accepted as
+   * a provider name.
    */
   static final Statement FIND_TARGET =
       Statement.ofRows(

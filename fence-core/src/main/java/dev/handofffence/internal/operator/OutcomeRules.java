@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Determines what a newly reported outcome means for a job: whether it is a duplicate, whether it
- * conflicts with the job's record, and which state follows (protocol section 7).
+ * conflicts with what is stored about the job, and which state follows (protocol section 7).
  *
  * <p>An operation is one request as the provider knows it, identified by its reference. Several
  * attempts of a job can create several operations.
@@ -96,7 +96,7 @@ final class OutcomeRules {
         .findFirst();
   }
 
-  /** Returns how the outcome contradicts the job's record, or null if it does not. */
+  /** Returns how the outcome contradicts what is stored about the job, or null if it does not. */
   WorkConflict.@Nullable Kind conflict() {
     if (rejection().isPresent()) {
       return outcome.kind() == Outcome.Kind.REJECTED && rejectsEffect()
@@ -191,7 +191,8 @@ final class OutcomeRules {
     if (coversAllUnresolved && rejectsOperationOfLostPermit()) {
       // The failover may have lost other attempts too. If the provider deduplicates, the rejection
       // applies to all of them, so the job fails. Otherwise one of them may have had an effect.
-      // ACCEPTED then makes the job pending with a timeout of zero, which suspends it immediately.
+      // In that case the job must be suspended, and ACCEPTED is used only to achieve that: it makes
+      // the job pending until the outcome's timeout expires, and a rejection has a timeout of zero.
       return isKeyed() ? Decision.FAILED : Decision.ACCEPTED;
     }
     return matchingPermitIs(PermitState.unresolved) && coversAllUnresolved ? Decision.FAILED : null;

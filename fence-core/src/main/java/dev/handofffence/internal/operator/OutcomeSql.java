@@ -125,8 +125,9 @@ final class OutcomeSql {
 
   /**
    * Inserts the outcome. At REPEATABLE READ or above, the caller may not see a recent outcome and
-   * may reuse its entry number. ON CONFLICT makes PostgreSQL report this as a serialization
-   * failure, which the caller can retry.
+   * may reuse its entry number. Because the conflicting row is invisible to the transaction, ON
+   * CONFLICT DO NOTHING does not skip the insert. It raises a serialization failure instead of a
+   * unique violation, so the caller can retry.
    */
   private static Statement insertOutcome() {
     return Statement.of(

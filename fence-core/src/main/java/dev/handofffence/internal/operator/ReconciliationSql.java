@@ -65,8 +65,8 @@ final class ReconciliationSql {
   static final int MAX_SCOPES = 100;
 
   /**
-   * The maximum number of jobs that a poll returns per contract and scope. It keeps one large
-   * backlog from starving the others.
+   * The maximum number of jobs that a poll returns per contract and scope. It keeps a scope or
+   * contract with many due jobs from starving the others.
    */
   private static final int MAX_JOBS_PER_SCOPE = 4;
 
@@ -80,9 +80,10 @@ final class ReconciliationSql {
   private static final int MAX_DOUBLINGS = 40;
 
   /**
-   * The time of the first reconciliation of a newly suspended job. A worker may still be running
-   * the job. The delay is therefore at least one lease duration, which gives that worker time to
-   * notice that it has lost the lease.
+   * The time of the first reconciliation of a newly suspended job. If a command suspended the job
+   * in the middle of an attempt, the worker may still be running that attempt. The delay is
+   * therefore at least one lease duration, which gives that worker time to notice that it has lost
+   * the lease.
    */
   static final Field<Instant> FIRST_RECONCILE_AT =
       Times.plus(NOW, greatest(CONTRACT.RETRY_INITIAL, CONTRACT.LEASE_DURATION));
@@ -102,7 +103,8 @@ final class ReconciliationSql {
 
   /**
    * Claims a job by postponing its next reconciliation. Returns no job if its row is locked. The
-   * commit is asynchronous, because a lost claim only causes another call of the reconciler.
+   * commit is asynchronous, because losing it in a database crash only causes an extra call of the
+   * reconciler.
    */
   static final Script CLAIM =
       Script.of(

@@ -24,8 +24,8 @@ public record ReconciliationWriter(StoreIdentity store, DataSource runtime) {
   private static final String ACTOR = "reconciler";
 
   /**
-   * The problems with which a command is refused if the job changed while its reconciler was
-   * running.
+   * The diagnostic codes with which a command is refused if the job changed while its reconciler
+   * was running.
    */
   private static final Set<Problem> JOB_CHANGED =
       Set.of(Problem.WORK_TERMINAL, Problem.REVISION_CONFLICT, Problem.IDEMPOTENCY_CONFLICT);

@@ -73,8 +73,8 @@ final class ScopeAdminSql {
 
   /**
    * Disables the scope and suspends its jobs. Suspending a job may have to wait for a concurrent
-   * claim. The permits are settled in a separate statement, so that the permit of such a claim is
-   * visible.
+   * claim. That claim inserts a permit, which the waiting statement cannot see in its snapshot. The
+   * permits are therefore settled in a later statement.
    */
   static final Script DISABLE = Script.of(disable(), SUSPEND_ALL, settlePermits());
 
@@ -127,7 +127,7 @@ final class ScopeAdminSql {
                 .from(CONTRACT)
                 .where(DISPATCH.SCOPE_KEY.eq(SCOPE_KEY))
                 .and(DISPATCH.STATE.ne(inline(DispatchState.suspended)))
-                .andNot(condition(DISPATCH.CONFIRMED)) // such a job is about to succeed
+                .andNot(condition(DISPATCH.CONFIRMED)) // effect confirmed; about to succeed
                 .and(CONTRACT.CONTRACT_KEY.eq(DISPATCH.CONTRACT_KEY))
                 .returning(DISPATCH.WORK_ID, DISPATCH.LEASE_GENERATION, DISPATCH.DUE_AT));
   }

@@ -55,8 +55,8 @@ record Search(
   }
 
   /**
-   * Creates a search. It examines the default candidates, unless the filter's ID, key or state
-   * identifies a more specific set.
+   * Creates a search. It examines the set of jobs given by {@code defaults}, unless the filter's
+   * ID, key or state identifies a more specific set.
    */
   static Search of(OperatorContext context, WorkFilter filter, Candidates defaults) {
     return new Search(context, filter, context.scopeKeys(filter), candidates(filter, defaults));

@@ -51,8 +51,9 @@ import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
 
 /**
- * Finds jobs in a batch of scopes, newest first. Each query reads one page of candidates from an
- * index and applies the filter to them, so its cost is limited even if few jobs match.
+ * Finds jobs in a batch of scopes, newest first. Each query reads one page of jobs (the candidates)
+ * from an index and then applies the {@link WorkFilter} to them. This limits the cost of a query
+ * even if few jobs match.
  *
  * <p>Some conditions are wrapped in IS TRUE, which keeps the planner from choosing an index for
  * them.

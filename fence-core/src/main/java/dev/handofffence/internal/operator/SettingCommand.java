@@ -35,7 +35,8 @@ record SettingCommand(OperatorContext context, String kind, Script change, Audit
   private static final long LOCK_TIMEOUT_MICROS = TimeUnit.MINUTES.toMicros(1);
 
   /**
-   * Changes the pause or the limit of a target, and returns whether anything changed.
+   * Changes the pause or the limit of a target (a provider, contract or scope), and returns whether
+   * anything changed.
    *
    * @param limit the new limit, or null if the command sets none
    */
@@ -75,9 +76,9 @@ record SettingCommand(OperatorContext context, String kind, Script change, Audit
   }
 
   /**
-   * Binds the command. The ID under which it is stored includes a hash of the action and its
-   * target. One command ID, such as a ticket number, can therefore pause several targets and later
-   * resume them.
+   * Binds the command. It is stored under its command ID plus a hash of its name (such as "pause")
+   * and its target. One command ID, such as a ticket number, can therefore pause several targets
+   * and later resume them.
    */
   private static Binds bind(Command command, String scope) {
     byte[] actionAndTarget = command.kind().getBytes(StandardCharsets.UTF_8);

@@ -170,8 +170,8 @@ final class StatisticsSql {
   }
 
   /**
-   * Groups the unsuccessful attempts by contract, kind, code and exception class. The groups are
-   * sorted as {@link WorkStatistics#errors} describes.
+   * Groups the unsuccessful attempts by contract, kind (error or declined), code and exception
+   * class. The groups are sorted as {@link WorkStatistics#errors} describes.
    */
   private static Statement causes() {
     List<Field<?>> cause =

@@ -42,9 +42,10 @@ final class UnrecordedEffectSql {
   private UnrecordedEffectSql() {}
 
   /**
-   * Whether the job finished before the last epoch rotation. If so, an operator may have retried
-   * the job, and a restore may have lost that retry. The clock of a restored server may be behind,
-   * so the epoch of the job's permits is compared as well as the time.
+   * Whether the job finished before the last epoch rotation. The rotation may have followed the
+   * restore of a backup. If an operator retried the job after that backup was taken, the store has
+   * no record of the retry. The clock of a restored server may be behind, so the epoch of the job's
+   * permits is compared as well as the time.
    */
   private static Condition finishedInEarlierEpoch() {
     return WORK.FINISHED_AT
@@ -55,10 +56,11 @@ final class UnrecordedEffectSql {
   }
 
   /**
-   * Whether a failover may have lost an attempt for this request. There are two cases. If the job
-   * finished before the failover, a later retry may have been lost. If the job was enqueued in the
-   * replay period, it may repeat a lost job. The second case matters only for manual resolution,
-   * because the jobs of other contracts are already marked as ambiguous when they are enqueued.
+   * Whether a failover may have lost an attempt to carry out this job's effect. There are two
+   * cases. If the job finished before the failover, a later retry may have been lost. If the job
+   * was enqueued in the replay period, it may repeat a lost job. The second case matters only for
+   * {@code MANUAL_RESOLUTION} contracts, because the jobs of other contracts are already marked as
+   * ambiguous when they are enqueued.
    */
   static Condition mayHaveLostAttempt() {
     Field<Instant> replayEnd = Times.plusSeconds(FAILOVER.DETECTED_AT, inline(REPLAY_SECONDS));

@@ -107,7 +107,8 @@ final class WorkUpdateSql {
 
   /**
    * The number of lease generations to skip after a failover, so that a new claim does not reuse
-   * the generation of a lost claim. The SQL function {@code mark_ambiguous} uses the same value.
+   * the generation of a claim that the failover lost. The SQL function {@code mark_ambiguous} uses
+   * the same value.
    */
   private static final int LOST_GENERATION_MARGIN = 1_000;
 
@@ -143,7 +144,7 @@ final class WorkUpdateSql {
       Script.of(recreateDispatchRows(), archiveFinalState(), clearFinalState());
 
   /**
-   * Moves each job to the state that follows the decision. Returns that state as {@link
+   * Moves each job to the state that results from {@link #DECISION}. Returns that state as {@link
    * TransitionSql#NEXT}.
    */
   static final Statement CHANGE_STATE = changeState();
@@ -400,7 +401,7 @@ final class WorkUpdateSql {
 
   /**
    * Reads from a job's work row in a query on its dispatch row, or vice versa. This is a subquery,
-   * because a join can scan the whole scope if the statistics are stale.
+   * because a join can scan the whole scope if the planner's statistics are stale.
    */
   private static <T> Field<T> ofSameJob(Table<?> workOrDispatch, Field<T> column) {
     return field(select(column).from(workOrDispatch).where(isSameJob(WORK, DISPATCH)));

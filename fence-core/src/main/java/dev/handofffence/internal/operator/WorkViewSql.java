@@ -67,8 +67,9 @@ final class WorkViewSql {
           .as("changed_at");
 
   /**
-   * The last time at which an ambiguous job can be repeated. After a restore, no value is stored
-   * until the job is released, so it is computed from the enqueue time.
+   * The end of an ambiguous job's idempotency window. If a restore made the job ambiguous, this
+   * time is not stored until an operator releases the job. Until then, it is computed from the
+   * enqueue time.
    */
   private static final Field<Instant> REPEAT_UNTIL =
       when(

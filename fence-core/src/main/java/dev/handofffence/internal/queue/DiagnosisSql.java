@@ -31,8 +31,9 @@ final class DiagnosisSql {
    *
    * <p>That job can be visible before it is replicated. The caller must not learn that it exists
    * while a failover could still lose it, so the query locks its row. The lock writes to the
-   * write-ahead log, which makes this transaction's commit wait for the synchronous standby. Only a
-   * deletion conflicts with the lock.
+   * write-ahead log, which makes this transaction's commit wait for the synchronous standby. The
+   * standby receives the log in order, so by then it has the job too. The lock mode, FOR KEY SHARE,
+   * does not block updates of the job's state.
    */
   private static final Table<?> EXISTING =
       LookupSql.byKey(

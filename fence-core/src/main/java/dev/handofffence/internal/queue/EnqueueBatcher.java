@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * <p>The first caller to join a batch is its leader. The leader waits until the previous batch has
  * finished. It then gives the callers of the previous batch a moment to join, because they often
  * enqueue again immediately. Finally, it sends all requests collected so far. If the batch fails,
- * each caller retries its own request.
+ * each caller handles its own request in {@link #retrySingle}.
  */
 final class EnqueueBatcher {
 

@@ -32,9 +32,9 @@ final class EnqueueCall {
           .thenComparing(work -> work.contract().name());
 
   /**
-   * How many times the insert is tried. The second try also creates missing scope and contract
-   * rows. A third is needed if an existing job with the same key prevented the insert, but
-   * retention has deleted that job since.
+   * The maximum number of times that the insert is tried. The second try also creates missing scope
+   * and contract rows. A third is needed if an existing job with the same key prevented the insert,
+   * but retention has deleted that job since.
    */
   private static final int MAX_ROUNDS = 3;
 
@@ -82,7 +82,10 @@ final class EnqueueCall {
     removeResolved();
   }
 
-  /** Records the result of one request. If no case applies, the request is inserted again. */
+  /**
+   * Records the result of one request. If no case applies, the request gets no result yet, and
+   * {@link #run} retries the insert.
+   */
   private void resolve(Row request) {
     UUID id = request.get(RequestTable.WORK_ID.field());
     UUID existingId = request.get(DiagnosisSql.EXISTING_ID);

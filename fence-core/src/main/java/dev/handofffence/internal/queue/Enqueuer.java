@@ -95,10 +95,12 @@ final class Enqueuer {
   }
 
   /**
-   * Enqueues the job for a run of a schedule. Returns empty if a job with that key already exists.
+   * Enqueues the job for a run of a schedule. Returns empty if a job with the request's key already
+   * exists.
    *
-   * <p>The provider key does not depend on the payload. If a failover loses the job, its
-   * replacement gets the same provider key even if the schedule's payload has changed.
+   * <p>Unlike other jobs, this job gets a provider key that does not depend on the payload. If a
+   * failover loses the job, its replacement gets the same provider key even if the schedule's
+   * payload has changed.
    */
   Optional<NewWork> enqueueRun(Connection transaction, String scope, WorkRequest<?, ?> request)
       throws SQLException {

@@ -119,8 +119,8 @@ final class FiringSql {
       Script.of(Statement.of(select(StoreSql.LIMIT_IDLE_TIME, PlannerSql.NO_SORT)), LOCK_NEXT_DUE);
 
   /**
-   * Marks a run's new job as ambiguous if the run was planned before a failover or an epoch
-   * rotation. An earlier job for the same run may have been executed and then lost.
+   * Marks a run's new job as ambiguous if a failover or an epoch rotation has occurred since the
+   * run's planned time. An earlier job for the same run may have been executed and then lost.
    */
   static final Statement MARK_IF_REPEATED =
       Statement.of(

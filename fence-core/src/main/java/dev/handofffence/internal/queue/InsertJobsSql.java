@@ -133,7 +133,8 @@ final class InsertJobsSql {
         select(CONTRACT.CONTRACT_KEY)
             .from(CONTRACT)
             .where(CONTRACT.CONTRACT_KEY.eq(any(CONTRACTS)));
-    // Each row gets its own timestamp, because workers page through a partition by due time.
+    // Each row gets its own timestamp. A worker resumes its index scan at the last due time that it
+    // claimed, so equal due times would make it rescan the entries of jobs already claimed.
     return select(RequestTable.JOBS.columns().stream().map(ArrayColumn::field).toList())
         .select(STORE.EPOCH_NO, clock().as(WORK.ENQUEUED_AT))
         .from(STORE.crossJoin(RequestTable.JOBS.table()))

@@ -50,7 +50,8 @@ final class ScheduleSql {
   static final Condition IS_TARGET = SCHEDULE.SCOPE_KEY.eq(SCOPE_KEY).and(SCHEDULE.NAME.eq(NAME));
 
   /**
-   * The current time for a schedule. The offset is zero unless the test kit has advanced the time.
+   * The database's current time plus the schedule's {@code clock_offset}. That column is zero
+   * unless a test has advanced the time with the {@code fence-test} module.
    */
   static final Field<Instant> NOW = Times.plus(clock(), SCHEDULE.CLOCK_OFFSET);
 
@@ -100,7 +101,10 @@ final class ScheduleSql {
   enum Origin {
     /** A call of {@code WorkQueue.schedule}. */
     APPLICATION,
-    /** A worker that declares the schedule is starting. It overwrites the stored definition. */
+    /**
+     * The startup of a worker whose configuration includes the schedule. The worker overwrites the
+     * stored definition.
+     */
     STARTING_WORKER,
     /**
      * A running worker recreates the schedule if it is missing. It keeps a stored definition, which

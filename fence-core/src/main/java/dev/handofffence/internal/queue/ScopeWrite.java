@@ -41,10 +41,10 @@ record ScopeWrite<T>(StoreIdentity store, long scopeKey, SqlFunction<T> change) 
    * Applies the change in the caller's transaction, which remains usable after a failure.
    *
    * <p>The change can deadlock with a handoff. For example, the caller locks an order and cancels
-   * its job, while a handoff has locked the job and waits for the order. If the caller's
-   * transaction failed, it would unlock the order and the payment would be sent. Instead, this
-   * method rolls back to a savepoint, which keeps the order locked, and retries until the handoff
-   * fails.
+   * the order's payment job, while a handoff has locked the job and waits for the order. If the
+   * caller's transaction failed, it would unlock the order and the payment would be sent. Instead,
+   * this method rolls back to a savepoint, which keeps the order locked, and retries until the
+   * handoff fails, normally with a lock timeout.
    *
    * <p>If no handoff is waiting, a deadlock is still retried once, because the handoff may just
    * have ended.

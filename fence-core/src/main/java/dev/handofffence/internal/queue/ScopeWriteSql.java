@@ -25,8 +25,10 @@ final class ScopeWriteSql {
   static final Param<Long> SCOPE_KEY = param("scope_key", SQLDataType.BIGINT);
 
   /**
-   * The setting that holds the caller's scopes during the write. {@link StoreSql#SAVE_SCOPES}
-   * cannot be used here, because a job lookup inside the write would overwrite the saved value.
+   * The PostgreSQL setting in which the write saves the previous value of {@link StoreSql#SCOPES},
+   * the list of scopes that are visible under row-level security. {@link StoreSql#SAVE_SCOPES}
+   * cannot be used here, because a job lookup inside the write also uses it and would overwrite the
+   * saved value.
    */
   private static final String SAVED_SCOPES = "durable.scopes_before_write";
 

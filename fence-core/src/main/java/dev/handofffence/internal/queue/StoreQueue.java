@@ -195,8 +195,9 @@ public final class StoreQueue implements WorkQueue {
           if (found.isEmpty()) {
             return found;
           }
-          // This also locks a job that has already finished. The lock makes the commit wait for the
-          // synchronous standby, so the state that is returned has been replicated.
+          // cancel() locks the job's row even if the job has finished. The lock writes to the
+          // write-ahead log, so the commit waits for the synchronous standby. After the commit, a
+          // failover to that standby cannot lose the state that is returned here.
           new ApplicationCommands(connection, context.store(), scope).cancel(found.get().id());
           return find(connection, contract, key);
         });

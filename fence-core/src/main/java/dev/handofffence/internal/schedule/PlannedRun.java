@@ -5,8 +5,9 @@ import java.time.Instant;
 /**
  * One occurrence of a schedule.
  *
- * @param label the planned time as text, which becomes part of the job's key. Intervals and cron
- *     expressions that match every hour use UTC. Other cron expressions use local time.
+ * @param label the planned time as text, which becomes part of the job's key. It is in UTC if the
+ *     schedule has a fixed interval, or if its cron expression matches all 24 hours of the day.
+ *     Otherwise it is in local time.
  */
 public record PlannedRun(Instant at, String label) {
   static PlannedRun of(Instant at) {

@@ -58,8 +58,8 @@ final class JooqExecution implements ExecuteListener {
   /**
    * Creates an execution.
    *
-   * @param beforeExecute runs immediately before the statement is sent, and replaces the values
-   *     that jOOQ has bound
+   * @param beforeExecute runs immediately before the statement is sent. It binds all parameters
+   *     again, because the values that jOOQ has bound are only for the listeners to see.
    * @param afterExecute runs as soon as the statement has succeeded or failed
    * @param readResults runs next if the statement has succeeded
    */

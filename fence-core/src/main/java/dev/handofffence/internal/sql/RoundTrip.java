@@ -15,8 +15,9 @@ import org.postgresql.PGConnection;
 import org.postgresql.PGStatement;
 
 /**
- * Executes scripts as one multi-statement prepared statement. The driver sends Parse, Bind and
- * Execute for each statement, followed by a single Sync, so this takes one network round trip.
+ * Executes {@link Script}s, which are fixed sequences of SQL statements, as one multi-statement
+ * prepared statement. The driver sends Parse, Bind and Execute for each statement, followed by a
+ * single Sync, so this takes one network round trip.
  *
  * <p>Statements run in order, each with its own snapshot, and the first failure skips the rest. In
  * autocommit mode they form one transaction.
@@ -31,9 +32,9 @@ public final class RoundTrip {
   public static final int MAX_STATEMENTS = 250;
 
   /**
-   * With more scripts than this, {@code send} does not use a server-side prepared statement. Every
-   * batch size needs its own prepared statement on every connection, so this maximum limits the
-   * server's memory use.
+   * With more scripts than this, {@code send} does not use a server-side prepared statement. Each
+   * combination of scripts has a different SQL text, which is prepared separately on every
+   * connection. This maximum limits the server memory that those prepared statements use.
    */
   public static final int MAX_PREPARED_SCRIPTS = 9;
 

@@ -131,8 +131,9 @@ public final class SqlFailure {
   }
 
   /**
-   * Returns whether the error comes from a RAISE statement in a bundled script. If an application's
-   * trigger raised it instead, the call stack in the error has more than one line.
+   * Returns whether the error comes from a RAISE statement in a bundled script. The call stack of
+   * such an error has one line. An error that an application's trigger raises during the script has
+   * a longer call stack.
    */
   private static boolean isRaisedByScript(ServerErrorMessage error) {
     String where = error.getWhere();

@@ -8,7 +8,7 @@
  * static final Field<Integer> LEASES = count().as("leases");
  * static final Statement COUNT =
  *     Statement.ofRows(select(LEASES).from(DISPATCH).where(DISPATCH.LEASE_OWNER.eq(OWNER)));
- * static final Script SCRIPT = Script.of(PREAMBLE, COUNT);
+ * static final Script SCRIPT = Script.of(StoreSql.SET_READ_COMMITTED, COUNT);
  *
  * Results results = RoundTrip.execute(connection, SCRIPT, new Binds().set(OWNER, id));
  * int leases = results.of(COUNT).single().get(LEASES);

@@ -25,8 +25,8 @@ import org.jooq.Field;
 public final class ErrorSql {
 
   /**
-   * The maximum number of rows per job and {@link ErrorSource}. Further errors overwrite the last
-   * row.
+   * The maximum number of rows per job and {@link ErrorSource}. Once it is reached, each new error
+   * replaces the most recent one.
    */
   private static final int MAX_ROWS = 25;
 

@@ -21,8 +21,8 @@ public final class Fingerprint {
       Pattern.compile("\"(?:[^\"\\\\]++|\\\\.)*+\"|(-?\\d++(?:\\.\\d++)?(?:[eE][+-]?\\d{1,9})?)");
 
   /**
-   * The largest scale at which a number is written without an exponent. Without a limit,
-   * 1E+999999999 would expand to a billion digits.
+   * The largest absolute value of {@link BigDecimal#scale()} at which a number is written without
+   * an exponent. Without a limit, 1E+999999999 would expand to a billion digits.
    */
   private static final int MAX_PLAIN_SCALE = 100;
 

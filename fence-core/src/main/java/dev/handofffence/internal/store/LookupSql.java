@@ -43,7 +43,10 @@ public final class LookupSql {
   public static final Field<byte[]> RESULT =
       fromLastPermit(PERMIT.RESULT, PERMIT.STATE.eq(inline(PermitState.applied))).as("result");
 
-  /** The code or reason of the job's current state, or else the last code of any attempt. */
+  /**
+   * The code with which the job finished, or the reason why it is waiting. If the job has neither,
+   * this is the latest code that one of its attempts recorded.
+   */
   static final Field<String> CODE =
       coalesce(
               WORK_STATE.CODE,
@@ -53,8 +56,8 @@ public final class LookupSql {
 
   /**
    * The provider's reference for the job's last pending operation. It normally comes from a permit.
-   * A newer reference in the {@code outcome} table takes precedence, because a failover may have
-   * lost the permit of that operation.
+   * The {@code outcome} table holds reports from other sources, such as webhooks. A newer reference
+   * in that table takes precedence, because a failover may have lost the permit of that operation.
    */
   public static final Field<String> REFERENCE =
       coalesce(
@@ -71,8 +74,9 @@ public final class LookupSql {
           .as("reference");
 
   /**
-   * Finds a job by key. The redundant BETWEEN conditions keep the lookup fast if the planner
-   * chooses the index on {@code idempotency_key} instead of the primary key.
+   * Finds a job by key. A subquery looks up the job's ID, and the outer query reads the job with
+   * that ID. The outer query repeats the condition on {@code idempotency_key}, so that it stays
+   * fast even if the planner uses that column's index instead of the primary key.
    */
   private static final Statement FIND =
       Statement.ofRows(

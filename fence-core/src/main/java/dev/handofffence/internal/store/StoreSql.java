@@ -155,8 +155,9 @@ public final class StoreSql {
   }
 
   /**
-   * Makes this transaction's commit wait until it is durable. Also enables the server warning by
-   * which {@link dev.handofffence.internal.sql.Replication} detects an unconfirmed commit.
+   * Makes this transaction's commit wait until it is durable. Also enables server warnings, so that
+   * {@link dev.handofffence.internal.sql.Replication} can detect a commit that the synchronous
+   * standby did not acknowledge.
    */
   public static Field<String> durableCommit() {
     return raiseSynchronousCommit().concat(set("client_min_messages", "warning"));

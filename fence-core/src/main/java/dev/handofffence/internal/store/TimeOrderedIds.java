@@ -8,9 +8,10 @@ import java.util.UUID;
 /**
  * Generates job IDs as version 7 UUIDs (RFC 9562): a millisecond timestamp and 74 random bits.
  *
- * <p>New IDs are adjacent in an index, which makes inserts cheaper and lets retention skip recent
- * jobs. A wrong application clock can delay the removal of a job but cannot cause an early removal,
- * because retention also checks the database's timestamps.
+ * <p>New IDs are adjacent in an index, which makes inserts cheaper. Retention scans only the IDs
+ * whose timestamps are old enough. Those timestamps come from the application's clock. A wrong
+ * clock can delay the removal of a job but cannot cause an early removal, because retention also
+ * checks the database's timestamps.
  */
 public final class TimeOrderedIds {
 

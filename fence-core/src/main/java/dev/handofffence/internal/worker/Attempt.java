@@ -30,8 +30,8 @@ import org.slf4j.LoggerFactory;
  * <p>The database decides whether a lease is valid. The local clock only schedules renewals and
  * cancellation.
  *
- * <p>The lease and the start state are thread-safe. The outcome is not: one thread sets it and then
- * passes the attempt to the {@link OutcomeWriter}.
+ * <p>The lease and the {@link StartState} are thread-safe. The outcome is not: one thread sets it
+ * and then passes the attempt to the {@link OutcomeWriter}.
  */
 final class Attempt {
 

@@ -66,7 +66,8 @@ final class CallReporter {
         new ErrorSql.Entry(ScopeKey.of(call.scope()), call.workId(), source, call.attempt(), error);
     try (StoreConnection runtime = new StoreConnection(config.runtimeDataSource())) {
       runtime.execute(c -> CompletionSql.recordFailure(c, config.store(), entry));
-    } catch (SQLException | RuntimeException e) { // the claim has already scheduled the retry
+    } catch (SQLException | RuntimeException e) {
+      // The call is still retried, because its next due time was set when the worker claimed it.
       LOG.warn("Job {}: failed to store the error: {}", call.workId(), Failures.describe(e));
     }
   }

@@ -45,9 +45,9 @@ final class Claimer {
   static final long SLOT_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   /**
-   * Limits the wait after claiming jobs that cannot be prefetched. The worker waits for up to 1/4
-   * of the time that the claim query took. Short attempts finish within that time, so the next
-   * claim can fill all slots with one commit.
+   * After claiming jobs that cannot be prefetched, the worker waits for all slots to become free.
+   * This divisor limits the wait to 1/4 of the time that the claim query took. Short attempts
+   * finish within that time, so the next claim can fill all slots with one commit.
    */
   private static final int BATCH_WAIT_DIVISOR = 4;
 
@@ -175,8 +175,8 @@ final class Claimer {
   boolean findSchedules() throws SQLException {
     recover();
     if (hasSchedules()) {
-      // Recover again after the schedules have fired. The job of a missed run may already be
-      // past its idempotency window.
+      // Run recover() again after the schedules have fired. After a restore, a missed run is
+      // enqueued as an ambiguous job, whose idempotency window may already have expired.
       nextRecoveryAt = System.nanoTime();
     }
     return hasSchedules();
@@ -259,8 +259,8 @@ final class Claimer {
   }
 
   /**
-   * Recovers the expired leases of all workers. Runs at most once a second, unless the last batch
-   * was full.
+   * Recovers the expired leases of all workers, and handles jobs whose deadline or idempotency
+   * window has expired. Runs at most once a second, unless the last batch was full.
    */
   private void recover() throws SQLException {
     if (nextRecoveryAt - System.nanoTime() > 0) {
@@ -279,8 +279,9 @@ final class Claimer {
 
   /**
    * Whether the jobs of a contract may be prefetched. {@code runOnce} never prefetches, because a
-   * released job might have to wait for the next call. Jobs with a provider are not prefetched
-   * either: they would use up the provider's limits while they wait, and then start in a burst.
+   * released job might have to wait for the next call. Jobs whose provider is subject to flow
+   * control are not prefetched either: they would use up the provider's limits while they wait, and
+   * then start in a burst.
    */
   private boolean canPrefetch(long contractKey) {
     return engine.isBackground()

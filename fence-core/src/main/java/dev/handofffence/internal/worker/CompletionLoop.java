@@ -128,8 +128,8 @@ final class CompletionLoop {
   }
 
   /**
-   * Aborts overdue callbacks, starts waiting ones and waits briefly. Returns true if no callback is
-   * running or waiting for a slot.
+   * Aborts callbacks that have timed out, starts waiting ones and waits briefly. Returns true if no
+   * callback is running or waiting for a slot.
    */
   private boolean advance() {
     abortOlderThan(config.stallThreshold());
@@ -148,8 +148,8 @@ final class CompletionLoop {
   }
 
   /**
-   * Aborts the running callbacks and drops the waiting events. Other workers claim these events
-   * after their backoff.
+   * Aborts the running callbacks and drops the waiting events. The events remain in the database,
+   * and other workers can claim them when their retry is due.
    */
   void abortAll() {
     scheduler.dropWaiting();

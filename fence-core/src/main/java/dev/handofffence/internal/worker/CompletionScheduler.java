@@ -86,8 +86,8 @@ final class CompletionScheduler {
         int limit = (int) Math.min(remaining, Math.max(1, prefetchPerSlot * free / due.size()));
         quotas.add(new Quota(backlog, limit));
         remaining -= limit;
-        // One slot can run prefetchPerSlot callbacks in time. Once that many backlogs have a
-        // quota, reserve a slot for each one that is added.
+        // One slot can run prefetchPerSlot callbacks within PREFETCH_NANOS, so the first backlogs
+        // can share a slot. Once there are prefetchPerSlot quotas, plan one slot per backlog.
         if (quotas.size() >= prefetchPerSlot) {
           planned.add(backlog);
         }

@@ -81,9 +81,10 @@ final class CompletionSql {
   private static final Field<String> WORK_VERSION = named("work_version", SQLDataType.VARCHAR);
 
   /**
-   * Identifies a job's state by its final state and revision. The value changes when a failed or
-   * canceled job is retried or finishes again. It also includes the server's start time, because
-   * after a failover a job can finish again with the same revision but a different result.
+   * A job's final state and revision, concatenated. Used to detect whether the job has changed
+   * since its event was claimed. The value changes when a failed or canceled job is retried or
+   * finishes again.
+   * It also includes the server's start time, because after a failover a job can finish again with the same revision but a different result.
    */
   private static final Field<String> CURRENT_VERSION =
       SessionSettings.function(
@@ -168,8 +169,8 @@ final class CompletionSql {
   }
 
   /**
-   * Increments the attempt count of each due event, schedules its retry and reads its job. Skips
-   * locked events.
+   * Claims due events and reads their jobs. Increments the attempt count of each event, and
+   * schedules a retry in case its callback does not complete. Skips locked events.
    */
   static List<CompletionEvent> claim(Connection runtime, StoreIdentity store, List<Quota> quotas)
       throws SQLException {

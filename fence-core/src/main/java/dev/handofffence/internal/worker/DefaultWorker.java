@@ -268,7 +268,8 @@ final class DefaultWorker implements Worker {
 
   /**
    * Returns an issue if a loop is blocked, for example on a lock, a connection pool or a listener.
-   * The worker is unavailable at first, and stalled after the stall threshold.
+   * The worker's health is {@code UNAVAILABLE} at first. It becomes {@code STALLED} once the loop
+   * has been blocked for longer than the {@code stallThreshold} setting.
    */
   private Optional<HealthIssue> blockedLoop() {
     Loop slowest =

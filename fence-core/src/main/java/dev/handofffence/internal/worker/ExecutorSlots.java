@@ -92,8 +92,8 @@ final class ExecutorSlots {
   }
 
   /**
-   * Whether every slot holds an attempt whose lease has been expired for longer than the stall
-   * threshold.
+   * Whether every slot holds an attempt whose lease has been expired for longer than the worker's
+   * {@code stallThreshold} setting.
    */
   boolean isStalled() {
     long cutoff = System.nanoTime() - config.stallThreshold().toNanos();

@@ -45,7 +45,10 @@ final class FlowWaits {
 
   private record Limited(String provider, long scopeKey) implements Key {}
 
-  /** Whether a claim has shown that the contract belongs to a provider. */
+  /**
+   * Whether a claim query has returned a provider name for the contract, which means that the
+   * provider's flow control applies to the contract's jobs.
+   */
   boolean hasProvider(long contractKey) {
     return providers.containsKey(contractKey);
   }

@@ -57,7 +57,10 @@ final class Heartbeat {
   // Only the loop's thread uses the remaining fields.
   private long nextHeartbeatAt = System.nanoTime();
 
-  /** When the last heartbeat was sent. Notifications stop once its TTL has elapsed. */
+  /**
+   * When the last heartbeat was sent. The worker stops receiving notifications if it sends no
+   * further heartbeat within {@link WorkerConfig#heartbeatTtl}.
+   */
   private long lastHeartbeatAt = System.nanoTime();
 
   private long nextFlushAt = System.nanoTime();
@@ -163,8 +166,8 @@ final class Heartbeat {
   }
 
   /**
-   * Periodically checks for rows that are missing or hidden by row-level security. To a poll, such
-   * a store would look like an empty queue.
+   * Periodically checks whether an incomplete copy of the database has lost rows, or a schema
+   * change has hidden jobs from workers. To a poll, such a store would look like an empty queue.
    */
   private void checkIntegrity() throws SQLException {
     if (nextIntegrityCheckAt - System.nanoTime() <= 0) {

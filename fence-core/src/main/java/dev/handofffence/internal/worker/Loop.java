@@ -30,8 +30,9 @@ final class Loop {
       new HealthIssue(Problem.STORE_UNAVAILABLE, "a failure that could not be described");
 
   /**
-   * How far ahead {@link #nextRunAt} is set during an iteration, when the real time is not known
-   * yet. Every call of {@link #wakeBy} then requests an earlier time and wakes the loop.
+   * How far ahead {@link #nextRunAt} is set during an iteration, when the start of the next
+   * iteration is not known yet. Every call of {@link #wakeBy} then requests an earlier time and
+   * wakes the loop.
    */
   private static final long FAR_FUTURE_NANOS = Duration.ofDays(365).toNanos();
 

@@ -5,8 +5,9 @@ import java.util.function.LongSupplier;
 
 /**
  * Limits the rate of notifications, because PostgreSQL serializes the commits of transactions that
- * call NOTIFY. After more than ten notifications in 100 ms, the worker relies on polling for 500
- * ms. Thread-safe.
+ * call NOTIFY. After more than ten notifications in 100 ms, the worker stops requesting
+ * notifications for 500 ms and relies on polling. During that time, enqueues do not call NOTIFY for
+ * this worker. Thread-safe.
  */
 final class NotificationLimit {
 

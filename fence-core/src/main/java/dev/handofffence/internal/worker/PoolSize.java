@@ -21,9 +21,10 @@ final class PoolSize {
   private static final int HELD_UNDER_LOAD = 3;
 
   /**
-   * The minimum number of slots for completion callbacks, if the pool is large enough. One scope
-   * can use two of four slots. If its callbacks block, one slot remains for other scopes and one
-   * for other contracts.
+   * The minimum number of slots for completion callbacks, if the pool is large enough. With four
+   * slots and several contracts, {@link CompletionScheduler} gives a contract at most three slots,
+   * and a scope at most two of those three. If one scope's callbacks block, a slot therefore
+   * remains for the contract's other scopes, and another for other contracts.
    */
   private static final int MIN_CALLBACKS = 4;
 

@@ -40,9 +40,10 @@ final class RollupSql {
   }
 
   /**
-   * The arguments of {@code record_attempts}. The two ages are the microseconds since the last and
-   * the first attempt. Each reads the clock when it is bound. {@code last_age} is bound first, so
-   * that it cannot exceed {@code first_age}.
+   * The arguments of {@code record_attempts}. {@code last_age} is the time since the last attempt,
+   * and {@code first_age} the time since the first, both in microseconds. The clock is read
+   * separately for each value. {@code last_age} is computed earlier, so that it cannot exceed
+   * {@code first_age}.
    */
   private static final ArrayTable<Count> COUNTS =
       new ArrayTable<>(

@@ -25,7 +25,8 @@ final class Rollups {
   private static final Logger LOG = LoggerFactory.getLogger(Rollups.class);
 
   /**
-   * The maximum number of distinct causes per flush. Further failures are counted under the code
+   * The maximum number of distinct causes per flush. A cause is a combination of contract, kind of
+   * outcome, code and exception class. Failures with further causes are counted under the code
    * "(other)". This limits memory use if an application puts unique IDs in its codes.
    */
   private static final int MAX_CAUSES = 200;

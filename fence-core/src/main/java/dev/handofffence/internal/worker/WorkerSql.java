@@ -58,8 +58,8 @@ final class WorkerSql {
       Script.of(Statement.of(select(StoreSql.EPOCH_LOCK, StoreSql.asyncCommit())), StoreSql.READ);
 
   /**
-   * Detects a failover and recovers from it. The statement timeout is disabled, because the
-   * recovery time grows with the backlog.
+   * Detects a failover and marks the affected jobs as ambiguous. The statement timeout is disabled,
+   * because there may be many such jobs.
    */
   private static final Script CHECK_SERVER =
       Script.of(
@@ -118,7 +118,7 @@ final class WorkerSql {
         !rows.isEmpty() && rows.single().get(DRAIN_REQUESTED));
   }
 
-  /** Detects a failover and recovers from it. Requires autocommit mode. */
+  /** Detects a failover and marks the affected jobs as ambiguous. Requires autocommit mode. */
   static Results checkServer(Connection connection, ServerMonitor server) throws SQLException {
     Results results = beginServerCheck().send(connection, null);
     server.observe(connection, results);

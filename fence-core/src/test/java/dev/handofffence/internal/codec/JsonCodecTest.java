@@ -213,7 +213,8 @@ class JsonCodecTest {
             Long.MIN_VALUE,
             BigInteger.TWO.pow(70),
             1.1f,
-            // Java 17 writes 2e23 as 1.9999999999999998E23.
+            // On Java 17, Double.toString(2e23) is 1.9999999999999998E23. The codec must write
+            // the same text on every Java version.
             List.of(2e-3, Double.parseDouble("2e23"), 100.0, 0.1 + 0.2, -0.0, Double.NaN),
             Arrays.asList(
                 new BigDecimal("12.50"),
@@ -407,6 +408,7 @@ class JsonCodecTest {
     assertThat(read(Payloads.EvolvedBean.class, encode(Payloads.bean(5))).amount).isEqualTo(5);
   }
 
+  /** Encodes the value, and throws if decoding the result does not restore that value. */
   private <T> String encodeAndVerify(Class<T> type, T value) {
     return new String(
         new VerifyingCodec<>(type, jackson.codec(type)).encode(value), StandardCharsets.UTF_8);

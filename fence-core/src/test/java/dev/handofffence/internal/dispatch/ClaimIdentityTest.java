@@ -17,7 +17,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Checks that a worker can renew a lease or record an outcome only if the store, epoch, lease owner
- * and lease generation all match its claim (protocol section 4).
+ * and lease generation all match its claim (protocol section 4). Otherwise, {@code renew} and
+ * {@code finish} return null.
  */
 class ClaimIdentityTest {
 

@@ -32,6 +32,9 @@ import org.postgresql.PGConnection;
 /**
  * Tests the locking and durability of a worker's transactions (protocol section 3). Most tests hold
  * a lock in a second transaction and check how the worker behaves.
+ *
+ * <p>{@code worker.finish} returns null and records nothing if the job is locked or the worker no
+ * longer owns it. {@code finishInBackground} waits for locks on another thread.
  */
 class CommitTest {
 
@@ -93,7 +96,10 @@ class CommitTest {
     assertThat(store.state(work)).isEqualTo(state);
   }
 
-  /** Locking the dispatch row first could deadlock with a handoff. */
+  /**
+   * A handoff locks the work row and then the dispatch row. The worker must use the same order when
+   * it records an outcome, or the two could deadlock.
+   */
   @Test
   void outcomeBlockedOnWorkRow_hasNotLockedDispatchRow() throws Exception {
     UUID work = insertJob();
@@ -173,7 +179,7 @@ class CommitTest {
       assertThat(outcome.result()).isEqualTo(NextState.LATE);
     }
     assertThat(store.dispatch(work, "lease_generation")).isEqualTo("2");
-    // Make the rows consistent again, because closing the store checks them.
+    // Repair the rows, because store.close() fails the test if they are inconsistent.
     store.change("permit", work, "state = 'no_effect'");
     store.change("dispatch", work, "state = 'ready', lease_owner = NULL");
   }
@@ -262,7 +268,10 @@ class CommitTest {
     }
   }
 
-  /** Acknowledged changes must survive a crash, regardless of the role's synchronous_commit. */
+  /**
+   * Committed changes other than lease renewals must survive a crash, even if {@code
+   * synchronous_commit} is off by default.
+   */
   @Test
   void commits_areSynchronousExceptForRenewals() throws SQLException {
     store.database.execute(

@@ -23,6 +23,10 @@ import org.junit.jupiter.params.provider.EnumSource;
 /**
  * Tests outcomes that a worker reports twice, after losing its claim, or while the job is locked
  * (protocol section 4).
+ *
+ * <p>{@code worker.finish} returns null and records nothing if the job is locked or the worker no
+ * longer owns it. {@code finishBlocking} waits for locks, and also handles late and duplicate
+ * outcomes.
  */
 class LateOutcomeTest {
 
@@ -184,7 +188,7 @@ class LateOutcomeTest {
     worker.finishBlocking(claim, Exit.NO_EFFECT);
 
     assertThat(store.permits(work)).startsWith("applied");
-    // Make the rows consistent again, because closing the store checks them.
+    // Repair the rows, because store.close() fails the test if they are inconsistent.
     store.change("permit", work, "state = 'no_effect'");
     store.change("dispatch", work, "state = 'ready', lease_owner = NULL");
   }

@@ -90,8 +90,9 @@ class OverdueTest {
 
   /**
    * Recovery uses two statements. The first locks the jobs and skips any with an open handoff. The
-   * second settles them and must skip the same jobs. Otherwise it could miss a handoff that commits
-   * after the statement has taken its snapshot.
+   * second settles them and must skip the same jobs. Otherwise, a handoff could commit just after
+   * the second statement has taken its snapshot. That statement would miss the handoff record and
+   * conclude that the provider was not called.
    */
   @Test
   void jobThatTheFirstStatementSkipped_isNotRecoveredByTheSecond() throws SQLException {

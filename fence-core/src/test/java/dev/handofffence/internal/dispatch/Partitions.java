@@ -9,7 +9,10 @@ final class Partitions {
 
   private Partitions() {}
 
-  /** Returns a cursor at the start of each partition, in key order. */
+  /**
+   * Returns a cursor (the position from which a worker claims) at the start of each partition. The
+   * list is sorted by contract key, scope key and rank.
+   */
   static List<PartitionCursor> of(DurableDatabase database) {
     return of(database, "true");
   }

@@ -41,8 +41,8 @@ class PlansTest {
   private static final int BATCH = 8;
 
   /**
-   * The cursor position from which jobs are claimed, in microseconds since 1970. It lies just after
-   * the dead rows, as if the worker had already processed those jobs.
+   * The due time from which the worker searches for jobs to claim, in microseconds since 1970. It
+   * lies just after the dead rows, as if the worker had already processed those jobs.
    */
   private static final long CURSOR_AFTER_DEAD_ROWS =
       Instant.parse("2026-01-01T01:00:00Z").getEpochSecond() * 1_000_000;

@@ -115,7 +115,10 @@ class RetryTimeTest {
     assertThat(failOnce(work)).isEqualTo(NextState.FAILED);
   }
 
-  /** The attempt may never have started, so it is repeated after the retry delay. */
+  /**
+   * An attempt whose lease was lost may never have started. It is repeated after the one-minute
+   * backoff, instead of at the next time in the retry schedule.
+   */
   @Test
   void lostLease_doesNotConsumeScheduleEntry() throws SQLException {
     UUID work = insertWithRetrySchedule(0, 60);
@@ -130,8 +133,8 @@ class RetryTimeTest {
   }
 
   /**
-   * The backoff is one minute. If less time remains, the job fails immediately, because the retry
-   * could not start in time.
+   * The backoff is one minute. If the job's deadline or the end of its retry budget is less than a
+   * minute away, a retry could not start in time, so the job fails immediately.
    */
   @ParameterizedTest
   @CsvSource({

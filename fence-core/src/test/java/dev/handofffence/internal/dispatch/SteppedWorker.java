@@ -67,7 +67,10 @@ final class SteppedWorker implements AutoCloseable {
     return leases.renew(connection, claims);
   }
 
-  /** Records an outcome without blocking. Returns null if it was skipped. */
+  /**
+   * Records an outcome without blocking. Returns null if the outcome was not recorded, for example
+   * because the job is locked.
+   */
   @Nullable NextState finish(Claim claim, Exit exit) throws SQLException {
     return finish(List.of(outcome(claim, exit))).get(0);
   }
@@ -76,7 +79,10 @@ final class SteppedWorker implements AutoCloseable {
     return leases.finish(connection, outcomes, List.of(), List.of());
   }
 
-  /** Recovers the expired leases of the claims. The result is null for each skipped claim. */
+  /**
+   * Recovers the expired leases of the claims. The result is null for each job that is locked or
+   * does not need recovery.
+   */
   List<@Nullable NextState> recoverLeases(List<Claim> claims) throws SQLException {
     return new LostLeases(store.identity())
         .settle(

@@ -138,7 +138,10 @@ class TransitionTest {
     return claimed.stream().map(ClaimedWork::claim).toList();
   }
 
-  /** Records one batch, then individually records the skipped outcomes. */
+  /**
+   * Records the outcomes as a worker does: it submits them in one batch, then individually records
+   * any that the batch could not handle. For {@code LOST}, expires and recovers the leases instead.
+   */
   private static void finishBatch(SteppedWorker worker, Exit exit, List<Claim> claims)
       throws SQLException {
     if (exit == Exit.LOST) {

@@ -11,8 +11,9 @@ import org.junit.jupiter.api.Test;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /**
- * Tests that only the worker can create invocations. The binder identifies its caller by a {@link
- * Lookup}, so the restriction also holds on the class path, where internal packages are accessible.
+ * Tests that only the worker can create invocations. {@link InvocationBinder}, which creates them,
+ * identifies its caller by a {@link Lookup}, so the restriction also holds on the class path, where
+ * internal packages are accessible.
  */
 class InvocationBinderTest {
 

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  */
 enum Action {
   CLAIM,
-  /** The worker that claimed the job last attempts a handoff. */
+  /** The worker with the most recent claim attempts a handoff. */
   HAND_OFF,
   SUCCEED(Exit.SUCCEEDED),
   FAIL_AND_RETRY(Exit.RETRY),

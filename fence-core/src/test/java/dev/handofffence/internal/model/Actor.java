@@ -24,7 +24,7 @@ final class Actor {
     READING
   }
 
-  /** The evidence for a command. */
+  /** What the actor has learned about the effect. This determines which command it issues. */
   enum Finding {
     APPLIED("learns from the provider that the effect happened", "resolves the job as applied"),
     NOT_APPLIED(
@@ -53,7 +53,7 @@ final class Actor {
 
   /**
    * The transaction whose precondition the actor has checked without a lock. Set only if the test
-   * disables that transaction's locking {@link Rule}.
+   * disables the {@link Rule} that makes the transaction lock rows before reading them.
    */
   @Nullable Transaction unlockedRead;
 
@@ -69,7 +69,10 @@ final class Actor {
   /** A failover or restore lost the claim. */
   boolean claimLost;
 
-  /** A failover or restore lost the verified handoff record. */
+  /**
+   * A failover or restore lost the handoff record after the worker had learned that the handoff
+   * committed.
+   */
   boolean handoffRecordLost;
 
   /** The outcome has committed, although the worker may not know it. */

@@ -107,7 +107,8 @@ final class EnvironmentSteps extends Steps {
           tables -> {
             transitions.claim(tables);
             tables.ledger = current.tables.ledger & (1 << tables.generation);
-            // The first restore point already covers a job that is not ambiguous.
+            // Model only the ambiguous case. Otherwise the job would be ready again, as it is
+            // after the restore to before the first claim.
             tables.ambiguous = true;
 
             transitions.endClaim(tables, Exit.LOST);
@@ -157,7 +158,8 @@ final class EnvironmentSteps extends Steps {
     if (current.wasRetried) {
       failOver("a failover loses the retry of the canceled job", transitions::cancel);
     }
-    // Manual resolution is excluded. As documented, it does not protect repeated enqueues.
+    // MANUAL_RESOLUTION jobs are excluded. As documented, such a job can have a second effect if a
+    // failover loses it and the client enqueues it again.
     if (setup.contract().safety() != Contract.Safety.MANUAL_RESOLUTION) {
       rewind(
           "a failover loses the job, and the client enqueues it again",
@@ -213,8 +215,9 @@ final class EnvironmentSteps extends Steps {
   }
 
   /**
-   * Updates the workers after a data loss, during which their attempts keep running. A claim that
-   * was lost gets generation 0, which matches no row.
+   * Marks the claims and handoff records that a failover or restore has lost. The workers are
+   * unaware of the loss and continue their attempts. A lost claim gets lease generation 0, which
+   * matches no row.
    */
   private void loseClaims(State next) {
     for (int i = 0; i < State.WORKERS; i++) {

@@ -36,7 +36,10 @@ class ExhaustiveProtocolTest {
     FENCE, DEADLINE, KEY_EXPIRY, COMMANDS, DISABLING, ROTATION, FAILOVER, RESTORE
   };
 
-  /** Returns the configurations to check. The two numbers are the maximum claims and faults. */
+  /**
+   * Returns the configurations to check. In each, the first number limits how often the job is
+   * claimed, and the second limits the faults (crashes and lost messages).
+   */
   static Stream<Setup> allFeatures() {
     return Stream.of(Safety.IDEMPOTENT, Safety.RECONCILE_BEFORE_RETRY, Safety.MANUAL_RESOLUTION)
         .flatMap(

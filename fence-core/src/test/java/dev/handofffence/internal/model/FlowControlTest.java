@@ -26,8 +26,10 @@ import org.junit.jupiter.params.provider.EnumSource;
 class FlowControlTest {
 
   enum Safeguard {
+    /** Claim transactions share a lock that a pause must acquire exclusively. */
     CLAIM_LOCK,
     PAUSE_IS_READ_AFTER_LOCK,
+    /** An exclusive lock serializes the claim transactions for one provider. */
     PROVIDER_LOCK,
     LEASES_ARE_COUNTED_AFTER_LOCK
   }

@@ -56,8 +56,8 @@ final class Locking {
 
   /**
    * Returns the locks that an open handoff holds in the model. A real handoff also locks the scope,
-   * job and permit. The model omits those locks, because they only make the refusal code
-   * deterministic and no invariant depends on them.
+   * job and permit. The model omits those locks, because no invariant depends on them. They affect
+   * only which diagnostic code a refused handoff reports.
    */
   private List<Lock> heldByHandoff() {
     List<Lock> locks = new ArrayList<>();

@@ -70,7 +70,8 @@ final class OperatorSteps extends Steps {
   }
 
   /**
-   * Starts reading the job's state in two statements, if the rule that forbids this is disabled.
+   * Reads the job's {@code work} row, leaving the dispatch row for a later step. This happens only
+   * if the test disables {@link Rule#STATE_IN_ONE_STATEMENT}.
    */
   private void readWork() {
     if (!has(Rule.STATE_IN_ONE_STATEMENT) && current.tables.dispatch != Dispatch.ABSENT) {

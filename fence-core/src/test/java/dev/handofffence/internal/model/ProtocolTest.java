@@ -32,7 +32,10 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 class ProtocolTest {
 
-  /** Returns the configurations to check. The two numbers are the maximum claims and faults. */
+  /**
+   * Returns the configurations to check. In each, the first number limits how often the job is
+   * claimed, and the second limits the faults (crashes and lost messages).
+   */
   static List<Setup> small() {
     return List.of(
         Setup.of(IDEMPOTENT, 2, 1, FENCE),

@@ -128,8 +128,8 @@ enum Rule {
   final String text;
 
   /**
-   * The model features without which disabling this rule causes no violation. To save time, the
-   * test skips configurations that lack them.
+   * The model features that are needed to find a violation when this rule is disabled. To save
+   * time, the test skips configurations that lack them.
    */
   @SuppressWarnings("ImmutableEnumChecker") // Set.of is immutable
   final Set<Setup.Feature> requiredFeatures;

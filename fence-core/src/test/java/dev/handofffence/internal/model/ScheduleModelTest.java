@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 class ScheduleModelTest {
   enum Safeguard {
-    /** A worker locks the schedule's row while it fires the schedule. */
+    /** A worker locks the schedule's row while it fires the schedule, that is, enqueues the run. */
     ROW_LOCK,
     /** One transaction enqueues the job and advances the schedule to its next run. */
     ONE_COMMIT,

@@ -34,7 +34,10 @@ record Setup(Contract contract, int claims, int faults, Set<Feature> features) {
     LOSSLESS_FAILOVER,
     /** The job is enqueued with a start time in the future. */
     START_TIME,
-    /** An operator or reconciler may wrongly rule out an effect or a data loss. */
+    /**
+     * An operator or reconciler may wrongly declare that the effect did not happen or that no data
+     * was lost.
+     */
     MISTAKES,
     /** The store may be restored from a backup. */
     RESTORE

@@ -49,7 +49,10 @@ final class State {
   /** Whether an operator retried the job while it was ready, which discards its start time. */
   boolean wasStartedEarly;
 
-  /** Whether an operator or reconciler has wrongly ruled out an effect or a data loss. */
+  /**
+   * Whether an operator or reconciler has wrongly declared that the effect did not happen or that
+   * no data was lost.
+   */
   boolean hasMistake;
 
   /** Whether a success or pending outcome has reached the store since the last data loss. */

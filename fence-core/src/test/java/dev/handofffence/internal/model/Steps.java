@@ -61,7 +61,8 @@ abstract class Steps {
   }
 
   /**
-   * Adds a step that is a fault, unless the maximum number of faults has been reached.
+   * Adds a step for a fault, such as a crash or a lost response, unless the maximum number of
+   * faults has been reached.
    *
    * @param suffix text that a counterexample appends to the description
    */
@@ -86,7 +87,8 @@ abstract class Steps {
   }
 
   /**
-   * Adds a transaction. If its locking rule is disabled, the read and the write are separate steps.
+   * Adds a transaction. If the test has disabled {@link Transaction#lockRule}, the transaction
+   * reads without locking, so its read and its write are separate steps.
    *
    * @param isAllowed whether the transaction's precondition holds
    * @param acknowledged the change if the actor learns that the commit succeeded

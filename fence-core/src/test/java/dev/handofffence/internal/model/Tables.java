@@ -72,7 +72,10 @@ final class Tables {
   /** A success arrived during the current lease, or after the job failed or was canceled. */
   boolean effectConfirmed;
 
-  /** A stale claim reported a pending operation that has not been ruled out since. */
+  /**
+   * A stale claim reported a pending operation, and no later evidence has shown that the operation
+   * had no effect.
+   */
   boolean latePending;
 
   /** An attempt (not a webhook) reported a success. A second report implies a duplicate send. */

@@ -301,10 +301,10 @@ final class Transitions {
   }
 
   /**
-   * Releases a job with an unavailable contract or an older epoch. An existing lease stays until it
-   * expires, because its worker may still send.
+   * Releases a job that belongs to an older epoch or was suspended after decoding failures. An
+   * existing lease stays until it expires, because its worker may still send.
    *
-   * @param isRestored whether the store was restored and may have lost an effect
+   * @param isRestored whether the store was restored and may have lost the record of an effect
    */
   void release(Tables tables, boolean isRestored) {
     moveToActiveEpoch(tables, isRestored);
@@ -386,7 +386,8 @@ final class Transitions {
   }
 
   /**
-   * Returns whether the job is marked as ambiguous, or counts as such because of its older epoch.
+   * Returns whether the job is marked as ambiguous, or belongs to an older epoch. In the latter
+   * case, a restore may have lost the record of its effect.
    */
   private boolean isAmbiguous(Tables tables) {
     return tables.ambiguous || (tables.isOfOlderEpoch() && has(Rule.RESTORED_IS_AMBIGUOUS));

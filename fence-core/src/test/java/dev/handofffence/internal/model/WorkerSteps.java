@@ -37,7 +37,7 @@ final class WorkerSteps extends Steps {
   }
 
   private void claim(int workerId) {
-    // Without this rule, the worker may have read the epoch before the rotation.
+    // A worker that reads the epoch without holding the epoch lock can miss a rotation.
     boolean isActiveEpoch = isActiveEpoch(workerId) || !has(Rule.EPOCH_IS_READ_UNDER_ITS_LOCK);
     transact(
         workerId,

@@ -76,10 +76,10 @@ class ReconciliationsTest {
     UUID work =
         fixture.jobAt(Stage.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
     assertThat(reconciliations().find(dispatcher, 100)).isEmpty();
-    assertThat(isPostponed(work)).isTrue();
+    assertThat(isReconciliationDelayed(work)).isTrue();
     makeDue(work);
     reconciliations().claim(runtime, reconciliations().find(dispatcher, 100).get(0));
-    assertThat(isPostponed(work)).isTrue();
+    assertThat(isReconciliationDelayed(work)).isTrue();
   }
 
   @ParameterizedTest
@@ -175,7 +175,7 @@ class ReconciliationsTest {
     fixture.store.change("dispatch", work, "reconcile_at = reconcile_at - interval '1 hour'");
   }
 
-  private boolean isPostponed(UUID work) {
+  private boolean isReconciliationDelayed(UUID work) {
     return fixture
         .store
         .dispatch(work, "reconcile_at > clock_timestamp() + interval '30 minutes'")

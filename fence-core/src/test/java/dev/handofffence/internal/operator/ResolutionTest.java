@@ -175,8 +175,8 @@ class ResolutionTest {
   }
 
   /**
-   * Evidence that the effect was applied settles only the latest permit. Evidence that it was not
-   * applied settles all of the job's permits.
+   * Evidence that the effect was applied changes only the latest unresolved permit, to {@code
+   * applied}. Evidence that it was not applied changes all unresolved permits to {@code no_effect}.
    */
   @ParameterizedTest
   @CsvSource({"true, unresolved applied, succeeded", "false, no_effect no_effect, canceled"})

@@ -269,8 +269,9 @@ class EnqueueBatcherTest {
   }
 
   /**
-   * A data source that blocks connection requests until {@link #open} is called. It can also fail a
-   * request, or return a connection that loses its responses. Requests are numbered from 1.
+   * A data source that blocks connection requests until {@link #open} is called. It can also fail
+   * the nth connection request, counting from 1, or answer it with a connection that loses its
+   * responses.
    */
   private final class Gate extends AbstractDataSource {
 

@@ -50,7 +50,8 @@ class EnqueueSqlTest {
   private final RequestEncoder encoder = new RequestEncoder(UUID.randomUUID(), 1024);
 
   /**
-   * The second insert must check the epoch too, because a rotation can happen between round trips.
+   * The insert that creates the scope and contract rows must check the epoch again, because a
+   * rotation can happen between round trips.
    */
   @Test
   void firstUse_writesNothingForAnotherEpoch() throws SQLException {
@@ -190,7 +191,10 @@ class EnqueueSqlTest {
     return encoder.encode(scope, List.of(request)).get(0);
   }
 
-  /** Returns one job for each of twenty scopes. The order of the scopes depends on the key. */
+  /**
+   * Returns one job for each of twenty scopes. The order of the scopes depends on {@code key},
+   * which is the key of each job.
+   */
   private List<NewWork> inTwentyScopes(String key) {
     return IntStream.range(0, 20)
         .mapToObj(

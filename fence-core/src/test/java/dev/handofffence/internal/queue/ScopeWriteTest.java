@@ -22,7 +22,11 @@ class ScopeWriteTest {
 
   @AutoClose private final DurableDatabase database = DurableDatabase.create();
 
-  /** A job lookup also saves and restores settings, and must not overwrite the saved values. */
+  /**
+   * {@link ScopeWrite} saves the caller's settings in order to restore them later. A job lookup
+   * inside the write does the same, and must not overwrite the values that {@code ScopeWrite}
+   * saved.
+   */
   @Test
   void changeThatLooksUpAJob_restoresTheSettings() throws SQLException {
     try (CallerSession caller = CallerSession.open(database)) {

@@ -53,12 +53,12 @@ record ErraticExecutor(
 
   @Override
   public WorkExit<String> execute(WorkContext<String, String> work) throws Exception {
-    String startMarker = provider.begin(work);
+    String startedAt = provider.begin(work);
     faults.failOneIn(100);
     faults.hangOneIn(1_000);
     // Unlike java.util.Random, SplittableRandom gives unrelated first values for similar seeds.
     var random =
-        new SplittableRandom(seed ^ startMarker.hashCode() * 31L ^ work.payload().hashCode());
+        new SplittableRandom(seed ^ startedAt.hashCode() * 31L ^ work.payload().hashCode());
     double failurePoint = random.nextDouble();
     randomDelay(random, 5);
     if (failurePoint < 0.08) {
@@ -69,20 +69,21 @@ record ErraticExecutor(
     throwIf(failurePoint < 0.13, "before the handoff");
     WorkExit<String> exit =
         random.nextBoolean()
-            ? handOffWithThenSend(work, startMarker, failurePoint, random)
-            : handOffManually(work, startMarker, failurePoint, random);
+            ? handOffWithThenSend(work, startedAt, failurePoint, random)
+            : handOffManually(work, startedAt, failurePoint, random);
     return failurePoint < 0.25 && exit instanceof WorkExit.Succeeded<String>
         ? WorkExit.ambiguous("no_response")
         : exit;
   }
 
   /**
-   * Performs the handoff and the send with {@code thenSend}. Passing {@code IDEMPOTENT} makes the
-   * ledger allow repeated handoffs, so only the library prevents a duplicate effect.
+   * Performs the handoff and the send with {@code thenSend}. The callback passes {@code IDEMPOTENT}
+   * to the ledger regardless of the contract, which turns off the ledger's check for repeated
+   * handoffs. The library alone must then prevent a duplicate effect.
    */
   private WorkExit<String> handOffWithThenSend(
       WorkContext<String, String> work,
-      String startMarker,
+      String startedAt,
       double failurePoint,
       SplittableRandom random) {
     return work.handOff(
@@ -94,13 +95,13 @@ record ErraticExecutor(
                           connection, work, provider.worker(work), ProviderSafety.IDEMPOTENT);
                     }))
         .ifThrown(NotSentException.class, e -> WorkExit.retryBeforeEffect("not_sent"))
-        .thenSend(key -> send(work, startMarker, failurePoint, random));
+        .thenSend(key -> send(work, startedAt, failurePoint, random));
   }
 
   /** Performs the steps of {@code thenSend} manually. */
   private WorkExit<String> handOffManually(
       WorkContext<String, String> work,
-      String startMarker,
+      String startedAt,
       double failurePoint,
       SplittableRandom random)
       throws Exception {
@@ -109,12 +110,12 @@ record ErraticExecutor(
       return refused.get();
     }
     work.cancellation().throwIfCancelled();
-    return WorkExit.succeeded(send(work, startMarker, failurePoint, random));
+    return WorkExit.succeeded(send(work, startedAt, failurePoint, random));
   }
 
   private String send(
       WorkContext<String, String> work,
-      String startMarker,
+      String startedAt,
       double failurePoint,
       SplittableRandom random)
       throws Exception {
@@ -123,7 +124,7 @@ record ErraticExecutor(
       throw new NotSentException();
     }
     work.cancellation().throwIfCancelled();
-    provider.send(work, startMarker, failurePoint > 0.20);
+    provider.send(work, startedAt, failurePoint > 0.20);
     randomDelay(random, 5);
     throwIf(failurePoint < 0.22, "after the send");
     return "sent";

@@ -15,9 +15,9 @@ import java.util.function.BiFunction;
 
 /**
  * Simulates the operators in the soak test. They resolve a suspended job as applied if the provider
- * recorded its effect. They resolve it as not applied once every worker that handed it off is dead.
- * Otherwise a worker may be about to send, so they retry the job if repeating it is safe, and wait
- * if it is not.
+ * recorded its effect. If the provider recorded none, they resolve the job as not applied, but only
+ * once every worker that committed a handoff for it is dead. Until then, a worker may still send,
+ * so the operators retry the job if it is safe to repeat and otherwise wait.
  */
 final class Operators {
 

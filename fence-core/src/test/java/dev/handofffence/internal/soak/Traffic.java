@@ -102,7 +102,10 @@ final class Traffic {
     context.enqueuedJobs.add(new SoakContext.EnqueuedJob(scope, work));
   }
 
-  /** Enqueues in the active epoch. Returns no results if an injected fault rejects the batch. */
+  /**
+   * Enqueues in the active epoch. Returns no results if the scope is disabled or a deadline has
+   * already passed.
+   */
   private List<EnqueueResult> send(String scope, List<WorkRequest<String, String>> requests) {
     while (true) {
       try {

@@ -82,8 +82,9 @@ class WorkSoak {
   }
 
   /**
-   * Finishes the remaining jobs: drains the queue, kills the workers so that nothing more can be
-   * sent, and resolves suspended jobs.
+   * Finishes the remaining jobs in rounds. Each round kills the workers so that nothing more can be
+   * sent, resolves the suspended jobs, and then runs new workers until every job is finished or
+   * suspended.
    */
   private static void finishRemainingJobs(SoakContext context, Fleet fleet) {
     Operators operators = new Operators(context, fleet);

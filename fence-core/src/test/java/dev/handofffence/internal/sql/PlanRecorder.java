@@ -50,7 +50,8 @@ final class PlanRecorder implements AutoCloseable {
    * An executed plan.
    *
    * @param buffers the number of buffers that the plan's most expensive scan read. If a scan runs
-   *     in a loop, the cost of one index lookup is subtracted for each iteration after the first.
+   *     in a loop, {@code BUFFERS_PER_LOOKUP} is subtracted for each iteration after the first, so
+   *     that many cheap lookups do not count as one expensive scan.
    */
   record Plan(long buffers, String text) {
     static final Plan NONE = new Plan(0, "");

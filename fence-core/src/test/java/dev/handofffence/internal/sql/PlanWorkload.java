@@ -188,7 +188,8 @@ final class PlanWorkload {
                       work.fence()
                           .execute(tx, (same, token) -> true, work.cancellation())
                           .orElseThrow());
-          // Without requireCommitted(), the worker has to check for the handoff record.
+          // This executor does not call requireCommitted() to confirm that its handoff committed.
+          // The worker therefore runs the statement that checks for the handoff record.
           return PAID;
         });
     DSLContext application = DSL.using(runtime, SQLDialect.POSTGRES);

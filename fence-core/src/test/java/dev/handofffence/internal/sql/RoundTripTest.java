@@ -68,7 +68,11 @@ class RoundTripTest {
     }
   }
 
-  /** The limit is {@link RoundTrip#MAX_PREPARED_SCRIPTS}, which is nine. */
+  /**
+   * A round trip is prepared on the server only if it contains at most nine scripts ({@link
+   * RoundTrip#MAX_PREPARED_SCRIPTS}). A script is a fixed sequence of statements. In this test,
+   * each script has one statement.
+   */
   @Test
   void onlyShortRoundTrips_arePreparedOnServer() throws SQLException {
     try (Connection connection = database.runtime().getConnection()) {

@@ -17,8 +17,9 @@ import org.junit.jupiter.api.Test;
 import org.postgresql.PGConnection;
 
 /**
- * Tests that {@link StatementGuard} sends cancel requests to the server only between {@code enter}
- * and {@code exit}, so that later statements are not affected.
+ * Tests {@link StatementGuard}, which lets another thread cancel a running SQL statement. The
+ * executing thread calls {@code enter} before the statement and {@code exit} after it. The guard
+ * must send cancel requests only between these calls, so that later statements are not affected.
  */
 class StatementGuardTest {
 
@@ -53,8 +54,9 @@ class StatementGuardTest {
   }
 
   /**
-   * Without a thread, no cancel request can be sent. The guard aborts the connection so that the
-   * statement cannot block indefinitely while holding locks.
+   * Cancel requests are sent from a separate thread. If the JVM cannot create that thread, the
+   * guard aborts the connection so that the statement cannot block indefinitely while holding
+   * locks.
    */
   @Test
   void cancelWithoutAvailableThread_abortsConnection() {

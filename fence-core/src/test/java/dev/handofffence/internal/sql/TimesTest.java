@@ -26,8 +26,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 class TimesTest {
 
   /**
-   * Like the intervals that the library stores, this interval has no days component. A day can have
-   * 23 or 25 hours.
+   * PostgreSQL treats the days in an interval as calendar days, which can have 23 or 25 hours. The
+   * library therefore stores intervals without a days component, and this test builds its interval
+   * the same way.
    */
   @ParameterizedTest
   @CsvSource({

@@ -14,8 +14,9 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests when an attempt's lease is first renewed, and when the worker stops waiting for the thread
- * pool to start the attempt.
+ * Tests when an attempt's lease is first renewed, and when its start timeout expires. If the thread
+ * pool has not started the attempt within that timeout, the attempt is overdue and the worker
+ * postpones it.
  */
 class AttemptTest {
 
@@ -31,8 +32,9 @@ class AttemptTest {
   }
 
   /**
-   * A job that is close to its deadline has a shorter lease, which is renewed earlier. If the
-   * worker stopped waiting at that renewal, it would postpone the job past the deadline.
+   * A job that is close to its deadline gets a shorter lease, which is renewed earlier. The start
+   * timeout must still be based on the contract's full lease duration. Otherwise, the worker could
+   * postpone the attempt early, and the job would not be due again until after its deadline.
    */
   @Test
   void nearDeadline_doesNotShortenTheStartTimeout() {

@@ -10,8 +10,9 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests completion events that have been claimed but have to wait a long time for a slot. The
- * scheduler must keep such an event instead of claiming it again, because every claim increases the
- * event's retry delay.
+ * scheduler defers such an event, which lets other backlogs go first. It must keep the deferred
+ * event in memory instead of claiming it again, because every claim increases the event's retry
+ * delay.
  */
 class CompletionSchedulerTest {
 

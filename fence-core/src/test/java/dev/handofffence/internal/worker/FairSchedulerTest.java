@@ -75,8 +75,9 @@ class FairSchedulerTest {
   }
 
   /**
-   * A partition can appear empty because its first job is locked. It must not keep lower-priority
-   * partitions from being selected.
+   * The claim query skips locked jobs, so a partition can appear empty although it has a due job.
+   * The scheduler must drop that partition from the round-robin order. Otherwise, it would keep
+   * selecting that partition instead of those with a lower priority.
    */
   @Test
   void emptyPartition_isDroppedEvenIfOthersFillAllSlots() {
@@ -141,9 +142,9 @@ class FairSchedulerTest {
   }
 
   /**
-   * A job that commits late or is released can have a due time before the cursor. To find such
-   * jobs, the query regularly starts one second earlier (a rewind) or at the beginning of the
-   * partition (a rescan).
+   * A job can become available after the cursor has passed its due time, because the transaction
+   * that enqueued it committed late or a worker released it. To find such jobs, the query regularly
+   * starts one second before the cursor (a rewind) or at the beginning of the partition (a rescan).
    */
   @Test
   void claim_rewindsEvery100MillisAndRescansEverySecond() {
@@ -161,8 +162,8 @@ class FairSchedulerTest {
   }
 
   /**
-   * A rescan becomes slow when a long transaction keeps vacuum from removing the dead rows at the
-   * beginning of the partition.
+   * A rescan reads a partition from the beginning. It becomes slow when a long transaction keeps
+   * vacuum from removing the dead rows there.
    */
   @Test
   void slowRescan_runsLessOften() {

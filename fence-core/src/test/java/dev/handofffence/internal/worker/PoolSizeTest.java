@@ -13,6 +13,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests how the size of the connection pool limits the number of concurrent completion callbacks.
+ * The worker holds some connections even when it is idle. Callbacks may use half of the remaining
+ * connections.
  */
 class PoolSizeTest {
 

@@ -12,12 +12,12 @@ import org.jspecify.annotations.Nullable;
  * Converts between {@code interval} columns and exact durations. Intervals with months are
  * rejected.
  *
- * <p>jOOQ normalizes 24 hours to one day, but PostgreSQL adds a day as 23 or 25 hours across a
- * daylight saving transition. Use {@code make_interval(secs => extract(epoch from ...))} to add an
- * exact duration to a timestamp.
+ * <p>Do not add a converted interval directly to a timestamp. jOOQ sends 24 hours as one day, and
+ * in PostgreSQL a day lasts 23 or 25 hours at a daylight saving transition. Convert the interval to
+ * seconds first, with {@code make_interval(secs => extract(epoch from ...))}.
  *
- * <p>jOOQ parses seconds as floating point, so values are rounded to the server's microsecond
- * precision.
+ * <p>jOOQ parses seconds as floating point, which can introduce small errors. This converter
+ * removes them by rounding to microseconds, the precision of PostgreSQL.
  */
 public final class DurationConverter extends AbstractConverter<YearToSecond, Duration> {
 

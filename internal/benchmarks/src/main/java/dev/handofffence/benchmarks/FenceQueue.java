@@ -17,7 +17,10 @@ import org.jooq.impl.DSL;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 
-/** Runs the benchmark's jobs on Handoff Fence, with default settings except for the concurrency. */
+/**
+ * Runs the benchmark's jobs on this library (Handoff Fence), with default settings except for the
+ * concurrency.
+ */
 final class FenceQueue implements JobQueue {
 
   private final Shop shop;

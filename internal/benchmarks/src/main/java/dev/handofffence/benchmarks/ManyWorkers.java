@@ -6,7 +6,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * Measures how many claim statements are executed per job when many workers compete for few jobs.
+ * Measures the cost of many workers competing for few jobs. The result is the number of times that
+ * the SQL statement for claiming jobs is executed, divided by the number of jobs.
  */
 final class ManyWorkers {
 

@@ -59,7 +59,10 @@ final class Monitor implements AutoCloseable {
         .formatCSV();
   }
 
-  /** Returns the CPU time of the server's live processes, or NaN if they are not visible. */
+  /**
+   * Returns the CPU time of the PostgreSQL processes that are currently running. Returns NaN if
+   * this JVM cannot inspect them, for example because the server is remote.
+   */
   double serverCpuMillis() {
     return ProcessHandle.of(db.fetchSingle("SELECT pg_backend_pid()").get(0, long.class))
         .filter(backend -> backend.info().command().orElse("").contains("postgres"))

@@ -54,8 +54,9 @@ final class Report {
   }
 
   /**
-   * Writes the chart, and replaces the text between the page's start and end markers with the
-   * results. Creates the page if it does not exist.
+   * Writes the results to the Markdown file {@code page}, replacing the text between {@link #START}
+   * and {@link #END}. Creates the file if it does not exist. Also writes the throughput chart that
+   * the page displays.
    */
   void write(Path page) throws IOException {
     String text = Files.exists(page) ? Files.readString(page) : START + END + "\n";

@@ -57,7 +57,10 @@ final class Shop {
     stopTimer(order);
   }
 
-  /** Runs a job without the fence. */
+  /**
+   * Runs all steps of a job without a handoff or a completion callback. The libraries that this
+   * project is compared with run every job this way.
+   */
   void run(int order) {
     startTimer(order);
     if (!workload.callsProvider()) {

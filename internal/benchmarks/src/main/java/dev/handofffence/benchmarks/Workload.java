@@ -5,7 +5,8 @@ import java.util.Locale;
 
 /**
  * The workloads that the benchmarks measure. Every library runs them with the same application SQL.
- * A whole payment authorizes the charge, calls the provider and marks the order as paid.
+ * In the "Whole payment" workloads, each job authorizes the charge, calls the provider and marks
+ * the order as paid.
  */
 enum Workload {
   PAYMENT("Whole payment", 6_000),

@@ -6,9 +6,10 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Verifies that the build detects incompatible API changes. It builds the library twice, with the
- * published version as the baseline. The unchanged source must pass, and the source with one public
- * method removed must fail.
+ * Verifies that the build detects incompatible API changes. The baseline is the version that the
+ * rail has just published to a local Maven repository. This class builds the library twice and
+ * compares each build with that baseline. The first build uses the unchanged source and must pass.
+ * The second lacks one public method and must fail.
  */
 record ApiBaseline(RailRun run, Publication publication) {
 
@@ -22,14 +23,17 @@ record ApiBaseline(RailRun run, Publication publication) {
   private static final String SOURCE_FILE =
       "fence-core/src/main/java/dev/handofffence/Problem.java";
 
-  /** The method to remove from the API. The library still compiles if it is package-private. */
+  /**
+   * The method that the second build removes from the API by making it package-private. The library
+   * still compiles after that change.
+   */
   private static final String METHOD = "URI docs()";
 
   private static final String EXPECTED_ERROR = "binary incompatible changes found";
 
   /**
-   * Runs both builds. This modifies the publication's source tree, so no later step may use that
-   * tree.
+   * Runs both builds. This modifies the source files in {@code publication.source()}, so no later
+   * step of the rail may use them.
    */
   void compare() throws IOException {
     run.maven("api, unchanged", publication.source(), arguments());

@@ -40,7 +40,8 @@ final class Conditions {
 
   /**
    * Requires that a property, such as the version, matches the regular expression on every
-   * PostgreSQL server that the tests used. Also fails if the tests recorded no server.
+   * PostgreSQL server that the tests used. The tests write these properties to files as they run.
+   * The check also fails if there is no such file.
    */
   static void everyServer(RailRun run, String property, String pattern) {
     require(run.servers(), property, pattern);

@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Builds and tests sample applications against the published library. Like real applications, they
- * get the library from a Maven repository.
+ * Builds and tests sample applications (consumers) against a locally published version of the
+ * library. Like real applications, they get the library from a Maven repository.
  */
 final class Consumers {
 

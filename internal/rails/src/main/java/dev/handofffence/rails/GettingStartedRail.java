@@ -34,13 +34,14 @@ record GettingStartedRail(Versions versions) implements Rail {
   }
 
   /**
-   * Returns the Maven arguments that run only the tutorial tests without installing any artifacts.
+   * Returns the Maven arguments that run only the tutorial tests. Those tests are bound to the
+   * {@code install} phase, so the build runs that phase but skips the installation of artifacts.
    */
   private static List<String> tutorialArguments(RailRun run, Repository repository) {
     return List.of(
         "install",
-        // Build sequentially, because the tutorials need modules that are not dependencies of
-        // consumer-it.
+        // Build sequentially. The tutorial tests are in the consumer-it module, and they use
+        // modules that it does not declare as dependencies.
         "-T1",
         "-Pgetting-started",
         "-Dmaven.install.skip",

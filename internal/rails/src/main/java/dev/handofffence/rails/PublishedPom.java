@@ -44,7 +44,10 @@ record PublishedPom(Path file) {
     }
   }
 
-  /** Returns whether an element is missing, blank, or only the SCM prefix without a URL. */
+  /**
+   * Returns whether an element is missing, blank, or only the prefix {@code scm:git:} without a
+   * URL.
+   */
   private static boolean isEmpty(Document pom, String path) {
     try {
       String value = XPathFactory.newInstance().newXPath().evaluate("/project/" + path, pom);

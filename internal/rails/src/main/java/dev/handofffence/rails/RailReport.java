@@ -10,14 +10,14 @@ import org.jspecify.annotations.Nullable;
  * result. {@link ReportFile} writes it as JSON.
  *
  * @param rail the rail's name
- * @param outcome passed only if the run finished and met every condition
+ * @param outcome {@code PASSED} only if the rail finished and all its checks succeeded
  * @param failure the reason for a failure
  * @param started ISO-8601 start time
  * @param finished ISO-8601 finish time
- * @param command the command that repeats the run
+ * @param command the command line that executes the rail again
  * @param source the commit and checksum of the tested source tree
  * @param system machine and tool versions
- * @param runs executed commands, in order
+ * @param runs the Maven commands that the rail executed, in order
  * @param artifacts the built artifacts
  * @param servers the servers used by tests
  * @param tests totals of all test reports
@@ -36,7 +36,10 @@ record RailReport(
     List<Map<String, String>> servers,
     TestCounts tests) {
 
-  /** The result of a run. An interrupted run stays pending. */
+  /**
+   * The rail's result. It is {@code PENDING} while the rail is running, and remains so if the
+   * process is killed.
+   */
   enum Outcome {
     @JsonProperty("pending")
     PENDING,

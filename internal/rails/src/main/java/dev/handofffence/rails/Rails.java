@@ -82,8 +82,9 @@ final class Rails {
   }
 
   /**
-   * Verifies that the strict rail skipped no tests and used the pinned Docker image. Crash tests
-   * start their own embedded servers, so those servers are exempt.
+   * Verifies that the rail named {@code strict} skipped no tests, and that its PostgreSQL servers
+   * ran the Docker image that the POM specifies. Crash tests start their own embedded servers, so
+   * those servers are exempt.
    */
   private static void verifyStrictRun(RailRun run) {
     Conditions.noneSkipped(run);

@@ -88,7 +88,7 @@ class ConditionsTest {
   }
 
   @Test
-  void dedicatedServer_isListedButNotChecked() throws IOException {
+  void dedicatedServer_isListedButIgnoredByTheSharedServerCheck() throws IOException {
     writeServerProperties("1-1", "kind=testcontainers\nusers=all tests");
     writeServerProperties("1-2", "kind=embedded\nusers=one test");
     run.collectResults(root);

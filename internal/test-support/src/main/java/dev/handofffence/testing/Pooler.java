@@ -47,7 +47,8 @@ final class Pooler implements AutoCloseable {
   /**
    * Starts PgBouncer from the PATH.
    *
-   * @param server a data source for the server; PgBouncer uses its user to look up other roles
+   * @param server a data source for the PostgreSQL server. PgBouncer connects as this data source's
+   *     user to look up the credentials of other roles.
    */
   static Pooler start(BaseDataSource server) {
     try {

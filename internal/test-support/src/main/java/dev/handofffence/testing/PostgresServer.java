@@ -46,7 +46,10 @@ public final class PostgresServer implements AutoCloseable {
 
   private static final String OBJECT_IN_USE = "55006";
 
-  /** How often to try a statement on a database that is in use. Each try waits for five seconds. */
+  /**
+   * The maximum number of attempts to copy or drop a database that is in use. In each attempt,
+   * PostgreSQL waits up to five seconds for the other sessions to disconnect.
+   */
   private static final int MAX_ATTEMPTS = 60;
 
   private static @Nullable PostgresServer shared;
@@ -70,7 +73,7 @@ public final class PostgresServer implements AutoCloseable {
    * Returns this JVM's shared server, starting it on first use. Its commits may not be durable; see
    * {@link #startDurable()}.
    *
-   * @return the server; it is never closed
+   * @return the server; the caller must not close it
    */
   public static synchronized PostgresServer shared() {
     if (shared == null) {
@@ -123,8 +126,8 @@ public final class PostgresServer implements AutoCloseable {
   }
 
   /**
-   * Records the timeout settings of a role's sessions and the source of each setting. Rails include
-   * this information in their reports.
+   * Records the timeout settings of a role's sessions and where each value was configured ({@code
+   * pg_settings.source}). Rails include this information in their reports.
    *
    * @param role a data source created by this class
    */
@@ -255,8 +258,8 @@ public final class PostgresServer implements AutoCloseable {
   }
 
   /**
-   * Executes the statement and returns whether it succeeded. If the database is still in use, the
-   * result is false, except that the last attempt throws an exception.
+   * Executes the statement and returns whether it succeeded. Returns false if the database is still
+   * in use and attempts remain. Any other failure throws an exception.
    */
   private boolean tryExecute(String sql, boolean isLastAttempt) {
     try {

@@ -125,8 +125,9 @@ public final class Reachability {
   }
 
   /**
-   * Returns the fields that are never read. The call graph cannot reveal an unused constant, such
-   * as a SQL statement, because static initializers count as entry points.
+   * Returns the fields that are never read. This check finds unused constants, such as SQL
+   * statements. Walking the call graph misses them, because the static initializers that create
+   * them always count as reachable.
    */
   private Stream<JavaField> unreadFields() {
     return module.stream()

@@ -6,9 +6,9 @@ import java.io.OutputStream;
 import java.util.Optional;
 
 /**
- * Relays messages from the PostgreSQL server to the client on one {@link WireProxy} connection. If
- * a {@link WireFault} applies to a response, the response is buffered until the test releases the
- * fault.
+ * Relays messages from the PostgreSQL server to the client on one {@link WireProxy} connection. A
+ * test can block a response with a simulated network fault. This class then buffers the response
+ * until the test calls {@link WireFault#release()}.
  */
 final class WireBackend {
 

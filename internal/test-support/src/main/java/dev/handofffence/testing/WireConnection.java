@@ -68,7 +68,7 @@ final class WireConnection implements Closeable {
       startup.writeTo(toServer);
       toServer.flush();
       if (startup.isCancelRequest()) {
-        server.getInputStream().transferTo(client.getOutputStream()); // no response expected
+        server.getInputStream().transferTo(client.getOutputStream()); // waits for the disconnect
         return;
       }
       threads.start("wire-backend", () -> untilClosed(() -> relayResponses(delay)));
@@ -104,8 +104,9 @@ final class WireConnection implements Closeable {
   }
 
   /**
-   * Blocks until the test releases or cuts the fault. If the test cuts it, this method resets the
-   * connection and throws an exception.
+   * Blocks at a simulated network fault until the test decides how to continue. After {@link
+   * WireFault#release()}, this method returns normally. After {@link WireFault#cut()}, it resets
+   * the connection and throws an exception.
    */
   void trigger(WireFault fault) throws SocketException {
     if (!fault.awaitDecision()) {

@@ -6,8 +6,9 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A network fault that a {@link WireProxy} injects once. The first connection that reaches the
- * fault's {@link WirePoint} is blocked. The test then calls {@link #release()} to let the
+ * A network fault that a {@link WireProxy} injects once. The fault occurs at a {@link WirePoint},
+ * which is a moment just before or after the server executes a particular SQL statement. The first
+ * connection to reach that point is blocked. The test then calls {@link #release()} to let the
  * connection continue, or {@link #cut()} to reset it. This class is thread-safe.
  */
 public final class WireFault implements AutoCloseable {

@@ -19,7 +19,10 @@ final class WireFaults implements AutoCloseable {
     return fault;
   }
 
-  /** Removes and returns the oldest waiting fault that matches the side and the SQL statement. */
+  /**
+   * Removes and returns the oldest waiting fault that matches the SQL statement and {@code side}.
+   * The side says whether the fault occurs before or after the server executes the statement.
+   */
   synchronized Optional<WireFault> poll(WirePoint.Side side, String statement) {
     Optional<WireFault> first =
         waiting.stream().filter(fault -> fault.point().matches(side, statement)).findFirst();

@@ -6,6 +6,9 @@ import java.util.function.Predicate;
  * The point at which a {@link WireProxy} injects a fault: just before or just after the server
  * executes a certain SQL statement.
  *
+ * <p>A request is everything that the client sends in one round trip. It can contain several
+ * statements.
+ *
  * <p>If a JDBC statement contains several SQL statements, each is matched separately. The exception
  * is PostgreSQL's simple query protocol, where the whole text is matched at once.
  */

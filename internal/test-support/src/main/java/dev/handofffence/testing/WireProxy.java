@@ -28,8 +28,9 @@ import org.postgresql.PGConnection;
  * }
  * }</pre>
  *
- * <p>The proxy parses version 3 of the PostgreSQL wire protocol, so it declines requests for
- * encryption. Cancel requests are forwarded but not counted. Thread-safe.
+ * <p>The proxy parses version 3 of the PostgreSQL wire protocol. It cannot read encrypted traffic,
+ * so it declines requests for encryption. Cancel requests are forwarded but not counted.
+ * Thread-safe.
  */
 public final class WireProxy implements AutoCloseable {
 
@@ -197,7 +198,8 @@ public final class WireProxy implements AutoCloseable {
    * Blocks the first connection that reaches the point. Faults trigger in registration order.
    *
    * @param point where to block the connection
-   * @return the fault, which can be awaited, released or cut
+   * @return the fault, with which the test can wait until the connection is blocked, and then
+   *     unblock or reset it
    */
   public WireFault hold(WirePoint point) {
     return faults.register(point);

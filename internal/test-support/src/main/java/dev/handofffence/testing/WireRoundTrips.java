@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
  * can withhold the response to a specific request.
  *
  * <p>PostgreSQL responds to requests in order and ends each response with a ReadyForQuery message.
- * It is therefore enough to number both. Authentication is round trip 0.
+ * This class therefore counts requests and responses, and matches those that have the same number.
+ * Authentication is round trip 0.
  */
 final class WireRoundTrips {
 

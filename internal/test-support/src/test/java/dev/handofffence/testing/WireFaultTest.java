@@ -221,8 +221,8 @@ class WireFaultTest {
   }
 
   /**
-   * Waits until the table is locked. The proxy can reach the fault before the server has executed
-   * the LOCK statement.
+   * Waits until the table is locked. When the proxy blocks the second statement, it has forwarded
+   * the LOCK statement, but the server may not have executed it yet.
    */
   private void awaitTableLocked() throws SQLException {
     String locks = "SELECT count(*) FROM pg_locks WHERE relation = 'sample'::regclass AND granted";

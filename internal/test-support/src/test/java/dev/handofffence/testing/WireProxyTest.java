@@ -110,8 +110,8 @@ class WireProxyTest {
   }
 
   /**
-   * Sends an SSLRequest or a GSSENCRequest, identified by its request code. The response 'N' means
-   * no.
+   * Sends an SSLRequest or a GSSENCRequest, identified by its request code. The proxy declines
+   * encryption by responding with the byte 'N'.
    */
   @ParameterizedTest
   @ValueSource(ints = {80877103, 80877104})

@@ -34,8 +34,9 @@ final class Confirmation {
   /**
    * Applies a change to the matching jobs and returns the exit code.
    *
-   * <p>Normally the user confirms a dry run first, and only the jobs of that dry run are changed.
-   * There is no prompt with {@code --yes}, or if the filter identifies its jobs by key or ID.
+   * <p>By default, this method performs a dry run and asks the user to confirm the result. It then
+   * changes only the jobs that the dry run found. There is no prompt with {@code --yes}, or if the
+   * filter identifies its jobs by key or ID.
    */
   int execute(
       StoreCommand command,

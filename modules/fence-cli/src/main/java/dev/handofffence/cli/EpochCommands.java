@@ -10,8 +10,8 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * The {@code fence epoch} commands, which lock out old processes after a restore and then let the
- * suspended jobs continue.
+ * The {@code fence epoch} commands, for use after a restore. The {@code rotate} command locks out
+ * old processes and suspends unfinished jobs. The {@code release} command lets those jobs continue.
  */
 @Command(
     name = "epoch",

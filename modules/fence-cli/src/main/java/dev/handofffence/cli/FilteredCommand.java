@@ -27,8 +27,8 @@ abstract class FilteredCommand extends StoreCommand {
   private long lastProgressNanos = System.nanoTime();
 
   /**
-   * Applies the command to the matching jobs. If the user must confirm, this method is first called
-   * with an operator in dry-run mode.
+   * Applies the command to the matching jobs. If the user must confirm, this method is called
+   * twice: with {@link WorkOperator#dryRun()} for the preview, and again after the confirmation.
    */
   abstract CommandResult execute(WorkOperator operator, WorkFilter filter, AuditInfo audit);
 

@@ -102,8 +102,8 @@ final class InitCommand extends StoreCommand {
 
   /**
    * Drops the roles that this command created before it failed. Their passwords were never printed,
-   * so nobody could use them. A second run would not help, because it does not reset the passwords
-   * of existing roles.
+   * so nobody could use them. If the roles were kept, they would stay unusable, because {@code
+   * fence init} does not reset the passwords of existing roles.
    */
   private void dropNewRoles(RolesSql roles) {
     for (String role : newRoles) {

@@ -67,9 +67,10 @@ final class RolesSql {
   }
 
   /**
-   * Returns the roles that are assigned to a task, such as {@code operator}. The relation {@code
-   * durable.service_role} has one column per task. A role is assigned to a task if it has a
-   * privilege on that column.
+   * Returns the roles that are assigned to a task, such as {@code operator}. The store records
+   * these assignments as column privileges, which survive the renaming of a role. The view {@code
+   * durable.service_role} has one column per task, and each role is granted SELECT on the column
+   * for its task.
    */
   private List<String> rolesOf(String task) {
     return db.fetch(

@@ -18,7 +18,7 @@ import picocli.CommandLine.Option;
     description = "Shows throughput, the backlog trend, failures by cause and job counts.")
 final class StatsCommand extends StoreCommand {
 
-  /** The maximum number of error groups that {@link WorkStatistics} contains. */
+  /** The maximum number of distinct failure causes that {@link WorkStatistics} lists. */
   private static final int MAX_CAUSES = 100;
 
   @Option(names = "--day", description = "Covers the last 24 hours instead of the last hour.")

@@ -84,8 +84,10 @@ class CliSecurityTest {
 
   /**
    * {@code fence init} prints a password only for a role that it creates. A failed run must
-   * therefore leave no new roles behind, or their passwords would never be printed. In the role
-   * names, {@code %p} stands for the role prefix.
+   * therefore leave no new roles behind, or their passwords would never be printed.
+   *
+   * <p>The test makes the first run fail by creating one of the roles in advance with the forbidden
+   * CREATEDB attribute. {@code %p} stands for the random prefix of the test's role names.
    */
   @ParameterizedTest
   @ValueSource(strings = {"%p_runtime", "%p_viewer"})

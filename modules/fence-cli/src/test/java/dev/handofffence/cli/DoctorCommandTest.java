@@ -44,7 +44,7 @@ class DoctorCommandTest {
   /**
    * Each row has a statement that breaks the configuration, part of the expected message, and the
    * kind of fix that the doctor suggests: SQL or {@code fence migrate}. In the statements, {@code
-   * %p} stands for the role prefix and {@code %d} for the database name.
+   * %p} stands for the random prefix of the test's role names and {@code %d} for the database name.
    */
   @ParameterizedTest
   @CsvSource(

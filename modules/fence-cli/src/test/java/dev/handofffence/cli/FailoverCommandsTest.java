@@ -63,8 +63,8 @@ class FailoverCommandsTest {
   }
 
   /**
-   * Creates the store and simulates a restore. To do so, it changes the PostgreSQL timeline ID that
-   * the store has recorded, so that the ID differs from the server's.
+   * Creates the store and simulates a restore. The library detects a restore when the server's
+   * timeline ID differs from the one recorded in the store, so this method changes the recorded ID.
    */
   private void initAndRestore() {
     assertThat(shell.init().exit()).isEqualTo(ExitCode.OK);

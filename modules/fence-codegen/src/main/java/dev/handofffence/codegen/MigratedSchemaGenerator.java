@@ -31,8 +31,9 @@ import org.postgresql.ds.PGSimpleDataSource;
  * Generates jOOQ types from Flyway migrations by applying them to an embedded PostgreSQL server.
  * Requires neither Docker nor an existing database.
  *
- * <p>Types for the library's public SQL API are generated in the {@code durable} subpackage of the
- * target package. The generator reads these jOOQ database properties:
+ * <p>Types are also generated for the library's {@code work_status} view and {@code read_scope}
+ * function, which applications use to query jobs. These types are placed in the {@code durable}
+ * subpackage of the target package. The generator reads these jOOQ database properties:
  *
  * <ul>
  *   <li>{@code migrations}: the migration directory, relative to the module. Default: {@code
@@ -67,7 +68,8 @@ public final class MigratedSchemaGenerator extends JavaGenerator {
     try {
       String inputs = inputs(base, migrations);
       if (Files.exists(inputsFile) && Files.readString(inputsFile).equals(inputs)) {
-        // The sources are up to date. Keep jOOQ from warning about unused forced types.
+        // The sources are up to date, so generation is skipped and no <forcedType> is applied.
+        // Mark the forced types as used anyway, or jOOQ would warn about them.
         database.getConfiguredForcedTypes().forEach(database::markUsed);
         return;
       }

@@ -123,6 +123,7 @@ final class BulkActionPage {
       WorkFilter previewed = WorkFilter.exactly(PreviewedJobs.decode(jobs.get()));
       return resultPage(action.get().execute(operator, previewed, null, runAt, audit));
     }
+    // Only the "Preview selected jobs" button submits the "rows" parameter.
     WorkFilter filter =
         criteria.isEmpty() || request.parameter("rows").isPresent()
             ? WorkFilter.exactly(selectedRows())

@@ -7,8 +7,8 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * An HTTP response. The server must send all headers unchanged, since they include the security
- * policy.
+ * An HTTP response. The server must send all headers unchanged, since they include security headers
+ * such as {@code Content-Security-Policy}.
  */
 public final class ConsoleResponse {
 

@@ -33,7 +33,8 @@ public final class ConsoleServer implements AutoCloseable {
 
   /**
    * The maximum size of a request body. The largest form confirms a bulk action and lists all of
-   * its jobs. The factor allows for URL encoding and the other fields.
+   * its jobs. The limit is four times the maximum length of that list, to leave room for URL
+   * encoding and the other fields.
    */
   private static final int MAX_FORM_BYTES = 4 * PreviewedJobs.MAX_LENGTH;
 

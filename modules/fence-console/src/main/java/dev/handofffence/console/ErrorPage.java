@@ -25,7 +25,7 @@ final class ErrorPage {
     return ConsoleResponse.page(status, Layout.page(request, "", "Request failed", content));
   }
 
-  /** Returns the HTTP status code for a problem. */
+  /** Returns the HTTP status code for one of the library's diagnostic codes. */
   static int status(Problem problem) {
     return switch (problem) {
       case INVALID_REQUEST -> 400;

@@ -49,8 +49,8 @@ public final class FenceConsole {
   /**
    * Creates a console without connecting to the database.
    *
-   * @param operator a data source for the operator role, or for the only role in a single-role
-   *     setup
+   * @param operator a data source for the operator role. If the application uses one database role
+   *     for everything, pass its regular data source
    * @return the console
    */
   public static FenceConsole of(DataSource operator) {
@@ -72,8 +72,8 @@ public final class FenceConsole {
   }
 
   /**
-   * Sets the secret that signs forms. All processes that serve the same console must share it.
-   * Default: a random secret.
+   * Sets the secret that signs the CSRF tokens in the console's forms. All processes that serve the
+   * same console must share it. Default: a random secret.
    *
    * @param secret at least 32 random bytes
    * @return a copy with this secret

@@ -113,7 +113,10 @@ final class Labels {
     return time.toMinutes() > 0 ? time.toMinutes() + " min" : time.toSeconds() + " s";
   }
 
-  /** Renders a code. If the code is a suspend reason, renders its description instead. */
+  /**
+   * Renders a code. If the code names a {@link SuspendReason}, renders that reason's description
+   * instead.
+   */
   static Html reason(String code) {
     return Arrays.stream(SuspendReason.values())
         .filter(reason -> lower(reason).equals(code))

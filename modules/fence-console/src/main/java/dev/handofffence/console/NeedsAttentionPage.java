@@ -12,13 +12,15 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Lists the problems that need an operator, most urgent first. Ordinary failures, such as declines,
- * come last.
+ * Lists the problems that need an operator, most urgent first. Failed jobs come last, because
+ * failures such as a declined card are routine.
  */
 final class NeedsAttentionPage {
 
   /**
-   * Jobs are listed once the oldest of their group has been running or due for longer than this.
+   * The threshold for the "Long-running" and "Overdue" sections. Jobs are grouped by contract,
+   * status and code. A group is listed if its oldest job has been running or due for longer than
+   * this.
    */
   private static final Duration LATE_AFTER = Duration.ofMinutes(5);
 

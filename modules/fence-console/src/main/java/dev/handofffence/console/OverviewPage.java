@@ -16,7 +16,10 @@ final class OverviewPage {
 
   private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(30);
 
-  /** The maximum number of error groups that {@link WorkStatistics} contains. */
+  /**
+   * The maximum number of failure causes that {@link WorkStatistics#errors} returns. A list of this
+   * size may be incomplete.
+   */
   private static final int MAX_CAUSES = 100;
 
   private static final List<WorkStatus> STATUSES =

@@ -42,7 +42,9 @@ final class PreviewedJobs {
     return field.toString();
   }
 
-  /** Decodes a field. Throws DUR100 if it is malformed. */
+  /**
+   * Decodes the value of the form field. Throws {@link FenceException} if the value is malformed.
+   */
   static List<WorkRevision> decode(String field) {
     List<WorkRevision> jobs = new ArrayList<>();
     String scope = "";

@@ -66,8 +66,8 @@ final class ProvidersPage {
   }
 
   /**
-   * Returns all providers, sorted by name. A contract that declares no provider is listed as a
-   * provider with the contract's name.
+   * Returns all providers, sorted by name. If a contract declares no provider, the contract's name
+   * serves as its provider name.
    */
   private List<ProviderView> providers(List<PauseView> pauses) {
     WorkOperator operator = context.operator();

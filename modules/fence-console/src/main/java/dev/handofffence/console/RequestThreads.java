@@ -54,8 +54,9 @@ final class RequestThreads implements Executor, AutoCloseable {
   }
 
   /**
-   * Runs application or database code on the current thread, first waiting if too many handlers are
-   * running. The I/O timeout is disabled during this call and restarts afterward.
+   * Runs application or database code on the current thread. If {@link #MAX_HANDLERS} threads are
+   * already running such code, waits for one of them to finish first. The I/O timeout is disabled
+   * during this call and restarts afterward.
    */
   <T> T handle(Supplier<T> handler) {
     stopTimeout();

@@ -9,10 +9,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
-/** Shows diagnostics and the active epoch, and releases jobs after a rotation. */
+/**
+ * Shows failovers, the active epoch, and diagnostics (the checks of {@code fence doctor}). Also
+ * lets an operator release the jobs that an epoch rotation has suspended.
+ */
 final class StorePage {
 
-  /** The diagnostics report transactions that have been open for longer than this. */
+  /** A transaction that has been open for longer than this is reported as a problem. */
   private static final Duration MAX_TRANSACTION_AGE = Duration.ofMinutes(1);
 
   private final PageContext context;

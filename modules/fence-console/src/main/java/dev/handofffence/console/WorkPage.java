@@ -105,8 +105,8 @@ final class WorkPage {
   }
 
   /**
-   * Renders why an event happened: the actor and their reason if the entry has an actor, and
-   * otherwise its code.
+   * Renders why an event happened: the actor, if any, and the recorded reason. If the entry has
+   * neither, renders the entry's code.
    */
   private static Html reason(WorkHistoryEntry entry) {
     return entry
@@ -129,7 +129,8 @@ final class WorkPage {
       if (action == Action.RESCHEDULE && work.state() != WorkState.READY) {
         continue; // only ready jobs can be rescheduled, so no dry run is needed
       }
-      // REJECTED and NOT_APPLIED have the same preconditions, so they share a dry run.
+      // Resolving a job as rejected has the same preconditions as resolving it as not applied, so
+      // one dry run covers both actions.
       Action checked = action == Action.REJECTED ? Action.NOT_APPLIED : action;
       Optional<Problem> refusal = refusals.computeIfAbsent(checked, key -> refusal(key, work));
       if (refusal.isEmpty()) {

@@ -74,8 +74,8 @@ final class BusyShop {
   }
 
   /**
-   * Inserts a worker row. The last two arguments are SQL expressions, such as {@code now()} or
-   * {@code NULL}.
+   * Inserts a worker row. {@code drainRequestedAt} and {@code stoppedAt} are SQL expressions, such
+   * as {@code now()} or {@code NULL}.
    */
   private static void insertWorker(
       ConsoleFixture fixture,

@@ -80,7 +80,8 @@ final class ConsoleFixture implements AutoCloseable {
 
   /**
    * Creates a fixture without connection pools, for tests that count buffer accesses. PostgreSQL's
-   * counters are complete only after all sessions have ended.
+   * I/O statistics are complete only after all sessions have ended, and a pool would keep its
+   * sessions open.
    */
   static ConsoleFixture unpooled() {
     return new ConsoleFixture(false);
@@ -143,7 +144,10 @@ final class ConsoleFixture implements AutoCloseable {
     return pool;
   }
 
-  /** Closes a pool after all its connections have been returned, so a leak fails the test. */
+  /**
+   * Waits until all of a pool's connections have been returned, and closes the pool. If a
+   * connection has leaked, the wait times out and the test fails.
+   */
   private static void closeWhenIdle(HikariDataSource pool) {
     try (pool) {
       await(() -> !pool.isRunning() || pool.getHikariPoolMXBean().getActiveConnections() == 0);

@@ -41,7 +41,7 @@ final class Incident
     queue.enqueueAndCommit(PAYOUT.request("payout-recent-outage", "outage"));
     queue.enqueueAndCommit(PAYOUT.request("payout-recent-decline", "declined"));
     worker.runOnce(6, Duration.ofMinutes(5));
-    // This job was rejected, so reporting it as applied creates a conflict.
+    // The provider rejected payout-conflict above, so reporting it as applied creates a conflict.
     queue.complete(PAYOUT, "payout-conflict", "po_82", Evidence.applied("po_82"));
     queue.enqueueAndCommit(PAYOUT.request("payout-later", "paid").delay(Duration.ofDays(1)));
   }

@@ -37,7 +37,8 @@ class KilledBulkActionTest {
     try (ConsoleProcess first = ConsoleProcess.start(fixture.operatorUrl());
         Connection lockHolder = fixture.connect()) {
       form = confirmationForm(first);
-      // Lock some of the jobs, so that the command blocks before it has changed them all.
+      // Lock half of the jobs, so that the command blocks before it has changed them all.
+      // FOR UPDATE also locks the rows that OFFSET skips.
       lockHolder.setAutoCommit(false);
       lockHolder
           .createStatement()
@@ -83,7 +84,10 @@ class KilledBulkActionTest {
     return ConsoleFixture.form(preview);
   }
 
-  /** Counts the stored commands, one per changed job. */
+  /**
+   * Counts the rows in {@code operator_command}. A bulk command inserts one row for each job that
+   * it changes.
+   */
   private int commandCount() {
     return Integer.parseInt(fixture.query("SELECT count(*) FROM durable.operator_command"));
   }

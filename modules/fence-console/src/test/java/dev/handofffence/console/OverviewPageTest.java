@@ -100,8 +100,8 @@ class OverviewPageTest {
   }
 
   /**
-   * Creates two declined jobs, and one job that received an HTTP 503 three hours ago and awaits a
-   * retry.
+   * Creates two jobs that failed with the code {@code card_declined}, and one job that received an
+   * HTTP 503 three hours ago and awaits a retry.
    */
   private void startOutage() {
     fixture.failedJob("order-1");

@@ -66,7 +66,9 @@ class ConsoleAutoConfiguration {
       Database fenceDatabase,
       ConsoleUsers users,
       @Value("${spring.mvc.servlet.path:/}") String mvcPath) {
-    if (!mvcPath.equals("/")) { // Spring Security 6 rejects path matchers if there are two servlets
+    // The console adds a second servlet. If Spring MVC's servlet is not mapped to "/", Spring
+    // Security 6 then cannot tell which servlet a path matcher refers to, and rejects the matcher.
+    if (!mvcPath.equals("/")) {
       throw new SetupException(
           "fence.console.path cannot be combined with spring.mvc.servlet.path.",
           "Use server.servlet.context-path instead, or remove fence.console.path and run"

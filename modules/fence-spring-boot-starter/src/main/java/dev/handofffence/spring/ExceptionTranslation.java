@@ -16,8 +16,8 @@ import org.springframework.util.ReflectionUtils;
 
 /**
  * A proxy that translates jOOQ exceptions to Spring's {@code DataAccessException} hierarchy. If a
- * method returns another queue or operator, as {@code queue.scope(..)} does, that object is proxied
- * too.
+ * method returns a {@link WorkQueue} or {@link WorkOperator}, as {@code queue.scope(..)} does, that
+ * object is proxied too.
  */
 record ExceptionTranslation(Object target) implements InvocationHandler {
 
@@ -45,8 +45,9 @@ record ExceptionTranslation(Object target) implements InvocationHandler {
   }
 
   /**
-   * Returns the Spring exception for the failure's SQLSTATE. The exception uses the library's
-   * message instead of PostgreSQL's, which may contain application data.
+   * Returns the Spring exception for the failure's SQLSTATE. The exception keeps the message that
+   * Handoff Fence gave the failure, because PostgreSQL's original message may contain application
+   * data.
    */
   private static RuntimeException translate(String task, DataAccessException failure) {
     SQLException cause = new SQLException(failure.getMessage(), failure.sqlState(), failure);

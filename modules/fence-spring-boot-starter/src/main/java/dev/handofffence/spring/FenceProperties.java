@@ -12,8 +12,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * The {@code fence.*} configuration properties. IDEs show the parameter descriptions as help text.
  *
  * @param enabled Whether to configure Handoff Fence.
- * @param roleUrl JDBC URL for additional roles. Defaults to the URL and driver properties of the
- *     application's pool.
+ * @param roleUrl JDBC URL for database roles other than the application's own, such as the operator
+ *     role. Defaults to the URL and driver properties of the application's pool.
  * @param datasource Name of the DataSource bean to use if there are several candidates.
  * @param storeId Expected store ID. Startup fails if the database contains a different store.
  * @param epoch Expected epoch. Defaults to the epoch that is active at startup.
@@ -42,10 +42,12 @@ record FenceProperties(
    * Schema settings.
    *
    * @param mode Whether to migrate the schema at startup or only validate it.
-   * @param synchronousReplication Whether only synchronous standbys are promoted. Requires deploy
-   *     mode. Defaults to the stored setting.
+   * @param synchronousReplication Whether failovers promote only synchronous standbys and therefore
+   *     lose no commits. Requires fence.schema.mode=deploy, which saves the value in the database.
+   *     If unset, the saved value is kept.
    * @param sentinel Whether to treat crashes and restored disk snapshots as possible data loss.
-   *     Requires deploy mode. Defaults to the stored setting.
+   *     Requires fence.schema.mode=deploy, which saves the value in the database. If unset, the
+   *     saved value is kept.
    */
   record Schema(
       @DefaultValue("check") SchemaMode mode,
@@ -68,8 +70,8 @@ record FenceProperties(
    *     third of the connection pool.
    * @param name Worker name shown to operators. Defaults to the process ID.
    * @param heartbeatInterval Time between heartbeats. Defaults to 5 s.
-   * @param stallThreshold Time without progress after which the worker is stalled and a completion
-   *     callback times out. Defaults to 60 s.
+   * @param stallThreshold Time without progress after which the worker is reported as stalled. Also
+   *     the timeout for completion callbacks. Defaults to 60 s.
    */
   record WorkerSettings(
       @DefaultValue("true") boolean enabled,
@@ -158,7 +160,7 @@ record FenceProperties(
    * Console settings.
    *
    * @param path Path of the console, such as /admin/fence. If unset, the console is disabled.
-   * @param secret Key for signing forms: at least 32 characters, identical on all instances.
+   * @param secret Key for signing CSRF tokens: at least 32 characters, identical on all instances.
    *     Defaults to a random key per process.
    */
   record Console(@Nullable String path, @DefaultValue Roles roles, @Nullable String secret) {

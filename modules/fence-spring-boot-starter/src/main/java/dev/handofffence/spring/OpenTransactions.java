@@ -75,8 +75,8 @@ final class OpenTransactions implements BeanPostProcessor, PriorityOrdered {
   }
 
   /**
-   * Marks a connection as being in a transaction. The key is bound to the thread as a Spring
-   * resource until the transaction ends.
+   * A resource key for {@link TransactionSynchronizationManager}. The key is bound to the thread
+   * for as long as a connection has an open transaction.
    *
    * @param holder Spring's {@code ConnectionHolder} for the connection
    */

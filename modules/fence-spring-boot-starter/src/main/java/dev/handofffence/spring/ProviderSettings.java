@@ -25,12 +25,12 @@ record ProviderSettings(
     @DefaultValue LimitSettings limit, @DefaultValue LimitSettings limitPerScope) {
 
   /**
-   * A limit for all workers together.
+   * A concurrency limit and a rate limit. Both apply to the total across all workers.
    *
    * @param concurrency Maximum number of leased jobs.
    * @param rate Maximum number of attempts per period.
-   * @param period Period of the rate, in seconds if it has no unit. Defaults to the declared
-   *     period, or else 1 s.
+   * @param period Period of the rate, in seconds if it has no unit. Defaults to the period declared
+   *     in the code, or to 1 s if the code declares no rate.
    */
   record LimitSettings(
       @Nullable Integer concurrency,

@@ -134,8 +134,8 @@ class ActuatorTest {
     orders.create("unpaid", 1);
     orders.create("withdrawn", 3);
     Set<String> seenSamples = new HashSet<>();
-    // A job does not count as retrying while an attempt is running. Poll the metrics, and then the
-    // endpoint, until a request arrives between two attempts.
+    // A job does not count as retrying while an attempt is running. The next assertions
+    // therefore poll Actuator until they observe a job between two attempts.
     Eventually.that(
         () -> {
           Map<String, Double> now = samples();
@@ -148,7 +148,8 @@ class ActuatorTest {
             assertThat(json("fence").at("/retrying/0").toString())
                 .contains("\"charge-card\"", "\"IllegalStateException\""));
 
-    // The next handoff is denied. Because earlier attempts were ambiguous, the job is suspended.
+    // Revoke customer 3's authorization, so that the next handoff for the order "withdrawn" is
+    // denied. That job is then suspended, because its attempts during the outage were ambiguous.
     database.update("update customer set may_charge = false where id = 3");
     Eventually.that(() -> assertThat(samples()).containsEntry(SUSPENDED, 1.0));
     bank.isDown = false;

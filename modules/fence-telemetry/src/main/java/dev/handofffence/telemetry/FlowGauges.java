@@ -10,8 +10,9 @@ import java.util.Locale;
 
 /**
  * The flow control gauges: running jobs per provider, blocked providers and active pauses. A
- * provider is blocked while its jobs cannot be claimed, which can apply to individual scopes.
- * Blocked scopes are counted rather than tagged, to limit the number of time series.
+ * provider is blocked while flow control keeps its jobs from being claimed, either in all scopes or
+ * in individual ones. Each blocked scope adds 1 to the gauge. There is no scope tag, because it
+ * would create too many time series.
  */
 final class FlowGauges {
 

@@ -110,8 +110,8 @@ final class StoreGauges implements AutoCloseable {
   /**
    * Refreshes the gauges. Clears them on failure, because stale values would hide an outage.
    *
-   * @return false if the database was unreachable. Time spent trying to connect must not delay the
-   *     next refresh.
+   * @return false if the database was unreachable. The caller normally waits longer after a slow
+   *     refresh, but does not do so in this case.
    */
   private boolean refresh(WorkOperator operator) {
     try {

@@ -37,10 +37,13 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
   /** Gauge: leased jobs of a provider in all workers. */
   public static final String PROVIDER_RUNNING = "fence.provider.running";
 
-  /** Gauge: providers, or scopes within them, whose jobs cannot be claimed, by reason. */
+  /**
+   * Gauge: providers whose jobs are blocked by flow control, by provider and reason. A provider
+   * that is blocked in individual scopes counts once for each of those scopes.
+   */
   public static final String PROVIDER_BLOCKED = "fence.provider.blocked";
 
-  /** Gauge: active pauses, by target. */
+  /** Gauge: active pauses. The {@code target} tag describes what is paused, such as a provider. */
   public static final String PAUSES = "fence.pauses";
 
   /** Gauge: schedules, by contract and status. */
@@ -52,13 +55,16 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
   /** Gauge: failovers that may have lost commits and are not acknowledged. */
   public static final String FAILOVERS = "fence.failovers.unacknowledged";
 
-  /** Gauge: failing completion callbacks and reconcilers, by contract and source. */
+  /**
+   * Gauge: failing completion callbacks and reconcilers, by contract. The {@code source} tag
+   * distinguishes callbacks from reconcilers.
+   */
   public static final String FAILING_CALLS = "fence.calls.failing";
 
   /** Gauge: pending jobs, whose provider will report the outcome later, by contract and code. */
   public static final String PENDING = "fence.work.pending";
 
-  /** Gauge: unacknowledged conflicts, by contract and kind. Counts up to 1,000 in total. */
+  /** Gauge: unacknowledged conflicts, by contract and kind. At most 1,000 conflicts are counted. */
   public static final String CONFLICTS = "fence.work.conflicts";
 
   /** Gauge: 1 if the worker is healthy, otherwise 0. */

@@ -3,10 +3,13 @@ package dev.handofffence.test;
 import java.lang.reflect.Modifier;
 
 /**
- * Detects {@code ifThrown} mappings that may be too broad. The base exception of a provider's
- * client usually also covers timeouts, after which the effect may have happened. The test kit
- * cannot create such exceptions itself, so the test must register them with {@link
- * FakeProvider#mayThrow}.
+ * Detects {@code ifThrown} calls that may match too many exceptions. An executor uses {@code
+ * ifThrown} to map an exception type to an exit, such as a failure without an effect. That exit is
+ * wrong if the type also covers timeouts, after which the effect may have happened. The base
+ * exception class of a provider's client usually does cover them.
+ *
+ * <p>{@link TestWorker#verifyFailureModes} cannot create the client's timeout exceptions itself, so
+ * the test must register them with {@link FakeProvider#mayThrow}.
  */
 final class ExceptionMappings {
 

@@ -108,7 +108,7 @@ final class FailureModeVerifier<P, R> implements Faults.OtherWorkers {
 
   /**
    * Copies the key, payload and headers of the application's request. The copy has no deadline and
-   * many attempts, so that the job can always recover from the fault.
+   * allows many attempts, so that the job can always recover from the fault.
    */
   private WorkRequest<P, R> request(String keySuffix) {
     WorkRequest<P, R> original = requests.get();
@@ -146,8 +146,8 @@ final class FailureModeVerifier<P, R> implements Faults.OtherWorkers {
 
   /**
    * Runs the job on another worker while the given attempt is still running. If the job becomes
-   * suspended, this method returns without advancing time. Otherwise the reconciler would run, and
-   * could report no effect just before the running attempt causes one.
+   * suspended, this method returns without advancing time. Advancing time would run the reconciler,
+   * which could report no effect just before the running attempt causes one.
    */
   @Override
   public void finish(RecordedAttempt attempt) {

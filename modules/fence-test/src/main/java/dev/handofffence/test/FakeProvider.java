@@ -14,12 +14,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A fake external service that records calls and fails on demand. Scheduled failures apply to
- * successive calls, in order. Thread-safe.
+ * A fake external service that records calls and fails on demand. Methods such as {@link
+ * #dropResponse()} each schedule one failure. These failures apply to successive calls, in order.
+ * Thread-safe.
  *
- * <p>Like a payment API, a provider created with {@link #returning} replays the first response or
- * error for a key, refuses a known key with different parameters, and forgets keys after 24 hours
- * of simulated time.
+ * <p>Like a payment API, a provider created with {@link #returning} deduplicates calls by
+ * idempotency key. If a key is repeated, the provider replays the first response or error, or
+ * throws if the parameters have changed. It forgets keys after 24 hours of simulated time.
  *
  * <pre>{@code
  * FakeProvider<String> bank = FakeProvider.returning(() -> "ch_1");
@@ -316,8 +317,8 @@ public final class FakeProvider<R extends @Nullable Object> {
 
   /**
    * Registers a client exception that leaves the outcome ambiguous, such as a timeout. {@link
-   * TestWorker#verifyFailureModes} throws it before and after the effect, in addition to common JDK
-   * exceptions.
+   * TestWorker#verifyFailureModes} throws it before the effect in one scenario and after the effect
+   * in another, as it does with common JDK exceptions.
    *
    * @param failure creates the exception
    * @return this provider

@@ -31,7 +31,8 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
  * <p>To use an existing server (PostgreSQL 16 or newer), set the environment variable or system
  * property {@code FENCE_TEST_JDBC_URL} to a superuser URL. Otherwise the JUnit configuration
  * parameter {@code fence.test.server} selects {@code embedded}, {@code testcontainers} or {@code
- * auto}. The default, {@code auto}, uses the first one found on the class path.
+ * auto}. The default, {@code auto}, prefers embedded PostgreSQL, and uses Testcontainers if only
+ * that library is on the class path.
  */
 @Documented
 @Inherited

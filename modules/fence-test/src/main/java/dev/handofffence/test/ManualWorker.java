@@ -31,7 +31,10 @@ final class ManualWorker implements TestWorker {
 
   private static final Duration RUN_TIMEOUT = Duration.ofMinutes(10);
 
-  /** The maximum number of events to which one call of {@link #advance} moves the clock. */
+  /**
+   * The maximum number of steps in one call of {@link #advance}. Each step moves the clock to the
+   * next event, such as a due time or a lease expiration.
+   */
   private static final int MAX_STEPS = 10_000;
 
   /**
@@ -199,9 +202,10 @@ final class ManualWorker implements TestWorker {
   }
 
   /**
-   * Runs everything that is due, and returns the time until something else becomes due. That time
-   * is read before the jobs run. If it were read afterward, a job that became due between the two
-   * steps would be neither run nor reported as the next event.
+   * Runs everything that is due, and returns the time until something else becomes due. Each
+   * iteration queries that time first and runs the jobs second, because the database clock keeps
+   * running. In the opposite order, a job that became due between the two steps would be missed by
+   * both. The loop repeats until nothing changes, because running a job can schedule a retry.
    */
   private Optional<Duration> runUntilNextEvent() {
     while (true) {

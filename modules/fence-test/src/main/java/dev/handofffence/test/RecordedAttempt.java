@@ -113,7 +113,7 @@ final class RecordedAttempt {
     run.addCleanup(cleanup);
   }
 
-  /** Marks the attempt as crashed, which blocks further effects. */
+  /** Marks the attempt as crashed. Any later provider call in this attempt throws {@link Crash}. */
   Crash crash() {
     note("died");
     crashed = true;

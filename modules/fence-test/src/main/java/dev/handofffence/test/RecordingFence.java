@@ -13,8 +13,8 @@ import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 
 /**
- * Wraps the fence to record handoffs and inject faults, for an executor under test that calls the
- * fence directly.
+ * Wraps the fence to record handoffs and inject faults, for an executor under test that calls
+ * {@code work.fence()} instead of {@code work.handOff}.
  */
 record RecordingFence(HandoffFence fence, RecordedAttempt attempt) implements HandoffFence {
 

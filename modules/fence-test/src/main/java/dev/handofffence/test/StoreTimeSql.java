@@ -145,12 +145,12 @@ final class StoreTimeSql {
   }
 
   /**
-   * Moves pending outcomes into the past if they were recorded before their job finished. The job's
-   * finish time also moves, so this preserves the order of the two. Call this method before
-   * updating the jobs, because it reads their original finish times.
+   * Shifts the timestamp of each {@code outcome} row of kind {@code pending} that was recorded
+   * before its job finished. The job's finish time also moves, so this preserves the order of the
+   * two. Call this method before updating the jobs, because it reads their original finish times.
    *
-   * <p>Other outcomes keep their times, like the permits and history entries that they are compared
-   * with.
+   * <p>Other {@code outcome} rows are not shifted, because the library compares their timestamps
+   * with those of permits and history entries, which are not shifted either.
    */
   private static void advancePendingOutcomes(DSLContext tx, long micros) {
     tx.execute(

@@ -58,8 +58,9 @@ public interface TestWorker {
 
   /**
    * Advances the store's time without waiting. Schedules, retries, deadlines, lease expirations and
-   * completion callbacks occur in chronological order. The keys of a {@link FakeProvider} expire.
-   * Application clocks are unaffected.
+   * completion callbacks occur in chronological order. Time also passes for each {@link
+   * FakeProvider} that an executor has called, so its idempotency keys can expire. Application
+   * clocks are unaffected.
    *
    * @param time the amount of time to simulate
    */

@@ -29,8 +29,9 @@ final class StoreTimeTest {
 
   /**
    * A canceled job's effect is reported as unknown if an epoch rotation or a pending outcome was
-   * recorded after the job finished. Advancing the time must therefore preserve the order of these
-   * timestamps.
+   * recorded after the job finished. A rotation may follow a restore that lost a retry of the job,
+   * and a pending operation may still succeed. Advancing the time must therefore preserve the order
+   * of these timestamps.
    */
   @Test
   void advance_doesNotChangeTheReportedEffectOfFinishedJobs(DataSource database, DSLContext db) {

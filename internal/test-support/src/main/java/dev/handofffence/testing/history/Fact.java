@@ -94,7 +94,7 @@ sealed interface Fact {
   /**
    * A {@code work} row and its contract.
    *
-   * @param isPurged whether retention has removed everything except the identity
+   * @param isPurged whether retention has removed the job's payload, result and history
    */
   record Work(Instant at, Contract contract, boolean isPurged) implements Fact {}
 
@@ -125,7 +125,8 @@ sealed interface Fact {
    * A {@code permit} row.
    *
    * @param at when the permit was granted
-   * @param epoch the permit's epoch, or its worker's epoch if that is older
+   * @param epoch the permit's epoch number. If the worker started in an older epoch, that number is
+   *     used instead, so that the checker detects claims that a rotation should have prevented
    * @param worker the worker that claimed the job; null if the store created the permit to record
    *     evidence of an effect
    * @param settledAt the time of the last state change; null while the permit is admitted
@@ -188,7 +189,8 @@ sealed interface Fact {
   }
 
   /**
-   * An {@code outcome} row, which holds a report from a webhook, a stale claim or a reconciler.
+   * An {@code outcome} row, which holds a report from a webhook, a reconciler or an attempt that no
+   * longer owns the job.
    *
    * @param kind {@code applied}, {@code rejected} or {@code pending}
    * @param generation the lease generation of the attempt that the report concerns, or 0 if unknown
@@ -255,8 +257,9 @@ sealed interface Fact {
   /**
    * The lease in a {@code dispatch} row.
    *
-   * @param worker the lease owner; null if the job was claimed too late to run, for example after
-   *     its deadline
+   * @param worker the lease owner; null if the claim found that the job could no longer run, for
+   *     example because its deadline had passed. Such a claim writes a lease without an owner and
+   *     grants no permit
    */
   record Lease(@Nullable UUID worker, Instant from, Instant until) {
 

@@ -91,8 +91,9 @@ public final class HistoryChecker {
   }
 
   /**
-   * Finds enqueue calls that had the same key but returned different job IDs. The first call is
-   * added to the history of the later job, where {@link Rule#KEY_IDENTIFIES_ONE_JOB} reports it.
+   * Finds enqueue calls that had the same key but returned different job IDs. A rule sees only one
+   * job at a time, so this method copies the first call into the history of the later job. {@link
+   * Rule#KEY_IDENTIFIES_ONE_JOB} can then report the mismatch.
    */
   private void linkResultsWithSameKey() {
     Map<String, Enqueued> first = new HashMap<>();

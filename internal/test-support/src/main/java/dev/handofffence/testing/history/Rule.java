@@ -282,8 +282,10 @@ public enum Rule {
   },
 
   /**
-   * Detects a lease that ends too late. A lease may end exactly at the deadline, so the rule
-   * subtracts one microsecond, the precision of a PostgreSQL timestamp.
+   * Detects a lease that ends after the attempt timeout or the deadline.
+   *
+   * <p>A lease may end exactly at the deadline, but {@code isPastDeadline} is already true at that
+   * instant. The rule therefore checks the time one microsecond before the lease ends.
    */
   LEASE_IS_BOUNDED("A lease never extends beyond the attempt timeout or the deadline.") {
     @Override
@@ -301,7 +303,8 @@ public enum Rule {
 
   /**
    * Detects a permit that was wrongly settled as {@code applied}. That state requires an effect at
-   * the provider, which either the permit's own attempt or a command has reported.
+   * the provider. In addition, either the permit's own attempt must have received the response, or
+   * a command such as {@code resolve} must have marked the job as succeeded.
    */
   SUCCESS_MATCHES_ITS_CLAIM(
       "Recording an outcome requires the exact claim, checked on the locked row.") {
@@ -322,8 +325,8 @@ public enum Rule {
   },
 
   /**
-   * Detects evidence of a success that the store ignored. A leased job is exempt, because it
-   * succeeds only when its lease ends.
+   * Detects evidence of a success that the store ignored. A leased job is exempt, because the store
+   * waits for the lease to end before it acts on the evidence.
    */
   SUCCESS_IS_NEVER_DISCARDED("A reported success finishes the job or is recorded as a conflict.") {
     @Override
@@ -497,9 +500,11 @@ public enum Rule {
   },
 
   /**
-   * Detects a retry that started before its retry delay had elapsed. A command may skip the delay.
-   * Attempts with a late outcome are not checked, because that outcome changes the time from which
-   * this rule measures the delay.
+   * Detects a retry that started before its retry delay had elapsed. A command such as {@code
+   * retry} may skip the delay.
+   *
+   * <p>The rule measures the delay from the last state change of the previous attempt's permit. A
+   * late outcome can overwrite that time, so the delay after such an attempt is not checked.
    */
   RETRY_WAITS("The retry delay after attempt n is min(maxDelay, initialDelay × 2^(n-1)).") {
     @Override

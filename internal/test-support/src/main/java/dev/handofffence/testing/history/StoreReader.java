@@ -62,8 +62,9 @@ final class StoreReader {
       "SELECT work_id, worker_id, attempt, committed_at FROM app.handoff";
 
   /**
-   * Selects the permits of lost leases, with the state that recovery gave them before any evidence
-   * arrived.
+   * Selects the permits of lost leases. The column {@code recovered_as} is the permit's state right
+   * after the lease was recovered. If evidence has since changed that state, the original is in
+   * {@code reported_state}.
    */
   private static final String RECOVERIES =
       """
@@ -110,9 +111,10 @@ final class StoreReader {
   /**
    * Selects the jobs that schedules have enqueued.
    *
-   * <p>The column {@code expected_next_at} is the next planned time that follows from the number of
-   * enqueued and skipped runs. If it is before {@code next_at}, a run is missing. It can be
-   * calculated only for interval schedules, which the query recognizes by their empty time zone.
+   * <p>The column {@code expected_next_at} is the first planned time plus one interval for each
+   * enqueued or skipped run. If the schedule's {@code next_at} is later than that, a run is
+   * missing. The expected time can be calculated only for interval schedules, which the query
+   * recognizes by their empty time zone.
    */
   private static final String RUNS =
       """

@@ -25,6 +25,10 @@ import java.util.stream.Stream;
 /**
  * All {@linkplain Fact facts} about one job, including those about its scope and its store. The
  * methods are the queries that each {@link Rule} uses to check the job.
+ *
+ * <p>An {@link Event} is an entry in the job's stored history, often named after the command that
+ * wrote it. Commands come from operators, from reconcilers ({@code reconcile}) and from outcome
+ * reports such as webhooks ({@code complete}).
  */
 record WorkHistory(UUID id, List<Fact> facts) {
 
@@ -130,9 +134,9 @@ record WorkHistory(UUID id, List<Fact> facts) {
    * Returns the events that prove that no earlier attempt had an effect. A resolution as not
    * applied or rejected is such a proof.
    *
-   * <p>For a keyed job, an attempt that exits with {@code rejected} is also a proof. That exit has
-   * no event of its own, so this method uses the {@code failed} or {@code canceled} event that
-   * results from it.
+   * <p>For a keyed job, an attempt that exits with {@code rejected} is also a proof, because all
+   * attempts send the same provider key. That exit has no event of its own, so this method uses the
+   * {@code failed} or {@code canceled} event that results from it.
    */
   private Stream<Event> proofsOfNoEffect() {
     Stream<Event> resolutions =
@@ -303,9 +307,10 @@ record WorkHistory(UUID id, List<Fact> facts) {
   }
 
   /**
-   * Returns whether a command finished the job as succeeded at or after the given time. Most of
-   * these commands supply evidence. A release or a cancellation can apply a success that was stored
-   * earlier.
+   * Returns whether a command finished the job as succeeded at or after the given time. The
+   * commands {@code resolve}, {@code reconcile} and {@code complete} report the success themselves.
+   * The commands {@code release} and {@code cancel} can also make a job succeed, if the store
+   * already has evidence that its effect happened.
    */
   boolean hasSucceededByCommandSince(Instant time) {
     return events("resolve", "reconcile", "complete", "release", "cancel")

@@ -49,6 +49,10 @@ import org.junit.jupiter.params.provider.EnumSource;
  * Tests each {@link Rule} of the history checker with a violating history and a nearly identical
  * valid one. Many pairs differ by one millisecond at the rule's boundary. {@link HistoryBuilder}
  * defines the default times and the contract that determine these boundaries.
+ *
+ * <p>{@code ALICE} and {@code BOB} are workers. Times are milliseconds after the enqueue. The
+ * arguments of {@code permit} are the lease generation, the attempt number, the state, and the
+ * times at which the permit was granted and settled.
  */
 class RuleTest {
 
@@ -270,7 +274,11 @@ class RuleTest {
     return new Enqueued(at(2), WORK, "tenant/command", Duration.ZERO, at(millis));
   }
 
-  /** Returns the history event of a command that left the job in the given state. */
+  /**
+   * Returns the history event of a command that left the job in the given state. The command {@code
+   * complete} reports a provider's outcome, and {@code no_data_loss} declares that a failover lost
+   * no commits.
+   */
   private static Event command(int millis, String name, String resultingState) {
     return new Event(at(millis), name, 1, "ann", resultingState);
   }

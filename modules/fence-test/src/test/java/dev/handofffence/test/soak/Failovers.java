@@ -12,7 +12,8 @@ import java.util.OptionalInt;
 
 /**
  * Performs the failovers of the soak test. When a failover loses commits, this class also updates
- * the expected state of each order and records any {@link KnownLimit} that now applies to it.
+ * the expected state of each order and records any {@link KnownLimit} that now applies to it. A
+ * known limit is a documented exception to the library's guarantees.
  *
  * <p>Each {@code traffic} argument simulates application activity, such as enqueueing and running
  * jobs.
@@ -20,9 +21,11 @@ import java.util.OptionalInt;
 record Failovers(Shop shop, Operator operator) {
 
   /**
-   * The age of a charge beyond which {@link KnownLimit#OLD_KEY_WITHOUT_RECONCILER} applies. The
-   * documented age is half the idempotency window, or about 12 hours. One hour is subtracted to
-   * allow for the attempt timeout and for the real time that passes during the test.
+   * If a lost keyed job without a reconciler is enqueued again more than this long after its
+   * charge, the test tolerates a second charge. The provider may forget the key before the new job
+   * runs. The threshold in docs/high-availability.md is half the idempotency window, or about 12
+   * hours. One hour is subtracted to allow for the attempt timeout and for the real time that
+   * passes during the test.
    */
   private static final Duration OLD_KEY_AGE = Duration.ofHours(11);
 

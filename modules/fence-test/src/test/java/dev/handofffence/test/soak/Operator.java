@@ -16,7 +16,8 @@ import java.util.Set;
 /**
  * Simulates a careless operator in the soak test. The operator resolves ambiguous jobs correctly,
  * using the provider's ledger. However, the operator also retries jobs with overly broad filters,
- * and confirms bulk commands whose preview is out of date.
+ * and confirms bulk commands whose preview is out of date. A preview is the list of jobs that a dry
+ * run of the command returned.
  */
 final class Operator {
 

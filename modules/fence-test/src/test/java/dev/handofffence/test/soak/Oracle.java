@@ -101,9 +101,11 @@ record Oracle(Shop shop) {
   }
 
   /**
-   * Returns whether a {@link KnownLimit} explains why a job is failed or canceled although its
-   * order was charged. Even then, the store must report that the effect may have happened. The only
-   * exception is a repeated job that the provider rejected after it had forgotten the key.
+   * Returns whether a documented exception to the guarantees ({@link KnownLimit}) explains why a
+   * job is failed or canceled although its order was charged. Even then, the store must report that
+   * the effect may have happened. This report is not required in one case: the job was enqueued
+   * again after a failover lost it, and the provider, having forgotten the key, rejected the new
+   * request.
    */
   private boolean isExplainedByKnownLimit(Order order, WorkView job) {
     return (order.limits.contains(KnownLimit.OLD_KEY_WITHOUT_RECONCILER) && job.rejected())
@@ -118,8 +120,8 @@ record Oracle(Shop shop) {
   }
 
   /**
-   * Checks at the end of a round that every job has finished, and counts the orders that a {@link
-   * KnownLimit} affected.
+   * Checks at the end of a {@link Round} that every job has finished, and counts the orders that a
+   * {@link KnownLimit} affected.
    */
   void checkFinished() {
     for (WorkView job : shop.jobs().values()) {

@@ -16,7 +16,8 @@ import java.util.stream.Stream;
 
 /**
  * One iteration of the soak test. It runs each fault scenario once, in random order and with random
- * traffic in between. It then stops injecting faults and checks that all jobs can finish.
+ * application and operator activity in between. It then stops injecting faults and checks that all
+ * jobs can finish.
  */
 final class Round {
 
@@ -57,7 +58,8 @@ final class Round {
     Collections.shuffle(scenarios, shop.random);
     for (Runnable scenario : scenarios) {
       traffic();
-      // Skip the first hour of any replay period, in which new jobs might not run immediately.
+      // The scenarios expect new jobs to run immediately, which a replay period can prevent.
+      // Earlier failovers are already acknowledged, so their replay periods end within an hour.
       shop.advanceTime(Duration.ofHours(1));
       scenario.run();
       oracle.check();
@@ -105,8 +107,8 @@ final class Round {
   }
 
   /**
-   * Retries all jobs in bulk. This must not start a delayed job, or a job that was canceled after
-   * the preview.
+   * Previews a bulk retry with a dry run, cancels one of the jobs, and then runs the retry. The
+   * retry must start neither the canceled job nor a job whose start time is in the future.
    */
   private void carelessRetry() {
     shop.createDelayedOrder(PROVIDER_KEYED, Duration.ofDays(3));
