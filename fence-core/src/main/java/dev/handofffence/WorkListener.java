@@ -116,8 +116,8 @@ public interface WorkListener {
     }
 
     /**
-     * {@return the duration of the phase that has just ended, such as the wait for a worker or the
-     * attempt}
+     * {@return the duration of the phase that has just ended, such as the attempt or the wait for a
+     * worker}
      */
     Duration duration();
 

@@ -16,8 +16,8 @@ import java.util.Set;
  *
  * @param work how long a finished job is kept after its last history entry; at least one hour. A
  *     worker's record is kept for the same time after its last heartbeat
- * @param keys how long an idempotency key is kept after its job finishes; at least seven days, and
- *     longer than {@code work}
+ * @param keys how long a job's key is kept after the job finishes; at least seven days, and longer
+ *     than {@code work}
  * @param states the final states of the jobs to remove
  */
 public record RetentionPolicy(Duration work, Duration keys, Set<WorkState> states) {
@@ -34,7 +34,7 @@ public record RetentionPolicy(Duration work, Duration keys, Set<WorkState> state
    * Creates a policy.
    *
    * @param work the retention for finished jobs
-   * @param keys the retention for idempotency keys
+   * @param keys the retention period for job keys
    * @param states the final states of the jobs to remove
    * @throws FenceException DUR100 if a duration is too short, or {@code states} is empty or
    *     contains a state that is not final
@@ -65,8 +65,8 @@ public record RetentionPolicy(Duration work, Duration keys, Set<WorkState> state
    *
    * @param work how long a finished job is kept after its last history entry; at least one hour. A
    *     worker's record is kept for the same time after its last heartbeat
-   * @param keys how long an idempotency key is kept after its job finishes; at least seven days,
-   *     and longer than {@code work}
+   * @param keys how long a job's key is kept after the job finishes; at least seven days, and
+   *     longer than {@code work}
    * @throws FenceException DUR100 if a duration is too short
    */
   public static RetentionPolicy of(Duration work, Duration keys) {

@@ -46,7 +46,7 @@ public final class CommitVerifier {
    * Throws {@link HandoffNotCommittedException} unless the commit is verified.
    *
    * @throws FenceException DUR103 if the store or its synchronous standby is unreachable, DUR115 if
-   *     it is another store or a standby, DUR108 if the epoch differs
+   *     the data source connects to a different store or to a standby, DUR108 if the epoch differs
    */
   void requireCommitted(Claim claim, HandoffDecision handoff) {
     TransactionOutcome outcome = query(connection -> outcome(connection, claim, handoff));

@@ -42,11 +42,11 @@ final class InvocationFence implements HandoffFence {
   }
 
   /**
-   * Runs the fence in a transaction of the given owner. For {@link TransactionOwner#LIBRARY}, a
-   * prepared handoff is also committed.
+   * Runs the fence in the given transaction. {@code owner} says who commits it. For {@link
+   * TransactionOwner#LIBRARY}, a prepared handoff is also committed.
    *
-   * <p>The fence uses savepoints only for {@link TransactionOwner#CALLER}. The other owners must
-   * roll back the whole transaction if the handoff is denied or refused.
+   * <p>The fence uses savepoints only for {@link TransactionOwner#CALLER}. In all other cases, the
+   * code that began the transaction must roll it back if the handoff is denied or refused.
    */
   <X extends Exception> OperationResult<HandoffResult> executeIn(
       TransactionOwner owner,

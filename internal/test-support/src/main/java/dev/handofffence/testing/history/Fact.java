@@ -48,7 +48,7 @@ sealed interface Fact {
   /**
    * The provider applied an effect.
    *
-   * @param key the request's idempotency key
+   * @param key the job's key
    * @param responseSent whether the worker may have received the response
    * @param startedAt when the calling executor started
    */

@@ -72,7 +72,7 @@ public final class Observations {
    * @param work the job ID
    * @param worker the worker ID
    * @param attempt the attempt number
-   * @param key the request's idempotency key
+   * @param key the job's key
    * @param responseSent whether the executor may receive the response
    * @param startedAt when the executor started
    */
