@@ -19,7 +19,7 @@ from
       durable.dispatch.contract_key,
       case
         when case
-          when durable.dispatch.epoch_no < (
+          when durable.dispatch.epoch_no <> (
             select durable.store.epoch_no
             from durable.store
           ) then 'suspended'
@@ -30,7 +30,7 @@ from
           else cast(durable.dispatch.state as text)
         end = 'leased' then 'running'
         when case
-          when durable.dispatch.epoch_no < (
+          when durable.dispatch.epoch_no <> (
             select durable.store.epoch_no
             from durable.store
           ) then 'suspended'
@@ -41,7 +41,7 @@ from
           else cast(durable.dispatch.state as text)
         end = 'suspended' then 'needs_attention'
         when case
-          when durable.dispatch.epoch_no < (
+          when durable.dispatch.epoch_no <> (
             select durable.store.epoch_no
             from durable.store
           ) then 'suspended'
@@ -51,7 +51,7 @@ from
           ) then 'pending'
           else cast(durable.dispatch.state as text)
         end <> 'ready' then case
-          when durable.dispatch.epoch_no < (
+          when durable.dispatch.epoch_no <> (
             select durable.store.epoch_no
             from durable.store
           ) then 'suspended'
@@ -144,7 +144,7 @@ from
       durable.dispatch.contract_key,
       case
         when case
-          when durable.dispatch.epoch_no < (
+          when durable.dispatch.epoch_no <> (
             select durable.store.epoch_no
             from durable.store
           ) then 'suspended'
@@ -155,7 +155,7 @@ from
           else cast(durable.dispatch.state as text)
         end = 'leased' then 'running'
         when case
-          when durable.dispatch.epoch_no < (
+          when durable.dispatch.epoch_no <> (
             select durable.store.epoch_no
             from durable.store
           ) then 'suspended'
@@ -166,7 +166,7 @@ from
           else cast(durable.dispatch.state as text)
         end = 'suspended' then 'needs_attention'
         when case
-          when durable.dispatch.epoch_no < (
+          when durable.dispatch.epoch_no <> (
             select durable.store.epoch_no
             from durable.store
           ) then 'suspended'
@@ -176,7 +176,7 @@ from
           ) then 'pending'
           else cast(durable.dispatch.state as text)
         end <> 'ready' then case
-          when durable.dispatch.epoch_no < (
+          when durable.dispatch.epoch_no <> (
             select durable.store.epoch_no
             from durable.store
           ) then 'suspended'

@@ -7,6 +7,7 @@ from durable.dispatch
 where (
   durable.dispatch.scope_key = :scope_key
   and durable.dispatch.state <> cast('suspended' as durable.dispatch_state)
+  and not (durable.dispatch.confirmed)
 );
 
 -- ScopeAdminSql.DISABLE[0]

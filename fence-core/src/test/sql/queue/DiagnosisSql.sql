@@ -30,6 +30,10 @@ select
             and durable.store.min_writer_version <= durable.store.schema_version
           )
         ) then 'suspended'
+        when (
+          durable.dispatch.reason = cast('awaiting_outcome' as durable.suspend_reason)
+          and durable.dispatch.due_at > pg_catalog.clock_timestamp()
+        ) then 'pending'
         else cast(durable.dispatch.state as text)
       end
       from durable.dispatch

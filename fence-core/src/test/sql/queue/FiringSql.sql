@@ -35,6 +35,49 @@ select
 
 -- FiringSql.LOCK[1]: FiringSql.LOCK_NEXT_DUE
 
+-- FiringSql.LOCK_BEFORE_TIMING_CHANGE
+select
+  durable.schedule.scope_key,
+  durable.schedule.name,
+  durable.schedule.contract_name,
+  durable.schedule.contract_version,
+  durable.schedule.payload_format,
+  durable.schedule.payload,
+  durable.schedule.expression,
+  durable.schedule.zone,
+  durable.schedule.starts_at,
+  durable.schedule.catch_up,
+  durable.schedule.overlap,
+  durable.schedule.declared,
+  durable.schedule.changed_at,
+  durable.schedule.next_at,
+  durable.schedule.next_label,
+  durable.schedule.due_at,
+  durable.schedule.clock_offset,
+  durable.schedule.paused,
+  durable.schedule.last_work_id,
+  durable.schedule.last_run_at,
+  durable.schedule.skipped_runs,
+  durable.schedule.last_skipped_at,
+  durable.schedule.error,
+  (
+    select durable.scope.scope_id
+    from durable.scope
+    where (
+      durable.scope.scope_key = :scope_key
+      and durable.scope.disabled_at is null
+    )
+  ) as scope_id,
+  (pg_catalog.clock_timestamp() + durable.schedule.clock_offset) as now
+from durable.schedule
+where (
+  durable.schedule.scope_key = :scope_key
+  and durable.schedule.name = :name
+  and durable.schedule.next_at <= (pg_catalog.clock_timestamp() + durable.schedule.clock_offset)
+  and (durable.schedule.expression, durable.schedule.zone, durable.schedule.starts_at) <> (:expression, :zone, cast(:starts_at as timestamp with time zone))
+)
+for update;
+
 -- FiringSql.LOCK_NEXT_DUE
 select
   durable.schedule.scope_key,

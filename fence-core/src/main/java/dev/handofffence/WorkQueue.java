@@ -163,8 +163,9 @@ public interface WorkQueue {
 
   /**
    * Creates or replaces a schedule in this scope, by name. Joins the current transaction, or
-   * commits its own if there is none. A replaced schedule keeps its paused state and any run that
-   * is already due.
+   * commits its own if there is none. A replaced schedule keeps its paused state. If its timing
+   * changes, this call first enqueues the runs that are due under the old definition, according to
+   * the old catch-up policy.
    *
    * <p>The schedule fires <b>until it is deleted</b>, on any worker that has an executor for its
    * contract. Use this for application data, such as subscriptions. For a schedule that is defined

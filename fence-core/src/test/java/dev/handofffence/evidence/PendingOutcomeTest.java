@@ -56,6 +56,16 @@ class PendingOutcomeTest {
   }
 
   @Test
+  void duplicateEnqueue_reportsPendingUntilTheTimeout() {
+    Payment payment = new Payment(STORE, ProviderSafety.PROVIDER_KEYED);
+    var duplicate = payment.contract.request("order", "10 EUR");
+    payment.attempt(key -> Payment.pending("pi_1"));
+    assertThat(payment.queue.enqueueAndCommit(duplicate).state()).isEqualTo(WorkState.PENDING);
+    payment.timeOut();
+    assertThat(payment.queue.enqueueAndCommit(duplicate).state()).isEqualTo(WorkState.SUSPENDED);
+  }
+
+  @Test
   void timeout_passesTheReferenceToTheReconciler() {
     Payment payment = new Payment(STORE, ProviderSafety.PROVIDER_KEYED);
     payment.reconciler = (work, token) -> Evidence.rejected(work.reference().orElseThrow());
@@ -139,8 +149,11 @@ class PendingOutcomeTest {
     Runnable respond = payment.blockInSend(WorkExit.ambiguous("timeout"));
     assertThat(payment.complete("pi_1", Evidence.applied("paid")))
         .isEqualTo(OutcomeStatus.RECORDED);
-    payment.operator.disableScope(payment.work().scope(), Payment.AUDIT);
+    String scope = payment.work().scope();
+    long previewed = payment.operator.dryRun().disableScope(scope, Payment.AUDIT);
+    long suspended = payment.operator.disableScope(scope, Payment.AUDIT);
     respond.run();
+    assertThat(previewed).isEqualTo(suspended).isZero();
     assertThat(payment.work().result()).contains("paid");
   }
 

@@ -11,6 +11,7 @@ import static dev.handofffence.failover.Merchant.AUDIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
+import static org.awaitility.Awaitility.await;
 
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.RetryPolicy;
@@ -22,10 +23,16 @@ import dev.handofffence.operator.PermitView;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkView;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import javax.sql.DataSource;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
@@ -276,6 +283,58 @@ class FailoverRecoveryTest {
     assertThat(operator.failovers().get(0).ambiguousJobs()).isEqualTo(1);
     assertThat(operator.list(WorkFilter.byState(SUCCEEDED), 10)).hasSize(1);
     assertThat(merchant.states("waiting")).containsOnly(READY);
+  }
+
+  @Test
+  void switchover_checksForRunningAttemptsOnceMoreAtTheDeadline() {
+    merchant.queue.enqueueAndCommit(
+        Merchant.contract(MANUAL_RESOLUTION).request("order", "10 EUR"));
+    CompletableFuture<Void> charged = new CompletableFuture<>();
+    CompletableFuture<Void> response = new CompletableFuture<>();
+    merchant.afterCharge =
+        () -> {
+          charged.complete(null);
+          response.join();
+        };
+    CompletableFuture<Void> worker = CompletableFuture.runAsync(merchant::run);
+    CompletableFuture.anyOf(charged, worker).join();
+    Duration pause = Duration.ofSeconds(1);
+
+    // The first check finds the running attempt. Before that check returns, the attempt finishes
+    // and the deadline passes.
+    DataSource slow =
+        afterJobQuery(
+            DataSource.class,
+            database.pool(DurableDatabase.OPERATOR),
+            () -> {
+              response.complete(null);
+              worker.join();
+              await().pollDelay(pause.dividedBy(2)).atMost(Merchant.TIMEOUT).until(() -> true);
+            });
+
+    try {
+      assertThat(WorkOperator.of(slow).prepareSwitchover(pause)).isTrue();
+    } finally {
+      response.complete(null);
+    }
+  }
+
+  /** Wraps a JDBC object so that an action runs after each query that lists jobs. */
+  private static <T> T afterJobQuery(Class<T> type, T target, Runnable action) {
+    InvocationHandler handler =
+        (proxy, method, arguments) -> {
+          Object result = method.invoke(target, arguments);
+          if (method.getName().equals("getConnection")) {
+            return afterJobQuery(Connection.class, (Connection) result, action);
+          } else if (result instanceof PreparedStatement statement
+              && arguments[0].toString().contains("work_state")) {
+            return afterJobQuery(PreparedStatement.class, statement, action);
+          } else if (method.getName().startsWith("execute")) {
+            action.run();
+          }
+          return result;
+        };
+    return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
   }
 
   @Test

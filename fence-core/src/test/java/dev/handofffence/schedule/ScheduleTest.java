@@ -13,6 +13,7 @@ import dev.handofffence.WorkContract;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkState;
 import dev.handofffence.fixture.Application;
+import dev.handofffence.fixture.CapturedLog;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.operator.AuditInfo;
@@ -33,6 +34,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -129,14 +131,15 @@ class ScheduleTest {
   }
 
   @Test
-  void changedTiming_keepsTheDueRunAndDoesNotBackfill() {
+  void changedTiming_keepsTheLatestDueRunAndDoesNotBackfill() {
     queue.schedule(daily("a"));
     advanceDays(5);
     int hour = firstRunAt.atZone(ZoneOffset.UTC).getHour();
     queue.schedule(
         Schedule.cron("report", "0 " + hour + " * * *", "UTC", contract, "a").catchUp(CatchUp.ALL));
     run();
-    assertThat(calls).extracting(Call::day).containsExactly(0L);
+    assertThat(calls).extracting(Call::day).containsExactly(4L);
+    assertThat(view().skippedRuns()).isEqualTo(4);
     Instant next = firstRunAt.plus(DAY.multipliedBy(5)).truncatedTo(ChronoUnit.HOURS);
     runNextDay();
     assertThat(
@@ -144,6 +147,51 @@ class ScheduleTest {
                 .find(contract, "report@" + LocalDateTime.ofInstant(next, ZoneOffset.UTC))
                 .flatMap(Schedule::plannedTime))
         .contains(next);
+  }
+
+  @Test
+  void changedDeclaration_firesTheDueRunsOfTheOldDefinition() {
+    run(daily("old").catchUp(CatchUp.ALL));
+    advanceDays(3);
+    run(weekly("new"));
+    advanceDays(5);
+    run(weekly("new"));
+    assertThat(calls)
+        .extracting(call -> call.payload + call.day)
+        .containsExactlyInAnyOrder("old0", "old1", "old2", "new7");
+    assertThat(view().skippedRuns()).isZero();
+  }
+
+  @Test
+  void changedTiming_enqueuesALargeBacklogInTheCallersTransaction() throws SQLException {
+    queue.schedule(daily("old").catchUp(CatchUp.ALL));
+    advanceDays(120);
+    try (Connection tx = store.database.runtime().getConnection()) {
+      tx.setAutoCommit(false);
+      String readSettings =
+          "SELECT name, setting FROM pg_settings WHERE category LIKE 'Query Tuning%'";
+      var settings = DSL.using(tx).fetch(readSettings).intoMap(0, 1);
+      queue.in(tx).schedule(weekly("new"));
+      assertThat(DSL.using(tx).fetch(readSettings).intoMap(0, 1)).isEqualTo(settings);
+      assertThat(operator.list(WorkFilter.all(), 200)).isEmpty();
+      tx.commit();
+    }
+    assertThat(operator.list(WorkFilter.all(), 200)).hasSize(120);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"payload_format, 2", "contract_name, 2", "expression, 0"})
+  void changedTiming_warnsIfTheOldDefinitionCannotFire(String invalidColumn, long skippedRuns) {
+    queue.schedule(daily("old").catchUp(CatchUp.ALL));
+    store.database.execute("UPDATE durable.schedule SET " + invalidColumn + " = 'unknown'");
+    advanceDays(3);
+    try (CapturedLog log = CapturedLog.start()) {
+      queue.schedule(weekly("new"));
+      assertThat(log.text()).contains("DUR151", "all but the oldest are skipped");
+    }
+    run();
+    assertThat(calls).extracting(call -> call.payload + call.day).containsExactly("new0");
+    assertThat(view().skippedRuns()).isEqualTo(skippedRuns);
   }
 
   @Test
@@ -288,6 +336,12 @@ class ScheduleTest {
 
   private Schedule daily(String payload) {
     return Schedule.every("report", DAY, contract, payload).startingAt(firstRunAt);
+  }
+
+  private Schedule weekly(String payload) {
+    return Schedule.every("report", Duration.ofDays(7), contract, payload)
+        .startingAt(firstRunAt)
+        .catchUp(CatchUp.ALL);
   }
 
   private ScheduleView view() {

@@ -7,7 +7,6 @@ import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.internal.operator.OperatorSql.ACTIVE_EPOCH;
 import static dev.handofffence.internal.operator.OperatorSql.BATCH_SCOPES;
 import static dev.handofffence.internal.operator.OperatorSql.BATCH_SCOPE_KEY;
-import static dev.handofffence.internal.operator.OperatorSql.NOW;
 import static dev.handofffence.internal.operator.OperatorSql.ROW_COUNT;
 import static dev.handofffence.internal.operator.OperatorSql.isSameJob;
 import static dev.handofffence.internal.operator.OperatorSql.timeSince;
@@ -22,10 +21,10 @@ import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.when;
 
 import dev.handofffence.generated.enums.DispatchState;
-import dev.handofffence.generated.enums.SuspendReason;
 import dev.handofffence.internal.sql.Columns;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.store.LookupSql;
 import dev.handofffence.operator.WorkCount;
 import dev.handofffence.operator.WorkStatus;
 import java.time.Duration;
@@ -77,14 +76,9 @@ final class CountSql {
   private static Select<Record5<Long, String, String, Instant, Instant>> unfinished() {
     Condition isSuspended = DISPATCH.STATE.eq(inline(DispatchState.suspended));
     Condition hasOldEpoch = DISPATCH.EPOCH_NO.lt(ACTIVE_EPOCH);
-    Condition isPending =
-        DISPATCH.REASON.eq(inline(SuspendReason.awaiting_outcome)).and(DISPATCH.DUE_AT.gt(NOW));
     Field<String> lastCode = ofFailedAttempt(PERMIT.CODE, PERMIT.LEASE_GENERATION.desc());
     Field<Instant> firstFailure = ofFailedAttempt(PERMIT.SETTLED_AT, PERMIT.LEASE_GENERATION.asc());
-    Field<String> state =
-        when(hasOldEpoch, inline("suspended"))
-            .when(isPending, inline("pending"))
-            .otherwise(DISPATCH.STATE.cast(SQLDataType.CLOB));
+    Field<String> state = LookupSql.unfinishedState(ACTIVE_EPOCH);
     return select(
             DISPATCH.CONTRACT_KEY,
             WorkViewSql.status(state, DISPATCH.ATTEMPT, DISPATCH.DUE_AT, DISPATCH.NOT_BEFORE)

@@ -86,8 +86,10 @@ record Failovers(OperatorContext context) {
     long deadline = System.nanoTime() + pause.toNanos() / 2;
     while (!isDrained.getAsBoolean()) {
       LockSupport.parkNanos(POLL_NANOS);
-      if (deadline - System.nanoTime() <= 0 || Thread.currentThread().isInterrupted()) {
+      if (Thread.currentThread().isInterrupted()) {
         return false;
+      } else if (deadline - System.nanoTime() <= 0) {
+        return isDrained.getAsBoolean();
       }
     }
     return true;

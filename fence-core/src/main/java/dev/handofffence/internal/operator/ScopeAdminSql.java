@@ -61,13 +61,20 @@ final class ScopeAdminSql {
           StoreSql.lockExclusively(SCOPE_KEY),
           Statement.of(selectOne().from(SCOPE).where(SCOPE.SCOPE_KEY.eq(SCOPE_KEY)).forKeyShare()));
 
+  /**
+   * Matches the scope's ready and leased jobs, except those whose effect is already confirmed. Such
+   * jobs are about to succeed.
+   */
+  private static final Condition IS_SUSPENDABLE =
+      DISPATCH
+          .SCOPE_KEY
+          .eq(SCOPE_KEY)
+          .and(DISPATCH.STATE.ne(inline(DispatchState.suspended)))
+          .andNot(condition(DISPATCH.CONFIRMED));
+
   /** Counts the jobs that {@link #SUSPEND_ALL} would change. */
   static final Statement COUNT_TO_SUSPEND =
-      Statement.ofRows(
-          select(ROW_COUNT)
-              .from(DISPATCH)
-              .where(DISPATCH.SCOPE_KEY.eq(SCOPE_KEY))
-              .and(DISPATCH.STATE.ne(inline(DispatchState.suspended))));
+      Statement.ofRows(select(ROW_COUNT).from(DISPATCH).where(IS_SUSPENDABLE));
 
   static final Statement SUSPEND_ALL = suspendAll();
 
@@ -125,9 +132,7 @@ final class ScopeAdminSql {
                 .set(DISPATCH.LEASE_EXPIRES_AT, inline(null, DISPATCH.LEASE_EXPIRES_AT))
                 .set(DISPATCH.REVISION, DISPATCH.REVISION.plus(inline(1)))
                 .from(CONTRACT)
-                .where(DISPATCH.SCOPE_KEY.eq(SCOPE_KEY))
-                .and(DISPATCH.STATE.ne(inline(DispatchState.suspended)))
-                .andNot(condition(DISPATCH.CONFIRMED)) // effect confirmed; about to succeed
+                .where(IS_SUSPENDABLE)
                 .and(CONTRACT.CONTRACT_KEY.eq(DISPATCH.CONTRACT_KEY))
                 .returning(DISPATCH.WORK_ID, DISPATCH.LEASE_GENERATION, DISPATCH.DUE_AT));
   }

@@ -12,7 +12,6 @@ import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.lateral;
 import static org.jooq.impl.DSL.noCondition;
 import static org.jooq.impl.DSL.select;
-import static org.jooq.impl.DSL.when;
 
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.LookupSql;
@@ -71,9 +70,7 @@ final class DiagnosisSql {
   static final Field<String> STATE =
       coalesce(
               field(
-                  select(
-                          when(DISPATCH.EPOCH_NO.ne(StoreSql.epochNo()), inline("suspended"))
-                              .otherwise(DISPATCH.STATE.cast(SQLDataType.CLOB)))
+                  select(LookupSql.unfinishedState(StoreSql.epochNo()))
                       .from(DISPATCH)
                       .where(DISPATCH.SCOPE_KEY.eq(RequestTable.SCOPE_KEY.field()))
                       .and(DISPATCH.WORK_ID.eq(column(EXISTING, WORK.WORK_ID)))),

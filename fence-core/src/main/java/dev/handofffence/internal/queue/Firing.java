@@ -24,13 +24,14 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Fires one schedule: enqueues a job for each due run and stores the time of the next run.
  *
- * @param schedule the row that {@link FiringSql#lockDue} has locked in this transaction
+ * @param schedule the schedule's row, which this transaction has locked
  */
 record Firing(
     QueueContext context, Connection transaction, Row schedule, WorkContract<?, ?> contract) {
@@ -43,7 +44,7 @@ record Firing(
    */
   List<NewWork> run() throws SQLException {
     try {
-      return SAVEPOINT.run(transaction, this::fire);
+      return runOrThrow();
     } catch (RuntimeException | LinkageError e) {
       String error = Failures.describe(e);
       LOG.warn(
@@ -56,6 +57,23 @@ record Firing(
       execute(target().set(FiringSql.ERROR, message), FiringSql.POSTPONE);
       return List.of();
     }
+  }
+
+  /** Fires the schedule and returns the new jobs. On failure, rolls back its changes and throws. */
+  List<NewWork> runOrThrow() throws SQLException {
+    return SAVEPOINT.run(transaction, this::fire);
+  }
+
+  /** Returns a function that finds a stored schedule's first run after an instant. */
+  static Function<Instant, PlannedRun> nextRunAfter(Row schedule) {
+    Recurrence recurrence =
+        Recurrence.of(
+            schedule.get(SCHEDULE.EXPRESSION),
+            schedule.get(SCHEDULE.ZONE),
+            schedule.get(SCHEDULE.STARTS_AT));
+    Instant changedAt = schedule.get(SCHEDULE.CHANGED_AT);
+    // A changed schedule has no new runs before the time of the change.
+    return after -> recurrence.next(after.isBefore(changedAt) ? changedAt : after);
   }
 
   private List<NewWork> fire() throws SQLException {
@@ -99,12 +117,6 @@ record Firing(
 
   /** Decides which due runs to enqueue and which to skip. */
   private FiringPlan plan() throws SQLException {
-    Recurrence recurrence =
-        Recurrence.of(
-            schedule.get(SCHEDULE.EXPRESSION),
-            schedule.get(SCHEDULE.ZONE),
-            schedule.get(SCHEDULE.STARTS_AT));
-    Instant changedAt = schedule.get(SCHEDULE.CHANGED_AT);
     boolean overlaps =
         Schedule.Overlap.valueOf(schedule.get(SCHEDULE.OVERLAP)) == Schedule.Overlap.SKIP
             && RoundTrip.query(transaction, FiringSql.CHECK_LAST_JOB, target())
@@ -112,8 +124,7 @@ record Firing(
                 .get(FiringSql.HAS_UNFINISHED_JOB);
     return FiringPlan.of(
         new PlannedRun(schedule.get(SCHEDULE.NEXT_AT), schedule.get(SCHEDULE.NEXT_LABEL)),
-        // A changed schedule has no new runs before the time of the change.
-        after -> recurrence.next(after.isBefore(changedAt) ? changedAt : after),
+        nextRunAfter(schedule),
         schedule.get(FiringSql.NOW),
         Schedule.CatchUp.valueOf(schedule.get(SCHEDULE.CATCH_UP)),
         schedule.get(SCHEDULE.PAUSED) || overlaps);

@@ -166,7 +166,38 @@ final class FiringSql {
               .set(SCHEDULE.ERROR, ERROR)
               .where(IS_TARGET));
 
+  private static final Param<String> EXPRESSION = param("expression", SQLDataType.CLOB);
+  private static final Param<String> ZONE = param("zone", SQLDataType.CLOB);
+  private static final Param<Instant> STARTS_AT = param("starts_at", SQLDataType.INSTANT);
+  private static final Statement LOCK_BEFORE_TIMING_CHANGE =
+      Statement.ofRows(
+          select(SCHEDULE.fields())
+              .select(SCOPE_ID, NOW)
+              .from(SCHEDULE)
+              .where(IS_TARGET)
+              .and(SCHEDULE.NEXT_AT.le(ScheduleSql.NOW))
+              .and(
+                  DSL.row(SCHEDULE.EXPRESSION, SCHEDULE.ZONE, SCHEDULE.STARTS_AT)
+                      .ne(EXPRESSION, ZONE, STARTS_AT))
+              .forUpdate());
+
   private FiringSql() {}
+
+  /**
+   * Locks and returns a stored schedule if it has a due run and its timing differs from that of its
+   * replacement. Returns empty if the scope is disabled.
+   */
+  static Optional<Row> lockBeforeTimingChange(
+      Connection transaction, String scope, Schedule replacement) throws SQLException {
+    Binds binds =
+        ScheduleSql.target(scope, replacement.name())
+            .set(EXPRESSION, replacement.expression())
+            .set(ZONE, replacement.zone().orElse(""))
+            .set(STARTS_AT, replacement.start());
+    return RoundTrip.query(transaction, LOCK_BEFORE_TIMING_CHANGE, binds)
+        .optional()
+        .filter(row -> scope.equals(row.get(SCOPE_ID)));
+  }
 
   /** Returns the scope's name, or SQL NULL if the scope is disabled. */
   private static Field<String> enabledScope() {

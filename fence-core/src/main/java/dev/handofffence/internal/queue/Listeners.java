@@ -58,6 +58,10 @@ public final class Listeners implements WorkListener {
     }
   }
 
+  void notifyEnqueued(NewWork job) {
+    notifyEnqueued(job.scope(), job.request(), job.id());
+  }
+
   void notifyEnqueued(String scope, WorkRequest<?, ?> request, UUID workId) {
     onEnqueued(new EnqueuedEvent(request.contract().name(), scope, workId, request.headers()));
   }

@@ -17,7 +17,6 @@ import dev.handofffence.Schedule;
 import dev.handofffence.internal.schedule.PlannedRun;
 import dev.handofffence.internal.schedule.Recurrence;
 import dev.handofffence.internal.sql.Binds;
-import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
@@ -119,7 +118,7 @@ final class ScheduleSql {
    * Stores a schedule, and creates its scope if necessary. {@code template} supplies the scope,
    * contract and payload of the schedule's jobs.
    */
-  static Results save(Connection transaction, Schedule schedule, NewWork template, Origin origin)
+  static void save(Connection transaction, Schedule schedule, NewWork template, Origin origin)
       throws SQLException {
     Binds binds = target(template.scope(), schedule.name());
     Row scope = RoundTrip.execute(transaction, ENSURE_SCOPE, binds).of(READ_SCOPE).single();
@@ -144,7 +143,7 @@ final class ScheduleSql {
         .set(parameter(SCHEDULE.DECLARED), origin != Origin.APPLICATION)
         .set(NEXT_AT, next.at())
         .set(NEXT_LABEL, next.label());
-    return RoundTrip.execute(transaction, origin == Origin.RUNNING_WORKER ? INSERT : UPSERT, binds);
+    RoundTrip.execute(transaction, origin == Origin.RUNNING_WORKER ? INSERT : UPSERT, binds);
   }
 
   static boolean delete(Connection transaction, String scope, String name) throws SQLException {

@@ -91,7 +91,11 @@ public final class Scheduler {
   private void declare(StoreConnection runtime, Schedule schedule, NewWork template)
       throws SQLException {
     try {
-      write(runtime, template.scopeKey(), tx -> ScheduleSql.save(tx, schedule, template, origin));
+      write(
+              runtime,
+              template.scopeKey(),
+              tx -> new ScheduleWriter(context, tx, contracts).save(schedule, template, origin))
+          .forEach(context.listener()::notifyEnqueued);
     } catch (UnusableStoreException e) {
       // A disabled default scope must not stop the schedules of other scopes.
       if (e.problem() != Problem.SCOPE_DISABLED) {
@@ -142,9 +146,7 @@ public final class Scheduler {
               }
               return due.isPresent();
             });
-    for (NewWork job : jobs) {
-      context.listener().notifyEnqueued(job.scope(), job.request(), job.id());
-    }
+    jobs.forEach(context.listener()::notifyEnqueued);
     return found;
   }
 

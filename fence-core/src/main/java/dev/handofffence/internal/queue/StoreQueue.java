@@ -23,6 +23,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import org.jooq.Configuration;
@@ -206,11 +207,16 @@ public final class StoreQueue implements WorkQueue {
   @Override
   public void schedule(Schedule schedule) {
     NewWork template = context.enqueuer().encode(scope, schedule.template());
-    transactions.write(
-        "Storing a schedule",
-        scope,
-        connection ->
-            ScheduleSql.save(connection, schedule, template, ScheduleSql.Origin.APPLICATION));
+    Map<String, WorkContract<?, ?>> contracts =
+        Map.of(template.contract().name(), template.contract());
+    List<NewWork> jobs =
+        transactions.write(
+            "Storing a schedule",
+            scope,
+            connection ->
+                new ScheduleWriter(context, connection, contracts)
+                    .save(schedule, template, ScheduleSql.Origin.APPLICATION));
+    jobs.forEach(context.listener()::notifyEnqueued);
   }
 
   @Override

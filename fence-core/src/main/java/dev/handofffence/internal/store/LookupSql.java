@@ -1,19 +1,23 @@
 package dev.handofffence.internal.store;
 
 import static dev.handofffence.generated.Tables.CONTRACT;
+import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.OUTCOME;
 import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.generated.Tables.WORK_STATE;
+import static dev.handofffence.internal.sql.SessionSettings.clock;
 import static org.jooq.impl.DSL.coalesce;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.noCondition;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
+import static org.jooq.impl.DSL.when;
 
 import dev.handofffence.generated.enums.PermitState;
+import dev.handofffence.generated.enums.SuspendReason;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.PlannerSql;
 import dev.handofffence.internal.sql.RoundTrip;
@@ -96,6 +100,18 @@ public final class LookupSql {
           Statement.of(select(StoreSql.RESTORE_SCOPES, PlannerSql.RESTORE_SEQSCAN)));
 
   private LookupSql() {}
+
+  /**
+   * Computes the state of an unfinished job from its {@code dispatch} row. This is the same rule as
+   * in the {@code work_state} view, for queries in which the view would be too slow.
+   */
+  public static Field<String> unfinishedState(Field<Integer> activeEpoch) {
+    Condition isPending =
+        DISPATCH.REASON.eq(inline(SuspendReason.awaiting_outcome)).and(DISPATCH.DUE_AT.gt(clock()));
+    return when(DISPATCH.EPOCH_NO.ne(activeEpoch), inline("suspended"))
+        .when(isPending, inline("pending"))
+        .otherwise(DISPATCH.STATE.cast(SQLDataType.CLOB));
+  }
 
   private static Field<String> lastReference(Condition filter) {
     return fromLastPermit(PERMIT.REFERENCE, PERMIT.REFERENCE.isNotNull().and(filter));

@@ -1,0 +1,102 @@
+package dev.handofffence.internal.queue;
+
+import static dev.handofffence.generated.Tables.SCHEDULE;
+
+import dev.handofffence.Problem;
+import dev.handofffence.Schedule;
+import dev.handofffence.WorkContract;
+import dev.handofffence.internal.log.Failures;
+import dev.handofffence.internal.schedule.PlannedRun;
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.RoundTrip;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.Script;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Creates or replaces a schedule. If the timing changes, the due runs of the old definition are
+ * fired first, because their times can no longer be calculated afterward.
+ *
+ * @param contracts the contracts that are available for firing the old definition, by name
+ */
+record ScheduleWriter(
+    QueueContext context, Connection transaction, Map<String, WorkContract<?, ?>> contracts) {
+  private static final Logger LOG = LoggerFactory.getLogger(ScheduleWriter.class);
+
+  /** Stores a schedule, and returns the jobs that were enqueued for its old definition. */
+  List<NewWork> save(Schedule schedule, NewWork template, ScheduleSql.Origin origin)
+      throws SQLException {
+    boolean replaces = origin != ScheduleSql.Origin.RUNNING_WORKER;
+    List<NewWork> jobs = replaces ? fireOldDefinition(template.scope(), schedule) : List.of();
+    ScheduleSql.save(transaction, schedule, template, origin);
+    return jobs;
+  }
+
+  /**
+   * Fires batches of runs until no run is due. A broken definition causes no exception, so that the
+   * application can still replace it.
+   */
+  private List<NewWork> fireOldDefinition(String scope, Schedule replacement) throws SQLException {
+    List<NewWork> jobs = new ArrayList<>();
+    while (true) {
+      Optional<Row> due = FiringSql.lockBeforeTimingChange(transaction, scope, replacement);
+      if (due.isEmpty()) {
+        return jobs;
+      }
+      Row old = due.get();
+      WorkContract<?, ?> contract = contracts.get(old.get(SCHEDULE.CONTRACT_NAME));
+      if (contract == null) {
+        reportSkippedRuns(old, "the new definition has a different contract");
+        return jobs;
+      }
+      try {
+        jobs.addAll(new Firing(context, transaction, old, contract).runOrThrow());
+      } catch (RuntimeException | LinkageError e) {
+        reportSkippedRuns(old, Failures.describe(e));
+        return jobs;
+      }
+    }
+  }
+
+  /**
+   * Logs a warning and counts the due runs as skipped. The oldest due run is not counted, because
+   * it stays in the schedule's row and fires with the new definition.
+   */
+  private void reportSkippedRuns(Row old, String cause) throws SQLException {
+    LOG.warn(
+        "{}: a schedule of contract {} is being replaced, but its runs since {} cannot be"
+            + " enqueued ({}); all but the oldest are skipped",
+        Problem.SCHEDULE_FAILED.code(),
+        old.get(SCHEDULE.CONTRACT_NAME),
+        old.get(SCHEDULE.NEXT_AT),
+        cause);
+    Function<Instant, PlannedRun> nextRunAfter;
+    try {
+      nextRunAfter = Firing.nextRunAfter(old);
+    } catch (RuntimeException e) {
+      return; // The old expression cannot be parsed, so the number of runs is unknown.
+    }
+    Binds binds = ScheduleSql.target(old.get(FiringSql.SCOPE_ID), old.get(SCHEDULE.NAME));
+    Instant now = old.get(FiringSql.NOW);
+    int skipped = 0;
+    Instant runAt = nextRunAfter.apply(old.get(SCHEDULE.NEXT_AT)).at();
+    while (!runAt.isAfter(now)) {
+      skipped++;
+      binds.set(FiringSql.PLANNED_AT, runAt);
+      runAt = nextRunAfter.apply(runAt).at();
+    }
+    if (skipped > 0) {
+      RoundTrip.execute(
+          transaction, Script.of(FiringSql.RECORD_SKIPPED), binds.set(FiringSql.SKIPPED, skipped));
+    }
+  }
+}
