@@ -1,6 +1,6 @@
 /**
- * The jOOQ types of the {@code durable} schema. They are internal to the library; exposing one in
- * its public API fails the build.
+ * The jOOQ types of the {@code durable} schema. They are internal to the library; the build fails
+ * if the library's public API exposes one of them.
  */
 @SuppressWarnings("module") // The target module of these exports is built later.
 module dev.handofffence.generated {

@@ -33,8 +33,9 @@ class StripeGateway {
   }
 
   /**
-   * Finds a job's payment by its reference or, if the job has none, by searching for the order ID.
-   * Stripe's search is eventually consistent, so a payment may exist even if the result is empty.
+   * Finds a job's payment by the PaymentIntent ID that is stored as the job's reference. If the job
+   * has no reference, searches for the order ID instead. Stripe's search is eventually consistent,
+   * so a payment may exist even if the result is empty.
    */
   Optional<PaymentIntent> findPayment(Work<Charge, String> work) throws StripeException {
     if (work.reference().isPresent()) {

@@ -58,7 +58,8 @@ final class StripeOutcomes {
   }
 
   /**
-   * Returns whether Stripe repeated a stored response. If so, every retry would get the same error.
+   * Returns whether Stripe replayed the response that it had stored for the idempotency key. If so,
+   * every retry would get the same error.
    */
   private static boolean isReplay(StripeException e) {
     return header(e, "Idempotent-Replayed").equals("true");

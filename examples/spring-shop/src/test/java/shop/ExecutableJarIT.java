@@ -20,9 +20,9 @@ class ExecutableJarIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
   /**
-   * JVM options that simulate a machine with 16 cores. With that many cores, the pool size is what
-   * limits the default concurrency. The options also raise the timeouts, so that handoffs that wait
-   * for a row lock keep their connections for the whole test.
+   * JVM options that simulate a machine with 16 cores. With that many cores, the worker's default
+   * concurrency is limited by the size of the connection pool. The options also raise the handoff
+   * timeouts, so that a blocked handoff keeps its connection until the test releases the row lock.
    */
   private static final String[] OPTIONS = {
     "-XX:ActiveProcessorCount=16",

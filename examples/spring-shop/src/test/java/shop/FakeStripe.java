@@ -45,7 +45,7 @@ final class FakeStripe implements AutoCloseable {
   private boolean dropsResponse;
   private String refundStatus = "succeeded";
 
-  /** Starts the server on a local port, or on a free port if {@code port} is 0. */
+  /** Starts the server on the given port, or on a free port if {@code port} is 0. */
   FakeStripe(int port) throws IOException {
     server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 0);
     server.createContext("/", this::handle);
@@ -103,7 +103,10 @@ final class FakeStripe implements AutoCloseable {
         .count();
   }
 
-  /** Changes an object's status and returns the JSON of the resulting webhook event. */
+  /**
+   * Changes the status of a PaymentIntent or refund, and returns the JSON of the resulting webhook
+   * event.
+   */
   synchronized String update(String id, String status) {
     Map<String, Object> object = Objects.requireNonNull(objects.get(id));
     object.put("status", status);

@@ -23,8 +23,8 @@ import org.jooq.DSLContext;
 /**
  * Generates demo data for the console by running a shop's jobs against simulated providers. Toward
  * the end of the simulated period, the shipping provider's API key expires and the payment provider
- * has an outage. The order number determines which jobs an order gets and which other failures
- * occur.
+ * has an outage. Each order's number determines which jobs are enqueued for the order, and whether
+ * they have other failures, such as a declined card.
  */
 final class Incident {
 

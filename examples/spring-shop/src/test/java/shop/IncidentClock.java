@@ -7,8 +7,9 @@ import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 
 /**
- * Simulates the passage of time by moving the store's timestamps into the past. It also moves the
- * time buckets in which statistics are aggregated. Use it only on a disposable database.
+ * Simulates the passage of time by moving the store's timestamps into the past. This class also
+ * moves the one-minute time buckets in which statistics are aggregated. Use this class only on a
+ * disposable database.
  */
 final class IncidentClock {
 
@@ -64,8 +65,8 @@ final class IncidentClock {
   }
 
   /**
-   * Changes the timestamps of the one-minute buckets so that there are no gaps between them and the
-   * newest is {@code age} minutes old. Deletes the 30-minute buckets.
+   * Changes the timestamps of the one-minute buckets so that the buckets are consecutive.
+   * Afterward, the newest bucket is {@code age} minutes old. Deletes the 30-minute buckets.
    */
   private void renumberBuckets(int age) {
     for (String table : List.of("attempt_rollup", "backlog_sample")) {

@@ -32,7 +32,10 @@ class ShopSizeTest {
         .isBetween(5L, 10L);
   }
 
-  /** The count excludes the SDK calls and the status mapping, which all Stripe jobs share. */
+  /**
+   * The count excludes {@link StripeGateway} and {@link StripeOutcomes}, which all Stripe jobs
+   * share.
+   */
   @Test
   void executorAndWebhook_haveAtMostSixtyLines() throws IOException {
     assertThat(lines("java/shop/ChargeCard.java", "java/shop/StripeWebhook.java"))

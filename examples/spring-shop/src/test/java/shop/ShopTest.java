@@ -31,7 +31,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.mail.MailSendException;
 import org.springframework.mail.javamail.JavaMailSenderImpl;
 
-/** Runs the application with the real Stripe SDK, a fake server and a test worker. */
+/** Runs the application with the real Stripe SDK, a fake Stripe server and a test worker. */
 @Tag("slow")
 @FenceTest
 class ShopTest {
@@ -324,7 +324,7 @@ class ShopTest {
 
   /**
    * Creates an order with the given payment method and runs its jobs. The payment method selects
-   * the response of {@link FakeStripe}.
+   * which response {@link FakeStripe} returns.
    */
   private void pay(String method) {
     order = orders.create(1, method, 1999);

@@ -47,8 +47,8 @@ public final class CancellationSource implements AutoCloseable {
   }
 
   /**
-   * Schedules cancellation on the common pool, using the JVM's monotonic clock. If called more than
-   * once, the earliest timeout applies.
+   * Schedules cancellation on the common {@code ForkJoinPool}, using the JVM's monotonic clock. If
+   * called more than once, the earliest timeout applies.
    *
    * @param timeout the time until cancellation
    * @return this source
@@ -65,8 +65,8 @@ public final class CancellationSource implements AutoCloseable {
           timer.cancel(false);
           onTimeout.close(); // The timer may have expired without having run the action yet.
         });
-    // The future fails if an onCancel action throws. It is ignored, because there is no caller
-    // to report that exception to.
+    // The future fails if an onCancel action throws. The failure is ignored, because there is no
+    // caller to report it to.
     CompletableFuture<Void> unused =
         timer
             .completeOnTimeout(true, timeout.toNanos(), TimeUnit.NANOSECONDS)
@@ -170,7 +170,10 @@ public final class CancellationSource implements AutoCloseable {
       this.runnable = runnable;
     }
 
-    /** Runs the action if it is still pending. The action may close its own registration. */
+    /**
+     * Runs the action unless it has already run or been closed. The action may close its own
+     * registration.
+     */
     synchronized void runOnce() {
       if (!done) {
         done = true;

@@ -3,9 +3,9 @@ package dev.handofffence;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Removes sensitive data from the exceptions of executors, completion callbacks, reconcilers and
- * listeners before they are logged, stored or passed to a {@link WorkListener}. Implementations
- * must be thread-safe.
+ * Removes sensitive data from exceptions before they are logged, stored or passed to a {@link
+ * WorkListener}. This applies to exceptions thrown by executors, completion callbacks, reconcilers
+ * and listeners. Implementations must be thread-safe.
  *
  * @see WorkQueue.Builder#errorRedactor
  */

@@ -55,7 +55,7 @@ public final class Evidence<R> {
    *
    * @param <R> the result type
    * @param code the provider's reason. It is normalized like a {@link WorkExit} code: characters
-   *     other than {@code A-Z a-z 0-9 . _ : -} become {@code _}, and it is truncated to 200
+   *     other than {@code A-Z a-z 0-9 . _ : -} become {@code _}, and the code is truncated to 200
    *     characters
    * @return the evidence
    */

@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The message normally consists of the diagnostic code, a summary, the optional {@code detail}
  * argument and a suggested fix. A detail that ends with a period is treated as a complete
- * explanation and replaces the summary and the fix. So does any detail of an {@linkplain
- * Problem#INVALID_REQUEST invalid argument}.
+ * explanation and replaces the summary and the fix. For {@link Problem#INVALID_REQUEST}, the detail
+ * replaces them even without a final period.
  *
  * <p>The message never contains payloads, keys, scopes, SQL or server messages. The cause may
  * contain them.

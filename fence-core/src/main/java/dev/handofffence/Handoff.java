@@ -46,8 +46,8 @@ public interface Handoff<T, R> {
 
   /**
    * Runs and commits the handoff, then calls the provider once on the current thread, without
-   * holding a transaction or connection. The call is skipped if the handoff is denied, is refused
-   * or fails, or if the attempt has been canceled.
+   * holding a transaction or connection. The provider call is skipped if the handoff is denied, is
+   * refused or fails. It is also skipped if the attempt has been canceled.
    *
    * @param send the provider call
    * @return the exit to return from {@link WorkExecutor#execute}; the cause of a failure is logged
@@ -74,8 +74,8 @@ public interface Handoff<T, R> {
   }
 
   /**
-   * Like {@link #thenSend(Send)}, but the call maps the provider's response to an exit, such as
-   * {@link WorkExit#pending} or {@link WorkExit#rejected}.
+   * Like {@link #thenSend(Send)}, but the {@code submit} function maps the provider's response to
+   * an exit, such as {@link WorkExit#pending} or {@link WorkExit#rejected}.
    *
    * @param submit the provider call; a null exit is an ambiguous outcome
    * @return the exit to return from {@link WorkExecutor#execute}
@@ -87,7 +87,8 @@ public interface Handoff<T, R> {
   }
 
   /**
-   * Like {@link #thenSend(SendWith)}, but the call maps the provider's response to an exit.
+   * Like {@link #thenSend(SendWith)}, but the {@code submit} function maps the provider's response
+   * to an exit.
    *
    * @param submit the provider call; a null exit is an ambiguous outcome
    * @return the exit to return from {@link WorkExecutor#execute}

@@ -6,7 +6,7 @@ import org.jooq.Configuration;
  * The application's part of a handoff, using jOOQ. It checks that the provider call is authorized
  * and records the call in the application's ledger, if there is one.
  *
- * <p>The callback must only access the database through the given transaction. It must not call the
+ * <p>The callback must access the database only through the given transaction. It must not call the
  * provider, commit, roll back or open another connection (protocol section 8).
  *
  * @param <X> the checked exception that the callback may throw
@@ -20,7 +20,8 @@ public interface HandoffCallback<X extends Exception> {
    * @param transaction the transaction passed to the fence
    * @param cancellation the token passed to the fence
    * @return true to authorize the handoff; false to deny it and roll back the callback's writes
-   * @throws X if the callback fails; rethrown unchanged after its writes are rolled back
+   * @throws X if the callback fails; the fence rolls back the callback's writes and rethrows the
+   *     exception unchanged
    */
   boolean authorizeAndRecord(Configuration transaction, CancellationToken cancellation) throws X;
 }

@@ -5,9 +5,9 @@ import org.jooq.Configuration;
 
 /**
  * Decides, in a transaction that you manage, whether an attempt may still cause its effect. The
- * fence checks the claim, lease, permit, scope and epoch, and runs your authorization callback
- * while holding their locks. Use {@link WorkContext#handOff} if the library should manage the
- * transaction.
+ * fence checks the claim, lease, permit, scope and epoch. It then runs your authorization callback
+ * while still holding the locks that it acquired for these checks. Use {@link WorkContext#handOff}
+ * if the library should manage the transaction.
  *
  * <pre>{@code
  * var result = db.transactionResult(tx -> work.fence().execute(tx, callback, work.cancellation()));
@@ -20,24 +20,26 @@ import org.jooq.Configuration;
  *
  * <p><b>Transactions.</b> A prepared handoff is provisional until you commit. Call the provider
  * only after {@link #requireCommitted} returns. The fence never begins, commits, rolls back or
- * closes your transaction, and its locks are held until the transaction completes. Call the fence
- * before acquiring application locks.
+ * closes your transaction. The fence's locks are held until the transaction completes. Call the
+ * fence before acquiring application locks.
  *
  * <p><b>Durability.</b> When it prepares a handoff, the fence inserts a handoff record into the
  * store and raises {@code synchronous_commit} to at least {@code on} until your transaction ends.
- * Do not lower it again. If an attempt loses its lease and has no handoff record, the library
- * assumes that nothing was sent and retries the job.
+ * Do not lower this setting again. If an attempt loses its lease and has no handoff record, the
+ * library assumes that nothing was sent and retries the job.
  *
- * <p><b>Timeouts.</b> The fence does not change your timeouts. It logs one warning per queue if
- * {@code lock_timeout}, {@code statement_timeout} or {@code idle_in_transaction_session_timeout} is
- * 0, because a stalled process could then block its job indefinitely.
+ * <p><b>Timeouts.</b> The fence does not change your timeouts. It logs one warning per {@link
+ * WorkQueue} if {@code lock_timeout}, {@code statement_timeout} or {@code
+ * idle_in_transaction_session_timeout} is 0, because a stalled process could then block its job
+ * indefinitely.
  *
- * <p><b>jOOQ.</b> Your {@link org.jooq.ExecuteListener}s and SQL logging see each round trip as one
- * query. Listeners cannot rewrite or block these queries, and their runtime exceptions are logged
- * and ignored. Other jOOQ settings apply only to the callback.
+ * <p><b>jOOQ.</b> Your {@link org.jooq.ExecuteListener}s and SQL logging see each of the fence's
+ * round trips as one query. Listeners cannot rewrite or block these queries. Runtime exceptions
+ * thrown by listeners are logged and ignored. Other jOOQ settings apply only to the callback.
  *
- * <p><b>Cost.</b> Each call uses two round trips and two savepoints. PostgreSQL's subtransaction
- * cache overflows after about 30 calls in one transaction, and the fence logs a warning about it.
+ * <p><b>Cost.</b> Each call of {@code execute} uses two round trips and two savepoints.
+ * PostgreSQL's subtransaction cache overflows after about 30 calls in one transaction, and the
+ * fence logs a warning about it.
  *
  * <p><b>Driver.</b> The fence requires pgjdbc in query mode {@code extended} or {@code
  * extendedForPrepared}. With {@code autosave} enabled, version 42.7.10 or later is required.
@@ -63,13 +65,17 @@ public interface HandoffFence {
    * @param cancellation a token that aborts lock waits and running statements
    * @return a success with the callback's decision, or a failure that names the first check that
    *     failed (protocol section 6)
-   * @throws X if the callback fails; rethrown unchanged after its writes are rolled back
+   * @throws X if the callback fails; the fence rolls back the callback's writes and rethrows the
+   *     exception unchanged
    * @throws IllegalStateException if another call on this fence is in progress
-   * @throws FenceException DUR101 or DUR115 if the transaction is unsuitable; it is left unchanged
+   * @throws FenceException DUR101 if the transaction is not an open, writable READ COMMITTED
+   *     transaction, or DUR115 if its JDBC URL matches neither the queue's data source nor an
+   *     endpoint added with {@link WorkQueue.Builder#allowEndpoint}; the transaction is left
+   *     unchanged
    * @throws java.util.concurrent.CancellationException if the token is canceled before the fence
    *     has finished its checks
-   * @throws HandoffViolationException if the callback swallowed an SQL error or changed the role or
-   *     a session setting; its writes are rolled back
+   * @throws HandoffViolationException if the callback swallowed an SQL error, or if it changed the
+   *     database role or a session setting; its writes are rolled back
    * @throws HandoffCleanupException if the transaction state is unknown; roll back and close the
    *     connection
    * @throws org.jooq.exception.DataAccessException if one of the fence's statements fails; the
@@ -91,13 +97,17 @@ public interface HandoffFence {
    * @param cancellation a token that aborts lock waits and running statements
    * @return a success with the callback's decision, or a failure that names the first check that
    *     failed (protocol section 6)
-   * @throws X if the callback fails; rethrown unchanged after its writes are rolled back
+   * @throws X if the callback fails; the fence rolls back the callback's writes and rethrows the
+   *     exception unchanged
    * @throws IllegalStateException if another call on this fence is in progress
-   * @throws FenceException DUR101 or DUR115 if the transaction is unsuitable; it is left unchanged
+   * @throws FenceException DUR101 if the transaction is not an open, writable READ COMMITTED
+   *     transaction, or DUR115 if its JDBC URL matches neither the queue's data source nor an
+   *     endpoint added with {@link WorkQueue.Builder#allowEndpoint}; the transaction is left
+   *     unchanged
    * @throws java.util.concurrent.CancellationException if the token is canceled before the fence
    *     has finished its checks
-   * @throws HandoffViolationException if the callback swallowed an SQL error or changed the role or
-   *     a session setting; its writes are rolled back
+   * @throws HandoffViolationException if the callback swallowed an SQL error, or if it changed the
+   *     database role or a session setting; its writes are rolled back
    * @throws HandoffCleanupException if the transaction state is unknown; roll back and close the
    *     connection
    * @throws org.jooq.exception.DataAccessException if one of the fence's statements fails; the
@@ -110,15 +120,16 @@ public interface HandoffFence {
       throws X;
 
   /**
-   * Verifies that the handoff transaction committed. Call this after committing and releasing the
-   * connection, and before calling the provider. A successful {@code commit()} is not sufficient:
-   * it can return normally even though PostgreSQL rolled back after a swallowed SQL error.
+   * Verifies that the handoff transaction committed. Call this after you have committed the
+   * transaction and released its connection, but before you call the provider. A successful {@code
+   * commit()} is not sufficient: it can return normally even though PostgreSQL rolled back after a
+   * swallowed SQL error.
    *
    * @param handoff the prepared handoff returned by {@code execute}
    * @throws HandoffNotCommittedException if the commit cannot be confirmed; do not call the
    *     provider
-   * @throws java.util.concurrent.CancellationException if the attempt was canceled, has timed out,
-   *     or its lease has expired by the local clock; do not call the provider
+   * @throws java.util.concurrent.CancellationException if the attempt was canceled or has timed
+   *     out, or if its lease has expired by the local clock; do not call the provider
    * @throws FenceException DUR103 if the store or its synchronous standby is unavailable, DUR115 if
    *     the database is a different store or a standby, or DUR108 if the epoch has changed
    */

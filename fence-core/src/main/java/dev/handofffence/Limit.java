@@ -7,7 +7,8 @@ import java.util.StringJoiner;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster-wide concurrency limit, rate limit or both, for use with a {@link Provider}. Immutable.
+ * A concurrency limit, a rate limit or both, for use with a {@link Provider}. The limit applies to
+ * all workers together. Immutable.
  *
  * <pre>{@code
  * Limit limit = Limit.concurrency(20).andRate(100, Duration.ofSeconds(1));
@@ -33,7 +34,8 @@ public final class Limit {
   }
 
   /**
-   * Limits the number of leased jobs. The lease of a crashed worker counts until it is recovered.
+   * Limits the number of leased jobs. If a worker crashes, its jobs count toward the limit until
+   * they are recovered.
    *
    * @param maxJobs 1 to 100,000
    * @return the limit
@@ -45,7 +47,7 @@ public final class Limit {
 
   /**
    * Limits the number of attempts, including retries, that are claimed in any interval of the given
-   * length. Attempts are spread evenly, in bursts of up to 5% of the maximum.
+   * length. Attempts are spread evenly, in bursts of up to 5% of {@code maxAttempts}.
    *
    * @param maxAttempts 1 to 100,000,000
    * @param period 10 ms to 31 days

@@ -5,8 +5,9 @@ import java.util.Objects;
 /**
  * The result of a call that the library can reject: either a value or a {@link Problem}. Immutable.
  *
- * <p>Expected rejections are returned as values. Misuse and infrastructure failures are thrown as
- * exceptions.
+ * <p>A rejection here comes from the library, not from a provider. Expected rejections, such as a
+ * handoff after the lease has expired, are returned as a {@link Failure}. Misuse and infrastructure
+ * failures are thrown as exceptions.
  *
  * @param <T> the value type
  */

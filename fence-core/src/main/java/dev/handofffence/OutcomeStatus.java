@@ -1,6 +1,9 @@
 package dev.handofffence;
 
-/** The result of {@link WorkQueue#complete}. */
+/**
+ * The result of {@link WorkQueue#complete}, with which the application reports an outcome that it
+ * received from the provider.
+ */
 public enum OutcomeStatus {
   /** The outcome finished the job. */
   COMPLETED,
@@ -12,7 +15,10 @@ public enum OutcomeStatus {
   RECORDED,
   /** The outcome was already known. */
   DUPLICATE,
-  /** The outcome contradicts the job's record. It was stored and reported to operators. */
+  /**
+   * The outcome contradicts what is recorded for the job. The outcome was stored and reported to
+   * operators.
+   */
   CONFLICT,
   /**
    * The job does not exist in this scope, or retention has already deleted its key. Nothing was

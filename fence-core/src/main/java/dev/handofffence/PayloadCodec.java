@@ -2,8 +2,8 @@ package dev.handofffence;
 
 /**
  * Serializes payloads and results. Implementations must be thread-safe and deterministic: if equal
- * payloads produce different bytes, a repeated request appears to have a different payload and
- * fails with DUR102.
+ * payloads produce different bytes, a repeated enqueue request appears to have a different payload
+ * and fails with DUR102.
  *
  * @param <T> the value type
  */
@@ -17,8 +17,8 @@ public interface PayloadCodec<T> {
    *
    * @param value the payload or result
    * @return the bytes to store
-   * @throws Exception if encoding fails. If the value is a payload, the request is rejected with
-   *     DUR100. If it is the result of an attempt, the job succeeds without a result
+   * @throws Exception if encoding fails. If the value is a payload, enqueueing fails with DUR100.
+   *     If it is the result of an attempt, the job succeeds without a result
    */
   byte[] encode(T value) throws Exception;
 
@@ -27,8 +27,8 @@ public interface PayloadCodec<T> {
    *
    * @param bytes the output of {@link #encode}, possibly from an earlier application version
    * @return the payload or result
-   * @throws Exception if decoding fails; the job is released to other workers and suspended after
-   *     ten consecutive failures (DUR109)
+   * @throws Exception if decoding fails; the job is released to other workers, and is suspended
+   *     after ten consecutive failures (DUR109)
    */
   T decode(byte[] bytes) throws Exception;
 }

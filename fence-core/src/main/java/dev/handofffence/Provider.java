@@ -92,10 +92,11 @@ public final class Provider {
   }
 
   /**
-   * Stops claiming jobs after consecutive failed sends. A send has failed if it ends in a retry or
-   * an ambiguous outcome. After the cooldown, one job runs as a probe, without using up one of the
-   * job's attempts. If the probe fails, the cooldown doubles, up to 15 minutes. Default: no circuit
-   * breaker.
+   * Enables a circuit breaker, which keeps workers from claiming this provider's jobs after
+   * consecutive failed sends. A send has failed if it ends in a retry or an ambiguous outcome.
+   * After the cooldown, one job runs as a probe. If the probe fails, the cooldown doubles, up to 15
+   * minutes. A failed probe does not count toward the job's maximum number of attempts. Default: no
+   * circuit breaker.
    *
    * @param failureThreshold the number of consecutive failures, 1 to 10,000
    * @param cooldown the time until the first probe, 100 ms to 15 minutes
@@ -110,7 +111,8 @@ public final class Provider {
 
   /**
    * Declares that each scope has its own account at the provider. The circuit breaker and {@link
-   * WorkExit#throttled} then stop only the affected scope. Default: one shared account.
+   * WorkExit#throttled} then delay only the jobs of the affected scope. Default: one shared
+   * account.
    *
    * @return a copy with this setting
    */

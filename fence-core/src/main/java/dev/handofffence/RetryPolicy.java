@@ -10,11 +10,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Controls how often and when a job is attempted (protocol section 5). Immutable.
+ * Controls how many times and when a job is attempted (protocol section 5). Immutable.
  *
- * <p>By default, the delay starts at 1 second and doubles after each attempt, up to 15 minutes.
- * Each delay is shortened by a random {@linkplain #jitter(double) jitter}. Use {@link #schedule}
- * for fixed times.
+ * <p>By default, the delay between attempts starts at 1 second and doubles after each attempt, up
+ * to 15 minutes. Each delay is shortened by a random {@linkplain #jitter(double) jitter}. Use
+ * {@link #schedule} for fixed times.
  *
  * <pre>{@code
  * RetryPolicy.maxAttempts(10).backoff(Duration.ofSeconds(5), Duration.ofHours(1))
@@ -139,8 +139,8 @@ public final class RetryPolicy {
 
   /**
    * Sets the retry budget: the total time for failed attempts and their backoff. Waiting for a
-   * worker, a limit, a snooze or an operator does not count. To limit how late a job may run, use
-   * {@link WorkRequest#deadline(java.time.Instant)}. Default: unlimited.
+   * worker, an operator, a provider's limit or the end of a snooze does not count. To limit how
+   * late a job may run, use {@link WorkRequest#deadline(java.time.Instant)}. Default: unlimited.
    *
    * @param maxAge 1 ms to 3,660 days, and greater than the last offset if the policy was created
    *     with {@link #schedule}
@@ -182,7 +182,7 @@ public final class RetryPolicy {
     return maxAge;
   }
 
-  /** {@return the schedule's offsets, or an empty list if the policy uses backoff} */
+  /** {@return the offsets passed to {@link #schedule}, or an empty list for any other policy} */
   public List<Duration> offsets() {
     return offsets;
   }

@@ -69,10 +69,10 @@ public final class Schedule {
   /**
    * Creates a schedule in local time. Requires {@code com.cronutils:cron-utils}.
    *
-   * <p>If a daylight saving transition skips a planned time, the schedule fires when the gap ends.
-   * If a transition repeats a planned time, the schedule fires once. These two rules do not apply
-   * to an expression that matches every hour of the day, such as {@code 15 * * * *}. It fires
-   * whenever the clock shows a matching time.
+   * <p>If a daylight saving transition skips a planned time, the schedule fires as soon as the
+   * clocks have moved forward. If a transition repeats a planned time, the schedule fires once.
+   * These two rules do not apply to an expression that matches every hour of the day, such as
+   * {@code 15 * * * *}. Such an expression fires whenever the clock shows a matching time.
    *
    * @param <P> the payload type
    * @param name unique in its scope; 1 to 160 characters from {@code A-Z a-z 0-9 . _ : -}
@@ -82,8 +82,9 @@ public final class Schedule {
    * @param contract the contract of the jobs
    * @param payload the payload of every job
    * @return the schedule
-   * @throws FenceException DUR100 if an argument is invalid, the expression never fires or
-   *     restricts both the day of month and the day of week, or cron-utils is missing
+   * @throws FenceException DUR100 if an argument is invalid or cron-utils is missing. An expression
+   *     is also invalid if it never fires, or if it restricts both the day of month and the day of
+   *     week
    */
   public static <P> Schedule cron(
       String name, String expression, String zone, WorkContract<P, ?> contract, P payload) {
@@ -174,7 +175,9 @@ public final class Schedule {
     return template.key();
   }
 
-  /** {@return a request with the contract and payload of every job} */
+  /**
+   * {@return a request that holds the contract and payload that all jobs of this schedule share}
+   */
   public WorkRequest<?, ?> template() {
     return template;
   }

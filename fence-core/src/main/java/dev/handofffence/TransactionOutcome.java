@@ -9,8 +9,8 @@ public enum TransactionOutcome {
   /** The transaction is still open. */
   IN_PROGRESS,
   /**
-   * The handoff can no longer be confirmed: its claim has ended, or the server does not know the
-   * transaction.
+   * The handoff can no longer be confirmed: the attempt's claim on the job has ended, or PostgreSQL
+   * has no status for the transaction ID.
    */
   UNKNOWN
 }

@@ -14,9 +14,9 @@ import org.jooq.TransactionalCallable;
 public interface TransactionRunner {
 
   /**
-   * Runs the body in a new transaction, commits and releases the connection. Rolls back if the body
-   * throws. The library sets the isolation level to READ COMMITTED inside the body, so the runner
-   * must not execute a query at another level first.
+   * Runs the body in a new transaction, commits it, and releases the connection. Rolls back if the
+   * body throws. The library sets the isolation level to READ COMMITTED inside the body, so the
+   * runner must not execute a query at another level first.
    *
    * @param <T> the body's result type
    * @param body the code to run
@@ -25,8 +25,9 @@ public interface TransactionRunner {
   <T> T inNewTransaction(TransactionalCallable<T> body);
 
   /**
-   * Flushes pending writes, such as modified JPA entities. Called after the application's callback
-   * so that the fence detects write failures. Does nothing by default.
+   * Flushes buffered writes, such as modified JPA entities. Called after a handoff callback or
+   * completion callback, so that the library detects write failures before the commit. Does nothing
+   * by default.
    *
    * @param transaction the transaction started by {@link #inNewTransaction}
    */
@@ -41,8 +42,8 @@ public interface TransactionRunner {
   }
 
   /**
-   * Returns whether the framework holds a connection that it will not commit, for example in an
-   * after-commit callback. The queue rejects writes on such a connection with DUR101.
+   * Returns whether the transaction manager holds the given connection but will not commit it, as
+   * happens in an after-commit callback. The queue rejects writes on such a connection with DUR101.
    *
    * @param connection a connection that was passed to {@link WorkQueue#in}
    * @return false by default

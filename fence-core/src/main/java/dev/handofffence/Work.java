@@ -52,15 +52,15 @@ public interface Work<P, R> {
   WorkState state();
 
   /**
-   * {@return the provider's result, or empty unless the job succeeded with a result}
+   * {@return the provider's result, or empty if the job has not succeeded or has no result}
    *
    * @throws FenceException DUR109 if the contract cannot decode the result
    */
   Optional<R> result();
 
   /**
-   * {@return the reason the job is waiting, failed or was canceled, if any: an exit code, a
-   * suspension reason or a DUR code}
+   * {@return the code that explains why the job is waiting, has failed or was canceled, if any: the
+   * code of a {@link WorkExit}, a suspension reason or a diagnostic code}
    */
   Optional<String> code();
 

@@ -6,9 +6,9 @@ import org.jooq.DSLContext;
  * A callback for jobs that have succeeded, failed or been canceled. Implement it on the executor
  * and enable {@link WorkContract#notifyOnCompletion}.
  *
- * <p>The transaction that finishes a job also stores a completion event. A worker runs the callback
- * and deletes the event in one transaction, so the callback's writes commit exactly once. To chain
- * jobs, enqueue the next job in that transaction.
+ * <p>The transaction that finishes a job also stores a completion event. In a second transaction, a
+ * worker runs the callback and deletes the event, so the callback's writes commit exactly once. To
+ * chain jobs, enqueue the next job in the callback's transaction.
  *
  * <p>Callbacks of different jobs run concurrently. A callback fails if it throws, leaves its
  * transaction aborted or runs longer than the worker's {@code stallThreshold} setting (60 seconds

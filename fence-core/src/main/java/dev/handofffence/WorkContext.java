@@ -16,9 +16,9 @@ public interface WorkContext<P, R> extends Work<P, R> {
    * Creates a handoff that checks whether this attempt may still cause its effect (protocol section
    * 6).
    *
-   * <p>{@link Handoff#thenSend} starts a transaction, locks the job, runs the callback, commits and
-   * releases the connection. It calls the provider only after the commit is confirmed. If an
-   * earlier stage fails, the provider is not called and the retry policy applies.
+   * <p>{@link Handoff#thenSend} starts a transaction, locks the job, runs the callback, commits the
+   * transaction and releases the connection. It calls the provider only after the commit is
+   * confirmed. If an earlier stage fails, the provider is not called and the retry policy applies.
    *
    * @param callback checks authorization and records the handoff in your own tables
    * @return the handoff, which does not run until {@code thenSend} or {@code thenSubmit} is called
@@ -30,8 +30,8 @@ public interface WorkContext<P, R> extends Work<P, R> {
    * the sequence.
    *
    * <p>Providers reject a request that reuses an idempotency key with different parameters. If you
-   * send the value to the provider, store it during the first handoff and return the stored value
-   * on retries.
+   * send the callback's value to the provider, store that value during the first handoff and return
+   * the stored value on retries.
    *
    * @param <T> the type of the value
    * @param callback checks authorization, records the handoff and returns the value; returns empty
@@ -41,8 +41,8 @@ public interface WorkContext<P, R> extends Work<P, R> {
   <T> Handoff<T, R> handOffWith(Function<DSLContext, Optional<T>> callback);
 
   /**
-   * {@return a token that is canceled on lease loss, job cancellation, deadline, timeout or worker
-   * shutdown}
+   * {@return a token that is canceled when the lease is lost, the job is canceled, the deadline
+   * passes, the attempt times out or the worker shuts down}
    */
   CancellationToken cancellation();
 
@@ -50,7 +50,7 @@ public interface WorkContext<P, R> extends Work<P, R> {
   HandoffFence fence();
 
   /**
-   * The application's part of a handoff. It must only access the database through the given
+   * The application's part of a handoff. It must access the database only through the given
    * transaction.
    */
   @FunctionalInterface

@@ -86,7 +86,8 @@ public final class WorkContract<P, R> {
 
   /**
    * Creates a contract with the built-in codecs. {@code String} is stored as UTF-8, {@code byte[]}
-   * unchanged, and other types as JSON. Use {@code Void} for a job without a result.
+   * is stored unchanged, and other types are stored as JSON. Use {@code Void} for a job without a
+   * result.
    *
    * @param <P> the payload type
    * @param <R> the result type
@@ -154,7 +155,7 @@ public final class WorkContract<P, R> {
 
   /**
    * Sets the maximum duration of an attempt, including the provider call. If the lease duration is
-   * longer than this timeout, it is reduced to match. Default: 1 hour.
+   * longer than this timeout, the lease duration is reduced to match. Default: 1 hour.
    *
    * @param timeout 100 ms to 30 days, and shorter than the idempotency window, if any
    * @return a copy with this setting
@@ -174,7 +175,7 @@ public final class WorkContract<P, R> {
    * Declares how long the provider remembers an idempotency key (protocol section 5). The window
    * starts with the job's first ambiguous attempt. The job is retried only if the next attempt
    * could run for its full {@link #timeout(Duration) timeout} before the window ends. Otherwise the
-   * job is suspended for a reconciler or an operator. Default: 24 hours.
+   * job is suspended until a reconciler or an operator resolves it. Default: 24 hours.
    *
    * @param window longer than the timeout, and at most 3,660 days
    * @return a copy with this setting
@@ -191,8 +192,8 @@ public final class WorkContract<P, R> {
   }
 
   /**
-   * Sets the lease duration. A worker renews the lease while the attempt runs; if it expires,
-   * another worker can recover the job. Default: 30 seconds.
+   * Sets the lease duration. A worker renews the lease while the attempt runs. If the lease
+   * expires, another worker can recover the job. Default: 30 seconds.
    *
    * @param leaseDuration 100 ms to 1 day, and not longer than the timeout
    * @return a copy with this setting
@@ -236,7 +237,8 @@ public final class WorkContract<P, R> {
 
   /**
    * Sets the payload version. Increase it for an incompatible payload change, then call {@link
-   * #upgrade} for each earlier version. Workers claim only versions that they can read. Default: 1.
+   * #upgrade} for each earlier version. Workers claim only jobs whose payload version they can
+   * read. Default: 1.
    *
    * @param version a positive number
    * @return a copy with this setting
@@ -267,7 +269,7 @@ public final class WorkContract<P, R> {
   }
 
   /**
-   * Registers a conversion from another payload version that uses a custom codec.
+   * Registers a conversion from another payload version, which is decoded with a custom codec.
    *
    * @param <O> the payload type of that version
    * @param from the version to convert from
@@ -313,7 +315,10 @@ public final class WorkContract<P, R> {
     return options.timeout;
   }
 
-  /** {@return how long the provider remembers a key; empty unless {@code PROVIDER_KEYED}} */
+  /**
+   * {@return how long the provider remembers an idempotency key; empty unless {@code
+   * PROVIDER_KEYED}}
+   */
   public Optional<Duration> idempotencyWindow() {
     return providerSafety == ProviderSafety.PROVIDER_KEYED
         ? Optional.of(options.window)

@@ -8,10 +8,10 @@ import org.jspecify.annotations.Nullable;
  * The outcome of an attempt (protocol section 5). If an executor throws instead of returning an
  * exit, the outcome is ambiguous.
  *
- * <p>Exit codes are stored in the job history and should not contain personal data. They consist of
- * 1 to 200 characters from {@code A-Z a-z 0-9 . _ : -}. Invalid codes are normalized rather than
- * rejected: other characters become {@code _}, long codes are truncated, and an empty code becomes
- * {@code unspecified}.
+ * <p>Most exits have a code that gives the reason for the outcome. Codes are stored in the job
+ * history and should not contain personal data. They consist of 1 to 200 characters from {@code A-Z
+ * a-z 0-9 . _ : -}. Invalid codes are normalized rather than rejected: other characters become
+ * {@code _}, long codes are truncated, and an empty code becomes {@code unspecified}.
  *
  * @param <R> the result type
  */
@@ -42,8 +42,9 @@ public sealed interface WorkExit<R> {
 
   /**
    * Reports that this attempt had no effect and that the job should run again after a delay. A
-   * snooze uses neither an attempt nor the retry budget, so only a deadline limits how often a job
-   * can snooze. If the delay would end at or after the deadline, the job fails immediately.
+   * snooze counts toward neither the maximum number of attempts nor the retry budget, so only a
+   * deadline limits how often a job can snooze. If the delay would end at or after the deadline,
+   * the job fails immediately.
    *
    * @param <R> the result type
    * @param code the reason to record in the job history
@@ -57,8 +58,8 @@ public sealed interface WorkExit<R> {
   /**
    * Reports that the provider did not process the request and asked for a delay, as with HTTP 429
    * and {@code Retry-After}. The job is delayed in the same way as by {@link #snooze}. All other
-   * jobs of the same {@link Provider} are held for the same time, up to one hour. If the contract
-   * declares no provider, the hold applies to the jobs of that contract.
+   * jobs of the same {@link Provider} are put on hold for the same duration, but for at most one
+   * hour. If the contract declares no provider, the hold applies to the jobs of that contract.
    *
    * @param <R> the result type
    * @param code the reason to record in the job history
@@ -109,8 +110,8 @@ public sealed interface WorkExit<R> {
 
   /**
    * Reports an ambiguous outcome that a retry cannot resolve, such as a server error that the
-   * provider returns for every request with this idempotency key. The job is suspended for the
-   * reconciler or an operator, regardless of the contract's {@link ProviderSafety}.
+   * provider returns for every request with this idempotency key. The job is suspended until a
+   * reconciler or an operator resolves it, regardless of the contract's {@link ProviderSafety}.
    *
    * @param <R> the result type
    * @param code the reason to record in the job history
@@ -122,9 +123,9 @@ public sealed interface WorkExit<R> {
 
   /**
    * Reports that the provider accepted the request and will report the outcome later. The job is
-   * {@link WorkState#PENDING} until {@link WorkQueue#complete} is called. After the timeout the job
-   * is suspended for the reconciler or an operator. The timeout never causes the job to fail or to
-   * be sent again.
+   * {@link WorkState#PENDING} until {@link WorkQueue#complete} is called. If the timeout expires
+   * first, the job is suspended until a reconciler or an operator resolves it. The timeout never
+   * fails the job or causes another provider call.
    *
    * @param <R> the result type
    * @param reference the provider's ID of the operation, 1 to 255 characters

@@ -31,8 +31,8 @@ public interface WorkListener {
   default void onEnqueued(Event event) {}
 
   /**
-   * Called on the executor's thread before {@code execute}. The event's duration is the time since
-   * the job became due.
+   * Called on the executor's thread before {@link WorkExecutor#execute}. The event's duration is
+   * the time since the job became due.
    *
    * @param event the event details
    */
@@ -40,14 +40,15 @@ public interface WorkListener {
 
   /**
    * Called on the executor's thread after a handoff decision. The event's code is {@code prepared},
-   * {@code denied}, {@code canceled}, {@code handoff_failed} or a DUR code.
+   * {@code denied}, {@code canceled}, {@code handoff_failed} or a diagnostic code, such as DUR105.
    *
    * @param event the event details
    */
   default void onHandoff(Event event) {}
 
   /**
-   * Called on the executor's thread after {@code execute}. The event's code is the exit code.
+   * Called on the executor's thread after {@code execute}. The event's code is the code of the
+   * {@link WorkExit}.
    *
    * @param event the event details
    */
@@ -68,7 +69,7 @@ public interface WorkListener {
   default void onOutcomeRecorded(Event event) {}
 
   /**
-   * Called after a completion callback or a reconciler fails or times out. The event's code is
+   * Called after a failure or timeout in a completion callback or reconciler. The event's code is
    * {@code callback} or {@code reconciler}, and {@link Event#attempt} counts the calls of that
    * callback or reconciler.
    *
@@ -94,7 +95,7 @@ public interface WorkListener {
     /** {@return the job's state after the event, if known} */
     Optional<WorkState> state();
 
-    /** {@return the exit or handoff code, if any} */
+    /** {@return the event's code, if any; its meaning depends on the listener method} */
     Optional<String> code();
 
     /**
@@ -108,8 +109,8 @@ public interface WorkListener {
     }
 
     /**
-     * {@return the exception of the attempt or call, if any} If the {@link ErrorRedactor} changed a
-     * message, this is a redacted copy of the exception.
+     * {@return the exception of the attempt, completion callback or reconciler, if any} If the
+     * {@link ErrorRedactor} changed a message, this is a redacted copy of the exception.
      */
     default Optional<Throwable> error() {
       return Optional.empty();

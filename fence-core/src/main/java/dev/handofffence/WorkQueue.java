@@ -25,16 +25,16 @@ import org.jooq.Configuration;
  * <p>A job is identified by its scope, contract name and key. Enqueueing it again with the same
  * payload returns the existing job; with a different payload, the call fails with DUR102.
  *
- * <p>Rejected requests and an unavailable store (DUR103) cause a {@link FenceException}. Other
- * database errors cause a {@link org.jooq.exception.DataAccessException}.
+ * <p>A {@link FenceException} is thrown if the queue rejects a request or the store is unavailable
+ * (DUR103). Other database errors cause a {@link org.jooq.exception.DataAccessException}.
  *
  * <p>The caller's transaction may use any isolation level. At REPEATABLE READ and SERIALIZABLE, a
  * write fails with SQLSTATE 40001 if the job, its scope or the epoch has changed since the
- * snapshot; retry the transaction. A write is rejected with DUR101 if the transaction passed to
- * {@link #in} has completed.
+ * transaction took its snapshot. In that case, retry the transaction. A write is rejected with
+ * DUR101 if the transaction passed to {@link #in} has completed.
  *
- * <p>The documented round trip counts apply to new jobs. Duplicates add one round trip per call,
- * and the first use of a scope or contract adds two.
+ * <p>Each enqueue method documents how many round trips it needs for new jobs. A call needs one
+ * more if any of its jobs already exists. The first use of a scope or contract needs two more.
  */
 public interface WorkQueue {
 
@@ -107,15 +107,15 @@ public interface WorkQueue {
    *
    * @param requests up to 1,000 requests
    * @return the results in request order
-   * @throws FenceException DUR100 if there are too many requests, or the first rejection as
-   *     described for {@link #enqueue}
+   * @throws FenceException DUR100 if there are too many requests, or the error of the first
+   *     rejected request, as described for {@link #enqueue}
    */
   List<EnqueueResult> enqueueAll(List<? extends WorkRequest<?, ?>> requests);
 
   /**
    * Enqueues a job in a new transaction and commits, in one round trip. Concurrent calls may share
-   * a transaction but succeed or fail independently. After DUR103 the job may have been committed;
-   * it is safe to repeat the call.
+   * a transaction but succeed or fail independently. If the call fails because the store is
+   * unavailable (DUR103), the job may still have been committed; it is safe to repeat the call.
    *
    * @param request the job to enqueue
    * @return the new or existing job
@@ -131,7 +131,7 @@ public interface WorkQueue {
    * @param requests up to 1,000 requests
    * @return the results in request order
    * @throws FenceException DUR100 if there are too many requests, DUR101 if called inside a
-   *     transaction, or the first rejection as described for {@link #enqueue}
+   *     transaction, or the error of the first rejected request, as described for {@link #enqueue}
    */
   List<EnqueueResult> enqueueAllAndCommit(List<? extends WorkRequest<?, ?>> requests);
 
@@ -168,9 +168,9 @@ public interface WorkQueue {
    * the old catch-up policy.
    *
    * <p>The schedule fires <b>until it is deleted</b>, on any worker that has an executor for its
-   * contract. Use this for application data, such as subscriptions. For a schedule that is defined
-   * in code, use {@code Worker.Builder.schedule} instead. A schedule declared on the worker stops
-   * firing when you remove it from the code.
+   * contract. Use this method for schedules that are application data, such as a customer's
+   * subscription. For a schedule that is defined in code, use {@code Worker.Builder.schedule}
+   * instead. A schedule declared that way stops firing when you remove it from the code.
    *
    * @param schedule the schedule
    * @throws FenceException if the payload is invalid (DUR100) or the scope is disabled
@@ -200,20 +200,20 @@ public interface WorkQueue {
    * @param <R> the result type
    * @param contract the job's contract
    * @param key the job's key
-   * @return the job after the request, or empty if it was not found
+   * @return the job after the cancellation request, or empty if it was not found
    * @throws FenceException DUR100 if the key is invalid
    */
   <P, R> Optional<Work<P, R>> cancel(WorkContract<P, R> contract, String key);
 
   /**
    * Reports an outcome that the provider delivered asynchronously, usually by webhook (protocol
-   * section 7). Uses the current transaction if there is one. Call it before locking application
-   * rows, and keep the transaction short.
+   * section 7). Uses the current transaction if there is one. Call this method before locking
+   * application rows, and keep the transaction short.
    *
-   * <p>Outcomes may arrive early, late or repeatedly. A job with several attempts may have created
-   * several operations at the provider. The success of any of them counts as the success of the
-   * job. A rejection applies only to the operation with the given reference. A finished job is
-   * never changed.
+   * <p>An outcome may arrive while the attempt is still running, after the job has finished, or
+   * more than once. A job with several attempts may have created several operations at the
+   * provider. The success of any of them counts as the success of the job. A rejection applies only
+   * to the operation with the given reference. A finished job is never changed.
    *
    * @param <R> the result type
    * @param contract the job's contract
@@ -222,8 +222,8 @@ public interface WorkQueue {
    * @param evidence {@link Evidence#applied} or {@link Evidence#rejected}
    * @return how the outcome was handled
    * @throws FenceException DUR100 for other evidence, an invalid reference or a result that cannot
-   *     be stored, DUR101 if the transaction is unsuitable, DUR108 if the epoch has changed, or
-   *     DUR118 on a lock timeout
+   *     be stored, DUR101 if the transaction cannot be used (for example, it has completed), DUR108
+   *     if the epoch has changed, or DUR118 on a lock timeout
    */
   <R> OutcomeStatus complete(
       WorkContract<?, R> contract, String key, String reference, Evidence<R> evidence);
@@ -302,8 +302,8 @@ public interface WorkQueue {
 
     /**
      * Allows handoff transactions to reach the same database through an additional endpoint, such
-     * as a connection pooler. This is required if they use a different address than the queue's
-     * data source.
+     * as a connection pooler. This is required if these transactions use a different address than
+     * the queue's data source.
      *
      * @param jdbcUrl the endpoint's PostgreSQL JDBC URL
      * @return this builder
@@ -320,8 +320,8 @@ public interface WorkQueue {
     Builder listener(WorkListener listener);
 
     /**
-     * Sets the hook that redacts application exceptions. By default, their messages are logged and
-     * stored unchanged.
+     * Sets the hook that redacts application exceptions. By default, exception messages are logged
+     * and stored unchanged.
      *
      * @param redactor returns the message to show for each exception
      * @return this builder

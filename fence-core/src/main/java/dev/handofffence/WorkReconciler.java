@@ -13,10 +13,12 @@ package dev.handofffence;
 public interface WorkReconciler<P, R> {
 
   /**
-   * Determines whether the effect occurred, usually by looking up {@link Work#providerKey}.
+   * Determines whether the effect occurred, usually by looking up {@link Work#providerKey} at the
+   * provider.
    *
    * @param work the suspended job
-   * @param cancellation canceled when the worker stops or the call exceeds the lease duration
+   * @param cancellation canceled when the worker stops or the call exceeds the contract's lease
+   *     duration
    * @return the outcome at the provider, or {@link Evidence#unknown} to try again later
    * @throws Exception if the query fails; it is retried later
    */

@@ -19,8 +19,8 @@ import java.util.Optional;
  * queue.enqueueAndCommit(REMINDER.request("order-17", reminder).delay(Duration.ofDays(3)));
  * }</pre>
  *
- * <p>A request is a duplicate if its scope, contract name, key and payload match an existing job.
- * The options of a duplicate are ignored (protocol section 4).
+ * <p>A request is a duplicate if its scope, contract name, key and payload match an existing job. A
+ * duplicate's other settings, such as its delay and priority, are ignored (protocol section 4).
  *
  * @param <P> the payload type
  * @param <R> the result type
@@ -92,8 +92,8 @@ public final class WorkRequest<P, R> {
    * @param runAt an instant before the year 10000, truncated to microseconds; a past instant makes
    *     the job due immediately
    * @return a copy with this setting
-   * @throws FenceException DUR100 if the value is out of range or not before the deadline, or the
-   *     retry policy is a {@link RetryPolicy#schedule}
+   * @throws FenceException DUR100 if the value is out of range, if it is at or after the deadline,
+   *     or if the retry policy is a {@link RetryPolicy#schedule}
    */
   public WorkRequest<P, R> runAt(Instant runAt) {
     Optional<Instant> start = Optional.of(Arguments.startTime("runAt", runAt));

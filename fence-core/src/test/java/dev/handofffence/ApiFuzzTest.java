@@ -35,8 +35,8 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Calls the public API by reflection with null, boundary and random values in each parameter. The
- * test first builds value objects, such as requests and filters, from these values. Those that pass
- * validation are then passed to the methods that access the database.
+ * test first builds value objects, such as requests and filters, from these values. The objects
+ * that the library accepts as valid are then passed to the methods that access the database.
  */
 @SuppressWarnings("NullAway") // passes null on purpose
 @Tag("slow")
@@ -178,9 +178,9 @@ class ApiFuzzTest {
   }
 
   /**
-   * Calls each public method for whose parameter types there are inputs, varying one argument at a
-   * time. Adds unexpected exceptions to {@link #defects}, and returns the results of the calls that
-   * succeeded.
+   * Calls each public method, varying one argument at a time. Skips a method if one of its
+   * parameter types is missing from {@link #inputs}. Adds unexpected exceptions to {@link
+   * #defects}, and returns the results of the calls that succeeded.
    */
   private <T> List<Object> fuzz(Class<T> type, T receiver, Runnable afterCall) {
     List<Object> results = new ArrayList<>();

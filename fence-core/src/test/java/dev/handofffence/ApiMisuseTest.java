@@ -353,7 +353,7 @@ class ApiMisuseTest {
 
   /**
    * The handoff callback reads the authorization without locking it, so another transaction can
-   * revoke it during the handoff. The library cannot detect this mistake.
+   * revoke the authorization during the handoff. The library cannot detect this mistake.
    */
   @Test
   void unlockedAuthorization_canBeRevokedBeforeSend() {
@@ -376,7 +376,10 @@ class ApiMisuseTest {
     assertThat(application.sent).as("charged after the authorization was revoked").hasSize(1);
   }
 
-  /** Storing the card in a field is a mistake: two concurrent attempts charge the same card. */
+  /**
+   * An executor must not store a job's credit card in a field, because concurrent attempts share
+   * that field. Here, two jobs end up charging the same card.
+   */
   @Test
   void executorField_isSharedBetweenAttempts() throws Exception {
     AtomicReference<String> field = new AtomicReference<>();
@@ -418,7 +421,7 @@ class ApiMisuseTest {
     String charge(Supplier<String> card) throws Exception;
   }
 
-  /** Runs two attempts and completes both handoffs before either calls the provider. */
+  /** Runs two attempts and completes both handoffs before the provider reads either card. */
   private static List<String> chargeConcurrently(
       String name, BiFunction<WorkContext<String, String>, Provider, WorkExit<String>> attempt)
       throws Exception {
@@ -487,7 +490,10 @@ class ApiMisuseTest {
     assertThat(application.sent).isEmpty();
   }
 
-  /** Two transactions lock an application row and enqueue the same job in opposite orders. */
+  /**
+   * One transaction locks an application row and then enqueues a job. Another enqueues the same job
+   * and then locks the same row.
+   */
   @Test
   void inconsistentLockOrder_isDetectedAsDeadlock() throws Exception {
     WorkContract<String, String> contract = Application.contract(ProviderSafety.IDEMPOTENT);

@@ -267,7 +267,7 @@ class CallFailuresTest {
   }
 
   @Test
-  void callbackWithoutAWorker_isFailingOnceOverdue() {
+  void overdueCallbackWithoutAWorker_isListedAsFailing() {
     UUID work = store.enqueue(new Handler((tx, job) -> {}).contract);
     operator.cancel(WorkFilter.byId(work), AUDIT);
     assertThat(failingCalls(work)).isEmpty();
@@ -367,8 +367,9 @@ class CallFailuresTest {
   }
 
   /**
-   * A worker that polls at short intervals keeps its dispatcher connection between polls.
-   * Reconcilers and completion callbacks must still run if that is the only connection in the pool.
+   * A worker that polls at short intervals keeps a connection from the dispatcher pool between
+   * polls. Reconcilers and completion callbacks must still run if that pool has no other
+   * connection.
    */
   @Test
   void dispatcherPoolOfOne_servesReconcilersAndCallbacks() {

@@ -32,8 +32,9 @@ class CancelDeadlockTest {
 
   @Test
   void deadlockWithAHandoff_doesNotLoseTheCancellation() throws Exception {
-    // PostgreSQL checks for a deadlock only once per lock wait, so it can miss one that forms
-    // later. To simulate that, a long deadlock_timeout keeps the handoff's session from checking.
+    // PostgreSQL checks for a deadlock only once per lock wait, so a session misses a deadlock that
+    // forms after its check. To simulate that, a long deadlock_timeout keeps the handoff's session
+    // from checking.
     database.execute("ALTER DATABASE " + database.name() + " SET deadlock_timeout = '1h'");
     WorkQueue queue =
         WorkQueue.builder(database.runtime())
@@ -56,7 +57,8 @@ class CancelDeadlockTest {
       Waits.untilBlockedBy(database, backend);
 
       var cancel = Background.start(() -> queue.in(caller.connection()).cancel(CHARGE, "order-17"));
-      // Wait until the cancellation has retried its lock. Each try has a new pg_locks.waitstart.
+      // Wait until cancel() has tried to lock the job several times. Each try shows up as a new
+      // value of pg_locks.waitstart.
       Set<String> lockWaits = new HashSet<>();
       Awaitility.await()
           .atMost(Duration.ofMinutes(5))

@@ -16,7 +16,10 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** Tests cancellation actions, linked sources and timeouts of {@link CancellationSource}. */
+/**
+ * Tests {@link CancellationSource}: the actions registered with {@code onCancel}, sources that are
+ * linked to a parent token, and timeouts.
+ */
 class CancellationSourceTest {
 
   private final AtomicInteger runs = new AtomicInteger();

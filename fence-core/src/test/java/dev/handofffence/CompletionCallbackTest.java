@@ -31,7 +31,7 @@ class CompletionCallbackTest {
 
   /**
    * A value for {@link #remainingFailures} that makes every call of the callback fail. One failure
-   * is not enough, because the worker may retry the callback before it stops.
+   * is not enough, because the worker may retry the callback within the same {@code runOnce} call.
    */
   private static final int ALWAYS_FAIL = 1_000;
 
@@ -212,7 +212,7 @@ class CompletionCallbackTest {
 
   /**
    * The job fails, and its completion event is delayed. The job is then retried and succeeds. When
-   * the old event becomes due, it must not invoke the callback.
+   * the delayed event becomes due, the worker must not invoke the callback for that event.
    */
   @Test
   void staleCompletionEvent_isNotDelivered() {
@@ -235,8 +235,8 @@ class CompletionCallbackTest {
   }
 
   /**
-   * The first worker locks the completion event while it runs the callback. The second worker skips
-   * that event.
+   * While the first worker runs the callback, it holds a lock on the completion event. The second
+   * worker skips that event.
    */
   @Test
   void concurrentWorkers_invokeCallbackOnce() throws Exception {

@@ -140,7 +140,10 @@ class DocumentedLimitsTest {
     return worker().pollInterval(min, max);
   }
 
-  /** Returns a retry schedule. Each offset specifies the time of one attempt. */
+  /**
+   * Returns a retry schedule. Each offset specifies the time of one attempt, relative to the
+   * enqueue time.
+   */
   private static RetryPolicy schedule(List<Duration> offsets, Duration maxAge) {
     return RetryPolicy.schedule(offsets).maxAge(maxAge);
   }

@@ -141,8 +141,8 @@ class DuplicateRaceTest {
   }
 
   /**
-   * Enqueues the request on another thread, and returns once that thread is waiting for the first
-   * session.
+   * Enqueues the request on another thread, and returns once that thread is blocked by the
+   * transaction of {@code first}.
    */
   private CompletableFuture<EnqueueResult> startBlockedEnqueue(
       CallerSession first, WorkRequest<?, ?> request) throws SQLException {

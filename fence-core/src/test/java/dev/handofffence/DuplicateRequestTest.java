@@ -72,7 +72,7 @@ class DuplicateRequestTest {
   }
 
   @Test
-  void equalPayloadInAnotherOrder_isADuplicate() {
+  void payloadWithReorderedSetElements_isADuplicate() {
     Set<String> reversed = new TreeSet<>(java.util.Comparator.reverseOrder());
     reversed.addAll(Set.of("a", "b", "c", "d", "e"));
 

@@ -23,8 +23,8 @@ class EnqueueAllTest {
   private final DurableDatabase database = fixture.database();
 
   /**
-   * The first job of a scope takes three round trips, another new job takes one, and a duplicate
-   * takes two. The assertions check the running total.
+   * Enqueueing the first job of a scope takes three round trips. After that, a new job takes one,
+   * and a duplicate takes two. The assertions check the running total.
    */
   @Test
   void roundTrips_dependOnWhetherScopeAndJobExist() {

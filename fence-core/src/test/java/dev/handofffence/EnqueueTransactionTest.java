@@ -226,7 +226,7 @@ class EnqueueTransactionTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"preferQueryMode=simple", "prepareThreshold=-1"})
-  void unsupportedDriverMode_isRejected_inTheCallersTransactionAndItsOwn(String option)
+  void unsupportedDriverMode_isRejected_withAndWithoutACallerTransaction(String option)
       throws SQLException {
     WorkQueue configuredQueue = fixture.queue(database.runtimeWith(option));
     try (CallerSession caller = CallerSession.open(database.runtimeWith(option))) {

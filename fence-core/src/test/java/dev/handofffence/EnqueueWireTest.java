@@ -115,7 +115,7 @@ class EnqueueWireTest {
     }
   }
 
-  /** Starts the transaction so that BEGIN is not counted. */
+  /** Starts the transaction in advance, so that BEGIN is not counted as part of the enqueue. */
   private static void begin(Connection caller) throws Exception {
     try (var statement = caller.createStatement()) {
       statement.execute("SELECT 1");

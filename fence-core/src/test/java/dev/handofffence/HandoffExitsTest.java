@@ -227,9 +227,9 @@ class HandoffExitsTest {
   }
 
   /**
-   * The transaction runner rolls back but returns normally. The same can happen when an application
-   * swallows an SQL error, because PostgreSQL turns the commit of an aborted transaction into a
-   * rollback.
+   * The transaction runner rolls back but returns normally. This simulates an application that
+   * swallows an SQL error. The error aborts the transaction, and PostgreSQL then treats COMMIT as
+   * ROLLBACK.
    */
   @Test
   void unconfirmedCommit_isRetried() {
@@ -365,7 +365,10 @@ class HandoffExitsTest {
         work -> work.handOff(tx -> Application.record(tx, work.key())).thenSend(application::send));
   }
 
-  /** Runs one attempt, stopping when the source is canceled. */
+  /**
+   * Enqueues a job, runs one attempt and returns the job's ID. Canceling {@code source} stops the
+   * worker.
+   */
   private UUID attemptUntil(CancellationSource source, WorkQueue queue, Body<String, String> body) {
     WorkContract<String, String> contract = Application.contract(ProviderSafety.PROVIDER_KEYED);
     UUID work = application.store.enqueue(contract);

@@ -17,8 +17,9 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that an ambiguous job is never retried after its idempotency window, which is 24 hours by
- * default. The provider may have forgotten the key by then and would charge again.
+ * Tests that an ambiguous job is never retried once its idempotency window has ended. The window
+ * lasts 24 hours by default. The provider may have forgotten the idempotency key after that time
+ * and would charge again.
  */
 class IdempotencyWindowTest {
 

@@ -119,8 +119,8 @@ class IsolationLevelsTest {
 
   /**
    * Makes a change after a transaction has taken its snapshot. Asserts that an enqueue in that
-   * transaction causes a serialization failure, and that a retry in a new transaction reports
-   * {@code onRetry}.
+   * transaction causes a serialization failure, and that a retry in a new transaction fails with
+   * the problem given in {@code onRetry}.
    */
   private void assertDetected(String level, String scope, Runnable change, Problem onRetry)
       throws SQLException {

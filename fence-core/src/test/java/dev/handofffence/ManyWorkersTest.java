@@ -19,7 +19,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Tests that a new job does not cause every idle worker to run a claim statement. */
+/**
+ * Tests that a new job does not cause every idle worker to run a claim statement, the SQL statement
+ * that claims due jobs.
+ */
 @Timeout(300)
 @Tag("slow")
 class ManyWorkersTest {

@@ -154,7 +154,7 @@ class RequestLimitsTest {
   }
 
   @Test
-  void invalidSchedules_areRejected() {
+  void invalidRetrySchedules_areRejected() {
     assertInvalid(() -> schedule(), "offsets size");
     assertInvalid(() -> schedule(Duration.ofMillis(1)), "must be zero");
     assertInvalid(() -> schedule(Duration.ZERO, Duration.ZERO), "greater than the previous offset");

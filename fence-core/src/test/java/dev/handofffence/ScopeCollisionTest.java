@@ -11,7 +11,9 @@ import java.util.UUID;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
-/** Tests that two scope names with the same hash cannot access each other's jobs. */
+/**
+ * Tests that a scope's jobs cannot be accessed through another scope name that has the same hash.
+ */
 class ScopeCollisionTest {
   @AutoClose private final Store store = new Store();
 
@@ -20,7 +22,8 @@ class ScopeCollisionTest {
     WorkContract<String, String> charge = Store.definition(ProviderSafety.PROVIDER_KEYED);
     WorkQueue queue = store.queue().scope("intruder");
     UUID job = queue.enqueueAndCommit(charge.request("order-1", "a note")).workId();
-    // Rename the stored scope to "victim" but keep its hash, so that "intruder" collides with it.
+    // Rename the stored scope to "victim" but keep its hash. The job now belongs to "victim",
+    // and "intruder" is a different name with the same hash.
     ScopedRows.simulateCollision(store.database);
     String before = store.snapshotOf(job);
     WorkFilter filter = WorkFilter.all().withScope("intruder");

@@ -33,8 +33,8 @@ class SharedDataSourceTest {
   private final DurableDatabase database = fixture.database();
 
   /**
-   * The application passes the jOOQ configuration of its pool instead of that of a transaction.
-   * Autocommit is off, so the writes would never be committed.
+   * The application passes the outer jOOQ configuration, which wraps the connection pool, instead
+   * of a transaction's configuration. Autocommit is off, so the writes would never be committed.
    */
   @Test
   void outerConfigurationOfAPoolWithoutAutocommit_isRejected() {

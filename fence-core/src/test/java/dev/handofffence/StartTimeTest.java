@@ -133,7 +133,7 @@ class StartTimeTest {
   }
 
   @Test
-  void bulkReschedule_skipsScheduledJobs() {
+  void bulkReschedule_skipsJobsWithAFutureStartTime() {
     billing.queue().enqueueAndCommit(contract.request("due", "x"));
     billing.queue().enqueueAndCommit(contract.request("renewal", "x").delay(ofDays(30)));
 

@@ -52,8 +52,8 @@ class StoppedSendTest {
   }
 
   /**
-   * The job is allowed only one attempt, so it would fail if the attempt stopped by the shutdown
-   * were counted.
+   * The job is allowed only one attempt, and the shutdown stops that attempt. If the stopped
+   * attempt counted toward the limit, the job would fail.
    */
   @Test
   void workerThatStopsAfterTheCommit_sendsNothingAndCostsNoAttempt() throws Exception {
@@ -83,7 +83,10 @@ class StoppedSendTest {
     assertThat(application.sent).containsExactly(application.providerKey(work));
   }
 
-  /** Simulates a second thread that starts a handoff after the first has committed. */
+  /**
+   * Simulates a second thread that starts a handoff after the attempt's first handoff has
+   * committed.
+   */
   @Test
   void secondHandoffBeforeTheSend_isRejected() {
     AtomicReference<WorkContext<String, String>> attempt = new AtomicReference<>();
@@ -148,7 +151,10 @@ class StoppedSendTest {
     assertThat(application.sent).isEmpty();
   }
 
-  /** Returns a worker that runs a hook between the commit and the provider call. */
+  /**
+   * Returns a builder for a worker that calls {@code afterCommit} between the handoff's commit and
+   * the provider call.
+   */
   private static Worker.Builder worker(Callable<?> afterCommit, Body<String, String> body) {
     WorkListener listener =
         new WorkListener() {

@@ -93,7 +93,7 @@ class StoredRequestTest {
   }
 
   @Test
-  void schedule_storesAttemptsAndOffsets() {
+  void retrySchedule_storesAttemptsAndOffsets() {
     RetryPolicy schedule =
         RetryPolicy.schedule(List.of(Duration.ZERO, Duration.ofNanos(1000), Duration.ofDays(2)))
             .maxAge(Duration.ofDays(3));

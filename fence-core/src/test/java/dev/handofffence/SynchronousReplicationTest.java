@@ -38,8 +38,9 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests that the library does not treat a commit as successful until the synchronous standby has
  * confirmed it.
  *
- * <p>Most tests configure a standby that never connects, so commits block. They then cancel the
- * blocked commits, which leaves the changes committed on the primary only.
+ * <p>Most tests configure a standby that never connects, so commits block. The tests then cancel
+ * each commit's wait for the standby. This does not roll back the changes, which remain committed
+ * on the primary only.
  */
 @Tag("slow")
 class SynchronousReplicationTest {
@@ -157,8 +158,8 @@ class SynchronousReplicationTest {
 
   /**
    * Runs the operation twice without a standby and asserts that both calls fail. The first call
-   * commits on the primary. The second has nothing left to change, but must still wait for the
-   * standby.
+   * commits on the primary, but fails because no standby confirms the commit. The second has
+   * nothing left to change, but must still wait for the standby.
    */
   private static void assertNeverAcknowledged(ThrowingCallable operation) {
     assertThat(

@@ -44,7 +44,7 @@ class VersionsTest {
     application.close();
   }
 
-  /** Records the payloads passed to each callback. */
+  /** Records the payloads passed to the executor, the reconciler and the completion callback. */
   private static final class RecordingExecutor<P>
       implements WorkExecutor<P, String>,
           WorkReconciler<P, String>,

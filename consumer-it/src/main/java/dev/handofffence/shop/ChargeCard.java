@@ -38,9 +38,9 @@ record ChargeCard(PaymentProvider provider)
    * Returns whether the customer authorizes charges. The row lock blocks a concurrent revocation
    * until the handoff commits.
    *
-   * <p>If the row is missing, this method throws so that the job is retried. On Citus, a commit
-   * becomes visible on each node separately. A job can therefore start before a customer row that
-   * was inserted in the same transaction is visible.
+   * <p>If the customer's row is missing, this method throws so that the job is retried. On Citus, a
+   * commit becomes visible on each node separately. If one transaction inserts a customer and
+   * enqueues a job, the job can therefore start before the customer is visible.
    */
   private static boolean mayCharge(DSLContext tx, int customer) {
     return tx.select(CUSTOMER.MAY_CHARGE)

@@ -22,8 +22,8 @@ import java.util.concurrent.CancellationException;
 import org.jooq.DSLContext;
 
 /**
- * Pays a seller. This executor opens the handoff transaction itself and calls the fence in it. See
- * docs/fence-execute.md for a walkthrough.
+ * Pays a seller. This executor opens its own transaction for the handoff and passes that
+ * transaction to {@code fence.execute}. See docs/fence-execute.md for a walkthrough.
  */
 record SendPayout(DSLContext dsl, PayoutProvider provider) implements WorkExecutor<Payout, String> {
 

@@ -153,7 +153,7 @@ class CitusCommitIT {
   }
 
   @Test
-  void lockOnAnUpdatedParentRow_waitsForTheOrder() {
+  void customerUpdatedWithTheOrder_blocksTheHandoffUntilTheOrderIsVisible() {
     commitOrderOnlyOnTheCoordinator("UPDATE customer SET may_charge = may_charge WHERE id = 1");
     var executor =
         shop.onHandoff(
@@ -175,8 +175,9 @@ class CitusCommitIT {
   }
 
   /**
-   * Asserts that a queue operation commits atomically with an application write. The transaction
-   * runs twice: a crash must roll back both writes, and a normal run must commit both.
+   * Asserts that a queue operation commits atomically with an application write. A transaction that
+   * contains both is executed twice. The first time, the coordinator crashes, and both must roll
+   * back. The second time, both must commit.
    *
    * @param expectedRows a FROM clause that yields one row once the operation has committed
    */

@@ -41,7 +41,7 @@ class CitusLoadIT {
 
   /**
    * The contract for sending receipts. The completion callback of a successful charge enqueues one
-   * such job. The receipt provider does not deduplicate requests.
+   * receipt job. The receipt provider does not deduplicate requests.
    */
   private static final WorkContract<Charge, String> RECEIPT =
       WorkContract.of("send-receipt", Charge.class, String.class, ProviderSafety.MANUAL_RESOLUTION);
@@ -150,9 +150,9 @@ class CitusLoadIT {
   }
 
   /**
-   * Creates orders until the test stops, pausing whenever the workers are 150 receipts behind. Only
-   * about 90% of the orders are expected to get a receipt, because some charges are denied and some
-   * receipt jobs are suspended.
+   * Creates orders until the test stops. Waits whenever 150 or more of the expected receipts have
+   * not been sent yet. Only about 90% of the orders are expected to get a receipt, because some
+   * charges are denied and some receipt jobs are suspended.
    */
   private void createOrders(Orders orders) {
     for (int i = 0; !isStopped.get(); i++) {
@@ -162,7 +162,7 @@ class CitusLoadIT {
       try {
         confirmedOrders.add(orders.create(1 + i % CitusShop.CUSTOMERS, 1999));
       } catch (DataAccessException | FenceException expected) {
-        // The order may still have committed. If so, it must have its job.
+        // The order may still have committed. If so, its charge job must exist too.
       }
     }
   }

@@ -18,7 +18,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * On Citus, a transaction loses its row locks when a shard is moved or split, or when a data node
- * crashes. These tests verify that a callback cannot commit after it has lost a lock.
+ * crashes. These tests verify that the transaction of a handoff or of a completion callback cannot
+ * commit after losing a lock.
  */
 @Timeout(600)
 class CitusLocksIT {
@@ -86,8 +87,9 @@ class CitusLocksIT {
 
   /**
    * While a shard move commits, Citus's metadata already shows the shard on its new node, but open
-   * sessions still send their queries to the old node. A handoff that starts then would lock the
-   * old copy of the row, which does not block a revocation on the new node.
+   * sessions still send their queries to the old node. A handoff that starts during this period
+   * would lock the customer's row on the old node. That lock does not keep another transaction from
+   * revoking the authorization on the new node.
    */
   @Test
   void handoffThatStartsWhileAMoveCommits_doesNotSend() {

@@ -29,8 +29,8 @@ import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 
 /**
- * A test fixture that runs the shop on a Citus cluster with restricted roles. The shop's tables are
- * distributed by customer.
+ * A test fixture that runs the example shop on a Citus cluster with restricted roles. The shop's
+ * tables are distributed by customer.
  */
 final class CitusShop implements AutoCloseable {
 
@@ -68,7 +68,7 @@ final class CitusShop implements AutoCloseable {
     ROLES.forEach(service -> cluster.executeOnEachNode("CREATE ROLE " + role(service) + " LOGIN"));
   }
 
-  /** Deploys the store and the shop on two data nodes. */
+  /** Installs Citus with two data nodes, deploys the store, and creates the shop's tables. */
   CitusShop deploy() {
     installCitus(2);
     store.deploy();
@@ -128,7 +128,7 @@ final class CitusShop implements AutoCloseable {
     return new Orders(db, queue()).create(1, 1999);
   }
 
-  /** Skips the retry delays and runs the due jobs and completion callbacks. */
+  /** Makes all ready jobs and all completion events due, and then runs a worker once. */
   void runOnce(WorkExecutor<?, ?> executor) {
     skipBackoff();
     Worker.builder(queue())

@@ -21,11 +21,12 @@ final class GettingStartedPage {
   /**
    * A fenced code block.
    *
-   * @param file the target file name; empty for commands and output
+   * @param file the file to which the block's text is written; empty if the block shows commands or
+   *     their output
    */
   private record Block(String language, String file, String text) {}
 
-  /** Runs one command as the reader would. */
+  /** Runs one command as a reader of the tutorial would, and returns the output. */
   @FunctionalInterface
   interface Shell {
     String run(String command) throws Exception;
@@ -39,7 +40,8 @@ final class GettingStartedPage {
    *
    * @param name the Markdown file name
    * @param folder an empty project directory
-   * @param adapter adapts the text to the test environment, such as the server address
+   * @param adapter adapts the tutorial's text to the test environment, for example by replacing the
+   *     server address
    */
   GettingStartedPage(String name, Path folder, UnaryOperator<String> adapter) throws IOException {
     this.folder = folder;
@@ -81,7 +83,7 @@ final class GettingStartedPage {
     return files;
   }
 
-  /** Returns the commands of the page. */
+  /** Returns the tutorial's shell commands. */
   List<String> commands() {
     return blocks.stream()
         .filter(block -> block.language().equals("sh"))

@@ -22,8 +22,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Runs docs/getting-started.md and docs/spring.md with real Maven, psql and curl against an empty
- * PostgreSQL server. Only the ports differ from the text. Run with {@code mvn -T1 -Pgetting-started
- * install}.
+ * PostgreSQL server. Only the ports differ from those in the tutorials. Run with {@code mvn -T1
+ * -Pgetting-started install}.
  *
  * <p>The system properties {@code fence.rail.version} and {@code fence.rail.repository} locate the
  * installed library.
@@ -74,7 +74,7 @@ class GettingStartedRail {
               .redirectOutput(output.toFile())
               .start();
       try {
-        // The command fails until the shop has started, so ignore its exit code and repeat it.
+        // The command fails until the shop has started, so repeat it and ignore failures.
         String orderCommand = page.commands().get(1) + " || true";
         awaitWhileRunning(shop, output, () -> run(orderCommand, Map.of()).endsWith("accepted"));
         awaitWhileRunning(

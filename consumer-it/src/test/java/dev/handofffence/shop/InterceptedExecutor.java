@@ -14,9 +14,9 @@ import java.util.function.Consumer;
 /**
  * Wraps an executor so that a test can run an action at a chosen point of the handoff.
  *
- * @param action the action to run. It receives the source of the wrapped executor's cancellation
- *     token, so it can cancel that token. That token is also canceled when the worker cancels the
- *     attempt.
+ * @param action the action to run. It receives a {@link CancellationSource} whose token is passed
+ *     to the wrapped executor. The token is canceled when the action cancels the source, or when
+ *     the worker cancels the attempt.
  */
 record InterceptedExecutor(
     WorkExecutor<Payout, String> executor, Point point, Consumer<CancellationSource> action)

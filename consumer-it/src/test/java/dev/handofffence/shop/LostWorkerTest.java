@@ -42,7 +42,7 @@ class LostWorkerTest {
 
   /**
    * The provider must receive only one call. This shows that the fence, rather than the idempotency
-   * key, prevents the second charge.
+   * key, keeps the resumed worker from charging again.
    */
   @Test
   void workerFrozenBeforeTheHandoff_doesNotChargeAgain() throws Exception {

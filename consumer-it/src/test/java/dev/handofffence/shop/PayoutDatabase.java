@@ -18,8 +18,8 @@ import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 
 /**
- * A test database for payouts, with separate owner, runtime, dispatcher and operator roles. The
- * seller is authorized in {@link #SCOPE} but not in {@link #OTHER_SCOPE}.
+ * A test database for payouts, with separate owner, runtime, dispatcher and operator roles. Payouts
+ * to {@link #SELLER} are authorized in {@link #SCOPE} but not in {@link #OTHER_SCOPE}.
  */
 record PayoutDatabase(String name) implements AutoCloseable {
 

@@ -41,8 +41,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Tests executors that call {@code fence.execute} in their own transaction. They run as a
- * restricted role that is subject to row-level security.
+ * Tests executors that call {@code fence.execute} in their own transaction. The executors connect
+ * as a restricted role that is subject to row-level security.
  */
 @Timeout(600)
 class SendPayoutTest {

@@ -40,7 +40,7 @@ final class ShopDatabase implements AutoCloseable {
     return PostgresServer.shared().dataSource(database, ROLE, PASSWORD);
   }
 
-  /** Creates the role of the shop and lets it run migrations. */
+  /** Creates the shop's database role with the privileges to run migrations. */
   static DataSource createRole(DataSource superuser) {
     DSLContext admin = DSL.using(superuser, SQLDialect.POSTGRES);
     admin.execute(
@@ -81,7 +81,10 @@ final class ShopDatabase implements AutoCloseable {
     Worker.builder(queue).register(new ChargeCard(provider)).runOnce(100, Duration.ofMinutes(5));
   }
 
-  /** Recovers the job of a killed or frozen worker and runs it until the order is updated. */
+  /**
+   * Runs a worker until the order has a payment status, at most ten times. Expires all leases and
+   * retry delays each time, so that the worker can take over the order's job.
+   */
   void takeOver(UUID order, PaymentProvider provider) {
     for (int round = 0; round < 10 && payment(order) == null; round++) {
       expireLeasesAndDelays();
@@ -99,7 +102,7 @@ final class ShopDatabase implements AutoCloseable {
     admin.execute("UPDATE durable.completion_event SET due_at = clock_timestamp()");
   }
 
-  /** Returns the order's payment status, or null if the job has not finished. */
+  /** Returns the order's payment status, or null if no completion callback has set it yet. */
   String payment(UUID order) {
     return db.fetchValue(ORDERS.PAYMENT, ORDERS.ID.eq(order));
   }

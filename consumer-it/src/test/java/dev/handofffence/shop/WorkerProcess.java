@@ -172,7 +172,7 @@ final class WorkerProcess implements AutoCloseable {
 
   /**
    * Runs the transactions of the handoff and of the completion callback, and can pause before
-   * either commits. It assumes that each runs once, in that order.
+   * either commits. Assumes that there is exactly one handoff, followed by one completion callback.
    */
   private static final class PausingRunner implements TransactionRunner {
 

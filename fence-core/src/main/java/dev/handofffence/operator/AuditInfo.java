@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 public final class AuditInfo {
 
   /**
-   * The maximum length of a command ID. It leaves space for the job ID, which is appended when the
-   * command is stored.
+   * The maximum length of a command ID. It leaves space for the job ID, which the library appends
+   * to the command ID before storing it.
    */
   private static final int MAX_COMMAND_ID_LENGTH = 150;
 
@@ -64,14 +64,15 @@ public final class AuditInfo {
     return new AuditInfo(reason, actor, commandId);
   }
 
-  /** {@return the actor, or empty if the database role is used} */
+  /** {@return the actor, or empty if the name of the database role is recorded as the actor} */
   public Optional<String> actor() {
     return Optional.ofNullable(actor);
   }
 
   /**
-   * Sets an ID, such as a ticket number, that makes the command idempotent. Repeating a command
-   * with the same ID resumes it and changes no job twice. Default: a random ID for each call.
+   * Sets an ID, such as a ticket number, that makes the command idempotent. A command that is
+   * repeated with the same ID continues with the remaining jobs and changes no job twice. Default:
+   * a random ID for each call.
    *
    * @param commandId 1 to 150 characters from {@code A-Z a-z 0-9 . _ : -}
    * @return a copy with this ID

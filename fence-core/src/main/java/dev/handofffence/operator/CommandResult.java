@@ -24,7 +24,7 @@ public final class CommandResult {
    * Creates a result.
    *
    * @param changed the number of changed jobs
-   * @param refused the number of refused jobs by problem; copied
+   * @param refused the number of refused jobs for each reason for refusal; copied
    * @return the result
    */
   public static CommandResult of(long changed, Map<Problem, Long> refused) {
@@ -56,7 +56,7 @@ public final class CommandResult {
     return changed;
   }
 
-  /** {@return the number of matching jobs that were left unchanged, by problem} */
+  /** {@return the number of matching jobs that were left unchanged, for each reason for refusal} */
   public Map<Problem, Long> refused() {
     return Collections.unmodifiableMap(refused);
   }

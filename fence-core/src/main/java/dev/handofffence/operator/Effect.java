@@ -7,8 +7,9 @@ public enum Effect {
   /** No attempt has had an effect so far. */
   NO,
   /**
-   * The job is running, pending or ambiguous, its outcomes contradict each other, or a failover or
-   * restore may have lost an attempt.
+   * The effect may have happened, because the job is running, pending or ambiguous. This value also
+   * applies if the job's outcomes contradict each other, or if a failover may have lost the record
+   * of an attempt.
    */
   UNKNOWN
 }

@@ -6,7 +6,7 @@ import java.util.Optional;
 /**
  * A completion callback or reconciler that threw or timed out in one of its last two calls. A
  * callback also counts as failing if workers have claimed it three times without completing it, or
- * if it has been due for five minutes.
+ * if it is still waiting five minutes after it became due.
  *
  * @param work the job
  * @param source {@link ErrorSource#CALLBACK} or {@link ErrorSource#RECONCILER}

@@ -18,8 +18,8 @@ public interface FailoverView {
   Kind kind();
 
   /**
-   * {@return whether data loss was ruled out by synchronous replication, a planned switchover or an
-   * operator}
+   * {@return whether the failover is treated as having lost no data} The basis for this is
+   * synchronous replication, a planned switchover or an operator's confirmation.
    */
   boolean lossless();
 
@@ -41,7 +41,7 @@ public interface FailoverView {
    */
   Optional<String> reason();
 
-  /** The kind of change. */
+  /** The kind of failover or restore. */
   enum Kind {
     /** A streaming standby was promoted. */
     PROMOTION,

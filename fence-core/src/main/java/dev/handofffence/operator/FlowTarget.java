@@ -7,7 +7,7 @@ import java.util.Optional;
 
 /**
  * The jobs that a pause or a limit applies to. A target selects the jobs of a provider, a contract
- * or a scope. A provider or contract can also be restricted to one scope.
+ * or a scope. A target for a provider or contract can also be restricted to one scope.
  *
  * @param provider the provider name, or empty for any
  * @param contract the contract name, or empty for any
@@ -22,8 +22,8 @@ public record FlowTarget(
    * @param provider the provider name
    * @param contract the contract name
    * @param scope the scope
-   * @throws FenceException DUR100 if a name is invalid, all are empty, or both a provider and a
-   *     contract are given
+   * @throws FenceException DUR100 if a name is invalid, if all three arguments are empty, or if
+   *     both a provider and a contract are given
    */
   public FlowTarget {
     provider.ifPresent(name -> Identifiers.check("provider name", name));

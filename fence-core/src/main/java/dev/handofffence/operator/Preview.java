@@ -6,7 +6,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The jobs that a {@linkplain WorkOperator#dryRun() dry run} would change (protocol section 7).
+ * The jobs that a command would change, as found by a {@linkplain WorkOperator#dryRun() dry run}
+ * (protocol section 7).
  *
  * @param jobs the jobs and their revisions; pass them to {@link WorkFilter#exactly} to run the
  *     command on exactly these jobs

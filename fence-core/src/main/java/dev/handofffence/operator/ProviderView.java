@@ -9,8 +9,8 @@ import java.util.Optional;
  *
  * @param target the provider name, and the scope if this snapshot describes a single scope
  * @param contracts the names of the provider's contracts
- * @param limit the effective limit of the target
- * @param overridden whether an operator has overridden the declared limit
+ * @param limit the concurrency and rate limit that currently applies to the target
+ * @param overridden whether an operator has overridden the limit that the application declares
  * @param running the number of leased jobs
  * @param waiting why flow control is blocking the target's jobs; empty if they can be claimed
  */

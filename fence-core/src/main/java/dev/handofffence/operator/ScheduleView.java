@@ -43,8 +43,8 @@ public record ScheduleView(
     /** An operator has paused the schedule. */
     PAUSED,
     /**
-     * A run is more than a minute late: workers are down, or the schedule or its executor was
-     * removed from the code.
+     * A run is more than a minute late. Either the workers are down, or the application's code no
+     * longer contains the schedule or its executor.
      */
     OVERDUE,
     /** A worker could not enqueue the job (DUR151). */

@@ -25,7 +25,7 @@ public enum SuspendReason {
     this.problem = problem;
   }
 
-  /** {@return the problem that describes this reason and its fix} */
+  /** {@return the diagnostic code for this reason, with its message and suggested fix} */
   public Problem problem() {
     return problem;
   }

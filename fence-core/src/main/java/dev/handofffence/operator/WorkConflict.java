@@ -4,13 +4,13 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * An outcome that contradicts the record of its job (protocol section 7).
+ * An outcome that contradicts what the store has recorded for the job (protocol section 7).
  *
- * @param work the job's current state
+ * @param work a current snapshot of the job
  * @param number identifies the conflict within the job
  * @param kind the contradiction
  * @param recordedAt when the outcome arrived, by the database clock
- * @param source who reported it: {@code worker}, {@code reconciler} or {@code application}
+ * @param source who reported the outcome: {@code worker}, {@code reconciler} or {@code application}
  * @param reference the provider's ID of the operation, if it was reported
  * @param result the reported result, decoded as UTF-8; this is application data
  */

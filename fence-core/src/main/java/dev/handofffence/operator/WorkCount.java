@@ -10,11 +10,11 @@ import java.util.Optional;
  *
  * @param contract the contract name
  * @param status the status of the jobs
- * @param code the reason why the jobs are suspended, the code with which they finished, or
- *     otherwise the code of their last attempt; empty before the first attempt
+ * @param code the suspend reason of suspended jobs, or the final code of finished jobs. For other
+ *     jobs, it is the code of their last unsuccessful attempt, if any
  * @param count the number of jobs
- * @param age how long the oldest job has been due, leased, suspended or finished; zero if all are
- *     due in the future
+ * @param age how long the oldest job has been due, leased, suspended or finished, depending on the
+ *     status; zero if all jobs are due in the future
  * @param failingFor for retrying jobs, the time since their earliest unsuccessful attempt;
  *     otherwise zero
  */

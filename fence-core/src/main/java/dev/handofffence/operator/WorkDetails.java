@@ -10,8 +10,8 @@ import java.util.Optional;
  * @param permits the last 100 permits, oldest first
  * @param history the last 100 history entries, oldest first
  * @param effect whether the effect has happened
- * @param reference the provider's ID of the latest operation, if a pending attempt or a webhook
- *     reported one
+ * @param reference the provider's ID of the latest operation, if one was reported by a webhook or
+ *     by an attempt that ended as pending
  */
 public record WorkDetails(
     WorkView work,

@@ -3,7 +3,9 @@ package dev.handofffence.operator;
 import java.time.Instant;
 
 /**
- * A stored exception. Its message and stack trace are application data, like {@link WorkContent}.
+ * A stored exception. Its message and stack trace are application data, like the job's payload. If
+ * the application has configured an {@link dev.handofffence.ErrorRedactor}, messages are redacted
+ * before they are stored.
  *
  * @param recordedAt when it was stored, by the database clock
  * @param source the kind of component that threw it

@@ -129,8 +129,9 @@ public final class WorkFilter {
 
   /**
    * Matches jobs whose key starts with a prefix, which is case-sensitive and has no wildcards.
-   * Commands apply to all matches. If the filter can match succeeded jobs, {@link
-   * WorkOperator#list} searches at most 1,000 matching keys per scope, in descending key order.
+   * Commands apply to all matches, but {@link WorkOperator#list} may miss some: unless the filter
+   * excludes succeeded jobs, that method examines at most 1,000 matching keys per scope, in
+   * descending key order.
    *
    * @param prefix 1 to 200 printable characters
    * @return a copy with this condition
@@ -169,7 +170,7 @@ public final class WorkFilter {
    *
    * @param contract the contract name
    * @return a copy with this condition
-   * @throws FenceException DUR100 unless the contract has 1 to 200 characters
+   * @throws FenceException DUR100 unless the name has 1 to 200 characters
    */
   public WorkFilter withContract(String contract) {
     Arguments.length("contract", contract, 1, 200);
@@ -202,8 +203,8 @@ public final class WorkFilter {
   }
 
   /**
-   * Lets a bulk retry or reschedule move ready jobs whose {@linkplain WorkView#notBefore() start
-   * time} is in the future. By default they are skipped (DUR131).
+   * Makes bulk retry and reschedule commands also apply to ready jobs whose {@linkplain
+   * WorkView#notBefore() start time} is in the future. By default, such jobs are refused (DUR131).
    *
    * @return a copy with this setting
    */
@@ -211,7 +212,10 @@ public final class WorkFilter {
     return with(copy -> copy.includesScheduled = true);
   }
 
-  /** {@return whether a bulk retry or reschedule may move jobs with a future start time} */
+  /**
+   * {@return whether bulk retry and reschedule commands also apply to jobs with a future start
+   * time}
+   */
   public boolean includesScheduled() {
     return criteria.includesScheduled;
   }

@@ -10,7 +10,7 @@ import java.util.Optional;
  * @param recordedAt when the event occurred, by the database clock
  * @param event the event type, such as {@code claimed}
  * @param leaseGeneration the lease generation at that time; zero before the first claim
- * @param code the outcome code, the exceeded limit or the suspend reason
+ * @param code the outcome code, the suspend reason, or the code for a limit that the job exceeded
  * @param actor who issued the command; empty for other events
  * @param reason the reason for the command or suspension, if any
  */

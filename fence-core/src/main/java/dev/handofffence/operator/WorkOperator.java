@@ -28,8 +28,8 @@ import javax.sql.DataSource;
  * <p>A command applies to every job that matches its filter, in transactions of up to 500 jobs. To
  * resume an interrupted command, repeat it with the same {@link AuditInfo#commandId(String) command
  * ID}. Jobs that do not meet the command's preconditions are counted in {@link
- * CommandResult#refused}. A command throws DUR132 and changes nothing if its filter has a key that
- * matches several jobs.
+ * CommandResult#refused}. As an exception, a filter with a job key must not match several jobs. If
+ * it does, the command throws DUR132 and changes nothing.
  *
  * <p>Thread-safe. Each transaction uses its own connection. Methods that access the database throw
  * {@link FenceException} DUR103 if it is unreachable, and DUR4xx if its schema is incompatible.
@@ -39,8 +39,8 @@ public interface WorkOperator {
   /**
    * Creates an operator without connecting to the database.
    *
-   * @param dataSource a data source for the operator role, or for the only role in a single-role
-   *     setup
+   * @param dataSource a data source for the operator role. If the application uses one database
+   *     role for everything, pass its regular data source
    * @return the operator
    */
   static WorkOperator of(DataSource dataSource) {
@@ -55,7 +55,8 @@ public interface WorkOperator {
   List<WorkCount> counts();
 
   /**
-   * Reads the statistics of all contracts. Reads every unfinished job, but no finished job.
+   * Reads the statistics of all contracts. The query scans all unfinished jobs, but no finished
+   * ones.
    *
    * @param period the period to cover
    * @return the statistics
@@ -66,7 +67,7 @@ public interface WorkOperator {
    * Reads the statistics of one contract.
    *
    * @param period the period to cover
-   * @param contract the contract name; an unknown name has no attempts or jobs
+   * @param contract the contract name; for an unknown name, the statistics show no attempts or jobs
    * @return the statistics
    */
   WorkStatistics statistics(WorkStatistics.Period period, String contract);
@@ -75,8 +76,8 @@ public interface WorkOperator {
    * Lists matching jobs.
    *
    * <p>The search can miss older matches. In a single scope, it examines the newest 20,000 jobs.
-   * Multiple scopes are searched in batches of 100, and the newest 2,000 jobs of each batch are
-   * examined. If the filter has a key, ID or state, an index narrows the search before these limits
+   * Otherwise, it searches 100 scopes at a time and examines the newest 2,000 jobs of each such
+   * batch. If the filter has a key, ID or state, an index narrows the search before these limits
    * apply.
    *
    * @param filter the jobs to list
@@ -107,7 +108,7 @@ public interface WorkOperator {
 
   /**
    * Closes a conflict after it has been handled, for example with a refund. The job's state does
-   * not change, and the conflict stays in its history.
+   * not change, and the conflict stays in the job's history.
    *
    * @param conflict a conflict from {@link #conflicts}
    * @param audit the reason and actor
@@ -120,8 +121,8 @@ public interface WorkOperator {
    * messages can contain application data, so show them only to users who may read the job's {@link
    * #content}.
    *
-   * <p>For each of these three kinds of call, the store keeps the errors of the first 24 calls and
-   * the latest error.
+   * <p>For each of these three kinds of call, the store keeps the latest error, as well as the
+   * errors of the first 24 calls.
    *
    * @param work a job from {@link #list}
    * @return the errors, oldest first; empty if the job has been purged
@@ -156,11 +157,12 @@ public interface WorkOperator {
 
   /**
    * Gives ready, suspended, failed or canceled jobs a new retry budget and at least one attempt. A
-   * ready job becomes due immediately; any other job still waits for its {@linkplain
-   * WorkView#notBefore() start time}, if that is in the future. The provider key does not change.
+   * ready job becomes due immediately, even if its {@linkplain WorkView#notBefore() start time} is
+   * in the future. A job in any other state still waits for its start time. The provider key does
+   * not change.
    *
-   * <p>Unless the filter {@linkplain WorkFilter#namesJobs() identifies individual jobs}, the
-   * following jobs are skipped (DUR131):
+   * <p>A bulk retry is one whose filter does not {@linkplain WorkFilter#namesJobs() identify
+   * individual jobs}. It refuses the following jobs (DUR131):
    *
    * <ul>
    *   <li>scheduled jobs (ready jobs with a future start time), unless selected with {@link
@@ -169,10 +171,10 @@ public interface WorkOperator {
    *   <li>rejected jobs, unless selected with {@link WorkFilter#withCode}
    * </ul>
    *
-   * <p>A job is refused if it is leased (DUR116), has succeeded (DUR110), is past its deadline
-   * (DUR123) or belongs to a disabled scope (DUR107). An ambiguous job must be {@linkplain #resolve
-   * resolved} first if it is unsafe to repeat (DUR117) or its idempotency window has ended
-   * (DUR130).
+   * <p>With any filter, a job is refused if it is leased (DUR116), has succeeded (DUR110), is past
+   * its deadline (DUR123) or belongs to a disabled scope (DUR107). An ambiguous job must be
+   * {@linkplain #resolve resolved} first if it is unsafe to repeat (DUR117) or its idempotency
+   * window has ended (DUR130).
    *
    * @param filter the jobs to retry
    * @param audit the reason, actor and command ID
@@ -181,9 +183,10 @@ public interface WorkOperator {
   CommandResult retry(WorkFilter filter, AuditInfo audit);
 
   /**
-   * Moves the next attempt of ready jobs. Scheduled jobs are skipped as in {@link #retry}. A job is
-   * refused if it is not ready (DUR110, DUR116), or if the time is too late for its deadline
-   * (DUR123) or idempotency window (DUR130).
+   * Changes the time of the next attempt of ready jobs. A bulk command refuses jobs with a future
+   * start time unless the filter explicitly includes them, as for {@link #retry}. A job is also
+   * refused if it is not ready (DUR110, DUR116), or if the new time is too late for the job's
+   * deadline (DUR123) or idempotency window (DUR130).
    *
    * @param filter the jobs to move
    * @param runAt an instant before the year 10000; a past instant makes the jobs due immediately
@@ -194,18 +197,18 @@ public interface WorkOperator {
   CommandResult reschedule(WorkFilter filter, Instant runAt, AuditInfo audit);
 
   /**
-   * Records whether ambiguous effects happened. If the effect was applied, the job succeeds. If it
-   * was rejected, the job fails. If it was not applied, the job is retried as its contract allows.
-   * With {@link ProviderSafety#MANUAL_RESOLUTION}, such a job instead stays suspended until an
-   * operator retries or cancels it.
+   * Records whether ambiguous effects happened. If the effect was applied, the job succeeds. If the
+   * provider rejected the request, the job fails. If the effect was not applied, the job is retried
+   * as its contract allows. With {@link ProviderSafety#MANUAL_RESOLUTION}, a job whose effect was
+   * not applied instead stays suspended until an operator retries or cancels it.
    *
    * @param filter the jobs to resolve
    * @param evidence the outcome at the provider; a string result must be valid JSON if the contract
    *     stores JSON
    * @param audit the reason, actor and command ID
    * @return the number of changed and refused jobs
-   * @throws FenceException DUR100 if the evidence is unknown or its result cannot be encoded,
-   *     DUR132 if it has a result and several jobs match
+   * @throws FenceException DUR100 if the evidence has the value unknown or its result cannot be
+   *     encoded; DUR132 if the evidence has a result and several jobs match
    */
   CommandResult resolve(WorkFilter filter, Evidence<?> evidence, AuditInfo audit);
 
@@ -232,8 +235,8 @@ public interface WorkOperator {
 
   /**
    * Releases jobs of earlier epochs after a rotation that lost no commits. Every job continues from
-   * its recorded state. If commits may have been lost, that could repeat an effect, so use {@link
-   * #releaseAfterRestore} instead.
+   * its recorded state. If commits may have been lost, use {@link #releaseAfterRestore} instead,
+   * because continuing from an outdated state could repeat an effect.
    *
    * @param filter the jobs to release
    * @param audit the reason, actor and command ID
@@ -243,9 +246,9 @@ public interface WorkOperator {
 
   /**
    * Creates an operator that evaluates commands without changing anything. Each command returns the
-   * result that a real run would have, and {@link #prepareSwitchover} does not wait. Flow control
-   * and schedule commands are executed and rolled back, so they briefly hold their locks. To apply
-   * a command to exactly the jobs that were previewed:
+   * result that it would have if it were applied, and {@link #prepareSwitchover} does not wait.
+   * Flow control and schedule commands are executed and rolled back, so they briefly hold their
+   * locks. To apply a command to exactly the jobs that were previewed:
    *
    * <pre>{@code
    * Preview preview = operator.dryRun().retry(filter, audit).preview();
@@ -257,7 +260,7 @@ public interface WorkOperator {
   WorkOperator dryRun();
 
   /**
-   * Creates an operator that reports the progress of job commands.
+   * Creates an operator that reports the progress of commands that change jobs.
    *
    * @param listener receives the running total after each batch, on the calling thread
    * @return a copy with this listener
@@ -268,8 +271,8 @@ public interface WorkOperator {
   List<ScopeView> scopes();
 
   /**
-   * Permanently disables a scope: its jobs are suspended and new jobs are rejected. Waits up to one
-   * minute for open transactions that use the scope.
+   * Permanently disables a scope: its jobs are suspended and no new jobs can be enqueued. Waits up
+   * to one minute for open transactions that use the scope.
    *
    * @param scope the scope to disable
    * @param audit the reason, actor and command ID
@@ -280,14 +283,15 @@ public interface WorkOperator {
   long disableScope(String scope, AuditInfo audit);
 
   /**
-   * Stops workers from claiming the target's jobs until it is resumed. No permit is granted after
-   * this method returns (protocol section 4). The pause does not affect enqueueing, reconcilers,
-   * completion callbacks or jobs that are already claimed. Waiting uses neither attempts nor the
-   * retry budget, but deadlines still apply.
+   * Stops workers from claiming the target's jobs until the target is resumed. No permit is granted
+   * after this method returns (protocol section 4). The pause does not affect enqueueing,
+   * reconcilers, completion callbacks or jobs that are already claimed. Paused jobs consume neither
+   * attempts nor retry budget, but their deadlines still apply.
    *
    * @param target the jobs to pause
    * @param audit the reason, actor and command ID
-   * @return false if the target was already paused, or this command ID has paused it before
+   * @return false if the target was already paused, or if a command with this ID has paused it
+   *     before
    * @throws FenceException DUR145 if the provider or contract is unknown, DUR113 if the scope is
    *     unknown, DUR118 if claims in progress do not finish within a minute, DUR102 if the command
    *     is repeated with another actor or reason
@@ -296,8 +300,8 @@ public interface WorkOperator {
 
   /**
    * Removes the pause with exactly this target; overlapping pauses remain. For a provider, also
-   * closes the circuit and ends a {@code Retry-After} hold. Workers see the change within about a
-   * second.
+   * closes the circuit breaker and ends a {@code Retry-After} hold. Workers see the change within
+   * about a second.
    *
    * @param target the jobs to resume
    * @param audit the reason, actor and command ID
@@ -308,7 +312,8 @@ public interface WorkOperator {
 
   /**
    * Overrides the limit that the application declares for a provider, or for that provider's jobs
-   * in one scope. The override replaces both concurrency and rate, and survives deployments.
+   * in one scope. The override replaces both the concurrency limit and the rate limit. It remains
+   * in effect when the application is redeployed.
    *
    * @param target a provider, optionally in one scope
    * @param limit the new limit
@@ -318,7 +323,7 @@ public interface WorkOperator {
   void overrideLimit(FlowTarget target, Limit limit, AuditInfo audit);
 
   /**
-   * Removes an override, so that the declared limit applies again.
+   * Removes an override, so that the limit declared by the application applies again.
    *
    * @param target a provider, optionally in one scope
    * @param audit the reason, actor and command ID
@@ -332,7 +337,7 @@ public interface WorkOperator {
 
   /**
    * {@return the providers, ordered by name} Each provider is followed by an entry for each scope
-   * that has its own override, hold or open circuit.
+   * that has its own limit override, hold or open circuit breaker.
    */
   List<ProviderView> providers();
 
@@ -352,8 +357,8 @@ public interface WorkOperator {
 
   /**
    * Checks for a failover or restore that {@link #failovers} does not list yet. This method changes
-   * nothing. The failover is recorded as soon as a worker runs, a job is enqueued or an operator
-   * command changes jobs. The affected jobs are then marked as ambiguous.
+   * nothing. The failover is recorded by the next worker that runs, the next enqueue, or the next
+   * operator command that changes jobs. The affected jobs are then marked as ambiguous.
    *
    * @return the kind of the unrecorded failover, or empty if there is none
    */
@@ -370,8 +375,8 @@ public interface WorkOperator {
   Map<Integer, Long> ambiguousJobsByFailover();
 
   /**
-   * Records that a failover was reviewed, which clears DUR410 and its alert. Ambiguous jobs stay
-   * ambiguous. Idempotent.
+   * Records that a failover was reviewed, which clears the data loss warning (DUR410) and the
+   * corresponding monitoring alert. Ambiguous jobs stay ambiguous. Idempotent.
    *
    * @param failoverId see {@link FailoverView#id}
    * @param audit the actor and reason
@@ -385,15 +390,15 @@ public interface WorkOperator {
    * repeat their effects.</b>
    *
    * <p>The command is idempotent. It first clears the ambiguity in one transaction, which blocks
-   * enqueues and claims. That transaction skips a suspended job if its cancellation was requested
-   * or one of its attempts ended after the failover. The command then resolves the skipped jobs as
-   * not applied.
+   * enqueues and claims. That transaction skips two kinds of suspended jobs, which cannot simply
+   * become ready: those with a cancellation request, and those with an attempt that ended after the
+   * failover. The command then {@linkplain #resolve resolves} the skipped jobs as not applied.
    *
    * @param failoverId see {@link FailoverView#id}
    * @param audit the actor and reason
    * @return the number of jobs that are no longer ambiguous
    * @throws dev.handofffence.FenceException DUR100 if the failover does not exist; DUR118 if open
-   *     transactions block it for one minute
+   *     transactions block the command for one minute
    */
   long confirmNoDataLoss(int failoverId, AuditInfo audit);
 
@@ -401,18 +406,19 @@ public interface WorkOperator {
    * Pauses all claims for a planned switchover, and waits for running attempts to finish. The wait
    * is limited to half the duration of the pause. Enqueueing continues.
    *
-   * <p>If a worker connects to the new primary before the pause ends, the library knows that the
-   * old primary cannot have started any waiting job. These jobs therefore do not become ambiguous.
+   * <p>If a worker connects to the new primary before the pause ends, the library knows that claims
+   * were still paused at the switchover. No worker can then have started a waiting job on the old
+   * primary. These jobs therefore do not become ambiguous.
    *
-   * <p>The pause can be extended but not shortened. An update that ended it early could be lost in
-   * the switchover. The new primary would then still show the pause, although workers had resumed
-   * claiming jobs.
+   * <p>The pause can be extended but not shortened. If it could be ended early, the switchover
+   * might lose that update. The new primary would still show the pause, and the library would
+   * wrongly conclude that no jobs had been claimed.
    *
    * @param pause how long to pause, from one second to one hour
    * @return true if no attempt is running; false on timeout or interrupt. Attempts that still run
    *     during the switchover become ambiguous
    * @throws dev.handofffence.FenceException DUR100 if the pause is out of range; DUR118 if open
-   *     transactions block it for one minute
+   *     transactions block the command for one minute
    */
   boolean prepareSwitchover(Duration pause);
 
@@ -433,8 +439,8 @@ public interface WorkOperator {
   boolean resume(UUID workerId);
 
   /**
-   * Lists the schedules of enabled scopes in the order of their next run, so that overdue ones come
-   * first.
+   * Lists schedules in the order of their next run, so that overdue schedules come first. Schedules
+   * of disabled scopes are omitted.
    *
    * @param search a scope, a contract name or a prefix of the schedule name; empty for all
    * @param limit the maximum number of results, from 1 to 1,000

@@ -16,8 +16,8 @@ import java.util.function.ToLongFunction;
  * @param readAt when the statistics were read
  * @param buckets the time series without gaps, oldest first; the last bucket is incomplete
  * @param errors up to 100 causes of unsuccessful attempts. They are sorted by three criteria:
- *     errors before declined attempts, causes seen in the last five minutes before older ones, and
- *     frequent causes before rare ones
+ *     retryable, throttled and ambiguous outcomes before declined attempts; causes seen in the last
+ *     five minutes before older ones; and frequent causes before rare ones
  * @param unfinished the current counts of unfinished jobs, largest first
  * @param earlierBacklog the oldest measurement of the backlog in the last five minutes; empty if no
  *     worker has measured it
@@ -56,7 +56,7 @@ public record WorkStatistics(
     DAY
   }
 
-  /** The direction of the backlog in the last five minutes. */
+  /** How the backlog has changed in the last five minutes. */
   public enum Trend {
     /** There are more jobs than before. */
     GROWING,
@@ -72,7 +72,8 @@ public record WorkStatistics(
    * @param start the start of the interval
    * @param succeeded attempts that succeeded, or that the provider accepted with a pending outcome
    * @param errors attempts with a retryable, throttled or ambiguous outcome
-   * @param declined attempts that were rejected or failed permanently without an effect
+   * @param declined attempts that the provider rejected, or that failed permanently without an
+   *     effect
    * @param backlog the highest number of queued and retrying jobs that was measured in the
    *     interval; empty if no worker measured it
    */
@@ -84,7 +85,7 @@ public record WorkStatistics(
     return count(WorkStatus.QUEUED) + count(WorkStatus.RETRYING);
   }
 
-  /** {@return the direction from {@link #earlierBacklog} to {@link #backlog}, if known} */
+  /** {@return how {@link #backlog} compares with {@link #earlierBacklog}, if known} */
   public Optional<Trend> trend() {
     long now = backlog();
     return earlierBacklog.map(

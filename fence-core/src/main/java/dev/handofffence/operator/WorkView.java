@@ -65,7 +65,7 @@ public interface WorkView {
 
   /**
    * {@return the job's version number for optimistic locking} It increases with every change except
-   * a lease renewal. A succeeded job no longer has a stored revision and returns zero.
+   * a lease renewal. A succeeded job no longer has a stored revision and reports revision zero.
    */
   long revision();
 
@@ -84,7 +84,11 @@ public interface WorkView {
   /** {@return when the job was enqueued} */
   Instant enqueuedAt();
 
-  /** {@return when the job entered its state or its last attempt finished} */
+  /**
+   * {@return when the job last changed} For a finished or suspended job, this is when it entered
+   * that state. For other jobs, it is when the latest attempt started, ended or was resolved.
+   * Before the first attempt, it is the enqueue time.
+   */
   Instant changedAt();
 
   /**
@@ -105,7 +109,7 @@ public interface WorkView {
   /** {@return when the lease expires; present while a worker holds the job} */
   Optional<Instant> leaseExpiresAt();
 
-  /** {@return the instant from which handoffs are refused, if any} */
+  /** {@return the job's deadline, if it has one} From that time on, handoffs are refused. */
   Optional<Instant> deadline();
 
   /** {@return when cancellation was requested, if it was} */

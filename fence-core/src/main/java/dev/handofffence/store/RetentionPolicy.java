@@ -10,9 +10,9 @@ import java.util.Set;
 /**
  * Specifies what {@link WorkStore#purge} keeps. Ages are measured by the database clock.
  *
- * <p>A key is always kept at least as long as its job. Once the key is removed, enqueueing it again
- * creates a new job with a new effect, so retain keys for as long as any client might repeat a
- * request.
+ * <p>A job's key is kept at least as long as the job's payload, result and history. Once the key is
+ * removed, enqueueing it again creates a new job with a new effect, so retain keys for as long as
+ * any client might repeat a request.
  *
  * @param work how long a finished job is kept after its last history entry; at least one hour. A
  *     worker's record is kept for the same time after its last heartbeat

@@ -38,8 +38,8 @@ public interface WorkStore {
 
   /**
    * Sets the restricted roles to which {@link #deploy} grants privileges. By default, {@code
-   * deploy} updates the roles of the previous deployment; if there are none, the owner role is used
-   * for everything.
+   * deploy} updates the privileges of the roles that the previous deployment used. If there are no
+   * such roles, the owner role is used for everything.
    *
    * @param roles existing roles, none of which is the schema owner
    * @return a new instance that uses these roles
@@ -52,12 +52,13 @@ public interface WorkStore {
    * installs the triggers that docs/citus.md describes.
    *
    * <p>A new store records its migrations in {@code durable.durable_schema_history}. A store that
-   * was created with plain Flyway keeps its Flyway history table, whatever its name and schema. An
-   * existing store without a Flyway history table is validated but not migrated.
+   * was created by running Flyway directly keeps its Flyway history table, regardless of that
+   * table's name and schema. An existing store without a Flyway history table is validated but not
+   * migrated.
    *
    * @return this store
    * @throws FenceException DUR401 if the schema is too old and has no Flyway history table; DUR402
-   *     if it is too new for this library
+   *     if the schema is too new for this library
    * @throws org.jooq.exception.DataAccessException if a role does not exist or could bypass
    *     row-level security; no privileges are changed
    * @throws IllegalStateException if Flyway is not on the class path
@@ -118,20 +119,21 @@ public interface WorkStore {
   /**
    * Enables the sentinel, a row in an unlogged table that PostgreSQL discards during crash
    * recovery. The library normally detects a restore by a change of the WAL timeline. Restoring a
-   * disk snapshot keeps the timeline but causes crash recovery, so the missing sentinel reveals it.
+   * disk snapshot keeps the timeline but causes crash recovery, so the missing sentinel reveals the
+   * restore.
    *
    * <p>With the sentinel enabled, an ordinary crash also counts as possible data loss. If the
-   * server does not expose its WAL timeline, even a clean restart counts as possible data loss. The
-   * setting is stored in the database.
+   * server does not expose its WAL timeline, enabling the sentinel makes even a clean restart count
+   * as possible data loss. The setting is stored in the database.
    *
    * @param enabled whether to use the sentinel; initially false
    */
   void useSentinel(boolean enabled);
 
   /**
-   * Removes finished jobs, idempotency keys, operator commands and inactive workers that are older
-   * than the policy allows. Unfinished jobs and jobs whose completion callback has yet to run are
-   * kept.
+   * Removes data that is older than the policy allows: finished jobs, job keys, and the records of
+   * operator commands and inactive workers. Unfinished jobs and jobs whose completion callback has
+   * yet to run are kept.
    *
    * <p>Commits after each batch of up to 1,000 rows and skips locked jobs, so it can run
    * concurrently with workers and other purges. If the time runs out or the thread is interrupted,
@@ -150,7 +152,7 @@ public interface WorkStore {
    * payload fingerprint and provider key. Repeating the call has no effect.
    *
    * <p>The key, final state and outcome code remain until the key expires. Until then, enqueueing
-   * the key with any payload returns a duplicate.
+   * the key with any payload is reported as a duplicate and creates no job.
    *
    * @param scope the job's scope
    * @param contract the name of the job's contract
@@ -159,14 +161,14 @@ public interface WorkStore {
    * @param reason the reason, 1 to 2,000 characters; kept until retention removes it along with the
    *     records of operator commands
    * @return false if there is no such job
-   * @throws FenceException DUR425 if the job is unfinished, or has a pending completion callback or
-   *     an unacknowledged conflict; DUR100 if an argument is invalid
+   * @throws FenceException DUR425 if the job is unfinished, has a completion callback that has yet
+   *     to run, or has an unacknowledged conflict; DUR100 if an argument is invalid
    */
   boolean eraseWork(String scope, String contract, String key, String actor, String reason);
 
   /**
-   * Permanently erases all data of a disabled scope, including keys and pending completion events.
-   * Only the scope's name and the records of disabling and erasing it remain.
+   * Permanently erases all data of a disabled scope, including job keys and unprocessed completion
+   * events. Only the scope's name and the records of disabling and erasing it remain.
    *
    * <p>Commits after each batch of up to 1,000 jobs. If the call fails, repeat it.
    *
@@ -185,7 +187,7 @@ public interface WorkStore {
    * restricted roles, also checks that they have the privileges they need.
    *
    * <p>Also reads all jobs to detect missing rows, for example after only some tables were copied
-   * from another database. The check therefore takes time that grows with the size of the store.
+   * from another database. The duration of the check therefore grows with the size of the store.
    * Connect as the owner, runtime or operator role.
    *
    * @return the problems found; empty if there are none
@@ -194,8 +196,8 @@ public interface WorkStore {
 
   /**
    * Runs {@link #check} and inspects the environment: excess privileges, session timeouts, long
-   * transactions, workers and jobs of an earlier epoch, failovers, replication, connection poolers
-   * and server durability settings.
+   * transactions, failovers, replication, connection poolers and server durability settings. Also
+   * reports workers and jobs that belong to an earlier epoch.
    *
    * <p>Connect as the owner or a superuser for a full report. Checks that the current role is not
    * allowed to run are skipped.

@@ -5,7 +5,7 @@ import java.util.Optional;
 
 /**
  * The result of {@link Worker.Builder#runOnce}. The counts of finished, succeeded, retried and
- * suspended jobs include jobs whose expired lease this call recovered. Jobs that a reconciler
+ * suspended jobs include jobs whose expired lease {@code runOnce} recovered. Jobs that a reconciler
  * resolved are counted separately, in {@link #reconciled()}.
  */
 public interface RunResult {
@@ -34,6 +34,6 @@ public interface RunResult {
   /** {@return the number of ambiguous outcomes that reconcilers resolved} */
   int reconciled();
 
-  /** {@return the problem that stopped the run early, if any} */
+  /** {@return the problem that stopped {@code runOnce} early, if any} */
   Optional<Problem> stoppedBy();
 }

@@ -54,8 +54,8 @@ public interface Worker extends AutoCloseable {
   /**
    * Drains for up to {@link Builder#drainTimeout}, then cancels the tokens of the remaining
    * attempts and waits for up to {@link Builder#stopTimeout} plus two seconds. These limits also
-   * hold during a database outage. Attempts that are still running are left to lease recovery.
-   * Idempotent.
+   * hold during a database outage. If an attempt is still running after that, another worker can
+   * recover its job once the lease expires. This method is idempotent.
    */
   @Override
   void close();
@@ -68,8 +68,8 @@ public interface Worker extends AutoCloseable {
      *
      * @param executors one executor per contract name
      * @return this builder
-     * @throws FenceException DUR100 if a contract already has an executor, or if it uses {@code
-     *     notifyOnCompletion()} and its executor does not implement {@link
+     * @throws FenceException DUR100 if a contract already has an executor, or if a contract uses
+     *     {@code notifyOnCompletion()} and its executor does not implement {@link
      *     dev.handofffence.WorkCompletionHandler}
      */
     Builder register(WorkExecutor<?, ?>... executors);
@@ -87,7 +87,7 @@ public interface Worker extends AutoCloseable {
     Builder schedule(Schedule... schedules);
 
     /**
-     * Overrides individual settings of a provider that a contract declares, for example with values
+     * Overrides some of the provider settings that a contract declares, for example with values
      * from a configuration file. The provider is matched by name. Settings that the argument omits
      * keep their declared values. This method therefore cannot remove a limit or a circuit breaker,
      * even with {@code Limit.none()}.
@@ -102,7 +102,7 @@ public interface Worker extends AutoCloseable {
 
     /**
      * Sets the maximum number of concurrent attempts. Default: four per processor, but at most a
-     * third of the connection pool.
+     * third of the connection pool's size.
      *
      * @param concurrency 1 to 1,000
      * @return this builder
@@ -137,9 +137,9 @@ public interface Worker extends AutoCloseable {
     Builder name(String name);
 
     /**
-     * Sets the poll interval, which doubles after each empty poll. Default: 20 ms to 2 seconds. It
-     * returns to the minimum when a regular poll finds a job, but not when LISTEN/NOTIFY triggered
-     * the poll.
+     * Sets the poll interval, which doubles after each empty poll. Default: 20 ms to 2 seconds. The
+     * interval returns to the minimum when a poll finds a job, unless LISTEN/NOTIFY triggered that
+     * poll.
      *
      * @param min the initial interval: 1 ms to 1 hour
      * @param max the maximum interval: {@code min} to 1 hour
@@ -211,9 +211,10 @@ public interface Worker extends AutoCloseable {
      * Runs due jobs, then reconcilers, then completion callbacks, and blocks until they finish. Use
      * it in cron jobs, serverless functions and tests.
      *
-     * @param maxJobs the maximum number of jobs to claim, and to reconcile: 1 to 10,000
-     * @param maxTime how long each of the three phases keeps starting calls: 1 ms to 366 days.
-     *     Calls in progress are awaited, so the run can take longer
+     * @param maxJobs the maximum number of jobs to claim: 1 to 10,000. The same limit applies
+     *     separately to reconciling jobs
+     * @param maxTime how long each phase (jobs, reconcilers, callbacks) keeps starting calls: 1 ms
+     *     to 366 days. Calls in progress are awaited, so the run can take longer
      * @return the counts; a database outage is reported by {@link RunResult#stoppedBy()}
      * @throws FenceException DUR100 if a value is out of range or no executor is registered
      */
@@ -224,9 +225,10 @@ public interface Worker extends AutoCloseable {
     /**
      * Runs due jobs like {@link #runOnce(int, Duration)}, and can be stopped early.
      *
-     * @param maxJobs the maximum number of jobs to claim, and to reconcile: 1 to 10,000
-     * @param maxTime how long each of the three phases keeps starting calls: 1 ms to 366 days.
-     *     Calls in progress are awaited, so the run can take longer
+     * @param maxJobs the maximum number of jobs to claim: 1 to 10,000. The same limit applies
+     *     separately to reconciling jobs
+     * @param maxTime how long each phase (jobs, reconcilers, callbacks) keeps starting calls: 1 ms
+     *     to 366 days. Calls in progress are awaited, so the run can take longer
      * @param cancellation stops claiming and cancels the tokens of running executors and
      *     reconcilers
      * @return the counts; a database outage is reported by {@link RunResult#stoppedBy()}

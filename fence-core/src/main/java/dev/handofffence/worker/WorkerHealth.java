@@ -23,13 +23,19 @@ public interface WorkerHealth {
   /** {@return details of the problem, which never contain application data} */
   Optional<String> detail();
 
-  /** {@return the number of attempts without a recorded outcome, plus running reconcilers} */
+  /**
+   * {@return the number of running reconcilers plus the number of this worker's attempts whose
+   * outcome is not recorded yet}
+   */
   int running();
 
   /** {@return the maximum number of concurrent attempts} */
   int concurrency();
 
-  /** {@return the number of attempts that timed out or lost their lease but still occupy a slot} */
+  /**
+   * {@return the number of attempts that still occupy a slot although they have timed out or lost
+   * their lease}
+   */
   int stuck();
 
   /** The state of a worker. */
@@ -42,8 +48,8 @@ public interface WorkerHealth {
     DRAINING,
     /**
      * A worker thread has died or has made no progress for {@link Worker.Builder#stallThreshold}.
-     * This state also applies if all slots have been {@linkplain WorkerHealth#stuck() stuck} for
-     * that long.
+     * This state also applies if {@linkplain WorkerHealth#stuck() stuck} attempts have occupied all
+     * slots for that long.
      */
     STALLED,
     /** The database is unreachable or busy. The worker keeps retrying. */

@@ -70,7 +70,10 @@ class ArchitectureTest {
     }
   }
 
-  /** The only public types that may depend on internal packages. */
+  /**
+   * The only public types that may depend on internal packages. The {@code validation} package is
+   * an exception: any type may use it.
+   */
   private static final DescribedPredicate<JavaClass> ENTRY_POINTS =
       JavaClass.Predicates.belongToAnyOf(
           WorkQueue.class,
@@ -115,8 +118,8 @@ class ArchitectureTest {
           .haveFullyQualifiedName("org.jooq.impl.DSL");
 
   /**
-   * Other packages may pass a {@code DSLContext} to application callbacks, but must not call its
-   * methods.
+   * Code outside {@code internal.jdbc} and {@code internal.sql} may pass a {@code DSLContext} to
+   * application callbacks, but must not call {@code DSLContext} methods.
    */
   @ArchTest
   static final ArchRule dslContext_isCalledOnlyInJdbcAndSqlPackages =

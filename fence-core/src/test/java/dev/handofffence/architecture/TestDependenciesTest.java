@@ -33,8 +33,8 @@ class TestDependenciesTest {
           .because("tests of implementation details belong under dev.handofffence.internal");
 
   /**
-   * Shared fixtures may use only the internal classes listed here, which they need for test setup
-   * such as inserting rows directly.
+   * As an exception, shared fixtures may use the internal classes listed here. These classes are
+   * needed for test setup, such as inserting rows directly.
    */
   @ArchTest
   static final ArchRule fixtures_useNoInternalOperations =

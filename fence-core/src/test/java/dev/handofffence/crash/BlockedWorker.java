@@ -30,13 +30,15 @@ final class BlockedWorker implements Breakpoints {
     return worker;
   }
 
-  /** Resumes the attempt and returns the result of the run. */
+  /** Resumes the attempt and returns the result of the worker's {@code runOnce} call. */
   RunResult resume() throws Exception {
     resumed.countDown();
     return run.result();
   }
 
-  /** Resumes the attempt and waits for the worker to stop, without a checked exception. */
+  /**
+   * Resumes the attempt and waits for the worker to stop. Wraps any exception in an unchecked one.
+   */
   void finish() {
     try {
       resume();

@@ -11,7 +11,10 @@ enum Breakpoint {
   STARTED,
   /** The fence has prepared the handoff, but the transaction has not committed. */
   DECIDED,
-  /** The handoff has committed, but the request for the effect has not been sent. */
+  /**
+   * The handoff has committed, but the executor has not yet asked the provider to carry out the
+   * effect.
+   */
   HANDED_OFF,
   /** The provider has responded, but the outcome has not been recorded. */
   SENT,

@@ -17,9 +17,9 @@ import java.util.Locale;
 import javax.sql.DataSource;
 
 /**
- * An executor that performs a handoff in its own transaction and then calls the provider, as
- * section 8 of docs/protocol.md requires. It reports a {@link Breakpoint} between the steps, so
- * that a test can stop it there.
+ * An executor that opens a JDBC transaction, performs a handoff, commits, and only then calls the
+ * provider, as section 8 of docs/protocol.md requires. It reports a {@link Breakpoint} between the
+ * steps, so that a test can block the attempt there.
  */
 record BreakpointExecutor(
     WorkContract<String, String> contract,
@@ -28,7 +28,10 @@ record BreakpointExecutor(
     Breakpoints breakpoints)
     implements WorkExecutor<String, String> {
 
-  /** Returns the contract for a provider safety. Its name is the same in every JVM. */
+  /**
+   * Returns the contract for the given provider safety. The contract's name is the same in every
+   * JVM.
+   */
   static WorkContract<String, String> definition(ProviderSafety safety) {
     return WorkContract.of(
             "emails." + safety.name().toLowerCase(Locale.ROOT), String.class, String.class, safety)
@@ -52,8 +55,8 @@ record BreakpointExecutor(
       }
       HandoffResult handoff = decision.orElseThrow();
       if (!handoff.handoffPrepared()) {
-        // The callback denied the handoff because an earlier attempt wrote the ledger row. That
-        // attempt may have had the effect.
+        // The callback denied the handoff because an earlier attempt recorded this provider call in
+        // the application's ledger. That attempt may have had the effect.
         transaction.rollback();
         return WorkExit.ambiguous("prepared_earlier");
       }

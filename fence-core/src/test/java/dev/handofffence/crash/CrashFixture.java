@@ -90,7 +90,7 @@ final class CrashFixture implements AutoCloseable {
     return work;
   }
 
-  /** Returns a worker with one contract per provider safety. */
+  /** Returns a builder for a worker with one contract per provider safety. */
   static Worker.Builder worker(
       DataSource runtime,
       DataSource dispatcher,
@@ -144,7 +144,9 @@ final class CrashFixture implements AutoCloseable {
             + " WHERE state = 'leased' OR state = 'ready' AND due_at > clock_timestamp()");
   }
 
-  /** Runs a worker for an unrelated contract, which recovers leases but claims nothing. */
+  /**
+   * Runs a worker for an unrelated contract. The worker recovers expired leases but claims no job.
+   */
   void recoverLeases() {
     store
         .worker(Store.definition(ProviderSafety.IDEMPOTENT), work -> WorkExit.succeeded(""))
@@ -155,12 +157,14 @@ final class CrashFixture implements AutoCloseable {
     assertChangedOne(store.operator().cancel(filterFor(safety), TICKET));
   }
 
-  /** Runs a worker without breakpoints, which recovers expired leases and runs the due jobs. */
+  /**
+   * Runs a worker without breakpoints. The worker recovers expired leases and runs the due jobs.
+   */
   RunResult recover() {
     return healthyWorker.runOnce(100, Duration.ofMinutes(5));
   }
 
-  /** Resolves the job as not applied and retries it. */
+  /** Resolves the job as not applied. If the job is still suspended, also retries it. */
   void resolveAsNotApplied(ProviderSafety safety) {
     assertChangedOne(store.operator().resolve(filterFor(safety), Evidence.notApplied(), TICKET));
     if (state(safety).startsWith("suspended")) {
@@ -220,7 +224,7 @@ final class CrashFixture implements AutoCloseable {
     }
   }
 
-  /** Stops all workers and fails if the history violates the protocol. */
+  /** Stops all workers and fails if the history checker finds a protocol violation. */
   @Override
   public void close() {
     try (store;

@@ -292,7 +292,10 @@ enum Fault {
     this.rule = rule;
   }
 
-  /** Runs the scenario that triggers the bug. With the unmodified library, it violates no rule. */
+  /**
+   * Runs the scenario that triggers the bug. With the unmodified library, the scenario violates no
+   * rule.
+   */
   abstract void runScenario(CrashFixture fixture) throws Exception;
 
   /** Returns the source changes that introduce the bug. */

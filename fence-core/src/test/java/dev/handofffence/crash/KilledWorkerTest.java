@@ -20,7 +20,9 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("slow")
 class KilledWorkerTest {
 
-  /** One crash per breakpoint. The tests share them, because each crash starts a JVM. */
+  /**
+   * One crash per breakpoint. The tests share these results, because each crash requires a new JVM.
+   */
   private static final Map<Breakpoint, Crash> CRASHES = new EnumMap<>(Breakpoint.class);
 
   @AfterAll
@@ -28,6 +30,10 @@ class KilledWorkerTest {
     CRASHES.values().forEach(crash -> crash.fixture.close());
   }
 
+  /**
+   * PERMITS lists the states of the job's permits, oldest first. EFFECTS counts provider calls,
+   * including repeats that a real provider would deduplicate.
+   */
   @ParameterizedTest
   @CsvSource(
       useHeadersInDisplayName = true,

@@ -15,7 +15,10 @@ import javax.tools.JavaCompiler;
 import javax.tools.StandardJavaFileManager;
 import javax.tools.ToolProvider;
 
-/** Compiles mutated copies of source files, to be placed first on a child JVM's class path. */
+/**
+ * Compiles mutated copies of the library's source files. Tests put the resulting classes first on a
+ * child JVM's class path.
+ */
 final class MutationCompiler {
 
   private static final Path SOURCES = Path.of("src/main/java/dev/handofffence/internal");
@@ -51,7 +54,8 @@ final class MutationCompiler {
   /**
    * Compiles the mutated files in an empty directory and returns the class output directory.
    *
-   * @throws IllegalStateException if a mutation no longer matches or compiles
+   * @throws IllegalStateException if a mutation's original text does not occur exactly once, or if
+   *     the mutated source does not compile
    */
   static Path compile(List<Mutation> mutations, Path directory) throws IOException {
     Map<String, String> sources = apply(mutations);

@@ -46,8 +46,9 @@ class PausedWorkerTest {
   }
 
   /**
-   * The executor ignores its cancellation token, so it calls the provider when it resumes. This is
-   * harmless, because the other worker has retried only the jobs that are safe to repeat.
+   * The executor ignores its cancellation token, so it calls the provider when the process resumes.
+   * By then, a second worker has recovered the jobs. The late calls are harmless, because the
+   * second worker has retried only the jobs that are safe to repeat.
    */
   @Test
   void workerPausedAfterItsHandoff_sendsWithTheSameKeyAndReportsLateOutcomes() {

@@ -16,8 +16,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests the history checker by editing the store after the jobs have run. Each test inserts or
- * updates the row of a limit, pause, failover or schedule. The history then appears as if the
- * library had ignored that row, so the checker must report a violation.
+ * updates a row that describes a rate limit, concurrency limit, pause, failover or schedule. The
+ * jobs ran before this edit, so it looks as if the library had ignored that row, so the checker
+ * must report a violation.
  */
 class PlantedRowsTest {
 

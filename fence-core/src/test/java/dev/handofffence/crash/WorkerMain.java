@@ -13,8 +13,8 @@ import javax.sql.DataSource;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /**
- * The worker process that is killed or paused. It prints its progress, blocks at a breakpoint and
- * resumes when it reads a line from standard input.
+ * The main class of the worker process that crash tests kill or pause. It prints its progress,
+ * blocks at a breakpoint and resumes when it reads a line from standard input.
  */
 final class WorkerMain implements Breakpoints {
 

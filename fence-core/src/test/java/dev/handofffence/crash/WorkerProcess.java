@@ -48,7 +48,7 @@ final class WorkerProcess implements AutoCloseable {
     return child.next(count);
   }
 
-  /** Suspends the process. */
+  /** Pauses the process with SIGSTOP. */
   void pause() {
     child.pause();
   }

@@ -264,8 +264,8 @@ final class ProblemFixture implements AutoCloseable {
   }
 
   /**
-   * Updates the table between the claim and the handoff, and returns the reason why the fence
-   * refuses the handoff.
+   * Runs a job and, before its handoff, applies the SQL assignments to all rows of the given table.
+   * Returns the reason why the fence refuses the handoff.
    */
   Problem fenceAfter(String table, String assignments) {
     enqueue();
@@ -389,8 +389,9 @@ final class ProblemFixture implements AutoCloseable {
   }
 
   /**
-   * Simulates a return to a former primary by lowering the stored WAL timeline while a worker runs.
-   * Failover detection is disabled so that it does not react to the change.
+   * Simulates a running worker that reconnects to a former primary, by lowering the WAL timeline ID
+   * that the store has recorded. Failover detection is disabled so that it does not react to the
+   * change.
    */
   Problem workerOnAFormerPrimary() {
     database.execute(

@@ -40,8 +40,8 @@ class NamedTestsTest {
   }
 
   /**
-   * Every test that docs/guarantees.md cites must be enabled. If the full build excludes a test,
-   * the page must name the Maven profile that runs it.
+   * Every test that docs/guarantees.md cites must be enabled. If the full build ({@code -Pfull})
+   * excludes a cited test, that page must name the Maven profile that runs it.
    */
   @Test
   void everyGuarantee_runsInTheFullBuildOrNamesItsProfile() {

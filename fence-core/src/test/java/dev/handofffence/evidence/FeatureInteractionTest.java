@@ -28,8 +28,8 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests late outcomes and webhooks in combination with failovers, epoch rotations, concurrent
  * attempts and stricter isolation levels.
  *
- * <p>In the test names, a lost claim is a claim that is missing from the database after a failover,
- * although its attempt is still running.
+ * <p>In the test names, a lost claim is a claim that is missing from the database after a failover.
+ * The attempt that it started is still running.
  */
 class FeatureInteractionTest {
 

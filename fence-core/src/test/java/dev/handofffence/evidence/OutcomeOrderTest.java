@@ -20,8 +20,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Runs the events that can affect a pending payment in every possible order. In each order, the
- * provider is called once, the job finishes, and its completion callback runs once.
+ * Runs the events that can affect a pending payment in every possible sequence. In each sequence,
+ * the provider is called once, the job finishes, and its completion callback runs once.
  */
 @Tag("slow")
 class OutcomeOrderTest {
@@ -40,9 +40,9 @@ class OutcomeOrderTest {
   }
 
   /**
-   * Returns all sequences of steps that start with {@code done}. A lease can be lost only while the
-   * job is leased, and a reconciler runs only when the job is no longer leased. A finished job is
-   * neither canceled nor reconciled.
+   * Returns all sequences of steps that begin with the steps in {@code done}. A lease can be lost
+   * only while the job is leased, and a reconciler runs only when the job is no longer leased. The
+   * CANCEL and RECONCILER steps are omitted once the job has finished.
    */
   private static Stream<List<Step>> orders(List<Step> done) {
     boolean leased = !done.contains(Step.REPORT) && !done.contains(Step.LEASE_LOSS);

@@ -109,8 +109,8 @@ final class Payment {
   }
 
   /**
-   * Starts an attempt and waits until it blocks in the provider call. The returned action makes the
-   * call return {@code exit} and waits for the worker to finish.
+   * Starts an attempt and waits until it blocks in the provider call. Returns an action that
+   * unblocks the call and waits for the worker to finish. The unblocked call returns {@code exit}.
    */
   Runnable blockInSend(WorkExit<String> exit) {
     CompletableFuture<Void> sending = new CompletableFuture<>();
@@ -140,8 +140,9 @@ final class Payment {
   }
 
   /**
-   * Simulates that a pending or suspended job has waited for four days, and runs a worker. Four
-   * days exceed both the timeout in {@link #pending} and the reconciler's delay.
+   * If the job is pending or suspended, simulates a wait of four days and runs a worker. By then,
+   * the three-day timeout that {@link #pending} sets has expired, and any scheduled reconciler call
+   * is due.
    */
   void timeOut() {
     if (state() == WorkState.PENDING || state() == WorkState.SUSPENDED) {

@@ -64,9 +64,10 @@ class FailoverRecoveryTest {
   }
 
   /**
-   * A failover can rewind the application's sequences, so a different order may reuse the key of a
-   * lost job. That order must still be charged. Its different payload gives it a different provider
-   * key, so the provider does not treat it as a duplicate.
+   * A failover can rewind the application's sequences, so a different order may get the same job
+   * key as an order that the failover lost. The new order must still be charged. Its job has a
+   * different payload and therefore a different provider key, so the provider does not treat the
+   * charge as a duplicate.
    */
   @Test
   void keyOfALostJob_isChargedAgainOnlyWithAnotherPayload() {
@@ -157,8 +158,8 @@ class FailoverRecoveryTest {
   }
 
   /**
-   * The former primary may have run a retry that the failover lost. To avoid reusing its lease
-   * generation, the next claim skips 1,000 generations.
+   * The former primary may have run a retry that the failover lost. To avoid reusing that retry's
+   * lease generation, the next claim skips 1,000 generations.
    */
   @Test
   void retryOfAJobThatFinishedBeforeTheFailover_skipsLeaseGenerations() {
@@ -174,7 +175,7 @@ class FailoverRecoveryTest {
   }
 
   @Test
-  void idleRun_detectsTheFailover() {
+  void workerWithoutJobs_detectsTheFailover() {
     failOver();
     merchant.run();
 
@@ -241,7 +242,7 @@ class FailoverRecoveryTest {
 
   /**
    * For a {@code RECONCILE_BEFORE_RETRY} contract, the replay period ends once an operator has
-   * acknowledged the failover and an hour has passed since its detection.
+   * acknowledged the failover and an hour has passed since the failover was detected.
    */
   @Test
   void newJobs_areReconciledFirstDuringTheReplayPeriod() {

@@ -98,7 +98,9 @@ final class Merchant {
     return perSafety(safety -> queue.find(contract(safety), order).orElseThrow().state());
   }
 
-  /** Counts the charges of an order, whatever their provider keys. */
+  /**
+   * Counts an order's charges per contract, regardless of the provider key that each charge used.
+   */
   List<Integer> charges(String order) {
     return perSafety(safety -> charges(safety, order));
   }

@@ -43,8 +43,8 @@ class RepeatedEnqueueTest {
 
   /**
    * Sets the simulated database clock back by 100 days. Due times come from this clock, but polling
-   * compares them with the real time. Starting in the past lets a test advance the clock without
-   * making its jobs due in the real future.
+   * compares them with the real time. Starting in the past keeps the simulated time behind the real
+   * time, so workers still find the jobs after a test has advanced the clock.
    */
   @BeforeEach
   void startInThePast() {
@@ -54,7 +54,7 @@ class RepeatedEnqueueTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void repeatedJob_isNotSentAfterTheLostKeyExpires(boolean detectedByAWorker) {
+  void repeatedJob_isNotSentAfterTheOriginalProviderKeyExpires(boolean detectedByAWorker) {
     chargeAndLose(Duration.ofHours(5));
     if (detectedByAWorker) {
       merchant.run();
@@ -95,7 +95,7 @@ class RepeatedEnqueueTest {
   }
 
   @Test
-  void operatorRole_seesAPendingFailoverAndTheJobsMarkedLater() {
+  void operatorRole_seesAnUnrecordedFailoverAndLaterItsAmbiguousJobs() {
     failOver();
     assertThat(operator.pendingFailover()).isPresent();
     assertThat(operator.failovers()).isEmpty();
@@ -173,7 +173,7 @@ class RepeatedEnqueueTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void delayedJob_isAmbiguousOnlyIfItFitsIntoTheLossInterval(boolean heartbeat) {
+  void delayedJob_isAmbiguousOnlyIfItsDelayFitsIntoTheLossInterval(boolean heartbeat) {
     clock.advance(Duration.ofDays(30));
     if (heartbeat) {
       sendHeartbeat();
@@ -238,7 +238,10 @@ class RepeatedEnqueueTest {
     database.execute("UPDATE durable.server SET timeline = 0");
   }
 
-  /** Enqueues and cancels the order "canceled", then runs "order" with its handoffs denied. */
+  /**
+   * Enqueues and cancels the order "canceled". Then enqueues a second order, named "order", and
+   * runs its jobs with their handoffs denied.
+   */
   private void denyAndCancel() {
     merchant.enqueue("canceled");
     merchant.cancel("canceled");

@@ -38,7 +38,7 @@ class CircuitBreakerTest {
   }
 
   @Test
-  void hourLongOutage_costsOnlyTheAttemptsBeforeTheCircuitOpened() {
+  void hourLongOutage_doesNotCountFailedProbesAsAttempts() {
     var contract = contract().provider(Provider.named("outage").circuitBreaker(2, COOLDOWN));
     flow.enqueue(contract, 10, "a");
     flow.run(contract, DOWN, 1);

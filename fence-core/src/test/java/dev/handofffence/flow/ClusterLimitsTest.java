@@ -39,8 +39,8 @@ import org.junit.jupiter.api.Test;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /**
- * Tests that pauses, concurrency limits and rate limits hold across three worker processes, even if
- * they are killed at random. The limits apply both per provider and per scope.
+ * Tests that pauses, concurrency limits and rate limits are enforced across three worker processes,
+ * even if processes are killed at random. The limits apply both per provider and per scope.
  */
 @Tag("slow")
 class ClusterLimitsTest {
@@ -70,8 +70,9 @@ class ClusterLimitsTest {
                   .limit(Limit.concurrency(4).andRate(RATE, Duration.ofDays(DAYS))));
 
   /**
-   * A worker process. Its charges alternate every second between returning immediately and taking
-   * 100 ms. Fast calls reach the rate limits, and slow calls reach the concurrency limits.
+   * A worker process. The provider calls of its {@code CHARGE} jobs return immediately during even
+   * seconds and take 100 ms during odd seconds. Fast calls reach the rate limits, and slow calls
+   * reach the concurrency limits.
    */
   static final class Node {
 
@@ -193,8 +194,9 @@ class ClusterLimitsTest {
   }
 
   /**
-   * Advances the clock by a day while provider calls are blocked, and replaces a worker that holds
-   * a lease. Unblocks the calls once the live workers have reached the concurrency limit again.
+   * Blocks provider calls and simulates the passage of a day. Then kills a worker that holds a
+   * lease and starts a replacement. Unblocks the calls once the live workers have reached the
+   * concurrency limit again.
    */
   private void advanceDayAndKillWorker(Map<String, ChildJvm> nodes) throws SQLException {
     String leases = " FROM durable.dispatch JOIN durable.worker ON worker_id = lease_owner";

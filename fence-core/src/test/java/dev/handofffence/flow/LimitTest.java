@@ -95,7 +95,7 @@ class LimitTest {
   }
 
   @Test
-  void singleSlot_rotatesThroughAllScopes() {
+  void concurrencyLimitOfOne_servesScopesRoundRobin() {
     var contract = contract().provider(Provider.named("single").limit(Limit.concurrency(1)));
     WorkRows.of(flow.store.database, contract).inScopes("'s' || n % 11").write(44);
 
@@ -127,8 +127,8 @@ class LimitTest {
   }
 
   /**
-   * A worker that has reached a rate limit must not retry its claim in a busy loop. Each claim
-   * scans the pause table once, so the test counts those scans.
+   * A worker that has reached a rate limit must not try to claim jobs in a busy loop. Each claim
+   * query scans {@code durable.pause} once, so the test counts those scans.
    */
   @Test
   void saturatedWorker_doesNotSpin() {

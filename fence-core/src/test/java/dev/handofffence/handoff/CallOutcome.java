@@ -22,9 +22,9 @@ import java.util.concurrent.CancellationException;
 import org.jooq.exception.DataAccessException;
 
 /**
- * The outcomes of a fence call that leave the caller's transaction usable (docs/protocol.md,
- * section 6). Every callback writes a ledger row, so that tests can check whether the callback's
- * writes were kept.
+ * The ways in which a fence call can end and still leave the caller's transaction usable
+ * (docs/protocol.md, section 6). Every handoff callback in this enum writes a ledger row, so that
+ * tests can check whether the callback's writes were kept.
  */
 enum CallOutcome {
   PREPARED {
@@ -147,7 +147,7 @@ enum CallOutcome {
   /**
    * Calls the fence in a way that causes this outcome, and asserts the result.
    *
-   * @param operation the key of the ledger row that the callback writes
+   * @param operation the primary key of the ledger row that the callback writes
    */
   abstract void produce(DurableDatabase database, RunningJob work, Connection tx, String operation)
       throws Exception;

@@ -28,8 +28,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests that the fence detects a handoff callback that breaks the rules in section 8 of
- * docs/protocol.md, and does not prepare the handoff.
+ * Tests handoff callbacks that break the rules in section 8 of docs/protocol.md. The fence must
+ * detect each violation and must not prepare the handoff.
  *
  * <p>Several tests tamper with the fence's two savepoints. The outer one, {@code durable_op},
  * covers the whole fence call. The inner one, {@code durable_cb}, covers the callback.
@@ -164,8 +164,9 @@ class CallbackViolationTest extends HandoffFixture {
   }
 
   /**
-   * A denial must roll back the callback's writes. That is impossible if the callback writes and
-   * then releases and recreates the {@code durable_cb} savepoint, so the fence must throw.
+   * A denial must roll back the callback's writes. Here the callback writes a row and then replaces
+   * {@code durable_cb} with a new savepoint of the same name. A rollback to the new savepoint
+   * cannot undo the write, so the fence must throw.
    */
   @ParameterizedTest
   @ValueSource(
@@ -292,8 +293,9 @@ class CallbackViolationTest extends HandoffFixture {
   }
 
   /**
-   * jOOQ nests a transaction only inside one that jOOQ began. Here the caller began it through
-   * JDBC, so {@code dsl.transaction(...)} commits the caller's transaction.
+   * jOOQ nests a transaction only inside one that jOOQ began. Here the caller began the outer
+   * transaction through JDBC, so {@code dsl.transaction(...)} commits that transaction instead of
+   * creating a savepoint.
    */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})

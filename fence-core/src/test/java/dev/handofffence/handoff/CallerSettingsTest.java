@@ -18,7 +18,9 @@ class CallerSettingsTest extends HandoffFixture {
   private static final List<String> TIMEOUTS =
       List.of("lock_timeout", "statement_timeout", "idle_in_transaction_session_timeout");
 
-  /** The fence changes the connection's network timeout while it cleans up after a call. */
+  /**
+   * The fence temporarily changes the connection's network timeout while it cleans up after a call.
+   */
   @ParameterizedTest
   @EnumSource
   void networkTimeout_isRestoredAfterEveryOutcome(CallOutcome outcome) throws Exception {

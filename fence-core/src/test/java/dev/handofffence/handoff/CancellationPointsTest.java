@@ -33,9 +33,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Cancels the token at each step of a fence call. Until the fence starts its final database checks
- * (the decision), cancellation rolls back the whole call. After that, it has no effect. It never
- * affects later statements on the connection.
+ * Cancels the token at each step of a fence call. After the handoff callback, the fence runs final
+ * database checks, which the test names call the decision. A cancellation before these checks start
+ * rolls back the whole call. A later cancellation is ignored. Cancellation never affects statements
+ * that run after the fence call.
  */
 class CancellationPointsTest extends HandoffFixture {
 
@@ -92,8 +93,8 @@ class CancellationPointsTest extends HandoffFixture {
   }
 
   /**
-   * PostgreSQL ignores a cancel request that arrives before the statement, so the fence must repeat
-   * the request.
+   * PostgreSQL ignores a cancel request that arrives before the statement to be canceled, so the
+   * fence must repeat the request.
    */
   @Test
   void cancelBeforeTheStatementArrives_isNotLost() throws Exception {
@@ -137,8 +138,8 @@ class CancellationPointsTest extends HandoffFixture {
   }
 
   /**
-   * The fence calls {@code Connection.isClosed()} between the callback and its final checks. The
-   * test intercepts that method to cancel the token at exactly that point.
+   * The fence calls {@code Connection.isClosed()} after the callback and before the final checks.
+   * The test intercepts that method to cancel the token at exactly that point.
    */
   @Test
   void cancelAfterTheCallback_isSeenBeforeTheDecision() throws Exception {
@@ -239,7 +240,7 @@ class CancellationPointsTest extends HandoffFixture {
   }
 
   /**
-   * Calls the fence with a callback that sleeps for the given time, so that it races with the
+   * Calls the fence with a callback that sleeps for the given time, so that the call races with the
    * cancellation. Returns true if the handoff was prepared, and false if it was canceled.
    */
   private boolean isPrepared(String operation, int millis, CancellationSource roundSource)
@@ -284,9 +285,9 @@ class CancellationPointsTest extends HandoffFixture {
   }
 
   /**
-   * Asserts that the fence released its locks and savepoints, and then commits. The marker row,
-   * which the caller wrote before the fence call, must be stored. The callback's ledger row must
-   * not.
+   * Asserts that the fence released its locks and savepoints, and then commits. The commit must
+   * store the marker row that the caller wrote before the fence call, but not the callback's ledger
+   * row.
    */
   private void assertOnlyMarkerCommits(String operation) throws SQLException {
     assertNothingLocked();

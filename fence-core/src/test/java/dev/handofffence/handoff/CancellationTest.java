@@ -30,7 +30,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Canceling the token interrupts a lock wait and leaves the transaction usable. */
+/**
+ * Canceling the token ends a fence call that is waiting for a lock, and the caller's transaction
+ * stays usable.
+ */
 class CancellationTest extends HandoffFixture {
 
   private final ExecutorService helper = Executors.newSingleThreadExecutor();

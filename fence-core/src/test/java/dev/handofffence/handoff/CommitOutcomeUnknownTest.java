@@ -25,7 +25,8 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests handoffs whose connection is lost during COMMIT. The application must not call the
- * provider, and {@code requireCommitted} must report a commit only if the ledger row was stored.
+ * provider. Each handoff callback writes a ledger row, and {@code HandoffFence.requireCommitted}
+ * must report a commit only if that row was stored.
  */
 class CommitOutcomeUnknownTest extends HandoffFixture {
 
@@ -127,8 +128,8 @@ class CommitOutcomeUnknownTest extends HandoffFixture {
   }
 
   /**
-   * Installs a deferred trigger that blocks the commit of the ledger row "committing" while another
-   * transaction holds advisory lock 4711. The number is arbitrary.
+   * Installs a deferred trigger for the ledger row named "committing". The trigger blocks the
+   * commit as long as another transaction holds advisory lock 4711. The number is arbitrary.
    */
   private void commitsWaitForAnAdvisoryLock() {
     database.execute(

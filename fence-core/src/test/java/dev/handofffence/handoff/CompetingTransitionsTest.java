@@ -13,8 +13,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Races a handoff against a state change that revokes its claim, such as a cancellation. Whichever
- * transaction starts second must wait for the first.
+ * Races a handoff against a {@link Transition}: a state change, such as a cancellation, after which
+ * the worker may no longer call the provider. Whichever transaction starts second must wait for the
+ * first.
  */
 class CompetingTransitionsTest extends HandoffFixture {
 

@@ -19,8 +19,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * The database clock determines lease and deadline expiry, before and after the callback. These
- * tests control that clock. Each job starts with a one-hour lease.
+ * The fence checks the lease and the deadline against the database clock, both before and after the
+ * handoff callback. These tests control that clock. Each job starts with a one-hour lease.
  */
 class DatabaseTimeTest extends HandoffFixture {
 
@@ -35,8 +35,8 @@ class DatabaseTimeTest extends HandoffFixture {
   }
 
   /**
-   * Resets the simulated clock to the real time. Polling uses the real time, so the next test's job
-   * would not be claimed if the clock stayed in the future.
+   * Resets the simulated clock to the real time. Otherwise, the next test's job could get a due
+   * time in the future. Workers poll using the real time, so they would not claim that job.
    */
   @AfterEach
   void resetTheClock() {

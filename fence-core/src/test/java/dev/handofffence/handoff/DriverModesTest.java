@@ -15,8 +15,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * The fence behaves the same in every supported prepare, autosave and query mode of the driver.
- * {@link UsageErrorTest} covers the unsupported modes.
+ * The fence behaves the same with every supported value of pgjdbc options such as {@code
+ * prepareThreshold}, {@code autosave} and {@code preferQueryMode}. {@link UsageErrorTest} covers
+ * the unsupported values.
  */
 class DriverModesTest extends HandoffFixture {
 
@@ -45,8 +46,8 @@ class DriverModesTest extends HandoffFixture {
   }
 
   /**
-   * The fence supports the driver's autosave option only with pgjdbc 42.7.10 or later. The tag lets
-   * builds with an older driver skip this test.
+   * The fence supports the driver's autosave option only with pgjdbc 42.7.10 or later. The JUnit
+   * tag "autosave" lets builds with an older driver skip this test.
    */
   @Tag("autosave")
   @ParameterizedTest

@@ -73,9 +73,10 @@ class ExecuteListenerTest extends HandoffFixture {
   }
 
   /**
-   * When a check after the callback fails, the fence's SQL deliberately divides by zero (SQLSTATE
-   * 22012), so that PostgreSQL skips the remaining statements of the round trip. The listener sees
-   * that error, but the caller still gets a refusal.
+   * The fence checks the lease again after the handoff callback. If that check fails, the fence's
+   * SQL deliberately divides by zero (SQLSTATE 22012), so that PostgreSQL skips the remaining
+   * statements of the round trip. The listener sees that error, but the caller still gets a
+   * refusal.
    */
   @Test
   void exceptionTranslator_doesNotChangeARefusalAfterTheCallback() throws Exception {

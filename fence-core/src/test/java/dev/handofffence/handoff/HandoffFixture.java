@@ -64,15 +64,19 @@ public abstract class HandoffFixture {
     finishJobs();
   }
 
-  /** Stops the workers and deletes the dispatch rows, which the test may have corrupted. */
+  /**
+   * Stops the workers that run the test's jobs, and deletes the dispatch rows, which the test may
+   * have corrupted.
+   */
   void finishJobs() {
     RunningJob.finishAll(database);
     database.executeWithoutTriggers("DELETE FROM durable.dispatch");
   }
 
   /**
-   * Reconnects the caller through a proxy. Also replaces the job with one whose queue accepts
-   * connections to the proxy's URL.
+   * Reconnects the caller through a proxy. A fence accepts only connections to addresses that its
+   * {@code WorkQueue} allows. This method therefore also replaces {@code work} with a job from a
+   * queue that allows the proxy's address.
    */
   void useProxy(WireProxy proxy) throws SQLException {
     caller.close();
@@ -92,7 +96,10 @@ public abstract class HandoffFixture {
     return work.run(fence -> fence.execute(caller.connection(), callback, token));
   }
 
-  /** Returns the outcome that {@code requireCommitted} reports for a handoff of the current job. */
+  /**
+   * Returns the transaction outcome that {@code requireCommitted} reports for a handoff of the
+   * current job.
+   */
   TransactionOutcome outcomeOf(HandoffResult handoff) {
     try {
       work.fence().requireCommitted(handoff);
@@ -126,7 +133,7 @@ public abstract class HandoffFixture {
     }
   }
 
-  /** Asserts that no row, scope or epoch lock is held. */
+  /** Asserts that the job's rows, its scope and the epoch are all unlocked. */
   void assertNothingLocked() {
     assertThat(locks.lockedRowsOf(work)).isEmpty();
     assertThat(locks.epochIsLocked()).isFalse();

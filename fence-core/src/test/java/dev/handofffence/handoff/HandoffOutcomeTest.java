@@ -25,9 +25,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Checks the writes, savepoints, locks and {@code durable.scopes} setting that remain after each
- * outcome of a fence call (docs/protocol.md, section 6). The caller writes a marker row with {@code
- * mark} before the call, and the callback writes a ledger row with {@code record}.
+ * Tests each way in which a fence call can end (docs/protocol.md, section 6), and checks which
+ * writes, savepoints, locks and session settings remain. Before the call, {@code mark} inserts a
+ * marker row, which represents an earlier write by the application. The handoff callback writes a
+ * ledger row with {@code record}.
  */
 class HandoffOutcomeTest extends HandoffFixture {
 

@@ -15,7 +15,8 @@ import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
 
 /**
- * A fence is valid only while its executor runs. Otherwise it refuses with DUR120 without using the
+ * A fence is valid only while its executor runs. After the executor has finished, or on another
+ * executor's thread, the fence is inactive: it refuses every call with DUR120 and does not use the
  * connection.
  */
 class InvocationLifecycleTest extends HandoffFixture {

@@ -131,8 +131,9 @@ class KilledBackendTest extends HandoffFixture {
   }
 
   /**
-   * After the callback, the fence runs its final checks and releases its savepoints. This cleanup
-   * times out after five seconds, regardless of the application's settings.
+   * After the callback, the fence runs its final checks and releases its savepoints. These steps,
+   * together called the cleanup, time out after five seconds, regardless of the application's
+   * settings.
    */
   @Test
   @Tag("slow")
@@ -152,8 +153,9 @@ class KilledBackendTest extends HandoffFixture {
   }
 
   /**
-   * The proxy holds back the statement, so the fence's cancel requests find nothing to cancel on
-   * the server. After five seconds, the fence aborts the connection instead.
+   * The proxy keeps the given statement from reaching PostgreSQL, so the fence's cancel requests
+   * find nothing to cancel on the server. After five seconds, the fence aborts the connection
+   * instead.
    */
   @ParameterizedTest
   @ValueSource(strings = {"SAVEPOINT durable_op", "INSERT INTO app.ledger"})

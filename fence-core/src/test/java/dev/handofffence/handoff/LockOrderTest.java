@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Observes the order and mode of a handoff's locks from other connections. */
+/** Uses separate connections to check the order and mode in which a handoff acquires its locks. */
 class LockOrderTest extends HandoffFixture {
 
   private final ExecutorService helper = Executors.newSingleThreadExecutor();
@@ -111,7 +111,7 @@ class LockOrderTest extends HandoffFixture {
     assertThat(locks.mayLock("durable.dispatch", key, "FOR UPDATE")).isFalse();
   }
 
-  /** Returns the rows that the fence locks only after the given stage has passed. */
+  /** Returns the rows that the fence locks only after its checks at the given stage have passed. */
   private static Set<Row> rowsAfter(RefusalCause.Stage stage) {
     return switch (stage) {
       case STORE, SCOPE -> EnumSet.allOf(Row.class);

@@ -23,8 +23,8 @@ import org.junit.jupiter.api.Test;
 
 /**
  * After a crash, PostgreSQL reuses the IDs of transactions that never reached the disk. If an
- * unrelated transaction commits with the ID of a lost handoff, {@code requireCommitted} must still
- * report that the handoff did not commit.
+ * unrelated transaction commits with the transaction ID of a handoff that was lost in the crash,
+ * {@code requireCommitted} must still report that the handoff did not commit.
  */
 @Tag("slow")
 class LostHandoffTest {

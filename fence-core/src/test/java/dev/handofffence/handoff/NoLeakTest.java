@@ -27,8 +27,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * The fence's messages contain no identifiers, connection details, SQL or server text. The server's
- * exception remains available as the cause.
+ * The fence's messages contain no IDs, scope names, connection details, SQL or PostgreSQL error
+ * text. The server's exception remains available as the cause.
  */
 class NoLeakTest extends HandoffFixture {
 

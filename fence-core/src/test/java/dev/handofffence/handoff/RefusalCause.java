@@ -34,7 +34,7 @@ enum RefusalCause {
   WORK_NOT_FOUND(Problem.WORK_NOT_FOUND, Stage.WORK, (database, work) -> work.delete(Row.WORK)),
   WORK_FAILED(Problem.WORK_TERMINAL, Stage.WORK, row(Row.WORK, "final_state = 'failed'")),
   WORK_CANCELED(Problem.WORK_TERMINAL, Stage.WORK, row(Row.WORK, "final_state = 'canceled'")),
-  /** A job with neither a dispatch row nor a final state has succeeded. */
+  /** A succeeded job is stored without a dispatch row and with a null {@code final_state}. */
   WORK_SUCCEEDED(
       Problem.WORK_TERMINAL, Stage.DISPATCH, (database, work) -> work.delete(Row.DISPATCH)),
   DISPATCH_READY(Problem.CLAIM_LOST, Stage.DISPATCH, dispatch("state = 'ready'")),
@@ -90,7 +90,10 @@ enum RefusalCause {
     return stage;
   }
 
-  /** Applies the change as the superuser, bypassing triggers and foreign keys. */
+  /**
+   * Changes the database so that this refusal occurs. Runs as the superuser, bypassing triggers and
+   * foreign keys.
+   */
   void apply(DurableDatabase database, RunningJob work) {
     change.accept(database, work);
   }

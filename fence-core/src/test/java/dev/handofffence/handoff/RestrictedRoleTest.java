@@ -10,7 +10,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The runtime role can perform a handoff but cannot bypass it, even from inside a callback. */
+/**
+ * The runtime role can perform a handoff but cannot bypass the store's access restrictions, even
+ * from inside a handoff callback.
+ */
 class RestrictedRoleTest extends HandoffFixture {
 
   private static final String INSUFFICIENT_PRIVILEGE = "42501";

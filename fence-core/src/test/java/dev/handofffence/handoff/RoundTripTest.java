@@ -60,8 +60,8 @@ class RoundTripTest extends HandoffFixture {
   }
 
   /**
-   * The fence supports the driver's autosave option only with pgjdbc 42.7.10 or later. The tag lets
-   * builds with an older driver skip this test.
+   * The fence supports the driver's autosave option only with pgjdbc 42.7.10 or later. The JUnit
+   * tag "autosave" lets builds with an older driver skip this test.
    */
   @Tag("autosave")
   @ParameterizedTest
@@ -103,8 +103,8 @@ class RoundTripTest extends HandoffFixture {
   }
 
   /**
-   * When a check after the callback fails, the fence needs two more round trips: one to find the
-   * reason, and one to restore the session.
+   * The fence checks the lease again after the handoff callback. If that check fails, the fence
+   * needs two extra round trips: one to find the reason, and one to restore the session.
    */
   @Test
   void refusalAfterTheCallback_takesFourRoundTrips() throws Exception {

@@ -18,9 +18,10 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * The fence sets {@code durable.scopes} to the job's scope while the callback runs. It always
- * restores the previous value, so that the next user of a pooled connection does not inherit the
- * scope.
+ * The PostgreSQL setting {@code durable.scopes} lists the scopes that a session can access under
+ * row-level security. The fence sets it to the job's scope while the handoff callback runs. The
+ * fence always restores the previous value, so that the next user of a pooled connection does not
+ * inherit the scope.
  */
 class ScopeRestorationTest extends HandoffFixture {
 

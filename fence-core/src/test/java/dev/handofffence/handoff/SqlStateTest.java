@@ -22,8 +22,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * A PostgreSQL error is thrown with its SQLSTATE and never becomes a refusal. The transaction stays
- * usable and keeps its {@code durable.scopes} setting and earlier writes.
+ * A PostgreSQL error during a fence call is thrown with its SQLSTATE and never becomes a refusal.
+ * The transaction stays usable and keeps its earlier writes and its value of {@code
+ * durable.scopes}, the setting that row-level security uses.
+ *
+ * <p>Errors can occur in the query that acquires the locks (the lock query), in the handoff
+ * callback, or in the final checks that follow the callback.
  */
 class SqlStateTest extends HandoffFixture {
 
@@ -158,8 +162,8 @@ class SqlStateTest extends HandoffFixture {
   }
 
   /**
-   * Passes the test an action that revokes the runtime role's SELECT privilege on the dispatch
-   * table. Restores the privilege afterward.
+   * Calls {@code test} with an action that revokes the runtime role's SELECT privilege on the
+   * dispatch table. Restores the privilege afterward.
    */
   private void withRevocableGrant(Consumer<Runnable> test) {
     try {

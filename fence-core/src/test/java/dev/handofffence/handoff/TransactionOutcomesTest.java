@@ -12,11 +12,11 @@ import dev.handofffence.fixture.CallerSession;
 import java.sql.SQLException;
 import org.junit.jupiter.api.Test;
 
-/** {@code requireCommitted} returns only if the handoff has committed. */
+/** {@code HandoffFence.requireCommitted} throws unless the handoff has committed. */
 class TransactionOutcomesTest extends HandoffFixture {
 
   @Test
-  void openTransaction_isInProgressAndMayNotBeSent() throws Exception {
+  void openTransaction_isInProgressAndDoesNotAllowTheSend() throws Exception {
     try (CallerSession session = CallerSession.open(database)) {
       HandoffResult handoff = prepare(session, "open");
 
@@ -29,7 +29,7 @@ class TransactionOutcomesTest extends HandoffFixture {
   }
 
   @Test
-  void committedTransaction_mayBeSent() throws Exception {
+  void committedTransaction_allowsTheSend() throws Exception {
     try (CallerSession session = CallerSession.open(database)) {
       HandoffResult handoff = prepare(session, "committed");
       session.commit();

@@ -7,14 +7,15 @@ import dev.handofffence.fixture.RunningJob;
 import java.sql.SQLException;
 
 /**
- * State changes that revoke a worker's claim. They are written in plain SQL so that a test can keep
- * their transaction open, and use the lock order and roles of docs/protocol.md.
+ * State changes after which the fence refuses a worker's handoff. Each is written in plain SQL so
+ * that a test can keep the transaction open. The SQL uses the lock order and roles that
+ * docs/protocol.md specifies.
  *
  * <p>In the SQL, {@code %1$s} is the condition that selects the job, and {@code %2$s} is the scope
  * key.
  */
 enum Transition {
-  /** An operator disables the scope, and its job is suspended. */
+  /** An operator disables the job's scope, which suspends the job. */
   SCOPE_DISABLED(
       Problem.SCOPE_DISABLED,
       """
@@ -47,7 +48,7 @@ enum Transition {
           lease_expires_at = clock_timestamp() + interval '1 minute' WHERE %1$s
       """),
 
-  /** The worker completes the job while its executor has left a transaction open. */
+  /** The worker records the job's success although the executor has left a transaction open. */
   COMPLETED(
       Problem.WORK_TERMINAL,
       """

@@ -34,8 +34,8 @@ import org.postgresql.PGConnection;
 import org.postgresql.jdbc.AutoSave;
 
 /**
- * Tests fence calls with an unsupported transaction, connection or driver setting. Each call must
- * fail with a diagnostic code, hold no locks and leave the transaction unchanged.
+ * Tests fence calls with an unsupported transaction, connection or driver setting. Each such call
+ * must fail with a diagnostic code, hold no locks and leave the transaction unchanged.
  */
 class UsageErrorTest extends HandoffFixture {
 
@@ -192,8 +192,8 @@ class UsageErrorTest extends HandoffFixture {
   }
 
   /**
-   * The test copies the store to another database, including its ID, epoch, job, claim and permit.
-   * The fence can tell the copy from the original only by the connection's URL.
+   * The test copies the store to another database. The copy has the same store ID, epoch, job,
+   * claim and permit. The fence can tell the copy from the original only by the connection's URL.
    */
   @Test
   void transactionOnACopyOfTheStore_isRefused() throws Exception {
@@ -246,8 +246,8 @@ class UsageErrorTest extends HandoffFixture {
   }
 
   /**
-   * Asserts that the fence rejects the call before it requests a lock. Another transaction holds
-   * all the locks, so a request would time out.
+   * Asserts that the fence throws before it requests a lock. Another transaction holds all the
+   * locks, so a request would time out.
    */
   private void assertRefusedBeforeAnyLock(String expectedMessage) throws Exception {
     try (CompetingTransaction competitor = CompetingTransaction.open(database)) {

@@ -17,8 +17,8 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that an operator command changes only the jobs that the operator selected or confirmed
- * (protocol section 7).
+ * Tests that an operator command changes only the jobs that the operator selected (protocol section
+ * 7). If the operator confirms the preview from a dry run, only the previewed jobs may change.
  */
 class ApprovedCommandTest {
 
@@ -107,10 +107,11 @@ class ApprovedCommandTest {
   }
 
   /**
-   * An operator previews a command that resolves two ambiguous jobs as not applied. Before the
-   * operator confirms the command, the job "changed" is retried and the job "new" is enqueued. Both
-   * charge the customer and end as ambiguous. The confirmed command must skip both, because
-   * resolving them as not applied would repeat their charges.
+   * An operator previews a command that resolves two ambiguous jobs as not applied. Their keys are
+   * "unchanged" and "changed". Before the operator confirms the command, the job "changed" is
+   * retried and a third job, "new", is enqueued. Both "changed" and "new" charge the customer and
+   * end as ambiguous. The confirmed command must skip both, because resolving them as not applied
+   * would repeat their charges.
    */
   @Test
   void confirmation_coversOnlyThePreviewedJobsAndRevisions() {

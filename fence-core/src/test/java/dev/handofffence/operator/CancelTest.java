@@ -55,8 +55,8 @@ class CancelTest {
   }
 
   /**
-   * The expected state has the form {@code state/suspend_reason}. The expected history lists the
-   * job's last entries as {@code event:code}.
+   * The expected state has the form {@code state}, or {@code state/suspend_reason} for a suspended
+   * job. The expected history lists the job's last entries as {@code event:code}.
    */
   @ParameterizedTest
   @CsvSource({
@@ -144,7 +144,8 @@ class CancelTest {
   void cancel_joinsTheJdbcTransaction() throws SQLException {
     UUID work = fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
     try (CallerSession application = CallerSession.open(fixture.store.database)) {
-      // An arbitrary value, to check that canceling preserves the application's setting.
+      // durable.scopes lists the scope keys that a transaction may access. Set it to an arbitrary
+      // value to check that canceling a job preserves the setting.
       application.execute("SELECT set_config('durable.scopes', '{7}', true)");
       assertThat(cancelIn(application.connection(), work)).isEqualTo(WorkState.CANCELED);
 

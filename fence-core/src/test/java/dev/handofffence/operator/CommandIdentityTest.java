@@ -195,8 +195,9 @@ class CommandIdentityTest {
   }
 
   /**
-   * A result counts all jobs that were changed under its command ID. The blocked call finishes
-   * last, so its result includes the job of the other call.
+   * A {@link CommandResult} counts all jobs that were changed under its command ID. Here, two calls
+   * with the same ID cancel one job each. The first call waits for a row lock and finishes last, so
+   * its result counts both jobs.
    */
   @Test
   void sameIdForTwoJobs_countsBoth() throws Exception {

@@ -64,8 +64,8 @@ class EpochReleaseTest {
   }
 
   /**
-   * A job that is ready in a restored backup may have run after the backup was made. Its outcome is
-   * therefore ambiguous, even though it has no permit.
+   * A job that is ready in a restored backup may have run after the backup was made. The job is
+   * therefore ambiguous, even though the backup contains no permit for it.
    */
   @ParameterizedTest
   @CsvSource({
@@ -133,7 +133,7 @@ class EpochReleaseTest {
 
   /**
    * Simulates a backup from a server whose clock was ahead. The job finished before the rotation,
-   * but its timestamp is later.
+   * but its {@code finished_at} timestamp is later than the rotation.
    */
   @Test
   void clockSkewAfterARestore_doesNotAllowAnUnsafeRetry() {

@@ -34,10 +34,7 @@ public class OperatorFixture implements AutoCloseable {
     LEASED_AMBIGUOUS,
     /** Suspended after an ambiguous attempt. The contract must not allow an automatic retry. */
     SUSPENDED_AMBIGUOUS,
-    /**
-     * Suspended because the contract's codec cannot decode the payload. The provider was never
-     * called.
-     */
+    /** Suspended because the worker cannot decode the payload. The provider was never called. */
     SUSPENDED_FOR_CONTRACT,
     SUCCEEDED,
     FAILED,
@@ -111,7 +108,8 @@ public class OperatorFixture implements AutoCloseable {
         store.lease(scope, work, UUID.randomUUID());
       }
       case SUSPENDED_FOR_CONTRACT -> {
-        // The tenth decoding failure suspends a job. The wrong payload type causes that failure.
+        // A job is suspended after ten payload decoding failures. Record nine, and cause the tenth
+        // by running an attempt with the wrong payload type.
         store.change("dispatch", work, "decode_failure_count = 9");
         attempt(scope, work, byte[].class, WorkExit.succeeded("unreachable"));
       }

@@ -94,8 +94,8 @@ class OperatorQueriesTest {
 
   /**
    * A list query across several scopes examines only the newest 2,000 jobs, so it misses a canceled
-   * job that is older than 2,500 others. A query for one scope has a higher limit, and a command
-   * has none.
+   * job that is older than 2,500 others. A list query for one scope has a higher limit, and an
+   * operator command has no limit.
    */
   @Test
   void scanLimit_appliesToListsButNotToCommands() {

@@ -21,8 +21,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests the attempt and backlog statistics that workers record and {@link WorkOperator#statistics}
- * returns.
+ * Tests the statistics about attempts and backlogs. Workers record these statistics, and {@link
+ * WorkOperator#statistics} returns them.
  */
 class StatisticsTest {
 
@@ -146,7 +146,7 @@ class StatisticsTest {
   }
 
   /**
-   * A worker keeps up to 200 distinct codes in memory, and the database stores up to 50 per
+   * A worker keeps up to 200 distinct outcome codes in memory, and the database stores up to 50 per
    * contract and time bucket. The 210 codes in this test exceed both limits.
    */
   @Test
@@ -175,7 +175,8 @@ class StatisticsTest {
   }
 
   /**
-   * Inserts the given number of jobs and runs one attempt of each, which ends with {@code exit}.
+   * Inserts the given number of jobs and runs one attempt of each. Every attempt ends with {@code
+   * exit}.
    */
   private void run(int jobs, WorkExit<String> exit) {
     WorkRows.of(store.database, contract).write(jobs);

@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Test;
 import org.postgresql.PGConnection;
 
 /**
- * Tests that an operator command sends a PostgreSQL notification to an idle worker when it makes a
- * job runnable.
+ * Tests that an idle worker is sent a PostgreSQL notification when an operator command makes a job
+ * runnable.
  */
 class WakeByCommandTest {
 

@@ -289,8 +289,8 @@ class WorkOperatorTest {
   }
 
   /**
-   * The command finds two jobs and cancels the first. Its progress callback then retries the second
-   * job, which simulates a concurrent change by another operator.
+   * A bulk cancel command finds two jobs and cancels the first. The command's progress callback
+   * then retries the second job to simulate a concurrent change by another operator.
    */
   @Test
   void bulkCancel_skipsConcurrentlyChangedJobs() {

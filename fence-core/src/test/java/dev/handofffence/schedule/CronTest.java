@@ -43,8 +43,9 @@ class CronTest {
           "10 0-23 * * *", t -> t.getMinute() == 10);
 
   /**
-   * The expressions that match every hour. If a clock change repeats an hour, they fire in both
-   * occurrences of that hour. If it skips an hour, their runs in that hour are omitted.
+   * The expressions that match every hour. If a clock change repeats an hour, these expressions
+   * fire in both occurrences of that hour. If a clock change skips an hour, the runs in that hour
+   * are omitted.
    */
   private static final Set<String> EVERY_HOUR_EXPRESSIONS = Set.of("*/15 * * * *", "10 0-23 * * *");
 
@@ -131,7 +132,8 @@ class CronTest {
     Instant previous = from;
     for (Instant now = from.plus(step); now.isBefore(from.plus(length)); now = now.plus(step)) {
       LocalDateTime wallTime = LocalDateTime.ofInstant(now, id);
-      // Test each local time once, even if a clock change skips or repeats it.
+      // Test each local time once, even if a clock change skips or repeats it. The exception is
+      // EVERY_HOUR_EXPRESSIONS, for which only the current local time counts.
       boolean reached = false;
       while (latestWallTime.isBefore(wallTime)) {
         latestWallTime = latestWallTime.plus(step);

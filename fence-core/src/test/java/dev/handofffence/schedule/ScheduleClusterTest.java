@@ -28,8 +28,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Three worker processes fire the same schedules and are killed one by one. The provider does not
- * deduplicate requests, so its ledger would show any run that was sent twice.
+ * Three worker processes enqueue runs of the same schedules and are killed one by one. The provider
+ * does not deduplicate requests, so its ledger would show any run that was sent twice.
  */
 @Tag("slow")
 class ScheduleClusterTest {
@@ -81,7 +81,8 @@ class ScheduleClusterTest {
 
   /**
    * Kills workers after they enqueue a run but before they advance the schedule to its next planned
-   * time. A trigger blocks them at that point while the test holds advisory lock 42.
+   * time. A database trigger blocks the workers at that point while the test holds advisory lock
+   * 42.
    */
   @Test
   void killsBetweenEnqueueAndAdvance_giveOneEffectPerPlannedTime() throws Exception {

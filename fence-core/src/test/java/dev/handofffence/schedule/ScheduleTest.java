@@ -240,7 +240,7 @@ class ScheduleTest {
   @Test
   void worker_pollsForSchedulesOnlyIfOneExists() {
     // With access to only one column, the worker can check whether any schedule exists, but a poll
-    // for due schedules would fail. The absence of errors therefore shows that it did not poll.
+    // for due schedules would fail. The absence of errors therefore shows that no such poll ran.
     store.database.execute(
         "REVOKE SELECT ON durable.schedule_queue FROM %1$s; GRANT SELECT (due_at) ON durable.schedule_queue TO %1$s"
             .formatted(DurableDatabase.DISPATCHER));
@@ -363,7 +363,7 @@ class ScheduleTest {
     run();
   }
 
-  /** Runs the due jobs with a worker that declares the given schedules in code. */
+  /** Declares the given schedules on a worker's builder, and runs the due jobs with that worker. */
   private void run(Schedule... declared) {
     assertThat(worker().schedule(declared).runOnce(100, TIMEOUT).stoppedBy()).isEmpty();
   }

@@ -34,7 +34,7 @@ class WithoutCronUtilsTest {
   @AutoClose private final Store store = new Store();
 
   /**
-   * An application that runs a worker against the given JDBC URL. The test loads it without
+   * An application that runs a worker against the given JDBC URL. The test loads this class without
    * cron-utils.
    */
   public static final class Service implements Consumer<String> {

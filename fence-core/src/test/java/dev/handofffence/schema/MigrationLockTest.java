@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * this advisory lock in shared mode, so none of them can overlap a migration.
  *
  * <p>The tests share one database. Each case of {@link #migration_waitsForAnOpenRuntimeTransaction}
- * applies one more script to it.
+ * applies the next migration script to that database.
  */
 @TestInstance(Lifecycle.PER_CLASS)
 class MigrationLockTest {
@@ -63,8 +63,9 @@ class MigrationLockTest {
   }
 
   /**
-   * By default, the Citus extension copies new functions to its data nodes. That fails unless the
-   * owner is a superuser, so every script must turn the copying off.
+   * By default, the Citus extension copies new functions to the other servers in its cluster. The
+   * copying fails unless the owner role is a superuser, so every migration script must turn the
+   * copying off.
    */
   @ParameterizedTest
   @MethodSource("scripts")
@@ -156,8 +157,8 @@ class MigrationLockTest {
   }
 
   /**
-   * Returns the first line of SQL in a script. Skips the DO block of read-only checks with which V1
-   * starts.
+   * Returns the first line of SQL in a script. The first migration, V1, is an exception: it starts
+   * with a DO block of read-only checks, which this method skips.
    */
   private static String firstStatement(String script) throws IOException {
     try (InputStream in =

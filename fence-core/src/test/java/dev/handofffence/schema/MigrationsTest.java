@@ -47,7 +47,10 @@ class MigrationsTest {
     assertThat(relationOwners()).isEqualTo(DurableDatabase.OWNER);
   }
 
-  /** Simulates an old server by raising the version that the script requires. */
+  /**
+   * Simulates an old server by raising the PostgreSQL version that the first migration script
+   * requires.
+   */
   @Test
   void oldServer_isRefusedByTheFirstStatement() throws IOException {
     String script;

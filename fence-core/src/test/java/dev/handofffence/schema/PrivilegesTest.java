@@ -42,9 +42,9 @@ class PrivilegesTest {
   @Test
   void functions_pinTheirSearchPath() {
     // Lists the functions that lack a fixed search_path. A function with a SQL-standard body does
-    // not need one, because PostgreSQL resolves its names when the function is created. Setting
-    // search_path would also prevent inlining. Such a function is therefore exempt, unless it is
-    // SECURITY DEFINER or already has a SET clause.
+    // not need one, because PostgreSQL resolves the names in the body when the function is created.
+    // Setting search_path would also prevent inlining. Such a function is therefore exempt, unless
+    // SECURITY DEFINER or a SET clause already prevents inlining.
     assertThat(
             database.queryValue(
                 """
@@ -58,9 +58,10 @@ class PrivilegesTest {
 
   /**
    * The retention functions run with the owner's privileges. This test tries to exploit that by
-   * shadowing {@code timestamptz} with a temporary domain whose check constraint grants access to
-   * the caller. By default, PostgreSQL would find the temporary type first. The functions prevent
-   * that by listing {@code pg_temp} last in their search path.
+   * shadowing {@code timestamptz} with a temporary domain. The domain's check constraint calls a
+   * function that grants the caller access to the {@code work} table. By default, PostgreSQL would
+   * find the temporary domain before the built-in type. The retention functions prevent that by
+   * listing {@code pg_temp} last in their search path.
    */
   @ParameterizedTest
   @ValueSource(
@@ -172,8 +173,8 @@ class PrivilegesTest {
   }
 
   /**
-   * Triggers keep even the owner from rewriting or truncating the history. Deleting a job's history
-   * rows remains possible, because the purge functions need to do so.
+   * Triggers keep even the owner role from rewriting or truncating the history. Deleting a job's
+   * history rows remains possible, because the purge functions need to do so.
    */
   @ParameterizedTest
   @ValueSource(

@@ -31,8 +31,8 @@ class RowLevelSecurityTest {
   private static final String NO_ROWS = "0 rows";
 
   /**
-   * The SQLSTATEs for insufficient privilege and for a change that a trigger rejects because the
-   * table is append-only.
+   * The SQLSTATEs that count as denied access: 42501 (insufficient privilege) and 55000 (a trigger
+   * rejected a change to an append-only table).
    */
   private static final List<String> REFUSALS = List.of("42501", "55000");
 
@@ -75,9 +75,9 @@ class RowLevelSecurityTest {
   }
 
   /**
-   * Checks that a transaction can read the scope that it lists. This also shows that the table has
-   * test data, without which the other tests would prove nothing. If this test fails for a new
-   * table, add a row to {@link ScopedRows}.
+   * Checks that a transaction can read the rows of a scope listed in {@code durable.scopes}. This
+   * also shows that the table has test data, without which the other tests would prove nothing. If
+   * this test fails for a new table, make {@link ScopedRows} insert a sample row into that table.
    */
   @ParameterizedTest
   @MethodSource("tables")
@@ -160,8 +160,8 @@ class RowLevelSecurityTest {
   }
 
   /**
-   * Checks the primary, unique and foreign keys. The only exception is the unique constraint on a
-   * scope's name.
+   * If a table has a {@code scope_key} column, its primary, unique and foreign keys must start with
+   * that column. The only exception is the unique constraint on a scope's name.
    */
   @Test
   void scopeKey_isTheFirstColumnOfEveryScopedKey() {
@@ -233,8 +233,8 @@ class RowLevelSecurityTest {
   }
 
   /**
-   * Runs a command and returns its row count, such as "2 rows", or {@link #REFUSED} if access was
-   * denied. Any other error fails the test.
+   * Runs a command and returns its row count, such as "2 rows". Returns {@link #REFUSED} if access
+   * was denied. Any other error fails the test.
    */
   private static String outcome(Connection connection, String command) throws SQLException {
     try (var statement = connection.createStatement()) {

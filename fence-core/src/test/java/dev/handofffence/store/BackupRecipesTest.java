@@ -28,8 +28,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Tests the procedures in docs/backups.md by running their commands to copy a store from one server
- * to another. The commands run without superuser privileges.
+ * Tests the procedures in docs/backups.md by running the commands on that page. The commands copy a
+ * store from one server to another and run without superuser privileges.
  */
 @Tag("slow")
 @Timeout(900)
@@ -67,7 +67,7 @@ class BackupRecipesTest {
         services
             + "CREATE USER old_owner; CREATE USER publisher REPLICATION PASSWORD 'secret' IN ROLE old_owner");
     NEW.run("psql", "-c", services + "CREATE USER new_owner IN ROLE pg_create_subscription");
-    // Require a password, because only a superuser may subscribe without one.
+    // Require a password, because only a superuser may create a subscription without one.
     Path rules = OLD.dataDirectory().resolve("pg_hba.conf");
     Files.writeString(
         rules, "host all publisher 127.0.0.1/32 scram-sha-256\n" + Files.readString(rules));
@@ -116,7 +116,8 @@ class BackupRecipesTest {
 
   /**
    * Deploys to the new server and checks that no job runs until an operator confirms that no data
-   * was lost. Then repeats the original requests and runs the due jobs.
+   * was lost. Then repeats the enqueue calls of {@link #fillSource} on the new server and runs the
+   * due jobs.
    */
   private void startOnTheCopy() {
     assertThat(WorkStore.of(NEW.dataSource(database, "new_owner")).roles(ROLES).deploy().check())
@@ -131,7 +132,7 @@ class BackupRecipesTest {
     runJobs(NEW);
   }
 
-  /** Runs the commands under a heading and returns their output. */
+  /** Runs the commands under a heading of docs/backups.md and returns their output. */
   private List<String> runSteps(String heading) throws IOException {
     String section =
         Files.readString(Path.of("../docs/backups.md"))

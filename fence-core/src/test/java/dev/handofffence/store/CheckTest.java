@@ -14,8 +14,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests that {@link WorkStore#check} reports missing privileges and a missing, incompatible or
- * altered schema.
+ * Tests that {@link WorkStore#check} reports missing privileges as well as a schema that is
+ * missing, incompatible or altered.
  */
 class CheckTest {
 

@@ -65,8 +65,9 @@ class ConcurrentStartTest {
   }
 
   /**
-   * Roles are shared by the whole server, so scripts in different databases can race to create the
-   * same role. An advisory lock cannot prevent this race, because it applies to only one database.
+   * Roles are shared by the whole server, so executions of {@code create-example-roles.sql} in
+   * different databases can race to create the same role. An advisory lock cannot prevent this
+   * race, because such a lock applies to only one database.
    */
   @RepeatedTest(3)
   void exampleRoles_canBeCreatedFromSeveralDatabasesConcurrently() throws Exception {

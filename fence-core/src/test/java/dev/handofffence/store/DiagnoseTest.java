@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests that {@link WorkStore#diagnose} reports unsafe roles and settings. Roles are shared by all
- * databases on the server, so a test that alters a role creates its own.
+ * databases on the server, so each test alters only a role that it has created.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class DiagnoseTest {

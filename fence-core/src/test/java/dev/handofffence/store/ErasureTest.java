@@ -128,8 +128,8 @@ class ErasureTest {
   }
 
   /**
-   * Inserts sample rows for the scopes "acme" and "other", and finishes the job in "acme". Returns
-   * the contents of "other", so that a test can check that they do not change.
+   * Inserts sample rows for the scopes "acme" and "other", and finishes the sample job in "acme".
+   * Returns the contents of "other", so that a test can check that they do not change.
    */
   private String fillEveryTable() {
     ScopedRows.insert(database, "acme");

@@ -17,8 +17,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests {@code grant-roles.sql}, which sets the privileges of the restricted roles. If a role could
- * bypass its restrictions, for example as a superuser, the script must name that role in the error
- * and leave all privileges unchanged.
+ * bypass its restrictions, for example as a superuser, the script must fail with an error that
+ * names the role. All privileges must then remain unchanged.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class GrantRolesTest {
@@ -252,7 +252,8 @@ class GrantRolesTest {
 
   /**
    * An application's event trigger can make a GRANT fail. The trigger's error may contain
-   * application data, so the library must not copy it into its own message.
+   * application data, so the library must not copy that error's text into its own exception
+   * message.
    */
   @Test
   void applicationTriggerError_appearsOnlyInTheCause() {

@@ -28,7 +28,7 @@ class MissingFlywayTest {
     }
   }
 
-  /** Loads a second copy of the library, which can see all of its dependencies except Flyway. */
+  /** Loads a second copy of the library. That copy can load every dependency except Flyway. */
   private static final class LoaderWithoutFlyway extends URLClassLoader {
     LoaderWithoutFlyway() {
       super(

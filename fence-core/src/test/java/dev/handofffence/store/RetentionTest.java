@@ -40,8 +40,9 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests retention, which has two time-to-live (TTL) settings. A finished job is purged when the
- * work TTL expires. Its key is removed when the longer key TTL expires.
+ * Tests retention, which has two time-to-live (TTL) settings: the work TTL and the key TTL, which
+ * is longer. A finished job is purged when the work TTL expires. The job's key is removed when the
+ * key TTL expires.
  */
 class RetentionTest {
 
@@ -417,8 +418,9 @@ class RetentionTest {
   }
 
   /**
-   * Summarizes what is stored for a job. "key" counts its {@code work} row, and "others" counts its
-   * payload, permits and history entries.
+   * Summarizes what is stored for a job, in the form "key 1, others 0". The first number counts the
+   * {@code work} row, which holds the job's key. The second counts the job's payload, permits and
+   * history entries.
    */
   private String rowsOf(UUID work) {
     return fixture.store.database.queryValue(

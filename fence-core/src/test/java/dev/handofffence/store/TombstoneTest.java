@@ -25,8 +25,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Tests how lookups, commands and webhooks treat a purged job, and that an unacknowledged conflict
- * delays purging.
+ * Tests how lookups, commands and webhooks treat a purged job. Also tests that an unacknowledged
+ * conflict delays purging.
  */
 class TombstoneTest {
   private static final WorkContract<String, String> CHARGE =

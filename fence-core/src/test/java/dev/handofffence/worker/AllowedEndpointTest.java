@@ -28,9 +28,9 @@ import org.junit.jupiter.api.Test;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /**
- * Tests that a handoff must connect to the same database address as the queue, or to an address
- * that was added with {@code allowEndpoint}. A proxy provides a second address for the test
- * database.
+ * Tests that a handoff must connect to the same database address as the {@code WorkQueue}, unless
+ * {@code allowEndpoint} has allowed the handoff's address. A proxy provides a second address for
+ * the test database.
  */
 class AllowedEndpointTest {
 

@@ -18,8 +18,8 @@ import org.junit.jupiter.api.Timeout;
 /**
  * Tests that a worker releases prefetched claims if no slot becomes free in time.
  *
- * <p>The first {@link #FAST_JOBS} attempts finish immediately, which makes the worker prefetch.
- * Later attempts block and occupy all slots.
+ * <p>The first {@link #FAST_JOBS} attempts finish immediately. The worker then expects slots to
+ * become free quickly, so it prefetches. Later attempts block and occupy all slots.
  */
 @Timeout(300)
 class ClaimReleaseTest {

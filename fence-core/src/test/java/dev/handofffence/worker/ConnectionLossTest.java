@@ -151,7 +151,7 @@ class ConnectionLossTest {
     disconnect.run();
     WorkerFixture.untilSucceeded(store, store.enqueue(contract));
     WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
-    // Each of the worker's threads keeps reporting the lost session until that thread runs again.
+    // health() reports a problem until every worker thread that lost its session has run again.
     WorkerFixture.until(() -> worker.health().problem().isEmpty());
   }
 

@@ -16,8 +16,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests how a worker handles unknown contracts and codec failures. A job that it cannot run remains
- * available to other workers.
+ * Tests how a worker handles codec failures and unknown contracts. A job that the worker cannot run
+ * remains available to other workers.
  */
 class ContractTest {
 

@@ -209,7 +209,10 @@ class FairSchedulingTest {
     return builder;
   }
 
-  /** Inserts a backlog that is due before any job the test enqueues. */
+  /**
+   * Inserts a backlog in the scope "flood". Its jobs have earlier due times than the jobs that the
+   * test enqueues.
+   */
   private static void insertBacklog(WorkContract<String, String> contract, int priority) {
     insertBacklog(contract, priority, "'flood'");
   }

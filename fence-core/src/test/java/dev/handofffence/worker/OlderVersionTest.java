@@ -18,8 +18,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests how a worker stores results for, and reconciles, jobs that were enqueued under an older
- * contract version.
+ * Tests how a worker handles jobs that were enqueued under an older contract version. The tests
+ * cover result storage and reconciliation.
  */
 class OlderVersionTest {
 

@@ -23,7 +23,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests that a worker records outcomes despite malformed exceptions and database errors. */
+/**
+ * Tests that a worker records outcomes despite database errors and malformed exceptions. An
+ * exception is malformed if its own methods, such as {@code getMessage}, throw.
+ */
 @Timeout(300)
 @Tag("slow")
 class OutcomeRecordingTest {
@@ -129,7 +132,10 @@ class OutcomeRecordingTest {
     }
   }
 
-  /** Uses 210 jobs, so that their outcomes exceed the maximum batch size of 200. */
+  /**
+   * Uses 210 jobs, so that recording their outcomes takes more than one batch. A batch holds at
+   * most 200 outcomes.
+   */
   @Test
   void unwrittenOutcomes_surviveAnOutage() throws Exception {
     var contract = Store.definition(ProviderSafety.IDEMPOTENT);
@@ -155,8 +161,9 @@ class OutcomeRecordingTest {
   }
 
   /**
-   * Installs a trigger that raises an error when a permit that matches the condition is marked as
-   * applied. The trigger counts its errors with a sequence, because sequences are not rolled back.
+   * Installs a trigger that prevents permits from being settled as {@code applied}. It raises an
+   * error for each permit that matches {@code condition}. The trigger counts its errors with a
+   * sequence, because sequences are not rolled back.
    */
   private void failOutcomeWrites(String condition, String sqlState) {
     store.database.execute(

@@ -24,8 +24,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests the library with connection pools that have autocommit disabled. It must still commit its
- * own transactions, and must leave autocommit disabled.
+ * Tests the library with connection pools that have autocommit disabled. The library must still
+ * commit its own transactions, and must leave autocommit disabled.
  */
 class PoolWithoutAutocommitTest {
 

@@ -30,8 +30,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Tests the limits on when and for how long a reconciler runs, and that a slow reconciler does not
- * delay other jobs.
+ * Tests the limits on when and for how long a reconciler runs. Also tests that a slow reconciler
+ * does not delay other jobs.
  */
 @Timeout(300)
 @Tag("slow")
@@ -268,9 +268,9 @@ class ReconcilerLimitsTest {
   }
 
   /**
-   * A worker claims an ambiguous job before it calls the reconciler. If {@code drain} did not wait
-   * for a claim in progress, the worker would call the reconciler after reporting that it has
-   * stopped.
+   * Before a worker calls a reconciler, it claims the reconciliation by updating the job's dispatch
+   * row. If {@code drain} did not wait for that update, the worker would call the reconciler after
+   * reporting that it has stopped.
    */
   @Test
   void drain_waitsForAReconcilerClaimInProgress() throws SQLException {

@@ -18,8 +18,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests the recovery of jobs whose worker crashed after the handoff, so that the provider may have
- * been called.
+ * Tests the recovery of jobs whose worker crashed after the handoff. Such a worker may have called
+ * the provider.
  */
 @Timeout(300)
 class RecoveryTest {

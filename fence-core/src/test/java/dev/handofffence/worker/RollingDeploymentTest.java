@@ -21,8 +21,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Tests a rolling deployment, in which workers with two versions of a contract share a store. The
- * new workers also run old jobs by upgrading their payloads.
+ * Tests a rolling deployment, in which old and new workers share a store but use different versions
+ * of a contract. A new worker can also run an old job, by converting the payload to the new
+ * version.
  */
 @Timeout(300)
 class RollingDeploymentTest {

@@ -22,7 +22,10 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** Tests that a fence is valid only while its executor is running and its lease has not expired. */
+/**
+ * Tests that a fence is valid only while its executor is running and the job's lease has not
+ * expired.
+ */
 class RunOnceFenceTest {
 
   private static Store store;

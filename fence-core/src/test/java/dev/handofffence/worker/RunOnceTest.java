@@ -67,9 +67,9 @@ class RunOnceTest {
   }
 
   /**
-   * A worker normally continues its search from the due time of the last job that it claimed.
-   * However, a job can enter the queue with an earlier due time, for example if its enqueue commits
-   * late. The next {@code runOnce} call must still find that job.
+   * A worker searches for jobs in order of due time, and normally continues from the last job that
+   * it claimed. However, a job can enter the queue with an earlier due time, for example if its
+   * enqueue commits late. The next {@code runOnce} call must still find that job.
    */
   @Test
   void jobThatWasDueBeforeTheLastRun_isFound() {

@@ -37,8 +37,8 @@ class RunOnceTokenTest {
   private static final Duration SHORT_LEASE = Duration.ofSeconds(6);
 
   /**
-   * The point at which the proxy intercepts a lease renewal, before the statement reaches the
-   * server.
+   * The point at which the test's database proxy intercepts a lease renewal, before the statement
+   * reaches the server.
    */
   private static final WirePoint BEFORE_RENEWAL =
       WirePoint.before(sql -> sql.contains("set \"lease_expires_at\""));

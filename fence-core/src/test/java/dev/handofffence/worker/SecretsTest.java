@@ -41,12 +41,12 @@ import org.junit.jupiter.api.Timeout;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /**
- * Tests that data from the application, an operator or the JDBC driver never appears in exception
- * messages, {@code toString()} or logs.
+ * Tests that data from the application, an operator or the JDBC driver stays out of the library's
+ * exception messages, {@code toString()} output and logs. The one exemption is the message of an
+ * exception from application code, which the library logs by default. These tests suppress such
+ * messages with the {@code errorRedactor} setting.
  *
  * <p>Every secret value in these tests contains the marker "hush", which the assertions search for.
- * The library logs the messages of application exceptions by default, so these tests suppress them
- * with the {@code errorRedactor} setting.
  */
 @Timeout(300)
 class SecretsTest {

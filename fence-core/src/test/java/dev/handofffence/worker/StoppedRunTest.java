@@ -32,8 +32,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /**
- * Tests how {@code runOnce} handles an unreachable or incompatible store. It stops and reports the
- * problem in {@link RunResult#stoppedBy} instead of throwing.
+ * Tests how {@code runOnce} handles an unreachable or incompatible store. The call stops and
+ * reports the problem in {@link RunResult#stoppedBy} instead of throwing.
  */
 @Timeout(300)
 class StoppedRunTest {
@@ -209,7 +209,7 @@ class StoppedRunTest {
     try (CapturedLog log = CapturedLog.start()) {
       Background<RunResult> first =
           Background.start(() -> worker.runOnce(9, Duration.ofMinutes(5)));
-      // Either claiming or recording an outcome can be the first to hit a terminated connection.
+      // The worker first hits a terminated connection when it claims jobs or records an outcome.
       Awaitility.await()
           .atMost(Duration.ofMinutes(5))
           .until(

@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Timeout;
 
 /**
  * Tests a worker whose executor, codec, reconciler or completion callback does not return. Such a
- * stuck call occupies only its own slot, and the worker does not repeat the call while it is
+ * stuck call occupies only its own slot, and the worker does not repeat a call that is still
  * running.
  */
 @Timeout(300)
@@ -225,7 +225,7 @@ class StuckCallTest {
     Worker.Builder other = store.worker(contract, WorkerFixture.succeeding());
     WorkerFixture.until(() -> other.runOnce(1, Duration.ofMinutes(5)).succeeded() == 1);
     // On a slow machine, the first worker may have postponed attempts that it could not start in
-    // time. Each of them leaves a no_effect permit.
+    // time. Each postponed attempt leaves a no_effect permit.
     assertThat(store.permits(work)).matches("(no_effect )*unresolved applied");
   }
 
@@ -328,8 +328,9 @@ class StuckCallTest {
   /**
    * An attempt counts as stuck if it is still running after its lease has expired. Leases cannot be
    * renewed during a database outage, so all attempts can become stuck at once. A worker therefore
-   * waits for {@code stallThreshold} before it reports the health state {@code STALLED}. Otherwise,
-   * liveness checks would restart every busy worker during an outage.
+   * reports the health state {@code STALLED} only after stuck attempts have occupied all its slots
+   * for the duration of {@code stallThreshold}. Otherwise, liveness checks would restart every busy
+   * worker during an outage.
    */
   @Test
   void stuckSlots_doNotStallTheWorkerBeforeTheThreshold() {

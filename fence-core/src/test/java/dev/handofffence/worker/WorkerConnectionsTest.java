@@ -29,8 +29,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Tests how a worker uses its connection pool. It holds up to three connections for its own use,
- * and claims no jobs while it cannot obtain the connections that it needs.
+ * Tests how a worker uses its connection pool. The worker holds up to three connections for its own
+ * use, and claims no jobs while it cannot obtain the connections that it needs.
  */
 @Timeout(300)
 class WorkerConnectionsTest {
@@ -96,7 +96,7 @@ class WorkerConnectionsTest {
   }
 
   /**
-   * The recommended size is 11: three connections for the worker and one for each of its eight
+   * The recommended pool size is 11: three connections for the worker and one for each of its eight
    * slots.
    */
   @Test

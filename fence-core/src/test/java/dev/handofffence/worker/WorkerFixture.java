@@ -27,7 +27,7 @@ final class WorkerFixture {
 
   private WorkerFixture() {}
 
-  /** Shortens the poll and heartbeat intervals, for tests that wait for them. */
+  /** Shortens the poll and heartbeat intervals, for tests that wait for a poll or a heartbeat. */
   static Worker.Builder fastPolling(Worker.Builder builder) {
     return builder
         .pollInterval(Duration.ofMillis(5), Duration.ofMillis(50))
@@ -44,7 +44,7 @@ final class WorkerFixture {
   }
 
   /**
-   * Closes the worker and returns whether its running executors and other application calls
+   * Closes the worker and returns whether all its calls to application code, such as executors,
    * finished before the shutdown timed out.
    */
   static boolean closesCleanly(Worker worker) {

@@ -21,8 +21,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Tests the health state that a worker reports for each kind of failure, and its recovery when the
- * failure ends.
+ * Tests the health state that a worker reports for each kind of failure, and that the worker
+ * becomes healthy again when the failure ends.
  */
 @Timeout(300)
 class WorkerHealthTest {
@@ -116,7 +116,8 @@ class WorkerHealthTest {
       WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
       String heartbeat = lastHeartbeatTime();
       // Let time pass without a poll by waiting for the next heartbeat. Heartbeats are 200 ms
-      // apart, which exceeds the 100 ms without progress after which this worker reports STALLED.
+      // apart, which is longer than the stall threshold of 100 ms. Even so, the worker must not
+      // report that the thread that claims jobs is blocked.
       WorkerFixture.until(() -> !lastHeartbeatTime().equals(heartbeat));
 
       assertThat(worker.health().detail().orElse("")).doesNotContain("claims");

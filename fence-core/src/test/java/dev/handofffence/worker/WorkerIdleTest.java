@@ -11,9 +11,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Tests that a worker requests notifications of new jobs only while it is idle. It requests them by
- * setting its idle marker, the {@code idle_until} column of its row in {@code durable.worker}. The
- * marker expires unless the worker's heartbeat extends it.
+ * Tests that a worker requests notifications of new jobs only while it is idle. It requests
+ * notifications by setting its idle marker, the {@code idle_until} column of its row in {@code
+ * durable.worker}. The marker expires unless the worker's heartbeat extends it.
  */
 @Timeout(300)
 class WorkerIdleTest {
@@ -86,9 +86,9 @@ class WorkerIdleTest {
   }
 
   /**
-   * PostgreSQL commits transactions that call NOTIFY one at a time, which slows down enqueueing
-   * under load. A worker that receives many notifications therefore clears its idle marker for a
-   * while and polls instead.
+   * Transactions that call NOTIFY cannot commit concurrently in PostgreSQL, which slows down
+   * enqueueing under load. A worker that receives many notifications therefore clears its idle
+   * marker for a while and polls instead.
    */
   @Test
   void notificationBurst_switchesToPollingTemporarily() {

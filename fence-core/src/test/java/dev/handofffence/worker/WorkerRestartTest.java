@@ -55,7 +55,8 @@ class WorkerRestartTest {
   private final DurableDatabase database = DurableDatabase.create(server);
 
   /**
-   * The effects that the simulated provider has carried out. It deduplicates them by provider key.
+   * The effects that the simulated provider has carried out. The provider deduplicates requests by
+   * provider key.
    */
   private final Map<String, String> effects = new ConcurrentHashMap<>();
 
@@ -148,8 +149,8 @@ class WorkerRestartTest {
   }
 
   /**
-   * The handoff callback, which records the call in the application's ledger. It also authorizes
-   * repeated calls, because the provider deduplicates them by key.
+   * The handoff callback, which records the provider call in the application's ledger. It also
+   * authorizes repeated calls, because the provider deduplicates them by provider key.
    */
   private static boolean authorize(Connection transaction, String key) throws SQLException {
     ApplicationSchema.record(transaction, key);

@@ -22,8 +22,8 @@ import org.postgresql.PGConnection;
 import org.postgresql.PGNotification;
 
 /**
- * Tests how PostgreSQL notifications (LISTEN and NOTIFY) wake an idle worker. They only reduce
- * latency: a job still runs if its notification is lost or notifications are disabled.
+ * Tests how PostgreSQL notifications (LISTEN and NOTIFY) wake an idle worker. Notifications only
+ * reduce latency: a job still runs if its notification is lost or notifications are disabled.
  */
 @Timeout(300)
 class WorkerWakeTest {
@@ -204,8 +204,8 @@ class WorkerWakeTest {
 
   /**
    * Terminates the session whose latest query in {@code pg_stat_activity} is the worker's {@code
-   * LISTEN}. That session also sends the heartbeats and shows a different query during each one, so
-   * this method retries until it finds a match.
+   * LISTEN}. That session also sends the worker's heartbeats. During a heartbeat, its latest query
+   * is a different one, so this method retries until it finds a match.
    */
   private void killListener() {
     WorkerFixture.until(

@@ -15,7 +15,7 @@ import org.jooq.impl.DSL;
 
 /**
  * Three implementations of the payment job on db-scheduler, each with more safeguards than the
- * last.
+ * previous one.
  */
 record DbSchedulerTasks(DSLContext db, ProviderClient provider) {
 
@@ -59,9 +59,9 @@ record DbSchedulerTasks(DSLContext db, ProviderClient provider) {
 
   /**
    * Like {@link #ledger}, but a later attempt queries the provider for the outcome of the earlier
-   * one. In addition, an attempt does not send if it has been running for more than half of {@link
-   * WorkerMain#LEASE}. That constant is how long db-scheduler waits before it restarts the task of
-   * an unresponsive worker.
+   * attempt instead of leaving the payment to an operator. In addition, an attempt does not charge
+   * the card if the attempt has been running for more than half of {@link WorkerMain#LEASE}. That
+   * constant is how long db-scheduler waits before it restarts the task of an unresponsive worker.
    */
   private void lookup(int id) {
     long startedAt = System.nanoTime();

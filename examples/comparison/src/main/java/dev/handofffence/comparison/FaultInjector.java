@@ -29,10 +29,11 @@ final class FaultInjector {
   }
 
   /**
-   * Handles an HTTP request that shows how far an attempt has progressed. The fault is injected
-   * into the first attempt that reaches {@link Scenario#point}. For a kill or freeze, this method
-   * only blocks the request until {@link #release}, so that {@link Harness} can signal the worker
-   * process in the meantime.
+   * Called for each HTTP request that tells {@link ProviderServer} that an attempt has reached the
+   * given point. The fault is injected into the first attempt that reaches {@link Scenario#point}.
+   * If the fault is to kill or freeze the worker process, this method only blocks the request until
+   * {@link #release} is called. In the meantime, {@link Harness} sends SIGKILL or SIGSTOP to the
+   * process.
    *
    * @return false if the request must fail
    */

@@ -46,8 +46,9 @@ final class FaultMatrix {
   private FaultMatrix() {}
 
   /**
-   * Runs every scenario with every strategy, replaces the generated part of the page, and returns
-   * that part.
+   * Tests every implementation of the payment job ({@link Strategy}) against every fault ({@link
+   * Scenario}). Replaces the generated tables in the Markdown file {@code page}, and returns the
+   * new tables.
    */
   static String update(Path page, Harness harness) throws IOException {
     String tables = measure(harness);
@@ -86,9 +87,9 @@ final class FaultMatrix {
   }
 
   /**
-   * Returns the scenario's group. All scenarios of a group run in one call of {@link Harness#run}.
-   * The groups run in the order of {@link #ROWS}. Failovers are listed last there, because a
-   * failover also affects jobs that are enqueued after it.
+   * Returns the value by which scenarios are grouped. All scenarios of a group run in one call of
+   * {@link Harness#run}. The groups run in the order of {@link #ROWS}. That list ends with the
+   * failover scenarios, because a failover also affects jobs that are enqueued later.
    */
   private static Enum<?> runGroup(Scenario row) {
     if (row.change().isGlobal()) {

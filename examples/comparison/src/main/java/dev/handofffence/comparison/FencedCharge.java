@@ -20,8 +20,8 @@ import org.jooq.DSLContext;
 
 /**
  * Implements the payment job on Handoff Fence. {@link Strategy#KEYED}, {@link Strategy#MANUAL} and
- * {@link Strategy#RECONCILER} each use this executor with a different contract. The last also has a
- * reconciler.
+ * {@link Strategy#RECONCILER} each use this executor with a different contract. {@code RECONCILER}
+ * uses a subclass that adds a reconciler.
  */
 class FencedCharge implements WorkExecutor<Integer, String> {
 
@@ -96,8 +96,9 @@ class FencedCharge implements WorkExecutor<Integer, String> {
     }
 
     /**
-     * Reports the effect as not applied if the provider has no charge. As docs/comparison.md shows,
-     * this is unsafe if a frozen worker later resumes and sends its request.
+     * Reports the effect as not applied if the provider has no record of the charge. As
+     * docs/comparison.md shows, this is unsafe if a frozen worker later resumes and sends its
+     * request.
      */
     @Override
     public Evidence<String> reconcile(Work<Integer, String> job, CancellationToken cancellation) {

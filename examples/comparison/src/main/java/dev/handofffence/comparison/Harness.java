@@ -15,9 +15,9 @@ import org.awaitility.Awaitility;
 
 /**
  * Runs payments in worker processes and injects faults. Each payment has a {@link Scenario}, which
- * specifies a fault and the step at which it occurs. If the fault is a killed or frozen worker, the
- * payment's attempt blocks at that step. Once all such attempts are blocked, the harness sends
- * SIGKILL or SIGSTOP to the workers.
+ * specifies a fault and the step of the attempt at which the fault occurs. If the fault is a killed
+ * or frozen worker, the payment's attempt blocks at that step. Once all such attempts are blocked,
+ * the harness sends SIGKILL or SIGSTOP to the workers.
  */
 final class Harness implements AutoCloseable {
 
@@ -39,8 +39,9 @@ final class Harness implements AutoCloseable {
   }
 
   /**
-   * Runs one payment per scenario and strategy. The scenarios of one call may kill workers or
-   * freeze them, but not both.
+   * Runs one payment for each combination of a scenario and a {@link Strategy}, which is an
+   * implementation of the payment job. Scenarios that kill workers cannot be mixed with scenarios
+   * that freeze workers.
    */
   List<Result> run(List<Scenario> scenarios, List<Strategy> strategies, int processes)
       throws IOException {

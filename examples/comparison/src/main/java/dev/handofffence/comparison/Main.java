@@ -21,7 +21,8 @@ public final class Main {
 
   /**
    * Runs the quickstart demo on a temporary database. With {@code -Dmatrix}, it instead tests every
-   * implementation against every fault and updates the tables in docs/comparison.md.
+   * implementation of the payment job against every fault and updates the tables in
+   * docs/comparison.md.
    *
    * @param args unused
    */

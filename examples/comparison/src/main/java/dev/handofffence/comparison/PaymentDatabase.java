@@ -24,8 +24,8 @@ import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 
 /**
- * A new database with the tables of the application, Handoff Fence and db-scheduler. Its owner is
- * not a superuser.
+ * A new database with the tables of the application, Handoff Fence and db-scheduler. The role that
+ * owns the database is not a superuser.
  */
 final class PaymentDatabase implements AutoCloseable {
 
@@ -102,8 +102,8 @@ final class PaymentDatabase implements AutoCloseable {
   }
 
   /**
-   * Moves every timestamp of the application, Handoff Fence and db-scheduler into the past, to
-   * simulate that time has passed.
+   * Simulates the passage of time by moving all stored timestamps into the past. This affects the
+   * tables of the application, Handoff Fence and db-scheduler.
    */
   void advanceTime(Duration time) {
     superuser.transaction(

@@ -8,8 +8,8 @@ import java.net.URI;
 import java.util.Optional;
 
 /**
- * The HTTP client that worker processes use to call {@link ProviderServer}. It makes charges and
- * reports the progress of each attempt. It never retries a request.
+ * The HTTP client that worker processes use to call {@link ProviderServer}. The client requests
+ * charges and reports the progress of each attempt. It never retries a request.
  */
 record ProviderClient(String url) {
 

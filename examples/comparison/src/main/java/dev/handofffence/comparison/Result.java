@@ -20,9 +20,10 @@ record Result(Payment payment, int charges, Status status, String decision) {
   }
 
   /**
-   * Formats this result for a table in docs/comparison.md. The number of charges is followed by H
-   * if a human has to resolve the payment, or by R if the recorded status is wrong. The text is
-   * bold for a wrong status, a duplicate charge, or a charge after the authorization was revoked.
+   * Formats this result for a table in docs/comparison.md. The text starts with the number of
+   * charges. H is appended if a human has to resolve the payment. R is appended if the recorded
+   * status contradicts the provider's ledger. The text is bold for a wrong status, a duplicate
+   * charge, or a charge after the authorization was revoked.
    */
   String cell() {
     Scenario scenario = payment.scenario();

@@ -3,8 +3,9 @@ package dev.handofffence.comparison;
 import java.util.Locale;
 
 /**
- * A fault that is injected into a payment's first attempt, and an optional change that occurs
- * during the fault, such as a revoked authorization.
+ * Describes a fault to inject into a payment's first attempt. A scenario can also include a {@link
+ * Change}, which is an event that occurs during the fault, such as the revocation of an
+ * authorization.
  *
  * @param honorsKeys whether the provider honors idempotency keys
  */
@@ -18,13 +19,14 @@ record Scenario(Fault fault, Point point, Change change, boolean honorsKeys) {
      * its lease.
      */
     STALL,
-    /** The request fails with HTTP 504. */
+    /** The request to the provider fails with HTTP 504. */
     TIMEOUT,
     /**
-     * The process is stopped with SIGSTOP and resumed after another worker has processed the job.
+     * The worker process is stopped with SIGSTOP. It is resumed after another worker has processed
+     * the job.
      */
     FREEZE,
-    /** The process is killed with SIGKILL. */
+    /** The worker process is killed with SIGKILL. */
     KILL;
 
     boolean stopsProcess() {
@@ -37,8 +39,8 @@ record Scenario(Fault fault, Point point, Change change, boolean honorsKeys) {
     /** Before the transaction that checks the payment's authorization. */
     BEFORE_CHECK,
     /**
-     * After that transaction has committed. Some implementations check the lease once more after
-     * this point, using the worker's clock.
+     * After the transaction that checks the authorization has committed. Some implementations of
+     * the payment job check the lease once more after this point, using the worker's clock.
      */
     AFTER_CHECK,
     /** Inside the provider's client, before the request is sent. */

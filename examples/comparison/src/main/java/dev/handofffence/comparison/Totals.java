@@ -3,7 +3,7 @@ package dev.handofffence.comparison;
 import dev.handofffence.comparison.Result.Status;
 import java.util.List;
 
-/** The payments of one strategy, counted by outcome. */
+/** The payments that one implementation ({@link Strategy}) processed, counted by outcome. */
 record Totals(long chargedOnce, long chargedTwice, long notCharged, long needOperator) {
 
   static Totals of(Strategy strategy, List<Result> results) {

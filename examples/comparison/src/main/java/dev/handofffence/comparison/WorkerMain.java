@@ -12,8 +12,8 @@ import java.time.Duration;
 public final class WorkerMain {
 
   /**
-   * How long a worker of either library can be unresponsive before another worker recovers its
-   * jobs.
+   * How long a worker can be unresponsive before it loses its jobs to another worker. Applies to
+   * both libraries.
    */
   static final Duration LEASE = Duration.ofSeconds(8);
 

@@ -32,8 +32,8 @@ final class CatalogSql {
 
   /**
    * Describes manual changes to row-level security, triggers and the {@code security_invoker}
-   * option of views. The query skips the views that show all scopes, because they must run with the
-   * owner's privileges.
+   * option of views. The query skips the views that show all scopes. They have that option turned
+   * off on purpose, because they must run with the owner's privileges.
    */
   static final Statement DISABLED_PROTECTIONS =
       textQuery(

@@ -43,7 +43,7 @@ public final class DefaultWorkStore implements WorkStore {
 
   /**
    * Applies the migrations. Flyway is an optional dependency. If it is missing, loading the class
-   * {@link Migration} fails, so the error has to be caught here.
+   * {@link Migration} fails, so the error has to be caught here, outside that class.
    */
   private void migrate(MigrationHistorySql history) {
     try {

@@ -18,7 +18,10 @@ import java.util.List;
 import javax.sql.DataSource;
 import org.postgresql.PGConnection;
 
-/** Finds problems with a store, its roles and its server, and suggests a fix for each. */
+/**
+ * Finds problems with a store, its roles and its server. Each problem is reported as a {@link
+ * Finding} with a suggested fix.
+ */
 final class Doctor {
 
   /**
@@ -149,7 +152,7 @@ final class Doctor {
   /**
    * Adds a finding if the driver uses server-side prepared statements through a connection pooler
    * such as PgBouncer, which may not support them. A pooler is present if the process ID that the
-   * driver received on connecting differs from that of the server process.
+   * driver received on connecting differs from {@code pg_backend_pid()}.
    */
   private void checkPooler() throws SQLException {
     PGConnection driver = connection.unwrap(PGConnection.class);

@@ -58,7 +58,10 @@ final class DoctorSql {
                   RoleSql.ROLE)
               .coerce(DATABASE, NAME, SETTING));
 
-  /** Long transactions of other sessions in this database, including prepared transactions. */
+  /**
+   * Long transactions of other sessions in this database, including transactions prepared for
+   * two-phase commit.
+   */
   static final Statement OLD_TRANSACTIONS =
       Statement.ofRows(
           resultQuery(
@@ -83,8 +86,9 @@ final class DoctorSql {
 
   /**
    * Finds sessions that misuse the library's advisory locks, which guard the epoch and each scope.
-   * Such a session is either outside a transaction (its virtual transaction ID ends in "/0"), or
-   * its role has no access to the schema.
+   * A session misuses such a lock if it holds the lock outside a transaction, or if its role has no
+   * access to the schema. Outside a transaction, the virtual transaction ID in {@code pg_locks}
+   * ends in "/0".
    */
   static final Statement UNEXPECTED_LOCKS =
       Statement.ofRows(
@@ -123,7 +127,9 @@ final class DoctorSql {
           select 'citus.recover_2pc_interval' where current_setting('citus.recover_2pc_interval', true) in ('-1', '0')
           """);
 
-  /** The current number of client connections, and the maximum for ordinary roles. */
+  /**
+   * The current number of client connections, and the maximum for roles that are not superusers.
+   */
   static final Statement CONNECTIONS =
       Statement.ofRows(
           resultQuery(
@@ -152,7 +158,7 @@ final class DoctorSql {
               .orderBy(WORKER.DISPLAY_NAME)
               .limit(DSL.inline(10)));
 
-  /** Returns a row if jobs of an earlier epoch are waiting to be released. */
+  /** Returns a row if jobs of an earlier epoch are waiting for an operator to release them. */
   static final Statement OLD_WORK =
       Statement.ofRows(
           DSL.select(STORE.EPOCH_NO)

@@ -31,8 +31,8 @@ final class EpochRotation {
     Arguments.length("actor", actor, 1, 200);
     Arguments.length("reason", reason, 1, 2000);
     Arguments.between("lockTimeout", lockTimeout, Duration.ZERO, Duration.ofDays(1));
-    // Only the store row has to be readable. An operator must be able to lock out old processes
-    // even if another table or a trigger has been altered.
+    // Only the row in durable.store has to be readable. An operator must be able to lock out old
+    // processes even if another table or a trigger has been altered.
     SchemaInspection schema = SchemaInspection.of(owner);
     StoreRecord store = schema.store().orElseGet(schema::requireUsable);
     UUID next = UUID.randomUUID();

@@ -26,9 +26,9 @@ final class EpochSql {
   static final Param<String> REASON = param("reason", SQLDataType.VARCHAR);
 
   /**
-   * Acquires the advisory lock that guards the epoch in exclusive mode, and activates the next
-   * epoch if the expected one is still active. It then reads the store row, so that the caller can
-   * see whether the rotation happened.
+   * Acquires the epoch lock in exclusive mode, and activates the next epoch if the expected one is
+   * still active. The script then reads the single row of {@code durable.store}, so that the caller
+   * can see whether the rotation happened.
    */
   static final Script ROTATE =
       Script.of(
@@ -39,7 +39,10 @@ final class EpochSql {
 
   private EpochSql() {}
 
-  /** Updates the store row and appends the audit record in one statement. */
+  /**
+   * Updates {@code durable.store} and records the rotation in {@code durable.epoch}, in one
+   * statement.
+   */
   private static Statement activate() {
     var activated =
         name("activated")

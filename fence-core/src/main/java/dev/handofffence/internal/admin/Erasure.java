@@ -56,7 +56,10 @@ final class Erasure {
     return erased;
   }
 
-  /** Calls an erasure function, and throws DUR425 if the function returns a reason for refusing. */
+  /**
+   * Calls an SQL function that erases data, and throws DUR425 if the function returns a reason for
+   * refusing.
+   */
   private Optional<Row> call(Statement function, Field<String> refusal) {
     Optional<Row> result =
         AutocommitConnection.with(

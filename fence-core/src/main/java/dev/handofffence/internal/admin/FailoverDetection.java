@@ -25,9 +25,9 @@ final class FailoverDetection {
   }
 
   /**
-   * Reports unsafe replication settings and failovers that need attention. Only the owner, operator
-   * and viewer roles may query for a failover that no worker has recorded yet. That query runs
-   * last, so that other roles get the remaining findings before it fails.
+   * Reports unsafe replication settings, and failovers that have not been acknowledged. Only the
+   * owner, operator and viewer roles may query for a failover that no worker has recorded yet. For
+   * other roles, that query fails. It runs last so that they still get all other findings.
    */
   static void diagnose(Connection connection, Findings findings) throws SQLException {
     diagnoseSettings(RoundTrip.query(connection, ReplicationSql.SETTINGS).single(), findings);

@@ -39,12 +39,12 @@ public final class IntegritySql {
 
   private IntegritySql() {}
 
-  /** Checks the catalog and a sample of the unfinished jobs. */
+  /** Checks the system catalog and a sample of the unfinished jobs. */
   public static List<String> sample(Connection connection) throws SQLException {
     return problems(connection, false);
   }
 
-  /** Checks the catalog and all jobs. */
+  /** Checks the system catalog and all jobs. */
   static List<Finding> findings(Connection connection) throws SQLException {
     return problems(connection, true).stream()
         .map(problem -> new Finding(problem, problem.startsWith("Citus:") ? CITUS_FIX : FIX))

@@ -23,7 +23,7 @@ final class Migration {
           .lockRetryCount(600) // one retry per second while another process migrates
           .schemas(history.schema())
           .table(history.table())
-          // The table may also list the application's migrations, with higher versions.
+          // The history table may also list the application's migrations, with higher versions.
           .ignoreMigrationPatterns("*:missing", "*:future")
           .outOfOrder(!history.equals(MigrationHistorySql.DEFAULT))
           .load()

@@ -21,7 +21,7 @@ record MigrationHistorySql(String schema, String table) {
   static final MigrationHistorySql DEFAULT =
       new MigrationHistorySql("durable", "durable_schema_history");
 
-  /** The description that Flyway derives from the file name of V1. */
+  /** The description that Flyway derives from the file name of the library's first migration. */
   private static final String FIRST_MIGRATION = "handoff fence store";
 
   private static final Field<String> SCHEMA = field(name("nspname"), String.class);
@@ -30,8 +30,9 @@ record MigrationHistorySql(String schema, String table) {
   private static final Field<String> DESCRIPTION = field(name("description"), String.class);
 
   /**
-   * Finds tables that have Flyway's columns. A table outside the {@code durable} schema counts only
-   * if it is readable and has the same owner as that schema.
+   * Finds tables that have the columns of a Flyway history table. A table outside the {@code
+   * durable} schema counts only if it is readable and has the same owner as the {@code durable}
+   * schema.
    */
   private static final Statement CANDIDATES =
       Statement.ofRows(
@@ -54,9 +55,9 @@ record MigrationHistorySql(String schema, String table) {
               .coerce(SCHEMA, TABLE));
 
   /**
-   * Returns the history table to use, or empty if the store exists but has no such table. This
-   * happens, for example, if the application copied the library's scripts into its own migrations
-   * under different version numbers.
+   * Returns the history table to use, or empty if the store exists but has no such table. The table
+   * can be missing, for example, if the application copied the library's scripts into its own
+   * migrations under different version numbers.
    */
   static Optional<MigrationHistorySql> find(DataSource owner) {
     return OwnerConnection.with(

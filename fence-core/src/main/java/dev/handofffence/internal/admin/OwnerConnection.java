@@ -9,8 +9,8 @@ import javax.sql.DataSource;
 
 /**
  * Runs administrative operations as the schema owner. If permission is denied, the exception
- * explains how to connect as the owner. If a deployment script raises an error, the exception
- * includes the script's message.
+ * explains how to connect as the owner. If one of the library's SQL scripts raises an error, the
+ * exception includes that error's message.
  */
 final class OwnerConnection {
 

@@ -41,7 +41,7 @@ final class ReplicationSql {
 
   /**
    * Whether a physical standby is connected. The query does not read {@code sync_state}, because
-   * that column requires the {@code pg_monitor} role.
+   * reading that column requires the {@code pg_monitor} role.
    */
   static final Field<Boolean> HAS_STANDBYS =
       field(
@@ -54,8 +54,8 @@ final class ReplicationSql {
       SessionSettings.setting("synchronous_standby_names").as("standby_names");
 
   /**
-   * The kind of failover, such as "promotion" of a standby, that has happened but has not been
-   * recorded yet. Null if there is none.
+   * If a failover has happened but has not been recorded yet, its kind, such as "promotion".
+   * Otherwise null.
    */
   static final Field<String> PENDING_KIND = Routines.pendingFailover().as("pending_kind");
 

@@ -17,7 +17,7 @@ import org.jooq.Field;
 import org.jooq.Param;
 import org.jooq.impl.SQLDataType;
 
-/** Calls to the purge and erasure functions. Each call is one short transaction. */
+/** Calls to the SQL functions that purge and erase data. Each call is one short transaction. */
 final class RetentionSql {
 
   static final Param<Long> TTL_SECONDS = param("ttl_seconds", SQLDataType.BIGINT);

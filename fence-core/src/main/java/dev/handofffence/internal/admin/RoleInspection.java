@@ -19,8 +19,8 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * Compares the privileges of one service role with those that it needs, which are listed in {@code
- * durable.service_grant}.
+ * Compares the privileges of one service role with those that it needs. The required privileges are
+ * listed in {@code durable.service_grant}.
  */
 public final class RoleInspection {
   private static final String RESET_GRANTS =

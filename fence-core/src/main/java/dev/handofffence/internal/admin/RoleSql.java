@@ -24,12 +24,12 @@ final class RoleSql {
   static final Statement ATTRIBUTES = attributes(ROLE);
 
   /**
-   * The privileged attributes of the current role and of the role that logged in. The second role
+   * The privileged attributes of the current role and of the role that logged in. The login role
    * matters because a session can return to it with {@code RESET ROLE}.
    */
   static final Statement SESSION_ATTRIBUTES = attributes(DSL.sql("current_user, session_user"));
 
-  /** The privileged roles, such as the schema owner, of which the role is a member. */
+  /** The privileged roles, such as the schema owner, of which {@link #ROLE} is a member. */
   static final Statement MEMBERSHIPS =
       CatalogSql.textQuery(
           """

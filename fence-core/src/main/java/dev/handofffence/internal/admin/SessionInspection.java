@@ -34,7 +34,8 @@ final class SessionInspection {
   void check() {
     long lockTimeout = millis("lock_timeout");
     long statementTimeout = millis("statement_timeout");
-    // Recommend 2 s and 10 s, adjusted to keep the lock timeout below the statement timeout.
+    // Recommend a lock timeout of 2 s and a statement timeout of 10 s. Adjust either value if
+    // necessary to keep the lock timeout below the statement timeout.
     String lockAdvice =
         statementTimeout == 0 || statementTimeout > 2_000
             ? "2s"

@@ -26,7 +26,10 @@ final class DeepComparison {
 
   private final PayloadFields fields;
 
-  /** The pairs that are currently being compared, used to detect reference cycles. */
+  /**
+   * Maps each value that is currently being compared to its copy, in order to detect reference
+   * cycles.
+   */
   private final IdentityHashMap<Object, Object> ancestors = new IdentityHashMap<>(4);
 
   DeepComparison(PayloadFields fields) {
@@ -72,8 +75,8 @@ final class DeepComparison {
 
   /**
    * Returns whether the fields of two objects should be compared. The fields of a collection are
-   * usually implementation details. They are compared only if its class extends a concrete JDK
-   * collection, because any field that such a subclass adds is application data.
+   * usually implementation details. They are compared only if the collection's class extends a
+   * concrete JDK collection, because any field that such a subclass adds is application data.
    */
   private static boolean shouldCompareFields(Object value, Object copy) {
     if (value.getClass() != copy.getClass()) {

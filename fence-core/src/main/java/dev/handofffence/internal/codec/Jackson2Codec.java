@@ -24,8 +24,9 @@ import java.util.stream.Collectors;
 /**
  * Reads and writes canonical JSON with Jackson 2.
  *
- * <p>Payload fingerprints are persisted, so equal values must produce equal bytes on every JVM.
- * Keep this class consistent with {@link Jackson3Codec}; {@code JsonCodecTest} checks both.
+ * <p>Payload fingerprints are computed from the encoded bytes and stored, so equal values must
+ * produce equal bytes on every JVM. Keep this class consistent with {@link Jackson3Codec}; {@code
+ * JsonCodecTest} checks both.
  */
 final class Jackson2Codec<T> implements JsonCodec<T> {
 

@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Adds two checks to Jackson 2 that detect incompatible changes to a payload class. Beans must have
- * all their required properties. Dates and other JDK scalars must be in the exact format in which
- * the codec writes them.
+ * all their required properties. Dates and similar JDK values, such as UUIDs, must be in the exact
+ * format in which the payload codec writes them.
  */
 final class Jackson2StrictReading extends BeanDeserializerModifier {
 
@@ -65,9 +65,9 @@ final class Jackson2StrictReading extends BeanDeserializerModifier {
   }
 
   /**
-   * Serializes each value that it reads, and rejects the value if the output differs from the
-   * input. For example, a field may have changed from a Unix timestamp in milliseconds to {@code
-   * Instant}. Jackson alone would silently read the stored number as seconds.
+   * Deserializes a value, serializes it again, and rejects it if the new JSON differs from the
+   * stored JSON. For example, a field may have changed from a Unix timestamp in milliseconds to
+   * {@code Instant}. Jackson alone would silently read the stored number as seconds.
    */
   private final class ScalarDeserializer extends DelegatingDeserializer {
 

@@ -27,7 +27,10 @@ import tools.jackson.databind.ser.std.ToStringSerializer;
 import tools.jackson.databind.type.LogicalType;
 import tools.jackson.databind.util.ClassUtil;
 
-/** Reads and writes canonical JSON with Jackson 3, in the same format as {@link Jackson2Codec}. */
+/**
+ * Reads and writes canonical JSON with Jackson 3, in the same format as {@link Jackson2Codec}.
+ * Canonical means that properties, sets and maps are written in a deterministic order.
+ */
 final class Jackson3Codec<T> implements JsonCodec<T> {
 
   private final Class<T> type;
@@ -125,7 +128,7 @@ final class Jackson3Codec<T> implements JsonCodec<T> {
     return JsonCodec.requireValue(mapper.readValue(bytes, type));
   }
 
-  /** Writes a locale that is a map key in the format of Jackson 2, such as {@code en_US}. */
+  /** Writes {@code Locale} map keys as Jackson 2 does, for example as {@code en_US}. */
   private static final class LocaleKey extends ValueSerializer<Locale> {
     @Override
     public void serialize(Locale key, JsonGenerator json, SerializationContext context) {

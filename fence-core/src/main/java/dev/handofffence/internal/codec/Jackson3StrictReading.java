@@ -22,8 +22,8 @@ import tools.jackson.databind.type.LogicalType;
 
 /**
  * Adds two checks to Jackson 3 that detect incompatible changes to a payload class. Beans must have
- * all their required properties. Dates and other JDK scalars must be in the exact format in which
- * the codec writes them.
+ * all their required properties. Dates and similar JDK values, such as UUIDs, must be in the exact
+ * format in which the payload codec writes them.
  */
 final class Jackson3StrictReading extends ValueDeserializerModifier {
 
@@ -84,9 +84,9 @@ final class Jackson3StrictReading extends ValueDeserializerModifier {
   }
 
   /**
-   * Serializes each value that it reads, and rejects the value if the output differs from the
-   * input. For example, a field may have changed from a Unix timestamp in milliseconds to {@code
-   * Instant}. Jackson alone would silently read the stored number as seconds.
+   * Deserializes a value, serializes it again, and rejects it if the new JSON differs from the
+   * stored JSON. For example, a field may have changed from a Unix timestamp in milliseconds to
+   * {@code Instant}. Jackson alone would silently read the stored number as seconds.
    */
   private final class ScalarDeserializer extends DelegatingDeserializer {
 

@@ -17,8 +17,9 @@ interface JsonCodec<T> extends PayloadCodec<T> {
   }
 
   /**
-   * Makes a field accessible by reflection. Jackson has to make this call, because a modular
-   * application opens its payload packages to Jackson and not to this library.
+   * Makes a field accessible by reflection. The {@code setAccessible} call has to come from
+   * Jackson, because a modular application opens its payload packages to Jackson and not to this
+   * library.
    */
   void makeAccessible(Field field);
 

@@ -21,8 +21,8 @@ import java.util.stream.Stream;
  * Identifies fields that may be absent: those with an {@code Optional} type or any annotation named
  * {@code Nullable}.
  *
- * <p>Null and empty {@code Optional} values of these fields are omitted from the JSON, so adding an
- * optional field does not change existing fingerprints.
+ * <p>Such a field is omitted from the JSON if it is null or an empty {@code Optional}. Adding an
+ * optional field therefore does not change existing fingerprints.
  */
 final class OptionalFields {
 

@@ -32,7 +32,7 @@ public final class PayloadCodecs {
     return json(type);
   }
 
-  /** Returns a decode-only codec that converts payloads from another version. */
+  /** Returns a decode-only codec that converts payloads from another version of a contract. */
   public static <O, P> PayloadCodec<P> upgraded(PayloadCodec<O> old, Function<O, P> upgrade) {
     return new SimpleCodec<>(
         old.format(),
@@ -43,8 +43,8 @@ public final class PayloadCodecs {
   }
 
   /**
-   * Returns a canonical JSON codec, using Jackson 3 if available and Jackson 2 otherwise. Both
-   * produce the same bytes.
+   * Returns a JSON codec with deterministic output, using Jackson 3 if available and Jackson 2
+   * otherwise. Both produce the same bytes.
    *
    * <p>A payload class may change while jobs are queued. Decoding then ignores unknown fields, and
    * rejects missing fields unless they are {@linkplain OptionalFields optional}. Values are never

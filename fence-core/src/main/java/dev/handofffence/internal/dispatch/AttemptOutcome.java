@@ -8,8 +8,9 @@ import org.jspecify.annotations.Nullable;
  *
  * @param code the code to record in the history; null for an ordinary success
  * @param result the encoded result of a success, or null
- * @param delay the delay of a snoozed or throttled attempt, or the timeout of a pending one
- * @param reference the provider's reference for a pending attempt
+ * @param delay how long to delay the job after a snoozed or throttled attempt. For a pending exit,
+ *     how long to wait for the provider's outcome.
+ * @param reference the provider's reference for a pending operation
  */
 @SuppressWarnings("ArrayRecordComponent") // The array is never modified or compared.
 public record AttemptOutcome(

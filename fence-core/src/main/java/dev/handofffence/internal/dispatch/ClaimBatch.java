@@ -14,7 +14,7 @@ public record ClaimBatch(List<ClaimedWork> jobs, List<Allotment> allotments) {
   /**
    * The flow control decision for one partition.
    *
-   * @param provider the provider of the contract, or null if it has none
+   * @param provider the provider of the partition's contract, or null if it has none
    * @param quota the maximum number of jobs that the worker was allowed to claim
    * @param reason why further claims are delayed, such as "paused", or null if they are not
    * @param allScopes whether the delay applies to all scopes

@@ -66,7 +66,7 @@ final class ClaimSql {
   private static final ArrayColumn<PartitionCursor, Double> CURSOR_SECONDS =
       ArrayColumn.of("part", "start", SQLDataType.DOUBLE, PartitionCursor::seconds);
 
-  /** The partitions to claim from, each with the due time at which its scan starts. */
+  /** The partitions to claim from, each with the earliest due time to search for. */
   static final ArrayTable<PartitionCursor> PARTITIONS =
       new ArrayTable<>(List.of(CONTRACT_KEY, SCOPE_KEY, RANK, CURSOR_SECONDS));
 
@@ -108,8 +108,8 @@ final class ClaimSql {
               .where(SCOPE.SCOPE_KEY.eq(any(UNCACHED_SCOPES))));
 
   /**
-   * Evaluates pauses and provider limits, and returns each partition's quota. Must precede {@link
-   * #CLAIM}.
+   * Evaluates pauses and provider limits, and returns each partition's quota: the number of jobs
+   * that may be claimed from it. Must precede {@link #CLAIM}.
    */
   static final Statement ALLOT =
       Statement.ofRows(
@@ -180,9 +180,10 @@ final class ClaimSql {
   }
 
   /**
-   * Leases the locked rows. The update finds them by {@code ctid}, PostgreSQL's physical row
-   * address, which saves an index lookup. If another transaction changed a row after this statement
-   * began, the update does not find it. That job stays ready for the next claim.
+   * Leases the rows that {@link #lockDueRows} locks. The update finds them by {@code ctid},
+   * PostgreSQL's physical row address, which saves an index lookup. If another transaction changed
+   * a row after this statement began, the update does not find that row. That job stays ready for
+   * the next claim.
    */
   private static CommonTableExpression<?> lease() {
     return name("leased")
@@ -191,7 +192,7 @@ final class ClaimSql {
                 .set(DISPATCH.STATE, inline(DispatchState.leased))
                 .set(DISPATCH.LEASE_OWNER, OWNER)
                 // A failover may have lost claims whose workers are still running. Do not reuse
-                // their generations, for which lost_generation is the assumed upper bound.
+                // their lease generations, which are assumed to be at most lost_generation.
                 .set(
                     DISPATCH.LEASE_GENERATION,
                     greatest(DISPATCH.LEASE_GENERATION, DISPATCH.LOST_GENERATION).plus(inline(1)))
@@ -245,7 +246,10 @@ final class ClaimSql {
     return select(column(due, rowId)).from(PARTITIONS.table(), lateral(due)).limit(LIMIT);
   }
 
-  /** Matches unless the job's deadline or idempotency window has passed. Both are optional. */
+  /**
+   * Matches unless the job's deadline or idempotency window has passed. A limit that is not set is
+   * ignored.
+   */
   private static Condition mayStart(Dispatch row) {
     return isNotTrue(least(row.DEADLINE_AT, row.REPEAT_UNTIL).le(NOW));
   }

@@ -11,7 +11,7 @@ import org.jooq.Field;
 import org.jooq.Param;
 import org.jooq.impl.SQLDataType;
 
-/** Reads contracts by their keys. */
+/** Reads contracts by their primary keys. */
 public final class ContractSql {
 
   static final Param<Long[]> KEYS = param("contract_keys", SQLDataType.BIGINT.array());

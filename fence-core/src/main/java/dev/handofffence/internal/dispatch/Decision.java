@@ -1,8 +1,8 @@
 package dev.handofffence.internal.dispatch;
 
 /**
- * A decision about a job that is not running, made by an operator, a reconciler or the application
- * (protocol section 7). {@link TransitionSql} derives the job's next state from it.
+ * What an operator, a reconciler or the application decided about a job that is not running
+ * (protocol section 7). {@link TransitionSql} derives the job's next state from the decision.
  */
 public enum Decision {
   /** The job must not be attempted again. */
@@ -19,6 +19,6 @@ public enum Decision {
   RETRIED,
   /** The job gets a new start time. */
   RESCHEDULED,
-  /** The cause of the suspension has been removed. */
+  /** The cause of the job's suspension has been removed. */
   RELEASED
 }

@@ -23,8 +23,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the partitions that have due jobs, so that the worker knows where to claim. It uses the
- * dispatcher role, which sees all scopes but cannot read payloads or scope names. Not thread-safe.
+ * Finds the partitions that have due jobs, so that the worker knows where to claim. This class uses
+ * the dispatcher role, which sees all scopes but cannot read payloads or scope names. Not
+ * thread-safe.
  */
 public final class DispatchPoller {
 
@@ -42,7 +43,7 @@ public final class DispatchPoller {
   private final ContractTable contracts;
   private final Predicate<ContractRow> isSupported;
 
-  /** The keys of the contracts that this worker can run. */
+  /** The primary keys of the contracts that this worker can run. */
   private final Set<Long> supported = new HashSet<>();
 
   private final Set<Long> unsupported = new HashSet<>();
@@ -68,8 +69,8 @@ public final class DispatchPoller {
   /**
    * Scans up to 1,000 partitions for jobs that this worker can run.
    *
-   * @throws dev.handofffence.internal.jdbc.UnusableStoreException if the store, schema or epoch
-   *     does not match
+   * @throws dev.handofffence.internal.jdbc.UnusableStoreException if the store ID, schema version
+   *     or epoch is not the expected one
    */
   public PollResult poll(Connection dispatcher) throws SQLException {
     Rows partitions = scan(dispatcher);
@@ -98,8 +99,8 @@ public final class DispatchPoller {
 
   /**
    * Loads the contracts that a scan has returned for the first time. Returns true if this worker
-   * can run one of them. The scan must then be repeated, because it returned only one partition of
-   * each new contract.
+   * can run one of them. The scan must then be repeated, because it treated each new contract as
+   * unsupported and returned only one partition for that contract.
    */
   private boolean loadNewContracts(Connection dispatcher, Rows partitions) throws SQLException {
     Set<Long> unknown = new HashSet<>();
@@ -159,8 +160,8 @@ public final class DispatchPoller {
   }
 
   /**
-   * Returns the jobs of the active epoch whose lease, deadline or idempotency window has expired.
-   * {@link LostLeases} recovers them.
+   * Returns the current epoch's overdue jobs: those whose lease, deadline or idempotency window has
+   * expired. {@link LostLeases} recovers them.
    */
   public List<LostLease> overdue(Connection dispatcher, int limit) throws SQLException {
     Binds binds = StoreSql.bind(new Binds(), store).set(PollSql.LIMIT, limit);

@@ -78,8 +78,8 @@ final class EarlyOutcomeSql {
 
   /**
    * Matches if the effect happened twice, because both this attempt and an earlier one succeeded.
-   * Two successes count as one effect for an idempotent contract. They also count as one for a
-   * keyed contract, unless their results differ.
+   * As an exception, two successes count as one effect if the contract is idempotent, or if it is
+   * keyed and the results do not differ.
    */
   private static Condition isSecondEffect(TransitionRowSql job) {
     Field<ProviderSafety> safety = CONTRACT.PROVIDER_SAFETY;
@@ -92,10 +92,10 @@ final class EarlyOutcomeSql {
   }
 
   /**
-   * Looks up the job's early outcome if the flag {@code has_outcome} is set or the exit is pending.
-   * An operator's retry clears the flag but keeps any stored rejection. The new attempt may then
-   * return a pending exit for the operation that was already rejected. Pending exits therefore
-   * always need the lookup.
+   * Looks up the job's early outcome if the dispatch row has the flag {@code has_outcome}, or if
+   * the exit is pending. Storing an outcome sets the flag. An operator's retry clears the flag but
+   * keeps any stored rejection. The new attempt may then return a pending exit for the operation
+   * that was already rejected. Pending exits therefore always need the lookup.
    */
   private static Table<?> find(TransitionRowSql job) {
     Table<?> call =

@@ -16,7 +16,7 @@ public enum Exit {
   /** The provider accepted the request and will report the outcome later. */
   PENDING,
   /**
-   * Nothing was sent, because the worker had no free slot or was stopping. The job is due again
+   * The worker was stopping or had no free slot, so nothing was sent. The job is due again
    * immediately. Does not count as an attempt.
    */
   CLAIM_RELEASED,
@@ -43,7 +43,7 @@ public enum Exit {
   /** The deadline or the idempotency window passed while the job was ready. */
   EXPIRED;
 
-  /** Whether listeners see this exit as a failed attempt. */
+  /** Whether the application's event listeners see this exit as a failed attempt. */
   public boolean isFailure() {
     return switch (this) {
       case SUCCEEDED, PENDING, SNOOZED, CLAIM_RELEASED, POSTPONED -> false;

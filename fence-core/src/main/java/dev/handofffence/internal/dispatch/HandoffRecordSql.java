@@ -32,12 +32,13 @@ public final class HandoffRecordSql {
   }
 
   /**
-   * Matches if the job's current claim has certainly sent nothing, because it has no handoff
-   * record. An <em>earlier statement</em> must have locked the job or its scope; otherwise a
-   * handoff could commit after this statement took its snapshot.
+   * Matches if the lack of a handoff record proves that the job's current attempt sent nothing. An
+   * <em>earlier statement</em> must have locked the job or its scope; otherwise a handoff could
+   * commit after this statement took its snapshot.
    *
-   * <p>Three kinds of jobs never match. Idempotent jobs may send without a handoff. Ambiguous jobs
-   * and jobs of an older epoch may have lost their handoff record in a failover or restore.
+   * <p>Three kinds of jobs never match, even without a record. Idempotent jobs may send without a
+   * handoff. Ambiguous jobs and jobs of an older epoch may have lost their handoff record in a
+   * failover or restore.
    */
   public static Condition provesNoEffect(Dispatch row) {
     // These are scalar subqueries, because PostgreSQL may scan the whole table for an EXISTS.

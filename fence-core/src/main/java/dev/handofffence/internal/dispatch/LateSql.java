@@ -32,13 +32,13 @@ import org.jooq.impl.SQLDataType;
 
 /**
  * Records a late outcome, which an attempt reports after it has lost its claim. The statement adds
- * the outcome to the job's history without changing the job's state. Successful and pending
- * outcomes are left to the caller; see {@link #WAS_ACCEPTED}. If the attempt sent nothing, its
- * permit changes from {@code unresolved} to {@code no_effect}.
+ * the outcome to the job's history without changing the job's state. The exceptions are successful
+ * and pending outcomes, which the caller records as evidence; see {@link #WAS_ACCEPTED}. If the
+ * attempt sent nothing, its permit changes from {@code unresolved} to {@code no_effect}.
  *
- * <p>A worker reports an outcome a second time if the database's response was lost. That report
- * looks late, because the first one ended the claim. It is recognized as a duplicate, because the
- * permit already has the reported state and code.
+ * <p>A worker reports an outcome a second time if the database's response was lost. The second
+ * report looks late, because the first one ended the claim. The statement recognizes the duplicate,
+ * because the permit already has the reported state and code.
  */
 final class LateSql {
 
@@ -46,7 +46,7 @@ final class LateSql {
   static final Param<UUID> WORK_ID = param("work_id", SQLDataType.UUID);
   static final Param<Integer> GENERATION = param("generation", SQLDataType.INTEGER);
 
-  /** The reported code; empty for a success. */
+  /** The reported code; empty if the outcome has no code. */
   static final Param<String> REPORTED_CODE = param("code", VARCHAR);
 
   /** The permit state that corresponds to the outcome. */

@@ -49,8 +49,9 @@ final class LeaseBatchSql<S> {
    * Joins the batch to the dispatch rows that still have the same lease generation and belong to
    * the active epoch.
    *
-   * @param filter an additional condition. It is wrapped in {@code IS TRUE}, so that the planner
-   *     uses the primary key instead of scanning the index of all leased jobs.
+   * @param filter an additional condition. It is wrapped in {@code IS TRUE}, which cannot use an
+   *     index. The planner then uses the primary key instead of scanning the index of all leased
+   *     jobs.
    */
   Condition matches(Dispatch row, Condition filter) {
     return row.SCOPE_KEY

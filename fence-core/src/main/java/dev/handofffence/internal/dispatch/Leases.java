@@ -72,7 +72,7 @@ public final class Leases {
   private final ServerMonitor server = new ServerMonitor();
   private final ContractTable contracts = new ContractTable();
 
-  /** Caches the ID (name) of each scope by its key. The mapping never changes. */
+  /** Caches the ID (name) of each scope by its scope key. The mapping never changes. */
   private final Map<Long, String> scopeIds = new ConcurrentHashMap<>();
 
   public Leases(StoreIdentity store, UUID owner) {
@@ -81,8 +81,9 @@ public final class Leases {
   }
 
   /**
-   * Claims jobs from the partitions, in list order, and durably commits their permits. Locked jobs
-   * and jobs that missed a deadline are skipped.
+   * Claims jobs from the partitions in {@code cursors}, in list order, and durably commits the
+   * jobs' permits. Skips a job if it is locked, or if its deadline or idempotency window has
+   * passed.
    *
    * @param limit the maximum number of jobs in total
    * @param partitionLimit the maximum number of jobs per partition
@@ -115,7 +116,10 @@ public final class Leases {
         results.of(ClaimSql.ALLOT).map(ClaimSql::allotment));
   }
 
-  /** Stores a contract's provider and its limits. They then apply to the claims of all workers. */
+  /**
+   * Stores a contract's provider and that provider's limits. The limits then apply to the claims of
+   * all workers.
+   */
   public void declare(Connection runtime, String contract, Provider provider) throws SQLException {
     Binds binds = ProviderSql.bind(binds(), contract, provider);
     Results results = RoundTrip.execute(runtime, ProviderSql.DECLARE, binds);
@@ -175,7 +179,8 @@ public final class Leases {
   /**
    * Renews the leases that have less than two thirds of their duration left.
    *
-   * @return one status per claim, in order; null if the lease expired or has another owner
+   * @return one status per claim, in order; null if the lease expired or another worker has taken
+   *     over
    */
   public List<@Nullable Lease> renew(Connection runtime, List<Claim> claims) throws SQLException {
     Binds binds = binds(claims.stream().mapToLong(Claim::scopeKey).toArray());
@@ -191,8 +196,9 @@ public final class Leases {
   /**
    * Records a batch of outcomes and their errors in one durable commit.
    *
-   * @return one state per outcome, in order; null if the row was locked or the outcome is late, in
-   *     which case the caller must use {@link #finishOne}
+   * @return one state per outcome, in order; null if the outcome was not recorded, for example
+   *     because the job was locked or the outcome is late. For each null, the caller must use
+   *     {@link #finishOne}
    */
   public List<@Nullable NextState> finish(
       Connection runtime,
@@ -240,13 +246,13 @@ public final class Leases {
    * Records one outcome, and waits if the job is locked, for example by an open handoff.
    * Idempotent.
    *
-   * <p>Returns {@link NextState#LATE} if the claim is stale. The caller must then record a success
-   * or a pending outcome as evidence.
+   * <p>Returns {@link NextState#LATE} if the claim is stale. In that case, if the provider accepted
+   * the request, the caller must record the outcome as evidence.
    *
    * @param lockTimeout the maximum wait for each lock, after which SQLSTATE 55P03 is thrown
    * @throws dev.handofffence.internal.jdbc.UnusableStoreException if the store ID or epoch does not
-   *     match. If only the epoch differs and the outcome is a success or pending, the claim is
-   *     treated as stale instead.
+   *     match. Nothing is thrown if only the epoch differs and the provider accepted the request;
+   *     the claim is then treated as stale.
    */
   public NextState finishOne(Connection runtime, AttemptOutcome outcome, Duration lockTimeout)
       throws SQLException {

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Recovers overdue jobs. A job is overdue if its lease has expired, or if its deadline or
- * idempotency window passed while it was waiting to be claimed. Any worker can recover any job,
- * using the runtime role. Thread-safe.
+ * idempotency window passed while the job was waiting to be claimed. Any worker can recover any
+ * job, using the runtime role. Thread-safe.
  */
 public final class LostLeases {
 

@@ -14,7 +14,7 @@ public enum NextState {
   /** The job's state did not change, because the outcome came from a stale claim. */
   LATE;
 
-  /** Returns the public state, or null for {@link #LATE}. */
+  /** Returns the corresponding state of the public API, or null for {@link #LATE}. */
   public @Nullable WorkState state() {
     return this == LATE ? null : WorkState.valueOf(name());
   }

@@ -1,9 +1,9 @@
 package dev.handofffence.internal.dispatch;
 
 /**
- * The due time from which a worker continues to claim in a partition. Claimed jobs leave dead index
- * entries at the start of the partition until PostgreSQL vacuums them. Starting at the cursor
- * avoids reading those entries again.
+ * A worker's position in a partition, whose jobs are ordered by due time. The next claim starts its
+ * search at this position. Claimed jobs leave dead index entries at the start of the partition
+ * until PostgreSQL vacuums them. Starting at the cursor avoids reading those entries again.
  *
  * @param position the {@link ClaimedWork#dueAt} of the last claimed job, or {@link #FIRST}
  */

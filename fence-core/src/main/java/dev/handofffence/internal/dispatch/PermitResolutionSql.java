@@ -26,8 +26,9 @@ public final class PermitResolutionSql {
   private PermitResolutionSql() {}
 
   /**
-   * Starts an update that changes the state of settled permits. The original state is kept in
-   * {@code reported_state}, so that the history still shows what each attempt reported.
+   * Builds the first part of an UPDATE that changes the state of settled permits. The original
+   * state is kept in {@code reported_state}, so that the history still shows what each attempt
+   * reported.
    */
   public static UpdateSetMoreStep<?> resolve(Field<PermitState> state, Field<Instant> now) {
     return update(PERMIT)
@@ -59,8 +60,8 @@ public final class PermitResolutionSql {
 
   /**
    * Inserts an {@code applied} permit if evidence shows an effect but the job has no unresolved
-   * permit, for example because a restore lost it. Every succeeded job needs such a permit, which
-   * stores its result.
+   * permit, for example because a restore lost that permit. Every succeeded job needs an {@code
+   * applied} permit, because the job's result is stored there.
    */
   static CommonTableExpression<?> recreate(TransitionRowSql job) {
     return name("recreated")
@@ -96,8 +97,8 @@ public final class PermitResolutionSql {
   }
 
   /**
-   * Matches if the job succeeds because of evidence about an earlier attempt. Either there is no
-   * current attempt, or the current attempt had no effect.
+   * Matches if the job succeeds because of evidence about an earlier attempt. Either no attempt was
+   * running, or the attempt that has just ended had no effect.
    */
   private static Condition earlierAttemptSucceeded(TransitionRowSql job) {
     return job.get(TransitionSql.NEXT)

@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
  * The result of one poll for due jobs.
  *
  * @param partitions the partitions that have due jobs
- * @param nextDueIn the time until another scanned partition will have a due job, or null if there
- *     is no such partition
+ * @param nextDueIn the time until the first job becomes due in the other scanned partitions, or
+ *     null if there are no others
  * @param isComplete whether the scan reached the last partition; if false, the next poll continues
  *     the scan
  */

@@ -83,12 +83,16 @@ final class PollSql {
    */
   static final Statement POLL = poll();
 
-  /** Returns expired leases and ready jobs that missed a deadline. */
+  /**
+   * Returns the jobs with an expired lease, and the ready jobs whose deadline or idempotency window
+   * has passed.
+   */
   static final Statement OVERDUE = overdue();
 
   /**
    * Returns a row if an enabled scope has a schedule. The schedules of disabled scopes never run,
-   * so their due times become the oldest in the index. The scan runs backward to avoid them.
+   * so their due times become the oldest in the index. The scan runs backward to avoid those index
+   * entries.
    */
   static final Statement ANY_SCHEDULE =
       Statement.ofRows(
@@ -156,8 +160,8 @@ final class PollSql {
   }
 
   /**
-   * Builds {@link #OVERDUE}. It compares with {@code now()}, because PostgreSQL cannot use {@code
-   * clock_timestamp()} in an index condition.
+   * Builds {@link #OVERDUE}. The query compares expiry times with {@code now()}, because PostgreSQL
+   * cannot use {@code clock_timestamp()} in an index condition.
    */
   private static Statement overdue() {
     Condition inActiveEpoch = JOB.EPOCH_NO.eq(StoreSql.epochNo());

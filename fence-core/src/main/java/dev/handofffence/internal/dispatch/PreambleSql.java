@@ -34,8 +34,8 @@ final class PreambleSql {
   static final Statement ENTER = enter(StoreSql.durableCommit());
 
   /**
-   * The preamble of a lease renewal, which commits asynchronously. If a crash loses the renewal,
-   * the lease only expires earlier.
+   * The preamble of a lease renewal, which commits asynchronously. If a database crash loses the
+   * renewal, the only consequence is that the lease expires earlier.
    */
   static final Statement ENTER_WITHOUT_FLUSH = enter(StoreSql.asyncCommit());
 
@@ -55,7 +55,7 @@ final class PreambleSql {
     return Statement.of(select(fields));
   }
 
-  /** Binds the store identity and the scopes that the transaction may access. */
+  /** Binds the expected store ID and epoch, and the scopes that the transaction may access. */
   static Binds binds(StoreIdentity store, long... scopeKeys) {
     return StoreSql.bind(new Binds(), store).set(SCOPES, distinct(scopeKeys));
   }

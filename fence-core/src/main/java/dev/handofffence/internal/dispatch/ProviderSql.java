@@ -37,7 +37,10 @@ final class ProviderSql {
   /** True if the store ID, epoch and schema version are those that the worker expects. */
   private static final Condition IS_USABLE = StoreSql.epochNo().isNotNull();
 
-  /** Stores a provider's limits and circuit breaker settings, and assigns a contract to it. */
+  /**
+   * Stores a provider's limits and circuit breaker settings, and assigns a contract to the
+   * provider.
+   */
   static final Script DECLARE =
       Script.of(
           PreambleSql.ENTER,

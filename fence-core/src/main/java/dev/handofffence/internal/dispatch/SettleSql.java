@@ -39,21 +39,22 @@ import org.jooq.impl.DSL;
 import org.jooq.impl.SQLDataType;
 
 /**
- * Ends a batch of claims: it locks the jobs, moves them to their next state with {@link
- * TransitionSql}, and settles their permits. The batch contains either the outcomes that a worker
- * reports, or overdue jobs. A job is overdue if its lease, deadline or idempotency window has
- * expired.
+ * Builds the statements that end a batch of claims. Such a statement locks the jobs, moves them to
+ * their next state with {@link TransitionSql}, and settles their permits. The batch contains either
+ * the outcomes that a worker reports, or overdue jobs. A job is overdue if its lease, deadline or
+ * idempotency window has expired.
  *
- * <p>A job that fails or is canceled has its final state written to {@code work}, so that row must
- * be locked as well as the dispatch row. To prevent deadlocks, each statement follows the lock
- * order of protocol section 3: first all of the batch's {@code work} rows, sorted by primary key,
- * and then the dispatch rows.
+ * <p>A job that fails or is canceled has its final state written to its row in {@code work}, so
+ * that row must be locked as well as the dispatch row. To prevent deadlocks, each statement follows
+ * the lock order of protocol section 3: first all of the batch's {@code work} rows, sorted by
+ * primary key, and then the dispatch rows.
  */
 final class SettleSql {
 
   /**
-   * The alias of the bound batch. The CTE of {@link #lockWork} has the same name and includes the
-   * same columns, so one set of fields can refer to both.
+   * The alias of the table that is built from the bind values of a batch. The CTE of {@link
+   * #lockWork} has the same name and includes the same columns, so one set of fields can refer to
+   * both.
    */
   private static final String BATCH = "batch";
 
@@ -105,13 +106,13 @@ final class SettleSql {
   static final Statement REPORTED_BLOCKING = settle(OUTCOMES, reportedColumns(), IS_OWNED, false);
 
   /**
-   * Locks the jobs for {@link #OVERDUE}, and skips those that an open handoff has locked. Because
-   * this is a separate statement, the snapshot of {@code OVERDUE} includes every handoff record of
-   * the locked jobs.
+   * Locks the jobs for {@link #OVERDUE}, and skips those that an open handoff has locked. This is a
+   * separate statement so that {@code OVERDUE} takes its snapshot after the locks are acquired.
+   * That snapshot includes every handoff record of the locked jobs.
    */
   static final Statement LOCK_OVERDUE = lockOverdue();
 
-  /** Recovers expired leases and ready jobs that missed a deadline. Skips locked rows. */
+  /** Moves overdue jobs to their next state. Skips locked rows. */
   static final Statement OVERDUE = settle(LOST, overdueColumns(), IS_OVERDUE.and(WAS_LOCKED), true);
 
   private SettleSql() {}
@@ -142,7 +143,7 @@ final class SettleSql {
   /** Returns the input columns of {@link TransitionSql} that describe a reported outcome. */
   private static List<Field<?>> reportedColumns() {
     Field<Instant> delayEnd = Times.plusMicros(CLOCK, DELAY.field());
-    // Only a pending outcome has a reference. Its delay is a timeout, not a new start time.
+    // Only a pending outcome has a reference. That outcome's delay is a timeout, not a start time.
     Field<Instant> notBefore = coalesce(when(REFERENCE.field().isNull(), delayEnd), ROW.NOT_BEFORE);
     return List.of(
         EXIT.field(),

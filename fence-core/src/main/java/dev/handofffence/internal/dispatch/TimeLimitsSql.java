@@ -23,7 +23,7 @@ import org.jooq.Field;
  * Computes the two time limits on retries when a job changes state (protocol section 5).
  *
  * <p>The column {@code repeat_until} enforces the idempotency window: an ambiguous job must not be
- * sent again after the provider has forgotten its key.
+ * sent again after the provider has forgotten the job's provider key.
  *
  * <p>The column {@code retry_until} is the time at which the retry budget runs out. Only failed
  * attempts and their backoff consume the budget. Whenever a job waits for another reason, such as a
@@ -49,8 +49,9 @@ public final class TimeLimitsSql {
 
   /**
    * Returns the new {@code repeat_until}, or null if the job is not ambiguous. An existing value is
-   * kept. Otherwise the window starts when the ambiguous attempt was claimed. If a restore made the
-   * job ambiguous, the time of the send is unknown, so the window starts when the job was enqueued.
+   * kept. Otherwise the window starts when the ambiguous attempt was claimed. However, if a restore
+   * made the job ambiguous, the time of the send is unknown, so the window starts when the job was
+   * enqueued.
    */
   static Field<Instant> repeatUntil(TransitionRowSql job) {
     Field<Instant> earliestSend =
@@ -69,10 +70,10 @@ public final class TimeLimitsSql {
   }
 
   /**
-   * Matches if the retry budget allows no further attempt. After a failed attempt, the retry time
-   * must be within the budget. When a job is resolved as not applied, it must have been suspended
-   * before the budget ran out; {@code due_at} holds the time of suspension. Other transitions never
-   * exhaust the budget.
+   * Matches if the retry budget allows no further attempt. This happens in two cases. In the first,
+   * an attempt has failed and the retry would start at or after {@code retry_until}. In the second,
+   * a job is resolved as not applied, but its budget had already run out at the time of suspension
+   * ({@code due_at}). Other transitions never exhaust the budget.
    */
   static Condition budgetExhausted(TransitionRowSql job) {
     Condition afterAttempt = usedAttempt(job).and(job.get(RETRY_AT).ge(budgetAfterAttempt(job)));
@@ -103,7 +104,8 @@ public final class TimeLimitsSql {
 
   /**
    * Returns {@code retry_until} after a failed attempt. The first failed attempt starts the budget.
-   * Each later one postpones it by the time that the due job waited to be claimed.
+   * Each later one postpones {@code retry_until} by the time between the job's due time and the
+   * claim.
    */
   private static Field<Instant> budgetAfterAttempt(TransitionRowSql job) {
     return coalesce(

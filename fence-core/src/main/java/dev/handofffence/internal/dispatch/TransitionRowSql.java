@@ -51,7 +51,10 @@ record TransitionRowSql(CommonTableExpression<?> cte) {
     return get(CONTRACT.PROVIDER_SAFETY).eq(inline(safety));
   }
 
-  /** Returns a CTE that adds computed columns to this one. Each is evaluated once per job. */
+  /**
+   * Returns a CTE that adds computed columns to this one. Each new column is evaluated once per
+   * job.
+   */
   TransitionRowSql extend(String name, Field<?>... columns) {
     return new TransitionRowSql(
         name(name).asMaterialized(select(cte.asterisk()).select(columns).from(cte)));

@@ -48,7 +48,7 @@ final class TransitionRulesSql {
    */
   static final String LOST_BEFORE_HANDOFF = "lease_expired_before_handoff";
 
-  /** Lost leases beyond this number count as attempts. */
+  /** Once a job has lost this many leases, each further lost lease counts as an attempt. */
   private static final short MAX_UNCOUNTED_LOST_LEASES = 100;
 
   /** A job is suspended after this many consecutive {@link Exit#UNAVAILABLE} exits. */
@@ -59,7 +59,7 @@ final class TransitionRulesSql {
 
   /**
    * Caps the exponent of the backoff to prevent an overflow. The cap never shortens a delay: even
-   * an initial delay of 1 ms, doubled 40 times, exceeds the maximum of 366 days.
+   * an initial delay of 1 ms, doubled 40 times, exceeds the longest allowed delay of 366 days.
    */
   private static final int MAX_EXPONENT = 40;
 
@@ -142,8 +142,8 @@ final class TransitionRulesSql {
   }
 
   /**
-   * Matches if the exit or decision proves that none of the job's attempts had an effect. A keyed
-   * provider's rejection proves this, because all attempts sent the same provider key.
+   * Matches if the exit or decision proves that none of the job's attempts had an effect. For a
+   * keyed job, a rejection proves this, because all attempts sent the same provider key.
    */
   static Condition rulesOutAnyEffect(TransitionRowSql job) {
     return job.causedBy(Decision.NOT_APPLIED, Decision.FAILED)
@@ -155,9 +155,9 @@ final class TransitionRulesSql {
   }
 
   /**
-   * Returns the number of attempts that count toward the maximum. Every claim increments that
-   * number, so it is decremented here if the claim does not count. If an operator retries a job
-   * that has no attempts left, the number is lowered to allow one more.
+   * Returns the number of attempts that count toward {@code maxAttempts}. Every claim increments
+   * that number, so it is decremented here if the claim does not count. If an operator retries a
+   * job that has no attempts left, the number is lowered to allow one more.
    */
   static Field<Integer> attemptsUsed(TransitionRowSql job, Field<Integer> maxAttempts) {
     Field<Integer> attempt = job.get(DISPATCH.ATTEMPT);
@@ -168,7 +168,9 @@ final class TransitionRulesSql {
         .otherwise(attempt);
   }
 
-  /** Matches if the claim sent nothing and only returns the job to the queue, without a failure. */
+  /**
+   * Matches the exits that only defer the job: they have no effect and do not count as attempts.
+   */
   private static Condition deferred(TransitionRowSql job) {
     return job.causedBy(
         Exit.CLAIM_RELEASED, Exit.POSTPONED, Exit.SNOOZED, Exit.THROTTLED, Exit.UNAVAILABLE);
@@ -246,8 +248,9 @@ final class TransitionRulesSql {
 
   /**
    * Returns the new {@code due_at}, whose meaning depends on the next state. For a pending job, it
-   * is the timeout. For a suspended job, it is the time of suspension. For a ready job, it is the
-   * time of the next attempt; a released job keeps its position in the queue.
+   * is the time at which the wait for the provider's outcome times out. For a suspended job, it is
+   * the time of suspension. For a ready job, it is the time of the next attempt, except that a
+   * released job keeps its old due time and thus its position in the queue.
    */
   static Field<Instant> dueAt(TransitionRowSql job) {
     Condition ready = becomesReady(job);

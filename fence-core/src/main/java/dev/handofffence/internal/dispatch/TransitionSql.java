@@ -40,12 +40,13 @@ import org.jooq.impl.SQLDataType;
  * decided    adds NEXT
  * updated    updates the dispatch rows of ready, pending and suspended jobs
  * deleted    deletes the dispatch rows of finished jobs
- * output     updated and deleted together; input for the writes to work, work_event and permit
+ * output     the union of updated and deleted; drives the writes to work, work_event and permit
  * </pre>
  *
- * <p>To add a rule, write it in {@link TransitionRulesSql}. If it needs another stored column, add
- * that to {@link #DISPATCH_COLUMNS} or {@link #CONTRACT_COLUMNS}. If several rules share a computed
- * value, add it to a CTE in the constructor. A rule can read the columns of all earlier CTEs.
+ * <p>To add a rule, write it in {@link TransitionRulesSql}. If the rule needs another table column,
+ * add that column to {@link #DISPATCH_COLUMNS} or {@link #CONTRACT_COLUMNS}. If several rules share
+ * a computed value, add it to a CTE in the constructor. A rule can read the columns of all earlier
+ * CTEs.
  */
 public final class TransitionSql {
 
@@ -133,10 +134,12 @@ public final class TransitionSql {
   private final TransitionRowSql output;
 
   /**
-   * Builds a transition. The caller locks the work rows, then the dispatch rows, and updates the
-   * current attempt's permit from {@link #output()}.
+   * Builds a transition. The caller must first lock the jobs' {@code work} rows and then their
+   * dispatch rows. If an attempt has ended, the caller must also update its permit with the values
+   * in {@link #output()}.
    *
-   * @param input a materialized CTE with all input columns and {@code work.enqueued_at}
+   * @param input a materialized CTE with all columns that this class documents as "Input", plus
+   *     {@code work.enqueued_at}
    */
   public TransitionSql(CommonTableExpression<?> input) {
     TransitionRowSql facts = facts(new TransitionRowSql(input));
@@ -276,7 +279,10 @@ public final class TransitionSql {
         job.get(NEXT));
   }
 
-  /** Records failures and cancellations. A success is recorded only in its permit. */
+  /**
+   * Writes the final state of failed and canceled jobs to {@code work}. A success is recorded only
+   * in the successful attempt's permit.
+   */
   private static CommonTableExpression<?> finishWork(TransitionRowSql job) {
     return name("finished")
         .as(

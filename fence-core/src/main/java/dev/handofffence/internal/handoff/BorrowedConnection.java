@@ -72,7 +72,8 @@ final class BorrowedConnection implements AutoCloseable {
 
   /**
    * Returns whether the configuration always provides this connection. A plain pool provides a
-   * different one each time, so the callback's writes would bypass the fence.
+   * different one each time, so the handoff callback's writes would run outside the fence's
+   * transaction.
    */
   private boolean isPinned() throws SQLException {
     return configuration == null || CallersTransaction.isPinned(configuration, connection);
@@ -83,7 +84,7 @@ final class BorrowedConnection implements AutoCloseable {
    * checked later, on the server.
    *
    * @throws dev.handofffence.FenceException DUR101 if there is no usable transaction, or DUR115 if
-   *     the JDBC URL names another host, port or database
+   *     the JDBC URL names a host, port or database that is not in {@code allowed}
    */
   void requireUsable(Endpoints allowed) {
     try {

@@ -7,8 +7,8 @@ package dev.handofffence.internal.handoff;
 final class CallCount {
 
   /**
-   * The number of calls that cause no warning. Each call creates two subtransactions, and
-   * PostgreSQL slows down when a transaction has more than 64.
+   * A warning is logged above this number of calls per transaction. Each call creates two
+   * subtransactions, and PostgreSQL slows down when a transaction has more than 64.
    */
   static final int MAX_PER_TRANSACTION = 30;
 

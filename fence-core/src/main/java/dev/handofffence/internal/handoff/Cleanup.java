@@ -52,7 +52,8 @@ final class Cleanup {
 
   /**
    * Executes a script that rolls back to a savepoint. Does nothing if the transaction was begun
-   * only for this handoff, because the code that began it then rolls it back as a whole.
+   * only for this handoff, because the library or framework that began such a transaction rolls
+   * back all of it.
    */
   void rollBack(Script rollback) {
     if (owner.needsSavepoints()) {
@@ -75,8 +76,8 @@ final class Cleanup {
 
   /**
    * Like {@link #afterFailure}, but for an exception after which the application may continue to
-   * use its transaction. If the rollback fails, this method throws {@link HandoffCleanupException}
-   * instead of returning {@code reason}.
+   * use its transaction. If the rollback fails, continuing would be unsafe, so this method throws
+   * {@link HandoffCleanupException} instead of returning {@code reason}.
    */
   <E extends RuntimeException> E beforeThrowing(E reason, Script rollback) {
     try {

@@ -24,9 +24,9 @@ import org.jspecify.annotations.Nullable;
  * Verifies that a handoff has committed, by reading its handoff record on another connection to the
  * primary (protocol section 6). Thread-safe.
  *
- * <p>The result of {@code Connection.commit()} can mislead in both directions. The method returns
- * normally if PostgreSQL rolls back because of an earlier error that the application caught. It
- * throws if the commit succeeds but the response is lost.
+ * <p>The result of {@code Connection.commit()} does not show whether the transaction committed. The
+ * method returns normally if PostgreSQL rolls back because of an earlier error that the application
+ * caught. Conversely, the method throws if the commit succeeds but the response is lost.
  */
 public final class CommitVerifier {
 
@@ -46,7 +46,8 @@ public final class CommitVerifier {
    * Throws {@link HandoffNotCommittedException} unless the commit is verified.
    *
    * @throws FenceException DUR103 if the store or its synchronous standby is unreachable, DUR115 if
-   *     the data source connects to a different store or to a standby, DUR108 if the epoch differs
+   *     the data source connects to a different store or to a standby, DUR108 if the epoch is not
+   *     the expected one
    */
   void requireCommitted(Claim claim, HandoffDecision handoff) {
     TransactionOutcome outcome = query(connection -> outcome(connection, claim, handoff));
@@ -55,7 +56,10 @@ public final class CommitVerifier {
     }
   }
 
-  /** Returns true if the claim has a handoff record, or if the lookup fails. */
+  /**
+   * Returns true if the claim has a handoff record, or if the lookup fails. The worker uses this
+   * check before it accepts an executor's success.
+   */
   boolean mayHaveCommitted(Claim claim) {
     try {
       return query(connection -> TransactionOutcomeSql.hasRecord(connection, claim));

@@ -11,9 +11,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import javax.sql.DataSource;
 
 /**
- * Checks that a handoff's connection leads to the queue's database and not to a copy of it. A copy
- * has the same store ID and epoch, so the check compares endpoints. An endpoint is the host, port
- * and database name in a JDBC URL.
+ * Checks that a handoff's connection leads to the job queue's database and not to a copy of it. A
+ * copy has the same store ID and epoch, so the check compares endpoints. An endpoint is the host,
+ * port and database name in a JDBC URL.
  *
  * <p>The endpoints of the queue's data source are allowed, and the application can add others.
  * Thread-safe.

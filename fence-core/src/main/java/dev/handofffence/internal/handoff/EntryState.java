@@ -8,11 +8,11 @@ import org.jspecify.annotations.Nullable;
  *
  * @param session the transaction ID and the session settings from before the fence call; see {@link
  *     HandoffSessionSql#COLUMNS}
- * @param hasScope whether this is the expected store and it contains the job's scope. If false, no
- *     row was locked.
+ * @param hasScope whether the connection leads to the expected store and that store contains the
+ *     job's scope. If false, no row was locked.
  * @param refusal the first check that failed on the job's rows, or null if none failed
- * @param hasUnboundedTimeout whether the lock, statement or idle timeout of an application's
- *     transaction is disabled
+ * @param hasUnboundedTimeout whether the application passed its own transaction with one of these
+ *     timeouts disabled: lock, statement or idle-in-transaction
  */
 record EntryState(
     Row session, boolean hasScope, @Nullable RowRefusal refusal, boolean hasUnboundedTimeout) {

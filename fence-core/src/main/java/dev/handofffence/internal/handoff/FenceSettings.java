@@ -6,7 +6,7 @@ import javax.sql.DataSource;
 /**
  * The configuration that all fences of one queue share. Thread-safe.
  *
- * @param endpoints the database addresses on which the fences accept transactions
+ * @param endpoints the database addresses to which a handoff's connection may lead
  */
 public record FenceSettings(Endpoints endpoints, HandoffTimeouts timeouts, FenceWarnings warnings) {
 

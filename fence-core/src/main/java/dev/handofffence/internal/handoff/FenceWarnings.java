@@ -5,8 +5,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Warns about risky uses of the fence in an application's transaction. Each warning is logged once
- * per queue. Thread-safe.
+ * Warns about risky uses of the fence in a transaction that the application began. Each warning is
+ * logged once per queue. Thread-safe.
  */
 final class FenceWarnings {
 

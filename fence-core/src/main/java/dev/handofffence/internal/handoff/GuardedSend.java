@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Implements {@code handOff(...).thenSend(...)}. It runs the fence in a new transaction, commits
- * and releases the connection. It then verifies the commit, checks for cancellation and calls the
- * provider. Not thread-safe.
+ * that transaction, and releases the connection. It then verifies the commit, checks for
+ * cancellation and calls the provider. Not thread-safe.
  *
  * @param <T> the type of the value that the handoff callback passes to the send
  * @param <R> the job's result type
@@ -58,9 +58,10 @@ public final class GuardedSend<T, R> implements Handoff<T, R> {
   /**
    * The attempt that performs the send.
    *
-   * @param timeout canceled when the attempt times out, which interrupts the send
-   * @param errors receives exceptions from the handoff and the send, which are converted to exits
-   *     instead of being thrown
+   * @param timeout a token that is canceled when the attempt times out. Its cancellation interrupts
+   *     the send.
+   * @param errors receives exceptions from the handoff and the send. These exceptions are converted
+   *     to exits instead of being thrown
    */
   public record Attempt(
       UUID workId,
@@ -182,13 +183,14 @@ public final class GuardedSend<T, R> implements Handoff<T, R> {
 
   /**
    * Runs the fence in a new transaction and commits it. If a framework such as Spring manages
-   * transactions, the fence leaves the commit to the framework, so that its commit listeners run.
+   * transactions, the fence leaves the commit to the framework, so that the framework's commit
+   * listeners run.
    */
   private HandoffResult handOff() {
     HandoffCallback<RuntimeException> callback =
         (configuration, token) -> {
           boolean approved = action.authorizeAndRecord(configuration.dsl());
-          // Writes that an ORM has buffered must run before the fence's final checks.
+          // Writes that an ORM has buffered must run before the fence rechecks the lease.
           attempt.transactions.flush(configuration);
           return approved;
         };

@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  *       HandoffEntrySql}).
  *   <li>The application's handoff callback runs in the same transaction.
  *   <li>The final checks verify, in a second round trip, that the lease is still valid and that the
- *       callback left the session unchanged ({@link HandoffExitSql}).
+ *       callback left the database session's settings unchanged ({@link HandoffExitSql}).
  * </ol>
  *
  * <p>If a step fails, further round trips find the reason and roll back.
@@ -171,7 +171,9 @@ final class HandoffCall {
     throw FenceErrors.statementFailed(e);
   }
 
-  /** Runs the callback. Meanwhile, canceling the token also cancels the callback's statements. */
+  /**
+   * Runs the callback. While it runs, canceling the token also cancels the callback's statements.
+   */
   private <X extends Exception> boolean runCallback(Callback<X> callback) throws X {
     try {
       if (!guard.enter(transaction.driverConnection())) {
@@ -195,10 +197,10 @@ final class HandoffCall {
   /**
    * Runs the final checks. Returns a refusal, or null if the callback's decision stands.
    *
-   * <p>All conditions must hold at one instant, which is the start of the round trip. The
-   * invocation and the token are checked at that instant. The server checks the lease and the
-   * deadline slightly later. That is sufficient, because neither can become valid again after it
-   * has expired.
+   * <p>All checked conditions must hold at the same instant: the start of the round trip. At that
+   * instant, this method checks that the invocation is still running and that the token is not
+   * canceled. The server checks the lease and the deadline slightly later. If they have not expired
+   * by then, they had not expired at the start either.
    */
   private @Nullable Problem runFinalChecks(EntryState entry, boolean approved) {
     transaction.requireUnchanged();

@@ -35,6 +35,9 @@ import org.jooq.impl.SQLDataType;
  *
  * <p>Each of the three locking steps is a separate statement. Every statement takes a new snapshot,
  * so it sees the changes that committed while the previous one waited for its lock.
+ *
+ * <p>A handoff runs either in an <em>application's transaction</em>, which the application began
+ * and passed to the fence, or in a transaction that was begun only for the handoff.
  */
 final class HandoffEntrySql {
 
@@ -72,8 +75,9 @@ final class HandoffEntrySql {
               .select(SET_SCOPE_AND_CLEAR_MARKER));
 
   /**
-   * Locks the scope if the store ID, epoch and schema version match. In that case it also passes
-   * the epoch number to the next statement, in {@link HandoffSessionSql#MARKER_SETTING}.
+   * Locks the scope if the store ID, epoch and schema version are the expected ones. In that case
+   * it also passes the epoch number to the next statement, in a transaction-local setting ({@link
+   * HandoffSessionSql#MARKER_SETTING}).
    */
   private static final Statement LOCK_SCOPE_IF_STORE_MATCHES =
       Statement.of(
@@ -87,7 +91,9 @@ final class HandoffEntrySql {
   private static final Field<String> SET_CALLBACK_MARKER =
       setLocally(MARKER_SETTING, CALLBACK_MARKER).as("mark");
 
-  /** Locks the job's rows and returns the first refusal, if any. */
+  /**
+   * Locks the job's rows and checks them. Returns the first reason to refuse the handoff, if any.
+   */
   private static final Statement LOCK_ROWS =
       Statement.ofRows(
           select(HandoffRowsSql.REFUSAL, PlannerSql.RESTORE_SEQSCAN)
@@ -95,7 +101,8 @@ final class HandoffEntrySql {
 
   /**
    * Like {@link #LOCK_ROWS}, but also inserts the handoff record. The locks are still acquired
-   * first, because PostgreSQL executes an unreferenced CTE after the main query.
+   * first, because the insert is in an unreferenced CTE, which PostgreSQL executes after the main
+   * query.
    */
   private static final Statement LOCK_ROWS_AND_RECORD =
       Statement.ofRows(

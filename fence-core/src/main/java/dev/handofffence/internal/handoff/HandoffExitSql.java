@@ -42,13 +42,17 @@ import org.jooq.impl.SQLDataType;
 
 /**
  * The scripts that end a fence call: the final checks after the handoff callback, the rollbacks,
- * and the queries that explain a failure (protocol section 6, steps 9 and 10). {@link
- * HandoffSessionSql} defines their savepoints and the <em>marker</em>, a transaction-local setting
- * that the fence sets to a random value just before the callback.
+ * and the queries that explain a failure (protocol section 6, steps 9 and 10).
+ *
+ * <p>The scripts use three savepoints, defined in {@link HandoffSessionSql}. The operation
+ * savepoint precedes the whole call, the callback savepoint precedes the callback, and the check
+ * savepoint precedes the final checks. The first two exist only in an <em>application's
+ * transaction</em>: one that the application began and passed to the fence. The <em>marker</em> is
+ * a transaction-local setting that the fence sets to a random value just before the callback.
  *
  * <p>A failed check raises an SQL error, so PostgreSQL skips the rest of the script, including any
- * COMMIT. Check and rollback scripts start with a savepoint command, which keeps the driver's
- * autosave option from adding a savepoint of its own.
+ * COMMIT. The scripts for checks and rollbacks start with a savepoint command, which keeps the
+ * driver's autosave option from adding a savepoint of its own.
  */
 final class HandoffExitSql {
 
@@ -76,9 +80,9 @@ final class HandoffExitSql {
    * Checks the lease, the deadline and the session, and then restores the caller's settings.
    *
    * <p>The setting {@code durable.scopes} lists the scopes that row-level security makes visible. A
-   * callback could set it to the job's scope for the whole session. That value would pass the check
-   * and stay on the pooled connection. If the setting was empty before the call, it is therefore
-   * cleared at session level.
+   * callback could assign the job's scope to this setting for the whole session, not just for the
+   * transaction. That value would pass the check and stay on the pooled connection. If the setting
+   * was empty before the call, it is therefore cleared at session level.
    */
   private static final List<Field<?>> CHECK_AND_RESTORE =
       List.of(
@@ -95,13 +99,13 @@ final class HandoffExitSql {
 
   /**
    * Verifies that a rollback returned to a point before the callback. If the callback created a
-   * savepoint with the same name as the fence's, the rollback stops there. The marker then still
-   * has its random value, and this check fails.
+   * savepoint with the same name as the fence's, the rollback stops at the newer savepoint. The
+   * marker then still has its random value, and this check fails.
    */
   private static final Field<Integer> REQUIRE_CALLBACK_UNDONE =
       require(customSetting(MARKER_SETTING).ne(CALLBACK_MARKER).and(IS_SAME_TRANSACTION));
 
-  /** Restores the caller's settings after a rollback to the callback's savepoint. */
+  /** Restores the caller's settings after a rollback to the callback savepoint. */
   private static final Statement RESTORE =
       Statement.of(
           select(
@@ -175,7 +179,9 @@ final class HandoffExitSql {
   private static final Statement READ_TIME_REFUSAL =
       Statement.ofRows(select(TIME_REFUSAL).from(DISPATCH).where(HandoffRowsSql.DISPATCH_KEY));
 
-  /** Rolls back the callback's writes, and reads whether the lease or the deadline has expired. */
+  /**
+   * Rolls back the callback's writes, and reads which limit has expired: the lease or the deadline.
+   */
   private static final Script REFUSE =
       Script.of(ROLLBACK_TO_CALLBACK)
           .then(withIndexScans(READ_TIME_REFUSAL))
@@ -249,8 +255,8 @@ final class HandoffExitSql {
   }
 
   /**
-   * Rolls back to the callback's savepoint, if there is one. Returns the refusal for an expired
-   * lease or a passed deadline.
+   * Rolls back to the callback savepoint, if there is one. Returns the refusal for an expired lease
+   * or a passed deadline.
    */
   static Problem rollbackAndReadExpiry(Cleanup cleanup, TransactionOwner owner) {
     Script script = owner.needsSavepoints() ? REFUSE : withIndexScans(READ_TIME_REFUSAL);

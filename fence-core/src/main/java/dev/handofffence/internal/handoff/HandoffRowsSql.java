@@ -74,7 +74,7 @@ final class HandoffRowsSql {
   static final Condition HANDOFF_KEY =
       HandoffRecordSql.belongsTo(SCOPE_KEY, WORK_ID, LEASE_GENERATION);
 
-  /** Inserts the handoff record. It is rolled back unless the handoff is prepared. */
+  /** Inserts the handoff record. The insert is rolled back unless the handoff is prepared. */
   static final CommonTableExpression<?> RECORD =
       name("recorded")
           .as(
@@ -111,9 +111,9 @@ final class HandoffRowsSql {
 
   /**
    * The join that locks the rows. Each subquery returns the latest version of its row, even after
-   * waiting for the lock. If a row fails its check, the next subquery searches for a null key, so
-   * it locks nothing. The join is empty if the scope is missing or the store is not the expected
-   * one.
+   * waiting for the lock. If a row fails its check, the next subquery searches for a null job ID
+   * and therefore locks nothing. The join is empty if the scope is missing or the store is not the
+   * one that the worker expects.
    */
   static final Table<?> LOCKED_ROWS =
       SCOPE_ROW
@@ -148,12 +148,12 @@ final class HandoffRowsSql {
 
   /**
    * Matches if the provider has accepted the request of an earlier attempt, so that this attempt
-   * must not send. There are two cases: evidence has confirmed the effect, or an operation is
-   * pending and the job is unsafe to repeat.
+   * must not send. There are two cases. In the first, evidence has confirmed the effect. In the
+   * second, the provider is still processing that request, and the job is unsafe to repeat.
    *
    * <p>The second case is detected with the column {@code ambiguous}. A job that is unsafe to
-   * repeat is claimed only while that column is false. If it is true now, the pending operation was
-   * reported after the claim.
+   * repeat is claimed only while that column is false. If the column is true now, the accepted
+   * request was reported after the claim.
    */
   private static Condition wasAccepted() {
     Condition isUnsafeToRepeat =
@@ -166,8 +166,8 @@ final class HandoffRowsSql {
   }
 
   /**
-   * Returns the active epoch number, which {@link HandoffEntrySql} stores in a setting before this
-   * query runs. The value is empty if the store is not the expected one.
+   * Returns the active epoch number, which {@link HandoffEntrySql} stores in a PostgreSQL setting
+   * before this query runs. The value is empty if the store is not the expected one.
    */
   private static Field<String> marker() {
     return setting(HandoffSessionSql.MARKER_SETTING);

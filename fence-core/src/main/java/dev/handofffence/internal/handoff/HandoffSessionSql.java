@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The savepoints and session settings of a fence call. The fence shares its connection with the
- * application's handoff callback. It reads the settings before the callback, so that it can detect
- * changes and restore the original values afterward.
+ * application's handoff callback. The fence reads the settings before the callback, so that it can
+ * detect changes and restore the original values afterward.
  */
 final class HandoffSessionSql {
 
@@ -36,8 +36,8 @@ final class HandoffSessionSql {
   static final NamedSavepoint CALLBACK_SAVEPOINT = NamedSavepoint.of("durable_cb");
 
   /**
-   * The savepoint before the final checks. If they fail, rolling back to it lets the fence query
-   * the reason.
+   * The savepoint before the checks that follow the callback. If they fail, rolling back to this
+   * savepoint lets the fence query the reason.
    */
   static final NamedSavepoint CHECK_SAVEPOINT = NamedSavepoint.of("durable_check");
 
@@ -76,13 +76,17 @@ final class HandoffSessionSql {
 
   /**
    * Returns an assertion in SQL: an expression that divides by zero unless the condition is true.
-   * The error (SQLSTATE 22012) makes PostgreSQL skip the rest of the round trip.
+   * The error (SQLSTATE 22012) makes PostgreSQL skip the remaining statements that were sent in the
+   * same round trip.
    */
   static Field<Integer> require(Condition condition) {
     return inline(1).div(when(condition, inline(1)).otherwise(inline(0)));
   }
 
-  /** Returns the value of {@code durable.scopes} that makes only the claim's scope visible. */
+  /**
+   * Returns the value of {@code durable.scopes} that makes only the claim's scope visible to
+   * row-level security.
+   */
   static String scopesOf(Claim claim) {
     return "{" + claim.scopeKey() + "}";
   }

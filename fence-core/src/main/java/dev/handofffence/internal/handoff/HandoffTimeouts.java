@@ -5,8 +5,9 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The PostgreSQL timeouts for handoff transactions that the library begins. If a component is null,
- * the session's own timeout applies. If that timeout is disabled, the default below applies.
+ * The PostgreSQL timeouts for handoff transactions that the library begins. If a value is null, the
+ * session's own timeout applies. If the session has none, the corresponding {@code DEFAULT_}
+ * constant applies.
  *
  * @param lock the value for {@code lock_timeout}
  * @param statement the value for {@code statement_timeout}

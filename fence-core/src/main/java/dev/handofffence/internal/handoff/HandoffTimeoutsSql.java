@@ -68,7 +68,7 @@ final class HandoffTimeoutsSql {
             inline(millis(fallback))));
   }
 
-  /** Returns the name of the PostgreSQL setting, which is also the name of its parameter. */
+  /** Returns the name of the PostgreSQL setting, which is also the name of the bind parameter. */
   private static String nameOf(Param<String> timeout) {
     return Objects.requireNonNull(timeout.getParamName());
   }

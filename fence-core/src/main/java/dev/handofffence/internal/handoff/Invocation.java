@@ -16,8 +16,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One call of an executor. The invocation owns the executor's fence, which is valid only while
- * {@link #run} executes (protocol section 6). It also records whether the executor handed off and
- * sent, so that the worker can validate the returned exit.
+ * {@link #run} executes (protocol section 6). The invocation also records whether the executor
+ * performed a handoff and called the provider, so that the worker can validate the returned exit.
+ *
+ * <p>An executor can use the fence directly, or call {@code thenSend}, which performs the handoff
+ * and then the provider call.
  *
  * <p>Only {@link InvocationBinder} creates instances, so application code cannot activate a fence.
  */
@@ -48,7 +51,7 @@ public final class Invocation {
   /** Whether the commit of a handoff has been verified. */
   private volatile boolean committed;
 
-  /** Whether {@code thenSend} has passed its handoff and proceeded to the provider call. */
+  /** Whether {@code thenSend} has committed its handoff and proceeded to the provider call. */
   private volatile boolean sent;
 
   private volatile boolean usedThenSend;
@@ -78,7 +81,7 @@ public final class Invocation {
     return fence;
   }
 
-  /** Returns the fence's implementation type, for library-managed transactions. */
+  /** Returns the fence as an {@link InvocationFence}, for use in library-managed transactions. */
   InvocationFence internalFence() {
     return fence;
   }
@@ -114,8 +117,8 @@ public final class Invocation {
   }
 
   /**
-   * Returns whether the attempt may still call the provider, as far as the worker knows without a
-   * query.
+   * Returns whether the attempt is still allowed to call the provider, as far as the worker knows
+   * without a query.
    */
   boolean maySend() {
     return isLive() && isCurrent.getAsBoolean();
@@ -181,7 +184,7 @@ public final class Invocation {
   }
 
   /**
-   * Returns the exit of the last {@code thenSend}, or null if the executor calls the provider
+   * Returns the exit of the last {@code thenSend} call, or null if the executor calls the provider
    * itself.
    */
   public @Nullable WorkExit<?> observed() {

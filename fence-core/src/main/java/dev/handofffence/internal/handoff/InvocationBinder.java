@@ -51,7 +51,7 @@ public final class InvocationBinder {
 
   /**
    * Creates an invocation whose fence is not active yet. The first call opens a connection to read
-   * the database's address from its JDBC URL.
+   * the database's address from the connection's JDBC URL.
    *
    * @param isCurrent returns false once the attempt is canceled, has timed out or has lost its
    *     lease

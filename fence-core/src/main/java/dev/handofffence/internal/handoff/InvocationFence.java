@@ -42,8 +42,9 @@ final class InvocationFence implements HandoffFence {
   }
 
   /**
-   * Runs the fence in the given transaction. {@code owner} says who commits it. For {@link
-   * TransactionOwner#LIBRARY}, a prepared handoff is also committed.
+   * Runs the fence in the given transaction. The {@code owner} argument says who commits the
+   * transaction. For {@link TransactionOwner#LIBRARY}, this method commits if the handoff is
+   * prepared.
    *
    * <p>The fence uses savepoints only for {@link TransactionOwner#CALLER}. In all other cases, the
    * code that began the transaction must roll it back if the handoff is denied or refused.

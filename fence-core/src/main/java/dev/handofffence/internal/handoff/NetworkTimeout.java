@@ -8,8 +8,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A five-second timeout that several round trips share. It starts with the first round trip. If it
- * expires, the driver closes the connection. Not thread-safe.
+ * A five-second timeout that several round trips share. It starts with the first round trip. If the
+ * timeout expires, the driver closes the connection. Not thread-safe.
  */
 final class NetworkTimeout {
 

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Signals a denied or refused handoff. {@link GuardedSend} throws it inside the transaction to
- * force a rollback, and catches it outside. It has no stack trace.
+ * force a rollback, and catches it outside the transaction. The exception has no stack trace.
  */
 final class NotPreparedException extends RuntimeException {
   @Serial private static final long serialVersionUID = 1L;

@@ -4,15 +4,16 @@ import dev.handofffence.Problem;
 
 /**
  * The reasons for which the fence can refuse a handoff after reading the scope and the job's rows.
- * They are checked in this order (protocol section 6). Each maps to the {@link Problem} that the
- * application sees.
+ * The reasons are checked in declaration order (protocol section 6). Each maps to the {@link
+ * Problem} that the application sees.
  */
 enum RowRefusal {
   SCOPE_DISABLED(Problem.SCOPE_DISABLED),
   WORK_NOT_FOUND(Problem.WORK_NOT_FOUND),
   WORK_FAILED_OR_CANCELED(Problem.WORK_TERMINAL),
   /**
-   * The job has succeeded: its dispatch row is gone, and it has neither failed nor been canceled.
+   * The job has succeeded: its dispatch row is gone, and the job is not marked as failed or
+   * canceled.
    */
   DISPATCH_ABSENT(Problem.WORK_TERMINAL),
   CLAIM_LOST(Problem.CLAIM_LOST),

@@ -43,13 +43,14 @@ final class TransactionOutcomeSql {
           .as("status");
 
   /**
-   * Makes the verification wait until the synchronous standby, if there is one, has the handoff.
-   * Seeing the record is not enough: the primary can show commits that the standby lacks. This
-   * happens after a restart, or if a commit was canceled while it waited for the standby.
+   * Makes the verification wait until the synchronous standby, if there is one, has received the
+   * handoff record. Seeing the record is not enough: the primary can show commits that the standby
+   * lacks. This happens after a restart, or if a commit was canceled while it waited for the
+   * standby.
    *
-   * <p>The expression locks a row, which writes to the write-ahead log. The commit of the
-   * verification then waits until the standby has received that write, and with it all earlier
-   * commits.
+   * <p>The expression locks a row, and PostgreSQL writes that lock to the write-ahead log. The
+   * commit of the verifying transaction then waits until the standby has received that write, and
+   * with it all earlier commits.
    */
   private static final Field<Integer> AWAIT_STANDBY =
       when(
@@ -85,8 +86,9 @@ final class TransactionOutcomeSql {
   private TransactionOutcomeSql() {}
 
   /**
-   * Returns the state of the claim's permit if the store matches and the handoff is durable. Fails
-   * with SQLSTATE 25006 on a standby.
+   * Returns the state of the claim's permit if the handoff has durably committed and the store has
+   * the expected ID, epoch and schema version. Otherwise returns empty. Fails with SQLSTATE 25006
+   * on a standby.
    */
   static Optional<PermitState> verify(
       Connection connection, StoreIdentity store, Claim claim, long handoffId) throws SQLException {

@@ -23,7 +23,8 @@ public final class AutocommitConnection {
   private AutocommitConnection() {}
 
   /**
-   * Runs a function with a borrowed connection, then restores and closes the connection.
+   * Runs a function with a borrowed connection, then restores the connection's autocommit setting
+   * and closes the connection.
    *
    * @param operation names the operation in error messages, such as "Rotating the epoch"
    * @throws FenceException DUR101 if the isolation level is not READ COMMITTED or a driver option
@@ -41,7 +42,7 @@ public final class AutocommitConnection {
   }
 
   /**
-   * Like {@link #with}, but saves the round trip that checks the isolation level. Use this method
+   * Like {@link #with}, but skips the round trip that checks the isolation level. Use this method
    * if the statements work at any level or check the level themselves.
    */
   public static <T> T withAnyIsolation(DataSource source, String operation, SqlFunction<T> action) {
@@ -85,7 +86,10 @@ public final class AutocommitConnection {
     }
   }
 
-  /** Translates a failure. If the wrong role was used, the message names the correct roles. */
+  /**
+   * Converts an SQL error to an unchecked exception. If the wrong database role was used, the
+   * message names the correct roles.
+   */
   private static RuntimeException failure(
       Connection connection, String operation, SQLException failure) {
     return FailureKind.of(failure) == FailureKind.NOT_GRANTED

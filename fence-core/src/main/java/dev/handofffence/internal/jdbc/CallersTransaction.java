@@ -30,8 +30,9 @@ public final class CallersTransaction {
 
   /**
    * Returns whether a jOOQ configuration is bound to the connection that was acquired from it. To
-   * find out, it acquires a second connection. Inside a transaction, it gets the same connection
-   * again. Outside a transaction, the pool returns a different one.
+   * find out, this method acquires a connection a second time. Inside a transaction, the
+   * configuration returns the same connection again. Outside a transaction, the pool returns a
+   * different one.
    */
   public static boolean isPinned(Configuration configuration, Connection acquired)
       throws SQLException {
@@ -50,7 +51,7 @@ public final class CallersTransaction {
   /**
    * Validates the connection without a round trip.
    *
-   * @throws FenceException DUR101 if there is no read-write transaction or a driver option is
+   * @throws FenceException DUR101 if there is no read-write transaction, or if a driver option is
    *     unsupported
    */
   public static void require(Connection connection) {

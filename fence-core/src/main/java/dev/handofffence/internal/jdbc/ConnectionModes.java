@@ -41,9 +41,10 @@ final class ConnectionModes {
   /**
    * Checks the isolation level in one round trip. Call it outside a transaction.
    *
-   * <p>At stricter levels, a transaction keeps its snapshot while it waits for a lock. It could
-   * then miss an epoch rotation and grant a permit for the old epoch. The library does not change
-   * the level itself, because the connection belongs to the application's pool.
+   * <p>At levels above READ COMMITTED, a transaction keeps its snapshot while it waits for a lock.
+   * The transaction could then miss an epoch rotation and grant a permit for the old epoch. The
+   * library does not change the level itself, because the connection belongs to the application's
+   * pool.
    */
   static void requireReadCommitted(Connection connection, Function<String, RuntimeException> error)
       throws SQLException {

@@ -10,7 +10,8 @@ import org.jooq.impl.DefaultConfiguration;
 /**
  * Runs jOOQ transactions on a data source, for applications that configure no runner of their own.
  * Unlike a transaction manager, this runner executes no application code at commit time. The fence
- * can therefore send the COMMIT in the same round trip as its final checks.
+ * can therefore send the COMMIT in the same round trip as the checks that follow the handoff
+ * callback.
  */
 public final class DefaultTransactionRunner implements TransactionRunner {
 

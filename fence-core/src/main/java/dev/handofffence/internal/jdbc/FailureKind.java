@@ -48,7 +48,7 @@ public enum FailureKind {
 
   /**
    * Returns the problem to report if this kind of failure makes the whole store unusable. Returns
-   * empty if it affects only one operation.
+   * empty if the failure affects only one operation.
    */
   public Optional<Problem> problem() {
     return Optional.ofNullable(problem);

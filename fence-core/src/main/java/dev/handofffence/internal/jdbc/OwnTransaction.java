@@ -6,8 +6,8 @@ import java.sql.SQLException;
 import javax.sql.DataSource;
 
 /**
- * Runs a transaction that the library itself begins and commits, as opposed to an application's
- * transaction. It can span several round trips.
+ * Runs a transaction that the library, rather than the application, begins and commits. The
+ * transaction can span several round trips.
  */
 public final class OwnTransaction {
 

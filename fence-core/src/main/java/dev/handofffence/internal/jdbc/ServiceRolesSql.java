@@ -16,9 +16,9 @@ import org.jooq.impl.SQLDataType;
 
 /**
  * Finds the database roles of a store. The task of a role, such as "runtime", is called its
- * service. {@code durable.service_role} has one column for each service, and a role is assigned to
- * a service by granting it a privilege on that column. The privileges are looked up in the system
- * catalog, which every role can read.
+ * service. Each service has a column in {@code durable.service_role}. A role belongs to a service
+ * if the role has been granted a privilege on that service's column. The privileges are looked up
+ * in the system catalog, which every role can read.
  */
 public final class ServiceRolesSql {
 

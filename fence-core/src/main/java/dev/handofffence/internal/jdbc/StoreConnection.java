@@ -14,8 +14,9 @@ import org.jspecify.annotations.Nullable;
 import org.postgresql.PGConnection;
 
 /**
- * A long-lived connection of a worker. The worker keeps it between statements, so that it can reach
- * the database even when the pool is exhausted. A broken connection is replaced on the next use.
+ * A long-lived connection of a worker. The worker keeps the connection open between statements in
+ * order to reach the database even when the pool is exhausted. A broken connection is replaced on
+ * the next use.
  *
  * <p>Connecting fails with DUR101 if the isolation level or a driver option is unsupported.
  * Thread-safe: calls run one at a time, in arrival order.
@@ -55,8 +56,8 @@ public final class StoreConnection implements AutoCloseable {
   }
 
   /**
-   * Opens the connection if necessary. An idle connection is validated, which also serves as a
-   * keepalive, and is replaced if it is broken.
+   * Opens the connection if necessary. A connection that has been idle for over a minute is
+   * validated, and replaced if it is broken. The validation also serves as a keepalive.
    */
   public void open() throws SQLException {
     lock.lock();
@@ -84,7 +85,7 @@ public final class StoreConnection implements AutoCloseable {
 
   /**
    * Runs statements with exclusive use of the connection, which is in autocommit mode. The timeout
-   * applies to each round trip. If it expires, the connection is discarded.
+   * applies to each round trip. If the timeout expires, the connection is discarded.
    */
   public <T> T execute(Duration timeout, SqlFunction<T> statements) throws SQLException {
     lock.lock();
@@ -211,8 +212,8 @@ public final class StoreConnection implements AutoCloseable {
   }
 
   /**
-   * Obtains a connection. A pool that fails to start throws an unchecked exception, which is
-   * wrapped in an {@link SQLException}.
+   * Obtains a connection. If the pool fails to start, it throws an unchecked exception, which this
+   * method wraps in an {@link SQLException}.
    */
   private Connection connect() throws SQLException {
     try {

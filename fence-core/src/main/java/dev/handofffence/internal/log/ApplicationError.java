@@ -10,7 +10,7 @@ import java.util.stream.Collectors;
 
 /**
  * An exception from application code, after the {@link ErrorRedactor} has processed its messages.
- * It is safe to log and to store.
+ * The result is safe to log and to store.
  *
  * @param throwable the exception for the log and for listeners
  * @param summary the class, diagnostic code and SQLSTATE, which no redactor removes
@@ -64,8 +64,8 @@ public record ApplicationError(
   }
 
   /**
-   * Truncates a text and replaces its control characters with spaces. PostgreSQL rejects NUL, and
-   * terminals interpret the other control characters.
+   * Truncates a text and replaces its control characters, except newlines and tabs, with spaces.
+   * PostgreSQL rejects NUL, and terminals interpret the other control characters.
    */
   private static String sanitize(String text, int max) {
     StringBuilder result = new StringBuilder();

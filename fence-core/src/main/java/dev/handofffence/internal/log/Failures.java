@@ -18,8 +18,8 @@ public final class Failures {
   private static final Pattern SQL_STATE = Pattern.compile("[0-9A-Z]{5}");
 
   /**
-   * The SQLSTATE "transaction is aborted". It only follows an earlier error, whose SQLSTATE is more
-   * useful. The driver attaches that error as the cause.
+   * The SQLSTATE "transaction is aborted". It occurs only after an earlier error, whose SQLSTATE is
+   * more useful. The driver attaches that error as the cause.
    */
   private static final String ABORTED = "25P02";
 

@@ -4,9 +4,9 @@ import java.time.Duration;
 import org.slf4j.Logger;
 
 /**
- * Limits the log output of an operation that keeps failing. It logs the first failure, a reminder
- * every minute, and the recovery. If the reason changes, the next message can follow after 5
- * seconds. Thread-safe.
+ * Limits the log output of an operation that keeps failing. This class logs the first failure, a
+ * reminder every minute, and the recovery. If the reason for the failure changes, the minimum
+ * interval between warnings is 5 seconds instead of a minute. Thread-safe.
  */
 public final class OutageLog {
 

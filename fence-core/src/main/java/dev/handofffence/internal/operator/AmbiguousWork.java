@@ -12,7 +12,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 
-/** A suspended job that a worker has claimed for reconciliation. */
+/**
+ * A suspended job that a worker has claimed in order to call its reconciler. Such a claim starts no
+ * attempt.
+ */
 public final class AmbiguousWork {
 
   private final UUID workId;
@@ -65,7 +68,8 @@ public final class AmbiguousWork {
   }
 
   /**
-   * Returns the revision at claim time. The reconciliation result applies only to this revision.
+   * Returns the revision at claim time. It is used to detect whether the job changed while the
+   * reconciler was running.
    */
   public long revision() {
     return row.get(DISPATCH.REVISION);

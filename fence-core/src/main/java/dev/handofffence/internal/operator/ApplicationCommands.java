@@ -15,11 +15,15 @@ import java.util.UUID;
 
 /**
  * The commands that an application issues with the runtime role. The transaction must already hold
- * the epoch and scope locks. It must also have declared the scope for row-level security.
+ * the epoch and scope locks. It must also have set {@code durable.scopes}, so that row-level
+ * security allows access to the scope.
  */
 public record ApplicationCommands(Connection transaction, StoreIdentity store, String scope) {
 
-  /** Cancels a job. If the job is running or may have had an effect, only records the request. */
+  /**
+   * Cancels a job. If the job is running or may have had an effect, only records a cancellation
+   * request.
+   */
   public void cancel(UUID workId) throws SQLException {
     execute(CommandSpec.cancel(WorkFilter.byId(workId)), workId, "canceled by the application");
   }

@@ -109,8 +109,9 @@ final class BulkCommand {
   }
 
   /**
-   * Applies the action to a batch. After a lock timeout, it tries each half separately, so that
-   * only the locked jobs are refused in the end.
+   * Applies the action to a batch. After a lock timeout, this method recursively retries each half
+   * of the batch. In the end, only the jobs that another transaction has locked are refused because
+   * of the timeout.
    */
   private static CommandResult applyOrSplit(List<WorkRevision> jobs, BatchAction action) {
     try {
@@ -128,9 +129,10 @@ final class BulkCommand {
   }
 
   /**
-   * Returns the revision that a job must have when it is locked. This is normally the revision at
-   * which it was selected, because a job that has changed may no longer match the filter. A
-   * cancellation by ID or key accepts any revision.
+   * Returns the revision that a job must have when it is locked. This is normally the revision that
+   * the job had when the search found it, because a job that has changed may no longer match the
+   * filter. There are two exceptions. If the filter specifies a revision, that revision is
+   * required. Otherwise, a cancellation by ID or key accepts any revision.
    */
   private static OptionalLong expectedRevision(CommandSpec spec, WorkRevision work) {
     WorkFilter filter = spec.filter();

@@ -29,9 +29,9 @@ import java.util.UUID;
 /**
  * The identity of an operator command, which makes the command idempotent (protocol section 7).
  *
- * <p>The command ID and a fingerprint of the arguments are stored for each job or setting that the
- * command changes. A later command with the same ID skips those jobs and settings. If the later
- * command has a different fingerprint, it is refused with DUR102.
+ * <p>The command ID and a fingerprint of the arguments are stored for each job or setting (such as
+ * a pause) that the command changes. A later command with the same ID skips those jobs and
+ * settings. If the later command has a different fingerprint, it is refused with DUR102.
  *
  * @param store the store and epoch in which the command must run
  * @param kind the name of the command in the audit records, such as {@code retry}
@@ -89,8 +89,8 @@ record Command(StoreIdentity store, String kind, AuditInfo audit, String argumen
    * Returns the jobs for which this command ID has not been stored yet.
    *
    * @param results the results of {@link #read}
-   * @param refused the refusal counts; this method adds each job for which the ID was already used
-   *     with different arguments
+   * @param refused the refusal counts; this method counts one refusal for each job for which the
+   *     command ID was already used with different arguments
    */
   Set<UUID> remainingJobs(Results results, List<UUID> jobs, Map<Problem, Long> refused) {
     Map<String, UUID> remaining = new HashMap<>();
@@ -109,7 +109,7 @@ record Command(StoreIdentity store, String kind, AuditInfo audit, String argumen
    * Applies only to commands that were bound with {@link #bindSetting}.
    *
    * @param results the results of {@link #read}
-   * @throws FenceException DUR102 if it ran with other arguments
+   * @throws FenceException DUR102 if the command ID was already used with other arguments
    */
   Optional<Long> previousResult(Results results) {
     Optional<Row> previous = results.of(CommandSql.PREVIOUS_COMMANDS).optional();

@@ -30,7 +30,7 @@ import javax.sql.DataSource;
 
 /**
  * Applies a command to some jobs of one scope, in one transaction. It locks and reads the jobs,
- * checks the preconditions of each, and updates those that meet them.
+ * checks the preconditions of each, and updates the eligible jobs.
  *
  * @param jobs the job IDs, each with the revision that the job must have, if any
  */

@@ -27,11 +27,11 @@ import org.jspecify.annotations.Nullable;
  * @param kind the name of the command in the audit records
  * @param decision the change to apply to each job
  * @param filter how the caller selected the jobs
- * @param code the job's code if the command finishes it
+ * @param code the code to store if the command finishes a job
  * @param result the result of the effect, or null if there is none
  * @param wasRestored whether to assume that the database was restored from a backup, which makes
- *     the jobs of earlier epochs ambiguous. It is true unless an operator releases jobs and states
- *     that there was no restore.
+ *     the jobs of earlier epochs ambiguous. The value is false only in a release command for which
+ *     the operator has declared that there was no restore.
  * @param startTime the new start time; used only by a reschedule
  */
 record CommandSpec(
@@ -115,8 +115,8 @@ record CommandSpec(
   }
 
   /**
-   * Whether the job stays in its state. For example, canceling a running job only records the
-   * request.
+   * Whether the job stays in its state. For example, canceling a running job only records a
+   * cancellation request.
    */
   boolean keepsStateOf(LockedWork work) {
     return work.isLeased()
@@ -145,8 +145,9 @@ record CommandSpec(
   }
 
   /**
-   * Whether the filter is specific enough to retry or reschedule this job. Canceled, rejected and
-   * scheduled jobs were stopped or delayed on purpose, so the filter must select them explicitly.
+   * Whether the filter is specific enough to retry or reschedule this job. The filter must
+   * explicitly select jobs that were stopped or delayed on purpose: canceled jobs, rejected jobs,
+   * and jobs with a future start time.
    */
   private boolean isRequested(LockedWork work) {
     if (filter.namesJobs()) {

@@ -48,8 +48,8 @@ import org.jooq.impl.SQLDataType;
 final class CommandSql {
 
   /**
-   * The number of changes to record for a target. It is 0 or 1, except when a scope is disabled:
-   * then it is the number of jobs that were suspended.
+   * The number of changes to record for a target. It is 0 or 1, except for the command that
+   * disables a scope, which records the number of jobs that it suspended.
    */
   static final Param<Long> AFFECTED = param("affected", SQLDataType.BIGINT);
 
@@ -78,8 +78,8 @@ final class CommandSql {
           .as("valid_json");
 
   /**
-   * Validates the result that an operator has entered. PostgreSQL parses the text, because the
-   * application may have no JSON library.
+   * Checks whether a job result that an operator has entered is valid JSON. PostgreSQL parses the
+   * text, because the application may have no JSON library.
    */
   static final Statement VALIDATE_JSON = Statement.ofRows(select(IS_VALID_JSON));
 
@@ -90,8 +90,8 @@ final class CommandSql {
   private static final String LOCK_TIMEOUT = "10s";
 
   /**
-   * Starts a command's transaction: acquires the epoch lock, checks for a failover and declares the
-   * scope for row-level security. Not for use in an application's transaction.
+   * Starts a command's transaction: acquires the epoch lock, checks for a failover and makes the
+   * scope visible to row-level security. Not for use in an application's transaction.
    */
   static final Script BEGIN =
       Script.of(
@@ -121,7 +121,7 @@ final class CommandSql {
    */
   static final Script READ = Script.of(StoreSql.READ, PREVIOUS_COMMANDS, SCOPE_STATE);
 
-  /** Stores the command, with one row per target. */
+  /** Inserts the command's audit records, one per target. */
   static final Script RECORD = Script.of(insertCommands());
 
   /** Counts the jobs that a command has changed in a batch of scopes. */
@@ -172,8 +172,9 @@ final class CommandSql {
 
   /**
    * Counts the audit records of a command. Their IDs have the form {@code commandId:targetId}, so
-   * they share the prefix {@code commandId:}. The prefix is written as a range, so that the index
-   * can be used. The range ends at the semicolon, which follows the colon in ASCII.
+   * they share the prefix {@code commandId:}. The query matches the prefix with a range condition,
+   * which can use the index. The range ends at {@code commandId;}, because the semicolon follows
+   * the colon in ASCII.
    */
   private static Statement countChanged() {
     Table<?> commands =
@@ -194,7 +195,7 @@ final class CommandSql {
             .from(OPERATOR_COMMAND)
             .where(OPERATOR_COMMAND.SCOPE_KEY.eq(SCOPE_KEY))
             .and(OPERATOR_COMMAND.COMMAND_ID.eq(COMMAND_IDS.field()))
-            .limit(inline(1)) // forces one lookup per command
+            .limit(inline(1)) // forces one lookup per target
             .asTable("previous");
     return Statement.ofRows(select(previous.fields()).from(TARGETS.table(), lateral(previous)));
   }

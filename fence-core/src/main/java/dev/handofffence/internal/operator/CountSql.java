@@ -109,7 +109,7 @@ final class CountSql {
 
   /**
    * Selects a column from the permit of a job's first or last unsuccessful attempt, depending on
-   * the order.
+   * the {@code order} argument.
    */
   private static <T> Field<T> ofFailedAttempt(Field<T> column, SortField<?> order) {
     return field(

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A job result that was supplied with evidence, in encoded form. The result is encoded before the
- * job is read from the database. Callers must therefore use {@link #isCompatible} to check it
- * against the job's result format.
+ * job is read from the database. Callers must therefore use {@link #isCompatible} to check the
+ * result against the job's result format.
  */
 final class EncodedResult {
 
@@ -29,7 +29,10 @@ final class EncodedResult {
     this.isCompatible = isCompatible;
   }
 
-  /** Encodes an operator's result without the contract's codec. Returns null if there is none. */
+  /**
+   * Encodes an operator's result without the contract's codec. Returns null if the evidence has no
+   * result.
+   */
   static @Nullable EncodedResult of(Evidence<?> evidence, Predicate<String> isJson) {
     Object result = evidence.result().orElse(null);
     if (result == null) {
@@ -45,7 +48,7 @@ final class EncodedResult {
     return new EncodedResult(json(result), JSON::equals);
   }
 
-  /** Encodes a result with the contract's codec. Returns null if there is none. */
+  /** Encodes a result with the contract's codec. Returns null if the evidence has no result. */
   static <R> @Nullable EncodedResult of(Evidence<R> evidence, PayloadCodec<R> codec) {
     @Nullable R result = evidence.result().orElse(null);
     return result == null ? null : new EncodedResult(encode(codec, result), codec.format()::equals);

@@ -54,8 +54,8 @@ final class FailingCallSql {
   static final Statement CALLS = calls();
 
   /**
-   * Schedules an immediate retry of the calls of the jobs in {@link CommandSql#TARGETS}, and adds a
-   * history entry to each job. Returns the IDs of the changed jobs.
+   * Schedules an immediate retry of the failing calls of the jobs in {@link CommandSql#TARGETS},
+   * and adds a history entry to each job. Returns the IDs of the changed jobs.
    */
   static final Statement RETRY = retry();
 

@@ -53,7 +53,8 @@ record FailingCalls(OperatorContext context) {
    * Schedules an immediate retry of the failing calls of the given jobs, in one transaction.
    * Ignores jobs without a failing call.
    *
-   * @param preview in a dry run, receives each job that would change and its contract name
+   * @param preview in a dry run, receives each job that would change, together with the job's
+   *     contract name
    */
   CommandResult retry(
       Command command,

@@ -27,7 +27,10 @@ final class FailoverSql {
   static final Param<Integer> ID = param("failover_id", SQLDataType.INTEGER);
   static final Param<Long> PAUSE_MICROS = param("pause_micros", SQLDataType.BIGINT);
 
-  /** Marks a failover as lossless, and returns the number of jobs that are no longer ambiguous. */
+  /**
+   * Records that a failover lost no data, and returns the number of jobs that are no longer
+   * ambiguous.
+   */
   static final Field<Long> CLEARED_JOBS =
       Routines.confirmNoDataLoss(ID, CommandSql.ACTOR, CommandSql.REASON).as("cleared");
 

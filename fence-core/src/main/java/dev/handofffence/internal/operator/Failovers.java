@@ -71,8 +71,8 @@ record Failovers(OperatorContext context) {
   }
 
   /**
-   * Pauses all claims for the given duration, and waits for the running attempts to finish. Returns
-   * false if they are still running after half of that duration.
+   * Keeps all workers from claiming jobs for the given duration, and waits for the running attempts
+   * to finish. Returns false if they are still running after half of that duration.
    */
   boolean prepareSwitchover(Duration pause, BooleanSupplier isDrained) {
     Arguments.between("pause", pause, Duration.ofSeconds(1), Duration.ofHours(1));

@@ -41,8 +41,8 @@ import org.jooq.impl.SQLDataType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads and changes pauses and limit overrides. The scripts that write return a row if they changed
- * anything.
+ * Reads and changes flow control settings: pauses, and operator overrides of a provider's rate and
+ * concurrency limits. The scripts that write return a row if they changed anything.
  *
  * <p>The target of a command consists of a provider name, a contract name and a scope key. An empty
  * name or the scope key 0 means "any".
@@ -68,9 +68,9 @@ final class FlowSql {
           selectOne().from(PROVIDER_CONTRACT).where(PROVIDER_CONTRACT.PROVIDER.eq(PROVIDER_NAME)));
 
   /**
-   * Returns a row if the target is valid: its provider or contract exists, it names only a scope,
-   * or it is already paused. If a contract declares no provider, the contract's name is accepted as
-   * a provider name.
+   * Returns a row if the target is valid. A valid target names an existing provider or contract,
+   * names only a scope, or is already paused. If a contract declares no provider, the contract's
+   * name is accepted as a provider name.
    */
   static final Statement FIND_TARGET =
       Statement.ofRows(
@@ -84,8 +84,8 @@ final class FlowSql {
                       .orExists(selectOne().from(PAUSE).where(IS_PAUSE_OF_TARGET))));
 
   /**
-   * Blocks new claims, waits for those in progress, and runs {@link #FIND_TARGET}. Every later
-   * claim sees this transaction's changes.
+   * Blocks new claims, waits for the transactions that are currently claiming jobs, and runs {@link
+   * #FIND_TARGET}. Every later claim sees this transaction's changes.
    */
   static final Script LOCK =
       Script.of(

@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  * @param hasOldEpoch whether the job is unfinished and has not been released since the last epoch
  *     rotation
  * @param now the database time at which the job was read
- * @param hasAppliedOutcome whether a webhook, a reconciler or a stale claim has reported that the
- *     effect happened
+ * @param hasAppliedOutcome whether a webhook, a reconciler or a worker with a stale claim has
+ *     reported that the effect happened
  */
 record LockedWork(WorkView view, boolean hasOldEpoch, Instant now, boolean hasAppliedOutcome) {
 
@@ -66,7 +66,10 @@ record LockedWork(WorkView view, boolean hasOldEpoch, Instant now, boolean hasAp
     return is(WorkState.READY) && view.notBefore().filter(now::isBefore).isPresent();
   }
 
-  /** Whether the job is pending, or is suspended because its pending outcome timed out. */
+  /**
+   * Whether the job is pending, or is suspended because the provider did not report the outcome in
+   * time.
+   */
   boolean awaitsOutcome() {
     return is(WorkState.PENDING)
         || view.suspendReason().orElse(null) == SuspendReason.AWAITING_OUTCOME;

@@ -38,8 +38,8 @@ record OperatorContext(DataSource dataSource, boolean dryRun, Consumer<CommandRe
   static final int MAX_ROWS = 1_000;
 
   /**
-   * The maximum number of scopes in one query. Row-level security compares each row with all of
-   * them, so a larger batch would be slow.
+   * The maximum number of scopes in one query. Row-level security compares each row with every
+   * scope in the batch, so a larger batch would be slow.
    */
   static final int SCOPES_PER_QUERY = 100;
 
@@ -103,7 +103,9 @@ record OperatorContext(DataSource dataSource, boolean dryRun, Consumer<CommandRe
     return query(Script.of(query), binds).of(query);
   }
 
-  /** Runs a query after a statement that makes its scopes visible to row-level security. */
+  /**
+   * Runs a query after a statement that makes the required scopes visible to row-level security.
+   */
   Rows query(Statement useScopes, Statement query, Binds binds) {
     return query(Script.of(useScopes, query), binds).of(query);
   }
@@ -126,7 +128,10 @@ record OperatorContext(DataSource dataSource, boolean dryRun, Consumer<CommandRe
     return rows;
   }
 
-  /** Verifies the store and runs a query without parameters for all scopes. */
+  /**
+   * Verifies the store and runs a query for all scopes. The scope keys must be the query's only
+   * parameter.
+   */
   Stream<Row> queryAllScopes(Statement query) {
     verifyStore();
     return queryScopes(scopeKeys(WorkFilter.all()), query, new Binds()).stream();

@@ -33,14 +33,18 @@ import org.jooq.impl.SQLDataType;
  * The parameters, expressions and conversions that the statements of this package share.
  *
  * <p>Row-level security hides all jobs until a transaction declares which scopes it uses. Each
- * query must therefore be preceded by either {@link #USE_SCOPE} or {@link #USE_SCOPE_BATCH}.
+ * query that reads jobs must therefore be preceded by either {@link #USE_SCOPE} or {@link
+ * #USE_SCOPE_BATCH}.
  */
 final class OperatorSql {
 
   /** The hash of the scope name. It is also the key of the scope's advisory lock. */
   static final Param<Long> SCOPE_KEY = param("scope_key", SQLDataType.BIGINT);
 
-  /** The scope name. Statements compare it as well, because two names can have the same hash. */
+  /**
+   * The scope name. Statements compare it in addition to the scope key, because two names can have
+   * the same hash.
+   */
   static final Param<String> SCOPE_ID = param("scope_id", SQLDataType.VARCHAR);
 
   static final Param<UUID> WORK_ID = param("work_id", SQLDataType.UUID);
@@ -73,8 +77,9 @@ final class OperatorSql {
   private OperatorSql() {}
 
   /**
-   * Returns a statement that starts a transaction. It evaluates the given settings and locks in
-   * order, and makes the planner use index lookups.
+   * Returns the first statement of a transaction. The statement evaluates the given expressions in
+   * order, for example to change a setting or acquire a lock. It also makes the planner use index
+   * lookups.
    */
   static Statement configure(Field<?>... settingsAndLocks) {
     return Statement.of(select(settingsAndLocks).select(PlannerSql.USE_INDEXES));

@@ -9,10 +9,11 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An outcome that was reported by a webhook, a reconciler or a stale claim, rather than by the
- * attempt that currently owns the job.
+ * An outcome that was reported by a webhook, a reconciler or a worker with a stale claim, rather
+ * than by the attempt that currently owns the job.
  *
- * @param source who reported it: {@code application}, {@code reconciler} or {@code worker}
+ * @param source who reported the outcome: {@code application} (for a webhook), {@code reconciler}
+ *     or {@code worker}
  * @param claim the stale claim, if a worker is the source
  * @param reference the provider's ID of the operation, if known
  * @param timeout how long to wait for the final outcome if this one is pending; otherwise zero
@@ -51,8 +52,8 @@ record Outcome(
   }
 
   /**
-   * Converts the outcome of an attempt that no longer owns its job. The outcome must be succeeded
-   * or pending.
+   * Converts the outcome of an attempt that no longer owns its job. The attempt's exit must be
+   * {@code succeeded} or {@code pending}.
    */
   static Outcome of(AttemptOutcome late) {
     return new Outcome(

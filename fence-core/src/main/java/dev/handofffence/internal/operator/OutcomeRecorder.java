@@ -38,8 +38,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores an outcome that a webhook, a reconciler or a stale claim has reported, and updates the job
- * as {@link OutcomeRules} determines. Uses the runtime role. Thread-safe.
+ * Stores an outcome that a webhook, a reconciler or a worker with a stale claim has reported, and
+ * updates the job as {@link OutcomeRules} determines. Uses the runtime role. Thread-safe.
  */
 public record OutcomeRecorder(StoreIdentity store, String scope, Outcome outcome) {
 
@@ -86,8 +86,8 @@ public record OutcomeRecorder(StoreIdentity store, String scope, Outcome outcome
   }
 
   /**
-   * Records a stale claim's success or pending outcome, in a new transaction on an autocommit
-   * connection. Idempotent.
+   * Records a late outcome (succeeded or pending) in a new transaction on an autocommit connection.
+   * Idempotent.
    */
   private void recordLate(Connection runtime, UUID work, UUID providerKey, Duration lockTimeout)
       throws SQLException {
@@ -124,8 +124,8 @@ public record OutcomeRecorder(StoreIdentity store, String scope, Outcome outcome
   }
 
   /**
-   * Records the outcome in a transaction that holds the epoch lock and has declared the scope for
-   * row-level security.
+   * Records the outcome in a transaction that holds the epoch lock and has made the scope visible
+   * to row-level security.
    */
   public OutcomeStatus record(Connection transaction, UUID work) throws SQLException {
     return record(transaction, new RoundTrip(), work);
@@ -175,7 +175,10 @@ public record OutcomeRecorder(StoreIdentity store, String scope, Outcome outcome
         .set(WorkUpdateSql.START_TIME, Instant.EPOCH.toString());
   }
 
-  /** Returns the result to store, or null if there is none or the job cannot hold one. */
+  /**
+   * Returns the result to store, or null if there is none or it cannot be stored. Purged jobs and
+   * jobs without a result type store no result.
+   */
   private byte @Nullable [] result(LockedWork work) {
     EncodedResult result = outcome.result();
     String format = work.view().resultFormat();

@@ -189,18 +189,19 @@ final class OutcomeRules {
         permits(PermitState.unresolved)
             .allMatch(permit -> matches(permit) || (isKeyed() && !isOtherOperation(permit)));
     if (coversAllUnresolved && rejectsOperationOfLostPermit()) {
-      // The failover may have lost other attempts too. If the provider deduplicates, the rejection
-      // applies to all of them, so the job fails. Otherwise one of them may have had an effect.
-      // In that case the job must be suspended, and ACCEPTED is used only to achieve that: it makes
-      // the job pending until the outcome's timeout expires, and a rejection has a timeout of zero.
+      // A failover lost this operation's permit, and may have lost other attempts too. If the
+      // provider deduplicates, the rejection applies to all attempts, so the job fails. Otherwise
+      // a lost attempt may have had an effect, so the job must be suspended. Despite its name,
+      // ACCEPTED does that here. It keeps a job pending until the outcome's timeout expires, after
+      // which the job is suspended. A rejection has a timeout of zero, so there is no wait.
       return isKeyed() ? Decision.FAILED : Decision.ACCEPTED;
     }
     return matchingPermitIs(PermitState.unresolved) && coversAllUnresolved ? Decision.FAILED : null;
   }
 
   /**
-   * Whether the provider rejected the job's only pending operation, and the permit for that
-   * operation is missing. This happens if a failover has lost the permit.
+   * Whether the rejected operation is the job's only pending one and has no permit. A permit can be
+   * missing because a failover has lost it.
    */
   private boolean rejectsOperationOfLostPermit() {
     Set<String> open = references(Outcome.Kind.PENDING);
@@ -222,7 +223,10 @@ final class OutcomeRules {
     return reference != null && !hasReference(reference);
   }
 
-  /** Returns the status of an outcome that is not {@linkplain #isRepeated repeated}. */
+  /**
+   * Returns the {@link OutcomeStatus} to report to the caller. The outcome must not be {@linkplain
+   * #isRepeated repeated}.
+   */
   OutcomeStatus status() {
     if (conflict() != null) {
       return OutcomeStatus.CONFLICT;

@@ -35,8 +35,8 @@ import org.jooq.Param;
 import org.jooq.impl.SQLDataType;
 
 /**
- * Reads and stores the outcomes that webhooks, reconcilers and stale claims report for a job. The
- * caller must lock the job's work and dispatch rows before it writes.
+ * Reads and stores the outcomes that webhooks, reconcilers and workers with stale claims report for
+ * a job. The caller must lock the job's rows in {@code work} and {@code dispatch} before writing.
  */
 final class OutcomeSql {
 
@@ -88,7 +88,7 @@ final class OutcomeSql {
 
   /**
    * Finds a job by its provider key. Wrapping the scope condition in IS TRUE keeps the planner from
-   * using it for an index scan of all jobs in the scope.
+   * using that condition for an index scan of all jobs in the scope.
    */
   static final Statement FIND_BY_PROVIDER_KEY =
       Statement.ofRows(
@@ -125,9 +125,10 @@ final class OutcomeSql {
 
   /**
    * Inserts the outcome. At REPEATABLE READ or above, the caller may not see a recent outcome and
-   * may reuse its entry number. Because the conflicting row is invisible to the transaction, ON
-   * CONFLICT DO NOTHING does not skip the insert. It raises a serialization failure instead of a
-   * unique violation, so the caller can retry.
+   * may reuse its entry number. A plain insert would then fail with a unique violation. ON CONFLICT
+   * DO NOTHING turns that error into a serialization failure, which tells the caller to retry.
+   * PostgreSQL does not silently skip the insert here, because the existing row is invisible to the
+   * transaction.
    */
   private static Statement insertOutcome() {
     return Statement.of(
@@ -171,8 +172,8 @@ final class OutcomeSql {
 
   /**
    * Updates the settled permit that the outcome refers to. A rejection sets it to {@code
-   * no_effect}, and any other outcome to {@code unresolved}. It becomes {@code applied} later, when
-   * the job succeeds.
+   * no_effect}, and any other outcome to {@code unresolved}. The permit becomes {@code applied}
+   * later, when the job succeeds.
    */
   private static Statement updatePermit() {
     Field<PermitState> state =

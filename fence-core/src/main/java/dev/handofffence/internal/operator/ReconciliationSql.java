@@ -46,7 +46,10 @@ import org.jooq.SelectLimitStep;
 import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
 
-/** Finds and claims suspended jobs that are due for reconciliation. */
+/**
+ * Finds and claims suspended jobs that are due for reconciliation (a call of their reconciler).
+ * Such a claim starts no attempt and takes no lease.
+ */
 final class ReconciliationSql {
 
   record ContractId(String name, String version) {}
@@ -70,7 +73,10 @@ final class ReconciliationSql {
    */
   private static final int MAX_JOBS_PER_SCOPE = 4;
 
-  /** Caps the reconcile count before it is incremented, so that the column cannot overflow. */
+  /**
+   * Caps a job's number of reconciliations before it is incremented, so that {@code
+   * reconcile_count} cannot overflow.
+   */
   private static final short MAX_COUNT = 1_000;
 
   /**
@@ -94,17 +100,17 @@ final class ReconciliationSql {
   static final Statement DUE_WORK = find();
 
   /**
-   * Finds due jobs in the scopes that follow {@link #AFTER_SCOPE} in key order. A visited scope
-   * without a due job yields one row with a null job ID.
+   * Finds due jobs in the scopes that follow {@link #AFTER_SCOPE} in scope key order. A visited
+   * scope without a due job yields one row with a null job ID.
    */
   static final Script FIND = Script.of(Statement.of(select(PlannerSql.USE_INDEXES)), DUE_WORK);
 
   static final Statement CLAIMED_WORK = claim();
 
   /**
-   * Claims a job by postponing its next reconciliation. Returns no job if its row is locked. The
-   * commit is asynchronous, because losing it in a database crash only causes an extra call of the
-   * reconciler.
+   * Claims a job by postponing its next reconciliation, so that other workers no longer find the
+   * job due. Returns no job if its row is locked. The commit is asynchronous, because losing it in
+   * a database crash only causes an extra call of the reconciler.
    */
   static final Script CLAIM =
       Script.of(
@@ -171,8 +177,8 @@ final class ReconciliationSql {
   }
 
   /**
-   * Selects up to {@code limit} jobs per contract that await reconciliation, with one index scan
-   * per contract.
+   * Selects up to {@code limit} jobs of each contract, with one index scan per contract. Only jobs
+   * that await reconciliation qualify.
    */
   private static SelectLimitStep<?> firstPerContract(
       Table<?> contracts, Condition condition, Field<?> order, int limit) {

@@ -16,7 +16,7 @@ import java.util.UUID;
 import javax.sql.DataSource;
 
 /**
- * Stores the evidence that a reconciler has returned. The evidence is applied and audited like an
+ * Stores the evidence that a reconciler has returned. The evidence is processed and audited like an
  * operator command, but with the runtime role. Thread-safe.
  */
 public record ReconciliationWriter(StoreIdentity store, DataSource runtime) {
@@ -31,11 +31,12 @@ public record ReconciliationWriter(StoreIdentity store, DataSource runtime) {
       Set.of(Problem.WORK_TERMINAL, Problem.REVISION_CONFLICT, Problem.IDEMPOTENCY_CONFLICT);
 
   /**
-   * Resolves a job with a reconciler's evidence, if the job is unchanged since it was claimed. The
-   * command ID is derived from the revision, so concurrent reconcilers apply at most one result.
+   * Resolves a job with a reconciler's evidence, if the job is unchanged since the worker claimed
+   * it for reconciliation. The command ID is derived from the revision, so concurrent reconcilers
+   * apply at most one result.
    *
-   * <p>Evidence that the effect happened stays true even if the job has changed. In that case it is
-   * recorded in the same way as the outcome from a webhook.
+   * <p>As an exception, evidence of an applied effect is kept even if the job has changed, because
+   * such evidence stays true. It is then recorded in the same way as the outcome from a webhook.
    */
   public <R> CommandResult record(
       AmbiguousWork work, WorkContract<?, R> contract, Evidence<R> evidence) {

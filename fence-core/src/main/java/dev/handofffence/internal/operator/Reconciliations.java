@@ -21,7 +21,10 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.IntStream;
 
-/** Polls for and claims jobs that are due for reconciliation. Not thread-safe. */
+/**
+ * Polls for and claims jobs that are due for reconciliation (a call of their reconciler). Such a
+ * claim starts no attempt and takes no lease. Not thread-safe.
+ */
 public final class Reconciliations {
 
   private static final long INITIAL_CURSOR = Long.MIN_VALUE;

@@ -40,7 +40,10 @@ import org.jooq.Condition;
 /** Lists and disables scopes. */
 final class ScopeAdminSql {
 
-  /** Reads one page of scopes in name order, starting after the name in the scope ID parameter. */
+  /**
+   * Reads one page of scopes in name order, starting after the name that is bound to {@code
+   * SCOPE_ID}.
+   */
   static final Statement LIST =
       Statement.ofRows(
           select(ALL_SCOPES.fields())
@@ -51,10 +54,11 @@ final class ScopeAdminSql {
 
   /**
    * Acquires the scope's advisory lock exclusively, waiting up to {@link StoreSql#LOCK_TIMEOUT}.
-   * Enqueues, handoffs and commands share that lock, so none is in progress afterward.
+   * Enqueues, handoffs and commands share that lock, so none of them is in progress once the lock
+   * is acquired.
    *
-   * <p>Also locks the scope row, which counts as a write. The commit therefore waits for the
-   * synchronous standby even if the command is a repeat that changes nothing.
+   * <p>Also locks the scope row. PostgreSQL treats a row lock as a write. The commit therefore
+   * waits for the synchronous standby even if the command is a repeat that changes nothing.
    */
   static final Script LOCK =
       Script.of(
@@ -79,9 +83,9 @@ final class ScopeAdminSql {
   static final Statement SUSPEND_ALL = suspendAll();
 
   /**
-   * Disables the scope and suspends its jobs. Suspending a job may have to wait for a concurrent
-   * claim. That claim inserts a permit, which the waiting statement cannot see in its snapshot. The
-   * permits are therefore settled in a later statement.
+   * Disables the scope and suspends its jobs. The statement that suspends them may have to wait for
+   * a concurrent claim. That claim inserts a permit, which the waiting statement cannot see in its
+   * snapshot. The permits are therefore settled in a later statement.
    */
   static final Script DISABLE = Script.of(disable(), SUSPEND_ALL, settlePermits());
 

@@ -27,9 +27,9 @@ public record ScopeDisabler(StoreIdentity store, DataSource operator) {
   private static final String KIND = "disable_scope";
 
   /**
-   * Disables a scope and suspends its jobs. It requests the scope lock repeatedly until {@code
-   * timeout} expires. Each request waits at most 200 ms, because other transactions queue behind a
-   * waiting request.
+   * Disables a scope and suspends its jobs. This method requests the scope lock repeatedly until
+   * {@code timeout} expires. Each request waits at most 200 ms, because other transactions queue
+   * behind a waiting request.
    *
    * @param audit must have an actor and a command ID
    * @see dev.handofffence.operator.WorkOperator#disableScope

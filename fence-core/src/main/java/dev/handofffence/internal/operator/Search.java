@@ -18,8 +18,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Pages through the jobs that match a filter. It starts with the newest job, so jobs that are
- * enqueued in the meantime cannot prolong the search.
+ * Pages through the jobs that match a filter. The search starts with the newest job, so jobs that
+ * are enqueued in the meantime cannot prolong the search.
  *
  * @param scopeKeys the scopes to search
  * @param candidates the set of jobs to which the filter is applied
@@ -82,9 +82,9 @@ record Search(
   }
 
   /**
-   * Lists matches, newest first. Each batch of scopes is searched until it yields {@code limit}
-   * jobs or reaches the scan limit. The combined result can exceed {@code limit}, so the caller
-   * must truncate it.
+   * Lists matches, newest first. Each batch of scopes is searched until {@code limit} jobs match or
+   * the maximum number of candidates has been examined. The combined result can exceed {@code
+   * limit}, so the caller must truncate it.
    */
   static Stream<WorkView> list(
       OperatorContext context, WorkFilter filter, Candidates defaults, int limit) {
@@ -122,7 +122,10 @@ record Search(
     return found;
   }
 
-  /** Passes all matches to the consumer, one page at a time. No scan limit applies. */
+  /**
+   * Passes all matches to the consumer, one page at a time. Unlike {@link #list}, this method
+   * examines all candidates.
+   */
   void forEachPage(Consumer<List<WorkRevision>> consumer) {
     if (filter.jobs().isPresent()) {
       consumer.accept(filter.jobs().get());
@@ -145,7 +148,7 @@ record Search(
     }
   }
 
-  /** Returns the only match, if any. Throws DUR132 with the message if several jobs match. */
+  /** Returns the only match, if any. Throws DUR132 with the given message if several jobs match. */
   List<WorkRevision> atMostOne(String message) {
     List<WorkRevision> matches = new ArrayList<>();
     forEachPage(

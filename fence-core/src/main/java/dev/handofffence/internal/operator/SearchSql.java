@@ -72,17 +72,19 @@ final class SearchSql {
   enum Candidates {
     BY_KEY,
     /**
-     * A limited number of jobs whose keys have the prefix. The set may be incomplete, so commands
-     * must not use it.
+     * A limited number of jobs whose keys start with the filter's key prefix. The set may be
+     * incomplete, so commands must not use it.
      */
     BY_KEY_PREFIX,
-    /** The job whose ID or provider key is the filter's ID. */
+    /** The job whose ID or provider key equals the UUID in the filter. */
     BY_ID,
     UNFINISHED,
     /** The suspended and pending jobs. */
     SUSPENDED,
     LEASED,
-    /** The jobs that have not been released since the last epoch rotation. */
+    /**
+     * The unfinished jobs that predate the last epoch rotation and have not been released since.
+     */
     OLD_EPOCH,
     FAILED_OR_CANCELED,
     SUCCEEDED,
@@ -117,8 +119,9 @@ final class SearchSql {
   private SearchSql() {}
 
   /**
-   * Returns the query that reads the matches in one page of candidates. It also returns the last
-   * candidate of a full page, even if that job does not match, because its ID is the next cursor.
+   * Returns the query that reads the matches in one page of candidates. The query also returns the
+   * last candidate of a full page, even if that job does not match, because its ID is the next
+   * cursor.
    */
   static Statement query(Candidates candidates) {
     return Objects.requireNonNull(QUERIES.get(candidates));
@@ -203,8 +206,8 @@ final class SearchSql {
   }
 
   /**
-   * Selects the jobs whose keys have the prefix. It uses a range instead of LIKE, because a generic
-   * plan cannot use an index for a pattern that is a parameter.
+   * Selects the jobs whose keys start with the filter's key prefix. The query uses a range instead
+   * of LIKE, because a generic plan cannot use an index for a pattern that is a parameter.
    */
   private static Select<Record2<Long, UUID>> byKeyPrefix() {
     Field<String> end =
@@ -239,8 +242,8 @@ final class SearchSql {
   }
 
   /**
-   * Selects the leased jobs. It scans the small index of leases instead of the backlog of each
-   * scope.
+   * Selects the leased jobs. The query scans the small index of leases instead of the backlog of
+   * each scope.
    */
   private static Select<Record2<Long, UUID>> leased() {
     return select(DISPATCH.SCOPE_KEY, DISPATCH.WORK_ID)
@@ -261,8 +264,8 @@ final class SearchSql {
   }
 
   /**
-   * Returns a row if the scope has a ready or leased job of an earlier epoch. Usually it has none,
-   * and this cheap check then saves a scan of its backlog.
+   * Returns a row if the scope has a ready or leased job of an earlier epoch. Usually there is no
+   * such job, and this cheap check then avoids a scan of the scope's backlog.
    */
   private static Select<?> anyJobOfOldEpoch() {
     Table<?> ready =

@@ -23,8 +23,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Changes a pause, a limit or a schedule in one audited, idempotent transaction. A dry run executes
- * the transaction and rolls it back.
+ * Changes a setting (a pause, a flow control limit or a schedule) in one audited, idempotent
+ * transaction. A dry run executes the transaction and rolls it back.
  *
  * @param kind the name of the command in the audit record
  * @param change the statements that make the change; they return a row if anything changed
@@ -76,9 +76,9 @@ record SettingCommand(OperatorContext context, String kind, Script change, Audit
   }
 
   /**
-   * Binds the command. It is stored under its command ID plus a hash of its name (such as "pause")
-   * and its target. One command ID, such as a ticket number, can therefore pause several targets
-   * and later resume them.
+   * Binds the command's parameters. The ID of the audit record consists of the command ID and a
+   * hash. The hash covers both the command's name (such as "pause") and its target. One command ID,
+   * such as a ticket number, can therefore pause several targets and later resume them.
    */
   private static Binds bind(Command command, String scope) {
     byte[] actionAndTarget = command.kind().getBytes(StandardCharsets.UTF_8);

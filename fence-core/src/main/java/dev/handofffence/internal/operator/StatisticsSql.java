@@ -196,8 +196,8 @@ final class StatisticsSql {
   }
 
   /**
-   * Selects the backlog of each sampled bucket. If a bucket has no row for the selected contract,
-   * its backlog is zero.
+   * Selects the backlog size for each bucket in which a worker measured it. If a bucket has no row
+   * for the selected contract, that contract's backlog in the bucket is zero.
    */
   private static Statement samples(Condition condition) {
     return Statement.ofRows(

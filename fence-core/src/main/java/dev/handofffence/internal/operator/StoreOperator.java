@@ -112,7 +112,10 @@ public final class StoreOperator implements WorkOperator {
         .sorted(Comparator.comparingLong(WorkCount::count).reversed());
   }
 
-  /** Adds up the counts that different batches of scopes returned for the same group. */
+  /**
+   * Adds up the counts of each group. Scopes are queried in batches, so a group can have one count
+   * per batch.
+   */
   private static <T> Stream<T> merge(
       Stream<T> counts, Function<T, List<?>> group, BinaryOperator<T> add) {
     Map<List<?>, T> sums = new LinkedHashMap<>();

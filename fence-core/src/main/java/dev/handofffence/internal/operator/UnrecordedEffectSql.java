@@ -29,7 +29,7 @@ import org.jooq.SelectConditionStep;
  */
 final class UnrecordedEffectSql {
 
-  /** The length of the replay period that follows a failover. */
+  /** The length of the replay period for {@code MANUAL_RESOLUTION} contracts. */
   private static final double REPLAY_SECONDS = 3_600;
 
   /**
@@ -44,8 +44,8 @@ final class UnrecordedEffectSql {
   /**
    * Whether the job finished before the last epoch rotation. The rotation may have followed the
    * restore of a backup. If an operator retried the job after that backup was taken, the store has
-   * no record of the retry. The clock of a restored server may be behind, so the epoch of the job's
-   * permits is compared as well as the time.
+   * no record of the retry. The clock of a restored server may be behind, so comparing times is not
+   * enough. The condition is also true if the job's latest permit belongs to an earlier epoch.
    */
   private static Condition finishedInEarlierEpoch() {
     return WORK.FINISHED_AT
@@ -56,11 +56,11 @@ final class UnrecordedEffectSql {
   }
 
   /**
-   * Whether a failover may have lost an attempt to carry out this job's effect. There are two
-   * cases. If the job finished before the failover, a later retry may have been lost. If the job
-   * was enqueued in the replay period, it may repeat a lost job. The second case matters only for
-   * {@code MANUAL_RESOLUTION} contracts, because the jobs of other contracts are already marked as
-   * ambiguous when they are enqueued.
+   * Whether a failover may have lost the record of an attempt that carried out this job's effect.
+   * There are two cases. If the job finished before the failover, a later retry may have been lost.
+   * If the job was enqueued in the replay period, it may repeat a lost job. The second case matters
+   * only for {@code MANUAL_RESOLUTION} contracts. With other contracts, a job that is enqueued in
+   * the replay period is marked as ambiguous from the start.
    */
   static Condition mayHaveLostAttempt() {
     Field<Instant> replayEnd = Times.plusSeconds(FAILOVER.DETECTED_AT, inline(REPLAY_SECONDS));
@@ -75,7 +75,8 @@ final class UnrecordedEffectSql {
   }
 
   /**
-   * Whether an operation was reported as pending after the job finished, and has not been rejected.
+   * Whether a provider's operation, such as a payment, was reported as pending after the job
+   * finished. Operations that were also reported as rejected do not count.
    */
   private static Condition hasOpenOperation() {
     return exists(

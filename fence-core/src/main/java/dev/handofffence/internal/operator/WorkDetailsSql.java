@@ -64,7 +64,7 @@ final class WorkDetailsSql {
       field(
           select(WORKER.DISPLAY_NAME).from(WORKER).where(WORKER.WORKER_ID.eq(PERMIT.LEASE_OWNER)));
 
-  /** The name of the worker that held a permit, or its ID if retention has removed the worker. */
+  /** The name of the worker that held a permit, or the worker's ID if its row has been purged. */
   private static final Field<String> WORKER_NAME =
       coalesce(DISPLAY_NAME, PERMIT.LEASE_OWNER.cast(SQLDataType.CLOB)).as("worker");
 

@@ -68,8 +68,8 @@ import org.jooq.impl.SQLDataType;
 final class WorkUpdateSql {
 
   /**
-   * The encoded result. The result may be null but a bind value may not, so it is wrapped in an
-   * array with one element.
+   * The encoded job result that the command stores. A bind value must not be null, so the nullable
+   * result is wrapped in an array with one element.
    */
   static final Param<byte[][]> RESULT_ARRAY = param("result", SQLDataType.BLOB.array());
 
@@ -88,7 +88,7 @@ final class WorkUpdateSql {
   private static final Field<Long> TARGET_SCOPE = column(TARGETS, BOUND_SCOPE);
   private static final Field<UUID> TARGET_ID = column(TARGETS, UNNESTED_ID);
 
-  /** The lowercase name of the {@link Decision} to apply. */
+  /** The lowercase name of the {@link Decision}, which says what the command does to the jobs. */
   static final Param<String> DECISION = param("decision", SQLDataType.CLOB);
 
   static final Param<String> CODE = param("code", SQLDataType.CLOB);
@@ -102,7 +102,7 @@ final class WorkUpdateSql {
   /** The new start time of a reschedule, in ISO 8601 format. Other commands ignore it. */
   static final Param<String> START_TIME = param("start_time", SQLDataType.CLOB);
 
-  /** The encoded result, or null if there is none. */
+  /** The element of {@link #RESULT_ARRAY}: the encoded job result, or null if there is none. */
   static final Field<byte[]> RESULT = field("({0})[1]", SQLDataType.BLOB, RESULT_ARRAY);
 
   /**
@@ -133,7 +133,10 @@ final class WorkUpdateSql {
                       TARGET_SCOPE, TARGET_ID, HAS_OLD_EPOCH, READ_AT, HAS_APPLIED_OUTCOME)
                   .limit(inline(1))));
 
-  /** Runs {@link CommandSql#READ} and reads the jobs. Decode the jobs with {@link #jobs}. */
+  /**
+   * Reads the store identity, the command's earlier executions, the scope's state and the jobs.
+   * Decode the jobs with {@link #jobs}.
+   */
   static final Script READ = CommandSql.READ.then(Script.of(READ_JOBS));
 
   /**
@@ -150,8 +153,9 @@ final class WorkUpdateSql {
   static final Statement CHANGE_STATE = changeState();
 
   /**
-   * Records a cancellation request or a release for jobs that stay in their current state. Returns
-   * that state as {@link TransitionSql#NEXT}.
+   * Updates jobs without changing their state, either to record a cancellation request or to
+   * release them after an epoch rotation. Returns each job's state, or the reason if it is
+   * suspended, as {@link TransitionSql#NEXT}.
    */
   static final Statement UPDATE_IN_SAME_STATE = updateInSameState();
 
@@ -186,7 +190,7 @@ final class WorkUpdateSql {
 
   /**
    * Inserts a suspended dispatch row for each finished job. The lease generation and the attempt
-   * count continue from its last permit.
+   * count continue from the job's last permit.
    */
   private static Statement recreateDispatchRows() {
     Table<?> last =
@@ -246,7 +250,7 @@ final class WorkUpdateSql {
                     .where(isTarget(WORK))));
   }
 
-  /** Copies the final state to the history before it is cleared from the work row. */
+  /** Copies each job's final state to the history. Must run before {@link #clearFinalState}. */
   private static Statement archiveFinalState() {
     return Statement.of(
         HistorySql.insert(

@@ -53,8 +53,8 @@ final class WorkViewSql {
           .as("code");
 
   /**
-   * When the job finished or was suspended. For any other job, this is the last change of its
-   * latest permit, or else the enqueue time.
+   * When the job finished or was suspended. For any other job, this is when its latest permit last
+   * changed, or the enqueue time if it has no permit.
    */
   static final Field<Instant> CHANGED_AT =
       coalesce(

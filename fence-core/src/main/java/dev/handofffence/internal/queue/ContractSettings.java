@@ -19,8 +19,8 @@ record ContractSettings(WorkContract<?, ?> definition, RetryPolicy retry, long k
   private static final long NO_MAX_AGE = -1;
 
   /**
-   * Creates the settings and computes their key. Keys are persisted, so the order and encoding of
-   * the values must not change.
+   * Creates the settings and computes their primary key. That key is persisted, so the order and
+   * encoding of the hashed values must not change.
    */
   static ContractSettings of(WorkContract<?, ?> contract, RetryPolicy retry) {
     CanonicalDigest digest =

@@ -28,11 +28,11 @@ final class DiagnosisSql {
   /**
    * The job with the request's scope, contract name and key.
    *
-   * <p>That job can be visible before it is replicated. The caller must not learn that it exists
-   * while a failover could still lose it, so the query locks its row. The lock writes to the
-   * write-ahead log, which makes this transaction's commit wait for the synchronous standby. The
-   * standby receives the log in order, so by then it has the job too. The lock mode, FOR KEY SHARE,
-   * does not block updates of the job's state.
+   * <p>That job can be visible before it is replicated. The caller must not rely on a job that a
+   * failover could still lose, so the query locks the job's row. The lock writes to the write-ahead
+   * log, which makes this transaction's commit wait for the synchronous standby. The standby
+   * receives the log in order, so by then it has the job too. The lock mode, FOR KEY SHARE, does
+   * not block updates of the job's state.
    */
   private static final Table<?> EXISTING =
       LookupSql.byKey(

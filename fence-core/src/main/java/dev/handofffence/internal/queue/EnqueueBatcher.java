@@ -23,13 +23,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Combines concurrent single-job requests into one transaction (group commit). Thread-safe; starts
- * no threads.
+ * Combines concurrent calls that each enqueue one job into one transaction (group commit).
+ * Thread-safe; starts no threads.
  *
  * <p>The first caller to join a batch is its leader. The leader waits until the previous batch has
- * finished. It then gives the callers of the previous batch a moment to join, because they often
- * enqueue again immediately. Finally, it sends all requests collected so far. If the batch fails,
- * each caller handles its own request in {@link #retrySingle}.
+ * finished. The leader then waits briefly for that batch's callers to join the new batch, because
+ * they often enqueue again immediately. Finally, it sends all requests collected so far. If the
+ * batch fails, each caller handles its own request in {@link #retrySingle}.
  */
 final class EnqueueBatcher {
 
@@ -42,7 +42,7 @@ final class EnqueueBatcher {
 
   /**
    * The data source classes that connect every thread to the same database. Subclasses are
-   * excluded, because they could route connections.
+   * excluded, because they could route threads to different databases.
    */
   private static final Set<String> NON_ROUTING_DATA_SOURCES =
       Set.of(
@@ -51,12 +51,12 @@ final class EnqueueBatcher {
           "org.apache.tomcat.jdbc.pool.DataSource",
           "org.postgresql.ds.PGSimpleDataSource");
 
-  /** The leader waits for more callers for at most a quarter of the previous batch's duration. */
+  /** Limits the leader's wait for more callers to a quarter of the previous batch's duration. */
   private static final int JOIN_WAIT_DIVISOR = 4;
 
   /**
-   * How long a caller waits for the leader's result, as a multiple of {@link #maxWaitNanos}. The
-   * caller then sends its request itself.
+   * How long a caller waits for the leader's result, as a multiple of {@link #maxWaitNanos}. After
+   * this timeout, the caller sends its request itself.
    */
   private static final int RESULT_TIMEOUT_FACTOR = 100;
 
@@ -202,10 +202,10 @@ final class EnqueueBatcher {
   /**
    * Sends one request of a failed batch separately.
    *
-   * <p>A {@link FenceException} means that the connection failed, so the batch may have committed.
-   * If the retry is then rejected, the job may exist anyway. The caller therefore gets the
-   * connection failure instead of the rejection. A request that was alone in its batch is not
-   * retried after a connection failure.
+   * <p>If {@code failure} is a {@link FenceException}, the connection failed or timed out, so the
+   * batch may have committed. The job may therefore exist even if the retry returns an error, such
+   * as a disabled scope. In that case, this method throws {@code failure} instead of returning the
+   * error. If the request was alone in its batch, a connection failure is thrown without a retry.
    */
   private OperationResult<Enqueued> retrySingle(Batch batch, NewWork work, Throwable failure) {
     if (!(failure instanceof FenceException unavailable)) {

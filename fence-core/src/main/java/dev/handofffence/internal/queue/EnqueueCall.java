@@ -83,8 +83,8 @@ final class EnqueueCall {
   }
 
   /**
-   * Records the result of one request. If no case applies, the request gets no result yet, and
-   * {@link #run} retries the insert.
+   * Records the result of one request. If the row shows no reason why the insert was skipped, the
+   * request gets no result yet, and {@link #run} retries the insert.
    */
   private void resolve(Row request) {
     UUID id = request.get(RequestTable.WORK_ID.field());
@@ -107,7 +107,8 @@ final class EnqueueCall {
   }
 
   /**
-   * Treats null as false. A flag is null if the scope, the existing job or the deadline is absent.
+   * Treats null as false. A {@link DiagnosisSql} column is null if the scope, job or deadline that
+   * it tests does not exist.
    */
   private static boolean isTrue(@Nullable Boolean value) {
     return Boolean.TRUE.equals(value);

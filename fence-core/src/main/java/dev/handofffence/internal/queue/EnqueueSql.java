@@ -98,7 +98,7 @@ final class EnqueueSql {
 
   /**
    * Inserts jobs in list order, wakes idle workers, and returns the IDs of the inserted jobs. Call
-   * {@link #diagnose} for the other jobs.
+   * {@link #diagnose} to find out why any others were not inserted.
    *
    * @param firstUse whether to insert missing scope and contract rows first
    */
@@ -126,7 +126,7 @@ final class EnqueueSql {
     return inserted == null ? jobs.stream().map(NewWork::id).toList() : List.of(inserted);
   }
 
-  /** Reads the store row and the reason each job was not inserted. */
+  /** Reads the row in {@code durable.store}, and finds out why each job was not inserted. */
   Results diagnose(Connection connection, StoreIdentity store, List<NewWork> jobs)
       throws SQLException {
     Binds binds = RequestTable.IDENTITIES.bind(batchBinds(store, jobs), jobs);

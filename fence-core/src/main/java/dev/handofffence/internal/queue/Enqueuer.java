@@ -56,7 +56,7 @@ final class Enqueuer {
                 jobs -> autocommit(EnqueueSql.GROUP_COMMIT, jobs), this::sendSingle, maxBatchWait);
   }
 
-  /** Enqueues all jobs or none. The transaction remains usable after a rejection. */
+  /** Enqueues all jobs or none. The transaction remains usable if a request cannot be enqueued. */
   List<EnqueueResult> enqueue(
       Connection transaction, String scope, List<WorkRequest<?, ?>> requests) throws SQLException {
     List<NewWork> jobs = encoder.encode(scope, requests);
@@ -69,7 +69,8 @@ final class Enqueuer {
 
   /**
    * Enqueues all jobs or none in a new transaction. A single job is sent in autocommit mode.
-   * Several jobs need an explicit transaction, which is rolled back if one of them is rejected.
+   * Several jobs need an explicit transaction, which is rolled back if one of them cannot be
+   * enqueued.
    */
   List<EnqueueResult> enqueueAndCommit(String scope, List<WorkRequest<?, ?>> requests) {
     List<NewWork> jobs = encoder.encode(scope, requests);
@@ -116,7 +117,9 @@ final class Enqueuer {
     return conflicts || result.orElseThrow().isDuplicate() ? Optional.empty() : Optional.of(job);
   }
 
-  /** Returns the results in request order, or throws the first rejection. */
+  /**
+   * Returns the results in request order. Throws for the first request that could not be enqueued.
+   */
   private List<EnqueueResult> sendAll(Connection transaction, EnqueueSql sql, List<NewWork> jobs)
       throws SQLException {
     var results = new EnqueueCall(store, sql, jobs).run(transaction);

@@ -39,8 +39,9 @@ record Firing(
   private static final NamedSavepoint SAVEPOINT = NamedSavepoint.of("durable_firing");
 
   /**
-   * Fires the schedule and returns the new jobs. If the schedule fails, for example because its
-   * payload cannot be decoded, its changes are rolled back and its runs are retried later.
+   * Fires the schedule and returns the new jobs. If firing fails, for example because the payload
+   * cannot be decoded, this method rolls back its writes and records the error. The schedule is
+   * fired again later.
    */
   List<NewWork> run() throws SQLException {
     try {

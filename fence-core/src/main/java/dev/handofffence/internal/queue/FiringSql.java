@@ -46,7 +46,10 @@ import org.jooq.Param;
 import org.jooq.impl.DSL;
 import org.jooq.impl.SQLDataType;
 
-/** The statements that fire schedules, that is, find the due ones and record their runs. */
+/**
+ * The statements that find due schedules and record their runs. To fire a schedule is to enqueue
+ * the jobs for its due runs.
+ */
 final class FiringSql {
   static final Field<Double> SECONDS_UNTIL_DUE =
       Times.secondsBetween(clock(), SCHEDULE_QUEUE.DUE_AT).as("seconds_until_due");
@@ -109,8 +112,9 @@ final class FiringSql {
               .skipLocked());
 
   /**
-   * Checks whether the schedule's last job is unfinished. It must run after the statement that
-   * locks the schedule, so that it sees a job that another worker has just committed.
+   * Checks whether the schedule's last job is unfinished. This must be a separate statement after
+   * the schedule has been locked, so that its snapshot includes a job that another worker has just
+   * committed.
    */
   static final Statement CHECK_LAST_JOB =
       Statement.ofRows(select(HAS_UNFINISHED_JOB).from(SCHEDULE).where(IS_TARGET));
@@ -146,8 +150,9 @@ final class FiringSql {
               .where(IS_TARGET));
 
   /**
-   * Stores the next run. If that run is already due, the due time becomes the current time, so that
-   * other overdue schedules are fired first.
+   * Stores the next run. If that run is already due, the schedule's {@code due_at} is set to the
+   * current time. Schedules are fired in {@code due_at} order, so other due schedules then come
+   * first.
    */
   static final Statement ADVANCE =
       Statement.of(
@@ -209,8 +214,9 @@ final class FiringSql {
   }
 
   /**
-   * Whether this worker may fire a schedule. It must support the contract version. If the schedule
-   * is declared in code, this worker must declare it too.
+   * Whether this worker may fire a schedule. The worker must support the schedule's contract
+   * version. If the schedule was declared in a worker's configuration, this worker's configuration
+   * must include it too.
    */
   private static Condition canFire(
       Field<String> contract, Field<String> version, Field<String> declaredName) {
@@ -236,7 +242,10 @@ final class FiringSql {
     return RoundTrip.execute(dispatcher, POLL_BY_INDEX, filter).of(POLL);
   }
 
-  /** Locks the scope's most overdue schedule, skipping those that other workers have locked. */
+  /**
+   * Locks the scope's due schedule with the earliest due time, skipping schedules that other
+   * workers have locked.
+   */
   static Optional<Row> lockDue(Connection transaction, long scopeKey, Binds filter)
       throws SQLException {
     return RoundTrip.execute(transaction, LOCK, filter.set(SCOPE_KEY, scopeKey))

@@ -28,8 +28,8 @@ import org.jooq.impl.SQLDataType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Inserts the {@code scope} and {@code contract} rows that a batch of new jobs refers to, unless
- * they exist. Rows are inserted in key order, so that concurrent batches cannot deadlock.
+ * Inserts any missing {@code scope} and {@code contract} rows for a batch of new jobs. Rows are
+ * inserted in primary key order, so that concurrent batches cannot deadlock.
  */
 final class FirstUseSql {
 

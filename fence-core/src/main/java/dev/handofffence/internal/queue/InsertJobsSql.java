@@ -45,8 +45,10 @@ import org.jooq.impl.SQLDataType;
 
 /**
  * Inserts a {@code work} row and a {@code dispatch} row for each eligible request whose key is new.
- * A request is eligible if the store and epoch match, its scope is enabled, its contract is stored,
- * and its deadline has not passed. Other requests are skipped without an error.
+ * A request is eligible if its scope is enabled, its contract is stored, and its deadline has not
+ * passed. In addition, the store must have the ID and epoch that this process expects, and a
+ * compatible schema. Ineligible requests and those with an existing key are skipped without an
+ * error.
  */
 final class InsertJobsSql {
 
@@ -133,8 +135,8 @@ final class InsertJobsSql {
         select(CONTRACT.CONTRACT_KEY)
             .from(CONTRACT)
             .where(CONTRACT.CONTRACT_KEY.eq(any(CONTRACTS)));
-    // Each row gets its own timestamp. A worker resumes its index scan at the last due time that it
-    // claimed, so equal due times would make it rescan the entries of jobs already claimed.
+    // Each row gets its own timestamp. A worker resumes its index scan at the due time of the last
+    // job that it claimed. With equal due times, it would rescan jobs that it has already claimed.
     return select(RequestTable.JOBS.columns().stream().map(ArrayColumn::field).toList())
         .select(STORE.EPOCH_NO, clock().as(WORK.ENQUEUED_AT))
         .from(STORE.crossJoin(RequestTable.JOBS.table()))

@@ -8,7 +8,7 @@ import javax.sql.DataSource;
 
 /**
  * The configuration and services that a queue shares with its workers. Queues derived with {@code
- * WorkQueue.scope()} or {@code WorkQueue.in()} share them too.
+ * WorkQueue.scope()} or {@code WorkQueue.in()} use the same context.
  */
 public record QueueContext(
     StoreIdentity store,

@@ -31,7 +31,9 @@ record QueueTransactions(
     return new QueueTransactions(context, null, Objects.requireNonNull(transaction, "transaction"));
   }
 
-  /** Returns whether a transaction was passed to {@code in} or is active on this thread. */
+  /**
+   * Returns whether a transaction was passed to {@code WorkQueue.in} or is active on this thread.
+   */
   boolean isActive() {
     return isExplicit() || context.transactions().current().isPresent();
   }
@@ -48,8 +50,9 @@ record QueueTransactions(
   }
 
   /**
-   * Changes rows of one scope atomically, in the caller's transaction or else in a new one. The
-   * epoch and the scope are locked and the store is validated first.
+   * Changes rows of one scope atomically, in the caller's transaction or else in a new one. First
+   * acquires the epoch lock and the scope lock, and checks the store's schema version, ID and
+   * epoch.
    *
    * @param change must lock the rows that it depends on, and may be called again after a deadlock
    */

@@ -42,7 +42,7 @@ final class RequestTable {
       column(WORK.IDEMPOTENCY_KEY, job -> job.request().key());
   static final ArrayColumn<NewWork, byte[]> PAYLOAD = column(WORK.PAYLOAD, NewWork::payload);
 
-  // In the next five columns, null stands for the default value. This keeps requests small,
+  // In the next five columns, null stands for the default value. This reduces network traffic,
   // because a column that has only nulls is sent as an empty array.
   static final ArrayColumn<NewWork, Integer> RANK =
       column("rank", SQLDataType.INTEGER, job -> rank(job.request()));
@@ -58,8 +58,8 @@ final class RequestTable {
           job -> job.contract().notifiesOnCompletion() ? true : null);
 
   /**
-   * The headers of each job as the text of an array. A two-dimensional array would require the same
-   * number of headers for all jobs.
+   * The headers of each job as a PostgreSQL array literal. A two-dimensional array would require
+   * the same number of headers for all jobs.
    */
   static final ArrayColumn<NewWork, String> HEADERS =
       column("headers", SQLDataType.CLOB, job -> headers(job.request().headers()));

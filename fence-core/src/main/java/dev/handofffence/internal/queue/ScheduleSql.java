@@ -38,7 +38,10 @@ import org.jooq.Param;
 import org.jooq.impl.DSL;
 import org.jooq.impl.SQLDataType;
 
-/** Stores and deletes schedules within a {@link ScopeWrite}. */
+/**
+ * Stores and deletes schedules. Must be called within a {@link ScopeWrite}, which acquires the
+ * epoch lock and the scope lock.
+ */
 final class ScheduleSql {
   static final Param<Long> SCOPE_KEY = param("scope_key", SQLDataType.BIGINT);
   static final Param<String> NAME = param("name", SQLDataType.CLOB);
@@ -106,8 +109,9 @@ final class ScheduleSql {
      */
     STARTING_WORKER,
     /**
-     * A running worker recreates the schedule if it is missing. It keeps a stored definition, which
-     * may come from a newer version of the application.
+     * A periodic check by a running worker, which recreates the schedule if it is missing. The
+     * worker does not overwrite a stored definition, because that definition may come from a newer
+     * version of the application.
      */
     RUNNING_WORKER
   }
@@ -187,7 +191,7 @@ final class ScheduleSql {
 
   /**
    * Inserts or replaces a schedule. An existing schedule keeps its next run if that run is already
-   * due, or if the expression, time zone and start are unchanged.
+   * due, or if the expression, time zone and {@code starts_at} are all unchanged.
    */
   private static Statement upsert() {
     Condition sameTiming =

@@ -26,14 +26,14 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
 /**
- * Stores the schedules that a worker declares in code, and fires due schedules by enqueueing their
- * jobs. Every worker has its own scheduler. Row locks keep two workers from firing the same run.
- * Thread-safe.
+ * Stores the schedules that are declared in a worker's configuration, and fires due schedules by
+ * enqueueing their jobs. Every worker has its own scheduler. Row locks keep two workers from firing
+ * the same run. Thread-safe.
  */
 public final class Scheduler {
   /**
-   * How far ahead a poll looks for the next due schedule. It is also the interval at which missing
-   * declared schedules are recreated.
+   * How far ahead a poll looks for the next due schedule. It is also the interval at which {@link
+   * #declare(StoreConnection)} recreates missing schedules.
    */
   static final Duration LOOKAHEAD = Duration.ofMinutes(1);
 
@@ -97,7 +97,8 @@ public final class Scheduler {
               tx -> new ScheduleWriter(context, tx, contracts).save(schedule, template, origin))
           .forEach(context.listener()::notifyEnqueued);
     } catch (UnusableStoreException e) {
-      // A disabled default scope must not stop the schedules of other scopes.
+      // Declared schedules belong to the default scope. If that scope is disabled, the schedules
+      // of other scopes must still be fired.
       if (e.problem() != Problem.SCOPE_DISABLED) {
         throw e;
       }

@@ -16,7 +16,8 @@ import java.time.Duration;
 
 /**
  * An atomic change to one scope, such as canceling a job or storing a schedule. Before the change
- * runs, the epoch and the scope are locked and the store is validated (protocol section 3).
+ * runs, this class acquires the epoch lock and the scope lock, and checks the store's schema
+ * version, ID and epoch (protocol section 3).
  */
 record ScopeWrite<T>(StoreIdentity store, long scopeKey, SqlFunction<T> change) {
 
@@ -42,12 +43,12 @@ record ScopeWrite<T>(StoreIdentity store, long scopeKey, SqlFunction<T> change) 
    *
    * <p>The change can deadlock with a handoff. For example, the caller locks an order and cancels
    * the order's payment job, while a handoff has locked the job and waits for the order. If the
-   * caller's transaction failed, it would unlock the order and the payment would be sent. Instead,
-   * this method rolls back to a savepoint, which keeps the order locked, and retries until the
-   * handoff fails, normally with a lock timeout.
+   * deadlock aborted the caller's whole transaction, the order would be unlocked and the payment
+   * would be sent. This method therefore rolls back only to a savepoint, which keeps the order
+   * locked. It retries the change until the handoff fails, normally with a lock timeout.
    *
-   * <p>If no handoff is waiting, a deadlock is still retried once, because the handoff may just
-   * have ended.
+   * <p>If no handoff is waiting for a lock after a deadlock, the change is still retried once. The
+   * deadlock may have involved a handoff that has just ended.
    */
   T inSavepoint(Connection transaction) throws SQLException {
     long deadline = System.nanoTime() + MAX_DEADLOCK_WAIT.toNanos();

@@ -17,7 +17,9 @@ import dev.handofffence.internal.store.StoreSql;
 import org.jooq.Param;
 import org.jooq.impl.SQLDataType;
 
-/** The statements before and after a {@link ScopeWrite}. */
+/**
+ * The statements that begin and end a {@link ScopeWrite}, which is an atomic change to one scope.
+ */
 final class ScopeWriteSql {
 
   static final NamedSavepoint SAVEPOINT = NamedSavepoint.of("durable_write");
@@ -33,7 +35,8 @@ final class ScopeWriteSql {
   private static final String SAVED_SCOPES = "durable.scopes_before_write";
 
   /**
-   * The lock timeout in a new transaction. It allows time for a running handoff to unlock the job.
+   * The lock timeout in a new transaction. It allows time for a running handoff to unlock a job
+   * that the write needs to change.
    */
   private static final String LOCK_TIMEOUT = "10s";
 
@@ -48,7 +51,9 @@ final class ScopeWriteSql {
                   StoreSql.requireCurrentSnapshot(array(SCOPE_KEY)))),
           StoreSql.READ);
 
-  /** Configures a new transaction, acquires the locks and reads the store row. */
+  /**
+   * Configures a new transaction, acquires the locks and reads the row in {@code durable.store}.
+   */
   static final Script BEGIN =
       Script.of(
               StoreSql.SET_READ_COMMITTED,
@@ -76,7 +81,7 @@ final class ScopeWriteSql {
 
   /**
    * Finds the sessions that are in a handoff and waiting for a lock. A handoff locks its permit
-   * row, which appears as a RowShareLock on the {@code permit} table.
+   * row. In {@code pg_locks}, this appears as a RowShareLock on the {@code permit} table.
    */
   static final Statement BLOCKED_HANDOFFS =
       Statement.ofRows(

@@ -10,8 +10,8 @@ import java.util.function.Function;
 /**
  * The due runs of a schedule that one transaction enqueues or skips.
  *
- * @param next the first run that is neither enqueued nor skipped. Both lists have a maximum size,
- *     so after a long outage this run may already be due.
+ * @param next the first run that is neither enqueued nor skipped. The {@code enqueued} and {@code
+ *     skipped} lists have a maximum size, so after a long outage this run may already be due.
  */
 public record FiringPlan(List<PlannedRun> enqueued, List<PlannedRun> skipped, PlannedRun next) {
   private static final int MAX_ENQUEUED = 100;
@@ -21,7 +21,8 @@ public record FiringPlan(List<PlannedRun> enqueued, List<PlannedRun> skipped, Pl
   private static final Duration MAX_LATENESS = Duration.ofMinutes(1);
 
   /**
-   * Applies the catch-up policy to the runs from {@code first} until {@code now}.
+   * Decides which of the runs from {@code first} until {@code now} to enqueue. {@code catchUp} says
+   * what happens to runs that were missed, for example during an outage.
    *
    * @param skipAll true if the schedule is paused, or if it forbids overlapping runs and its
    *     previous job is unfinished

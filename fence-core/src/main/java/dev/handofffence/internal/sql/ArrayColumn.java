@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  * @param <T> the type of the column
  * @param field refers to the column in SQL
  * @param parameter the array parameter
- * @param scalar a parameter for a single value, for statements that handle one object without
- *     arrays
+ * @param scalar a parameter for a single value, used instead of the array by statements that handle
+ *     only one object
  * @param value extracts the column's value from an object
  */
 public record ArrayColumn<S, T>(

@@ -8,8 +8,9 @@ import org.postgresql.util.PSQLException;
 import org.postgresql.util.ServerErrorMessage;
 
 /**
- * Finds the sessions that caused {@code durable.lock_exclusively} to time out. The function lists
- * their process IDs in its error, because the sessions may be gone by the time of a later query.
+ * Finds the sessions that held an advisory lock when the SQL function {@code
+ * durable.lock_exclusively} timed out waiting for that lock. The function lists their process IDs
+ * in its error, because the sessions may be gone by the time of a later query.
  */
 public final class BlockingBackends {
 

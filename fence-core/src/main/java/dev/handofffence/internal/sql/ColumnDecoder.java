@@ -27,7 +27,7 @@ import org.postgresql.util.PGInterval;
 @FunctionalInterface
 interface ColumnDecoder {
 
-  /** Decoders by database type, before the field's converter is applied. */
+  /** Decoders by the Java type that a column has before its jOOQ converter is applied. */
   Map<Class<?>, ColumnDecoder> BY_TYPE =
       Map.ofEntries(
           entry(String.class, ResultSet::getString),
@@ -68,7 +68,7 @@ interface ColumnDecoder {
     return (rows, column) -> converter.from(type.cast(raw.read(rows, column)));
   }
 
-  /** Decodes a schema enum, and rejects unknown labels. */
+  /** Decodes a PostgreSQL enum. The decoder throws if a label is unknown. */
   private static ColumnDecoder forEnum(Class<?> type) {
     Map<String, Object> constants =
         Arrays.stream(type.getEnumConstants())

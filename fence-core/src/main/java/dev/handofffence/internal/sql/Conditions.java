@@ -24,7 +24,10 @@ public final class Conditions {
     return DSL.condition("({0}) is not true", condition);
   }
 
-  /** Like {@code IN}, but evaluates the subquery once and then looks up each key. */
+  /**
+   * Like {@code IN}, but evaluates the subquery once into an array, and compares {@code key} with
+   * the array's elements.
+   */
   public static <T> Condition inArray(Field<T> key, Select<? extends Record1<T>> keys) {
     return DSL.condition("{0} = any (array ({1}))", key, keys);
   }

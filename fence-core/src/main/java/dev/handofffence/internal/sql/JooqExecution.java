@@ -18,8 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Executes a {@link RoundTrip} as a jOOQ query, so that the application's execute listeners and SQL
- * log see it.
+ * Executes a {@link RoundTrip} (several SQL statements that are sent together) as one jOOQ query,
+ * so that the application's execute listeners and SQL log see it.
  *
  * <p>This class is itself a listener, and is registered twice: before and after the application's
  * listeners. It is therefore the last to change the JDBC statement before execution, and the first
@@ -102,8 +102,9 @@ final class JooqExecution implements ExecuteListener {
   }
 
   /**
-   * Builds the query that listeners see from a {@link Statement#template} and its values. Passing
-   * the text to jOOQ as plain SQL would parse it, which takes longer than the round trip itself.
+   * Combines a {@link Statement#template} (SQL with parameter markers) and its values into the
+   * query that listeners see. If the text were passed as plain SQL, jOOQ would parse it, which
+   * takes longer than the round trip itself.
    */
   private static QueryPart prerendered(String template, List<Object> values) {
     String[] fragments = template.split(Statement.PARAMETER_MARKER, -1);

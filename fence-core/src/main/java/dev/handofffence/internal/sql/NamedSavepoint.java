@@ -34,8 +34,8 @@ public record NamedSavepoint(Statement set, Statement release, Statement rollbac
   }
 
   /**
-   * Rolls back and releases the savepoint. If that fails too, the new exception is added to {@code
-   * failure} as a suppressed exception.
+   * Rolls back to the savepoint after a failure, and releases the savepoint. If that fails too, the
+   * new exception is added to {@code failure} as a suppressed exception.
    */
   public void undo(Connection transaction, Throwable failure) {
     try {

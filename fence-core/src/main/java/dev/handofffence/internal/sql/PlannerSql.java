@@ -15,12 +15,13 @@ import org.jooq.Field;
  * of prepared statements. Without these settings, a plan that was cached while a table was small
  * would keep scanning the whole table as it grows.
  *
- * <p>To apply a setting, add its {@code Field} constant to a SELECT list. It takes effect with the
- * next statement. In an application's transaction, the previous values must be saved and restored.
+ * <p>To apply a setting, add its {@code Field} constant to a SELECT list. The setting takes effect
+ * with the next statement. In an application's transaction, the previous values must be saved and
+ * restored.
  */
 public final class PlannerSql {
 
-  /** The prefix of the custom settings that hold the application's values. */
+  /** The prefix of the custom settings in which the application's planner settings are saved. */
   private static final String SAVED_PREFIX = "durable.callers_";
 
   private static final String SAVED_SEQSCAN = SAVED_PREFIX + "seqscan";
@@ -34,7 +35,8 @@ public final class PlannerSql {
           Map.entry("enable_mergejoin", "off"),
           Map.entry("enable_material", "off"),
           Map.entry("enable_memoize", "off"),
-          // The cost penalty of a disabled scan would trigger parallel workers and JIT compilation.
+          // A plan that cannot avoid a disabled scan type gets a very high estimated cost, which
+          // would trigger parallel query and JIT compilation.
           Map.entry("max_parallel_workers_per_gather", "0"),
           Map.entry("jit", "off"));
 
@@ -55,7 +57,7 @@ public final class PlannerSql {
   /**
    * A cheaper form of {@link #OVERRIDE} that saves and disables only {@code enable_seqscan}. Use it
    * only for statements that can read every table through an index. Other statements would get a
-   * very high cost, which triggers JIT compilation.
+   * very high estimated cost, which triggers JIT compilation.
    */
   public static final List<Field<String>> DISABLE_SEQSCAN =
       List.of(

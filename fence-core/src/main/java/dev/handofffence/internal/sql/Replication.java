@@ -7,7 +7,8 @@ import org.postgresql.util.PSQLWarning;
 
 /**
  * Detects a commit whose wait for a synchronous standby was canceled (protocol section 3).
- * PostgreSQL reports it as a success with a warning, although a failover could lose it.
+ * PostgreSQL reports such a commit as a success with a warning, although a failover could lose the
+ * transaction.
  */
 public final class Replication {
   /**

@@ -25,9 +25,9 @@ import org.postgresql.PGStatement;
 public final class RoundTrip {
 
   /**
-   * The maximum number of statements in a round trip. The driver splits a request if it expects
-   * more than 64,000 bytes of responses, and it assumes 250 bytes per statement. In autocommit
-   * mode, a split would commit the first part and release its locks.
+   * The maximum number of statements in a round trip. The driver estimates 250 bytes of response
+   * per statement, and splits the round trip if the total exceeds 64,000 bytes. In autocommit mode,
+   * a split would commit the first part and release its locks.
    */
   public static final int MAX_STATEMENTS = 250;
 
@@ -79,7 +79,10 @@ public final class RoundTrip {
     return send(SqlSession.of(connection), guard);
   }
 
-  /** Sends through the session's jOOQ configuration, if it has one. */
+  /**
+   * Executes all statements. If {@code session} has a jOOQ configuration, they run through jOOQ, so
+   * that its execute listeners see them.
+   */
   public Results send(SqlSession session, @Nullable StatementGuard guard) throws SQLException {
     return send(
         session, guard, parts.size() > MAX_PREPARED_SCRIPTS ? NEVER_PREPARE : DEFAULT_THRESHOLD);
@@ -93,7 +96,10 @@ public final class RoundTrip {
     return executePrepared(SqlSession.of(connection), null);
   }
 
-  /** Like {@link #executePrepared(Connection)}, with a session and a cancellation guard. */
+  /**
+   * Like {@link #executePrepared(Connection)}, but uses the jOOQ configuration of {@code session},
+   * if any. {@code guard} allows cancellation from another thread.
+   */
   public Results executePrepared(SqlSession session, @Nullable StatementGuard guard)
       throws SQLException {
     return send(session, guard, /* threshold= */ 1);

@@ -26,7 +26,10 @@ public final class Row {
     return (T) values[decoder.indexOf(field)];
   }
 
-  /** Copies the selected columns of a table into its generated record, and returns the record. */
+  /**
+   * Fills a jOOQ record with those columns of this row that belong to the record's table. Returns
+   * the record.
+   */
   public <R extends TableRecord<R>> R into(R record) {
     for (Field<?> column : decoder.fields()) {
       if (column instanceof TableField<?, ?> field && record.getTable().equals(field.getTable())) {

@@ -18,7 +18,7 @@ import org.postgresql.util.ServerErrorMessage;
  */
 public final class SqlFailure {
 
-  /** Explains why a second application cannot create its own store. */
+  /** Explains that a second application cannot create its own store in the same database. */
   public static final String ONE_STORE =
       "There is one store per database, in schema durable; an unrelated application needs its own database";
 
@@ -98,7 +98,10 @@ public final class SqlFailure {
         operation + " failed with SQLSTATE " + state + ", " + hint + ".", failure);
   }
 
-  /** Translates a privilege error of an operation that requires the schema owner. */
+  /**
+   * Translates a privilege error that occurred because the connection's role is not the schema
+   * owner.
+   */
   public static DataAccessException ofNonOwner(String operation, SQLException failure) {
     return failed(
         operation,
@@ -110,8 +113,9 @@ public final class SqlFailure {
   }
 
   /**
-   * Translates a failure of a bundled SQL script. Errors that the script raises itself contain no
-   * application data, so their message and hint are included.
+   * Translates a failure of a SQL script that is bundled with the library, such as a migration.
+   * Errors that the script raises itself contain no application data, so their message and hint are
+   * included.
    */
   public static RuntimeException ofScript(String operation, SQLException failure) {
     ServerErrorMessage error =

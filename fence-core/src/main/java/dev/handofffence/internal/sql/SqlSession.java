@@ -28,8 +28,8 @@ public record SqlSession(Connection connection, @Nullable Configuration jooq) {
 
   /**
    * Creates a session with the execute listeners, SQL logging and custom data of the application's
-   * configuration. Its other settings are ignored, because they could map table names, truncate
-   * results or suppress errors.
+   * configuration. That configuration's other settings are ignored, because they could map table
+   * names, truncate results or suppress errors.
    */
   public static SqlSession of(Connection connection, Configuration caller) {
     Settings settings = caller.settings();
@@ -57,8 +57,9 @@ public record SqlSession(Connection connection, @Nullable Configuration jooq) {
   }
 
   /**
-   * Returns whether this is the exception translator that Spring Boot always registers. It can be
-   * skipped, because the library uses only the driver's original exceptions.
+   * Returns whether {@code provider} supplies the exception translator that Spring Boot always
+   * registers. That listener can be skipped, because the library uses only the driver's original
+   * exceptions.
    */
   private static boolean onlyTranslatesErrors(ExecuteListenerProvider provider) {
     if (!(provider instanceof DefaultExecuteListenerProvider)) {

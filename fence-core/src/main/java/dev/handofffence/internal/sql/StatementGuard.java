@@ -16,8 +16,8 @@ import org.postgresql.PGConnection;
  * after it. Any thread may call {@link #cancel}.
  *
  * <p>The server ignores a cancel request that arrives before the statement, so requests are
- * repeated until {@link #exit} is called. If that takes more than five seconds, the connection is
- * aborted.
+ * repeated until {@link #exit} is called. If the statement is still running five seconds after
+ * {@link #cancel}, the connection is aborted.
  */
 public final class StatementGuard {
 
@@ -42,7 +42,7 @@ public final class StatementGuard {
   private boolean canceled;
   private boolean aborted;
 
-  /** Creates a guard that sends cancel requests on the given executor. */
+  /** Creates a guard that sends cancel requests on the threads of {@code executor}. */
   public StatementGuard(Executor executor) {
     this(executor, INITIAL_DELAY_MILLIS, ABORT_TIMEOUT_MILLIS);
   }
@@ -77,7 +77,10 @@ public final class StatementGuard {
     }
   }
 
-  /** Returns whether a cancel request could still reach the connection. */
+  /**
+   * Records that the statement has ended. Returns whether a cancel request could still reach the
+   * connection.
+   */
   private synchronized boolean markExited() {
     current = null;
     notifyAll();

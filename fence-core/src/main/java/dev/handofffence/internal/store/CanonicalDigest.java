@@ -16,8 +16,8 @@ public final class CanonicalDigest {
   private final MessageDigest digest = sha256();
 
   /**
-   * Starts a digest. The purpose is hashed first, so that equal values have different digests for
-   * different purposes.
+   * Starts a digest. {@code purpose} is a label for what the digest identifies. It is hashed first,
+   * so that equal values have different digests for different purposes.
    */
   public CanonicalDigest(String purpose) {
     text(purpose);

@@ -61,7 +61,8 @@ public final class ErrorSql {
 
   /**
    * Adds a statement that stores the errors, if there are any. Errors of purged jobs are skipped.
-   * An earlier statement must have added the jobs' scopes to {@link StoreSql#SCOPES}.
+   * An earlier statement must have added the jobs' scopes to {@link StoreSql#SCOPES}, the setting
+   * that lists the scopes that are visible under row-level security.
    */
   public static RoundTrip append(RoundTrip roundTrip, StoreIdentity store, List<Entry> errors) {
     return errors.isEmpty()

@@ -7,9 +7,9 @@ import java.math.BigDecimal;
 import java.util.regex.Pattern;
 
 /**
- * Computes the digest that shows whether two requests with the same key have the same payload. It
- * excludes the contract's policies, so a duplicate is still recognized after a policy change.
- * Fingerprints are persisted, so the encoding must not change.
+ * Computes the digest that shows whether two requests with the same key have the same payload. The
+ * digest excludes the contract's policies, so a duplicate is still recognized after a policy
+ * change. Fingerprints are persisted, so the encoding must not change.
  */
 public final class Fingerprint {
 

@@ -43,7 +43,7 @@ public final class LookupSql {
   private static final Param<String> CONTRACT_NAME = param("contract", SQLDataType.VARCHAR);
   private static final Param<String> KEY = param("key", SQLDataType.VARCHAR);
 
-  /** The encoded result of the job's last applied attempt, or null. */
+  /** The encoded result of the job's last attempt that had its effect, or null. */
   public static final Field<byte[]> RESULT =
       fromLastPermit(PERMIT.RESULT, PERMIT.STATE.eq(inline(PermitState.applied))).as("result");
 
@@ -60,8 +60,9 @@ public final class LookupSql {
 
   /**
    * The provider's reference for the job's last pending operation. It normally comes from a permit.
-   * The {@code outcome} table holds reports from other sources, such as webhooks. A newer reference
-   * in that table takes precedence, because a failover may have lost the permit of that operation.
+   * The {@code outcome} table holds reports from other sources, such as webhooks. If that table has
+   * the reference of a newer operation, it takes precedence, because a failover may have lost the
+   * newer operation's permit.
    */
   public static final Field<String> REFERENCE =
       coalesce(
@@ -78,9 +79,10 @@ public final class LookupSql {
           .as("reference");
 
   /**
-   * Finds a job by key. A subquery looks up the job's ID, and the outer query reads the job with
-   * that ID. The outer query repeats the condition on {@code idempotency_key}, so that it stays
-   * fast even if the planner uses that column's index instead of the primary key.
+   * Finds a job by its key, which is stored in {@code idempotency_key}. A subquery looks up the
+   * job's ID, and the outer query reads the job with that ID. The outer query repeats the condition
+   * on {@code idempotency_key}, so that it stays fast even if the planner uses that column's index
+   * instead of the primary key.
    */
   private static final Statement FIND =
       Statement.ofRows(
@@ -118,8 +120,9 @@ public final class LookupSql {
   }
 
   /**
-   * Whether a permit's reference takes precedence over that of an {@code outcome} row. It does if
-   * the permit is applied, was settled later, or belongs to the same claim or a later one.
+   * Whether a permit's reference takes precedence over that of an {@code outcome} row. It does in
+   * three cases: the permit is applied; the permit was settled after the row was recorded; or the
+   * row reports on the permit's attempt or an earlier one.
    */
   private static Condition supersedesOutcome() {
     return PERMIT
@@ -130,7 +133,8 @@ public final class LookupSql {
   }
 
   /**
-   * Selects columns of the {@code work} row with the given scope, contract name and key.
+   * Selects columns of the {@code work} row with the given scope, contract name and job key. The
+   * job key is stored in {@code idempotency_key}.
    *
    * <p>The query uses BETWEEN and ORDER BY instead of {@code =} so that the planner picks the index
    * on {@code idempotency_key}, which is the only index with that order. While a scope is small,
@@ -148,7 +152,10 @@ public final class LookupSql {
         .limit(inline(1));
   }
 
-  /** Selects jobs for {@link WorkReader#read}. Their scopes must be in {@link StoreSql#SCOPES}. */
+  /**
+   * Selects jobs for {@link WorkReader#read}. Row-level security hides a job unless the setting
+   * {@link StoreSql#SCOPES} lists its scope.
+   */
   public static SelectConditionStep<Record> of(Condition filter) {
     return select(
             WORK_STATE.WORK_ID,
@@ -186,7 +193,7 @@ public final class LookupSql {
     return RoundTrip.execute(connection, BY_KEY, binds)
         .of(FIND)
         .optional()
-        .filter(row -> row.get(SCOPE.SCOPE_ID).equals(scope)); // two names can have the same hash
+        .filter(row -> row.get(SCOPE.SCOPE_ID).equals(scope)); // two scopes can share a scope key
   }
 
   /** Selects a column of the job's latest permit that matches the filter. */

@@ -4,8 +4,9 @@ import java.nio.ByteBuffer;
 import java.util.UUID;
 
 /**
- * Derives a job's provider key from its request, so that a job that is lost in a failover and
- * enqueued again gets the same key. Providers store these keys, so the encoding must not change.
+ * Derives a job's provider key from its enqueue request. If a failover loses a job and the
+ * application enqueues it again, the job therefore gets the same provider key. Providers store
+ * these keys, so the encoding must not change.
  */
 public final class ProviderKey {
   private ProviderKey() {}
@@ -15,8 +16,8 @@ public final class ProviderKey {
    * providers require.
    *
    * <p>The digest includes the payload's fingerprint. A failover can reset an application's
-   * sequence, so that a key such as {@code order-17} is reused for a different order. That order
-   * must get a different provider key.
+   * sequence, so that a job key such as {@code order-17} is reused for a different order. That
+   * order must get a different provider key.
    */
   public static UUID of(
       UUID storeId, String scope, String contract, String key, byte[] fingerprint) {

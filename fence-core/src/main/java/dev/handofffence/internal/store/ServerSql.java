@@ -17,8 +17,9 @@ import org.jooq.Field;
 /** SQL fragments that protect a transaction against failovers (protocol section 4). */
 public final class ServerSql {
   /**
-   * Detects a new failover and, if there is one, marks the affected jobs as ambiguous. Select this
-   * field after {@link StoreSql#EPOCH_LOCK}. Only later statements see the changes to the jobs.
+   * Detects a new failover and, if there is one, marks jobs as ambiguous if the record of their
+   * attempts may have been lost. Select this field after {@link StoreSql#EPOCH_LOCK}. Only later
+   * statements see the changes to the jobs.
    */
   public static final Field<?> CHECK = StoreSql.call(new CheckServer());
 
@@ -34,7 +35,10 @@ public final class ServerSql {
                   .where(FAILOVER.ACKNOWLEDGED_AT.isNull()))
           .as("unacknowledged");
 
-  /** Reads the row for {@link ServerMonitor#observe}. Must follow {@link #CHECK}. */
+  /**
+   * Reads the server's identity and the latest unacknowledged failover for {@link
+   * ServerMonitor#observe}. Must follow {@link #CHECK}.
+   */
   public static final Statement READ =
       Statement.ofRows(select(SERVER.SYSTEM_ID, SERVER.TIMELINE, UNACKNOWLEDGED).from(SERVER));
 

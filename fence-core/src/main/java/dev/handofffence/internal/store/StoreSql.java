@@ -58,8 +58,8 @@ public final class StoreSql {
   private static final String IDLE_TIMEOUT = "idle_in_transaction_session_timeout";
 
   /**
-   * Sets a one-minute idle timeout for this transaction, unless one is already configured.
-   * Otherwise a stalled process could hold its row locks indefinitely.
+   * Sets a one-minute idle timeout for this transaction, unless one is already configured. Without
+   * a timeout, a stalled process could hold its row locks indefinitely.
    */
   public static final Field<String> LIMIT_IDLE_TIME =
       when(
@@ -109,8 +109,8 @@ public final class StoreSql {
   private StoreSql() {}
 
   /**
-   * Returns the active epoch number. It is null if the store or epoch does not match, so that a
-   * comparison with it selects no rows.
+   * Returns the active epoch number. It is null if the store ID, epoch or schema version is not the
+   * expected one, so that a comparison with it selects no rows.
    */
   public static Field<Integer> epochNo() {
     return field(select(STORE.EPOCH_NO).from(STORE).where(IS_USABLE));
@@ -139,9 +139,9 @@ public final class StoreSql {
   }
 
   /**
-   * Raises a serialization failure if the store or one of the scopes has changed since the
-   * transaction took its snapshot. Select it after locking the epoch and the scopes. Does nothing
-   * at READ COMMITTED.
+   * Raises a serialization failure if the row of the store or of one of the scopes has changed
+   * since the transaction took its snapshot. Select this field after locking the epoch and the
+   * scopes. Does nothing at READ COMMITTED.
    */
   public static Field<Object> requireCurrentSnapshot(Field<Long[]> scopeKeys) {
     return when(
@@ -179,7 +179,7 @@ public final class StoreSql {
     return SessionSettings.setLocally(setting, inline(value));
   }
 
-  /** Makes one scope visible to row-level security until the transaction ends. */
+  /** Makes one scope's rows visible under row-level security until the transaction ends. */
   public static Field<String> setScope(Field<Long> scopeKey) {
     return SessionSettings.setLocally(
         SCOPES, field("'{' || {0} || '}'", SQLDataType.VARCHAR, scopeKey));

@@ -50,7 +50,10 @@ public final class WakeSql {
   /** Must run before the connection is returned to a pool. */
   public static final Statement UNLISTEN = Statement.ofText("UNLISTEN " + CHANNEL);
 
-  /** Wakes all workers on commit, after a change that can make any number of jobs due. */
+  /**
+   * Wakes all workers on commit, if at least one is idle. Use it after a change that can make any
+   * number of jobs due.
+   */
   public static final Statement NOTIFY_IF_IDLE =
       Statement.of(
           select(send(inline(ALL_WORKERS))).where(exists(selectOne().from(WORKER).where(IS_IDLE))));

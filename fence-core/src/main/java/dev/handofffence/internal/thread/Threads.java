@@ -15,8 +15,8 @@ import java.util.function.BooleanSupplier;
 public final class Threads {
 
   /**
-   * Runs each request to cancel a query on a new thread, so that canceling a token never blocks on
-   * the database. These requests are too rare to need a pool.
+   * Runs each request to cancel a query on a new thread, so that the thread that cancels a {@code
+   * CancellationToken} never blocks on the database. These requests are too rare to need a pool.
    */
   public static final Executor QUERY_CANCELER = task -> start("cancel", task);
 

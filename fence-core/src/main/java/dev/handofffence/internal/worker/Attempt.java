@@ -30,8 +30,8 @@ import org.slf4j.LoggerFactory;
  * <p>The database decides whether a lease is valid. The local clock only schedules renewals and
  * cancellation.
  *
- * <p>The lease and the {@link StartState} are thread-safe. The outcome is not: one thread sets it
- * and then passes the attempt to the {@link OutcomeWriter}.
+ * <p>Access to the lease fields and the {@link StartState} is thread-safe. Access to the outcome is
+ * not: one thread sets the outcome and then passes the attempt to the {@link OutcomeWriter}.
  */
 final class Attempt {
 
@@ -156,7 +156,7 @@ final class Attempt {
     }
   }
 
-  /** Describes this attempt for a listener. */
+  /** Describes this attempt for the application's {@code WorkListener}. */
   JobEvent event(@Nullable WorkState state, @Nullable String eventCode, long durationNanos) {
     return baseEvent().with(state, eventCode, /* failed= */ false, error, durationNanos);
   }
@@ -176,9 +176,9 @@ final class Attempt {
   }
 
   /**
-   * Updates the lease after a claim or renewal. The remaining time is added to the time at which
-   * the query was sent. The worker therefore considers the lease expired slightly before the
-   * database does.
+   * Updates the lease after a claim or renewal. The lease's remaining time, as reported by the
+   * database, is added to the time at which the query was sent. The worker therefore considers the
+   * lease expired slightly before the database does.
    */
   void extend(long sentAt, long remainingNanos) {
     double duration = contractRow.leaseDuration().toNanos();
@@ -284,7 +284,10 @@ final class Attempt {
             claim().scopeKey(), workId(), ErrorSource.ATTEMPT, claim().leaseGeneration(), error);
   }
 
-  /** Records that the outcome was stored or dropped. Returns true for the first caller only. */
+  /**
+   * Records that the outcome was stored, or that the worker gave up storing it. Returns true for
+   * the first caller only.
+   */
   boolean markFinished() {
     return finished.compareAndSet(false, true);
   }
@@ -319,8 +322,8 @@ final class Attempt {
   }
 
   /**
-   * Whether to record the outcome immediately. This applies if flow control depends on it, or if
-   * losing it in a crash would suspend the job.
+   * Whether to record the outcome immediately instead of buffering it. True if flow control depends
+   * on the outcome, or if losing the outcome in a crash would suspend the job.
    */
   boolean isUrgent() {
     ProviderSafety safety = contractRow.providerSafety();

@@ -15,9 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reports the failure of one completion callback or reconciler call to the log, the listener and
- * the database. If a call times out and then throws, only the first failure is reported.
- * Thread-safe.
+ * Reports that one call of a completion callback or a reconciler has failed. Logs the failure,
+ * notifies the application's {@code WorkListener} and stores the error. If a call times out and
+ * then throws, only the first failure is reported. Thread-safe.
  */
 final class CallReporter {
 
@@ -67,7 +67,7 @@ final class CallReporter {
     try (StoreConnection runtime = new StoreConnection(config.runtimeDataSource())) {
       runtime.execute(c -> CompletionSql.recordFailure(c, config.store(), entry));
     } catch (SQLException | RuntimeException e) {
-      // The call is still retried, because its next due time was set when the worker claimed it.
+      // The call is still retried, because the worker scheduled the retry before making the call.
       LOG.warn("Job {}: failed to store the error: {}", call.workId(), Failures.describe(e));
     }
   }

@@ -22,8 +22,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Claims jobs round-robin for the free slots, starts them, and recovers expired leases. Not
- * thread-safe.
+ * Claims and starts jobs to fill the free slots, and recovers expired leases. A poll finds the
+ * partitions that have due jobs. The {@link FairScheduler} then chooses among those partitions,
+ * round-robin, for each claim query. Not thread-safe.
  */
 final class Claimer {
 
@@ -70,7 +71,7 @@ final class Claimer {
   /** Whether jobs may exist in partitions that the scheduler does not know. */
   private boolean needsPoll;
 
-  /** Whether a notification has arrived since the last claim. */
+  /** Whether a notification of new jobs has arrived since the last claim query. */
   private boolean expectsWork;
 
   /** The duration of the last claim query. */
@@ -163,7 +164,10 @@ final class Claimer {
     }
   }
 
-  /** Whether this worker declares a schedule, or {@link #recover} has seen one. Thread-safe. */
+  /**
+   * Whether a schedule is configured on this worker, or the query in {@link #recover} has found one
+   * in the store. Thread-safe.
+   */
   boolean hasSchedules() {
     return poller.hasSchedules() || engine.context().config().scheduler().hasDeclarations();
   }
@@ -175,8 +179,9 @@ final class Claimer {
   boolean findSchedules() throws SQLException {
     recover();
     if (hasSchedules()) {
-      // Run recover() again after the schedules have fired. After a restore, a missed run is
-      // enqueued as an ambiguous job, whose idempotency window may already have expired.
+      // Run recover() again after the schedules have fired. After a database restore, a run that
+      // looks missed may have happened, so it is enqueued as an ambiguous job. If that job's
+      // idempotency window has already expired, recover() has to handle it.
       nextRecoveryAt = System.nanoTime();
     }
     return hasSchedules();
@@ -186,7 +191,10 @@ final class Claimer {
     executorSlots.awaitCapacity(needsSlot, SLOT_WAIT_NANOS);
   }
 
-  /** Returns the time until the next job is due or a flow control wait ends, at most one day. */
+  /**
+   * Returns the time until the next job is due or a flow control wait ends. The result is at most
+   * one day.
+   */
   long nanosUntilNextDue() {
     long max = Math.min(DAY_NANOS, waits.nanosUntilNext(System.nanoTime()));
     return nextDueIn == null ? max : Math.min(max, nextDueIn.toNanos());
@@ -260,7 +268,8 @@ final class Claimer {
 
   /**
    * Recovers the expired leases of all workers, and handles jobs whose deadline or idempotency
-   * window has expired. Runs at most once a second, unless the last batch was full.
+   * window has expired. Runs at most once a second, unless the last query reached its limit of
+   * {@link #MAX_BATCH_SIZE} jobs.
    */
   private void recover() throws SQLException {
     if (nextRecoveryAt - System.nanoTime() > 0) {
@@ -279,9 +288,9 @@ final class Claimer {
 
   /**
    * Whether the jobs of a contract may be prefetched. {@code runOnce} never prefetches, because a
-   * released job might have to wait for the next call. Jobs whose provider is subject to flow
-   * control are not prefetched either: they would use up the provider's limits while they wait, and
-   * then start in a burst.
+   * prefetched job that gets no slot in time is released, and might then have to wait for the next
+   * {@code runOnce} call. Jobs whose provider is subject to flow control are not prefetched either:
+   * they would use up the provider's limits while they wait, and then start in a burst.
    */
   private boolean canPrefetch(long contractKey) {
     return engine.isBackground()

@@ -22,8 +22,8 @@ import org.postgresql.core.BaseConnection;
 import org.postgresql.core.TransactionState;
 
 /**
- * Runs one completion callback in the transaction that deletes its event. Must run on the thread
- * that created this object.
+ * Runs one completion callback in the transaction that deletes its event. {@link #run} must be
+ * called on the thread that created this object.
  */
 final class CompletionCall {
 
@@ -63,8 +63,8 @@ final class CompletionCall {
   }
 
   /**
-   * Marks the call as returned or aborted. Returns true only for the first caller. That caller must
-   * free the call's slot.
+   * Records that the callback has returned or is being aborted. Returns true only the first time.
+   * The thread that receives true must free the callback's slot.
    */
   boolean end() {
     return hasEnded.compareAndSet(false, true);
@@ -134,8 +134,9 @@ final class CompletionCall {
   }
 
   /**
-   * Fails the call from another thread. Terminates the connection, so that the locks are released
-   * even if the callback ignores the interrupt.
+   * Aborts the callback from another thread and reports a timeout. Interrupts the callback's thread
+   * and also terminates its connection, so that its database locks are released even if the
+   * callback ignores the interrupt.
    */
   void abort() {
     Throwable timeout = CallReporter.timeout(thread, Duration.ofNanos(elapsedNanos()));

@@ -3,9 +3,9 @@ package dev.handofffence.internal.worker;
 import dev.handofffence.internal.sql.Row;
 
 /**
- * A claimed completion event.
+ * A completion event that this worker has claimed in order to run its callback.
  *
- * @param row the event and its job, as read by the claim
+ * @param row the event and its job, as read by the claim query
  * @param queuedAt {@link System#nanoTime()} when the event began to wait for a slot
  */
 record CompletionEvent(Backlog backlog, Row row, long queuedAt) {

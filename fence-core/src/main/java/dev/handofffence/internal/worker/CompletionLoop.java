@@ -79,7 +79,10 @@ final class CompletionLoop {
     return loop;
   }
 
-  /** Marks the backlog as due after this worker finishes a job, which avoids waiting for a poll. */
+  /**
+   * Notes that this worker has finished a job in the partition, so that the job's completion event
+   * is claimed without waiting for a poll.
+   */
   void expectEvent(Partition partition) {
     String contract = context.contractRow(partition.contractKey()).name();
     if (scheduler.markDue(new Backlog(contract, partition.contractKey(), partition.scopeKey()))) {
@@ -128,8 +131,8 @@ final class CompletionLoop {
   }
 
   /**
-   * Aborts callbacks that have timed out, starts waiting ones and waits briefly. Returns true if no
-   * callback is running or waiting for a slot.
+   * Aborts callbacks that have timed out, starts queued callbacks, and then waits briefly. Returns
+   * true if no callback is running or waiting for a slot.
    */
   private boolean advance() {
     abortOlderThan(config.stallThreshold());
@@ -148,8 +151,8 @@ final class CompletionLoop {
   }
 
   /**
-   * Aborts the running callbacks and drops the waiting events. The events remain in the database,
-   * and other workers can claim them when their retry is due.
+   * Aborts the running callbacks and forgets the events that are waiting for a slot. The events
+   * remain in the database and become due again after a backoff. Other workers can then claim them.
    */
   void abortAll() {
     scheduler.dropWaiting();

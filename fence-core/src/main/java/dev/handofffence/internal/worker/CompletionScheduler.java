@@ -13,9 +13,10 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which completion events to claim and when their callbacks start. One contract cannot use
- * all slots, and one scope cannot use all slots of a contract, so blocked callbacks do not delay
- * the others. Thread-safe.
+ * Decides which completion events to claim and when their callbacks start. If there are several
+ * contracts, each may use only 3/4 of the slots. A scope may use only 3/4 of a contract's share.
+ * Both limits are at least one slot. They keep blocked callbacks from delaying other contracts and
+ * scopes. Thread-safe.
  */
 final class CompletionScheduler {
 
@@ -39,9 +40,9 @@ final class CompletionScheduler {
 
   /**
    * The claimed events that got no slot within {@link #MAX_WAIT_NANOS}. They return to {@link
-   * #waiting} when their backlog has its next turn. They stay in memory, because claiming them
-   * again would increase their backoff although no callback has failed. If another worker delivers
-   * such an event first, this worker finds it deleted and skips the callback.
+   * #waiting} when their backlog has its next turn. They stay in memory, because every claim of an
+   * event increases its retry backoff, even if no callback has failed. If another worker runs the
+   * callback of such an event first, this worker finds the event deleted and skips the callback.
    */
   private final List<CompletionEvent> deferred = new ArrayList<>();
 
@@ -68,7 +69,7 @@ final class CompletionScheduler {
 
   /**
    * Plans the next claim. Returns a quota, which is a maximum number of events, for each due
-   * backlog that could start a callback now. These backlogs are no longer marked as due. Contracts
+   * backlog that could start a callback now. Removes these backlogs from {@link #due}. Contracts
    * with fast callbacks get larger quotas. A backlog with waiting events is skipped, so that those
    * events are not claimed twice.
    */
@@ -86,8 +87,9 @@ final class CompletionScheduler {
         int limit = (int) Math.min(remaining, Math.max(1, prefetchPerSlot * free / due.size()));
         quotas.add(new Quota(backlog, limit));
         remaining -= limit;
-        // One slot can run prefetchPerSlot callbacks within PREFETCH_NANOS, so the first backlogs
-        // can share a slot. Once there are prefetchPerSlot quotas, plan one slot per backlog.
+        // One slot can run prefetchPerSlot callbacks within PREFETCH_NANOS, so the first
+        // prefetchPerSlot backlogs together count as one occupied slot. Each further backlog counts
+        // as another slot.
         if (quotas.size() >= prefetchPerSlot) {
           planned.add(backlog);
         }
@@ -146,7 +148,10 @@ final class CompletionScheduler {
     return null;
   }
 
-  /** Frees a callback's slot. Its duration enters the moving average with a weight of 1/4. */
+  /**
+   * Frees a callback's slot. The callback's duration enters the moving average with a weight of
+   * 1/4.
+   */
   synchronized void finished(Backlog backlog, long elapsedNanos) {
     running.remove(backlog);
     meanNanos.merge(backlog.contract(), elapsedNanos, (mean, last) -> (3 * mean + last) / 4);

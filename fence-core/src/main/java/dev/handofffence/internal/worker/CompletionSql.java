@@ -53,8 +53,9 @@ import org.jooq.impl.DSL;
 import org.jooq.impl.SQLDataType;
 
 /**
- * Finds, claims and deletes completion events. The cost of these statements does not grow with the
- * number of events.
+ * Finds, claims and deletes completion events. Claiming an event delays its due time by a backoff.
+ * If the event has not been deleted by then, it can be claimed again. The cost of these statements
+ * does not grow with the number of events.
  */
 final class CompletionSql {
 
@@ -169,8 +170,9 @@ final class CompletionSql {
   }
 
   /**
-   * Claims due events and reads their jobs. Increments the attempt count of each event, and
-   * schedules a retry in case its callback does not complete. Skips locked events.
+   * Claims due events and reads their jobs. Increments each event's {@code attempts} column, which
+   * counts its claims, and schedules a retry in case its callback does not complete. Skips locked
+   * events.
    */
   static List<CompletionEvent> claim(Connection runtime, StoreIdentity store, List<Quota> quotas)
       throws SQLException {
@@ -199,7 +201,8 @@ final class CompletionSql {
   /**
    * Locks the job and deletes the event in the callback's transaction.
    *
-   * @return false if the event is gone, or the job is locked, or the job or the epoch has changed
+   * @return false if the event no longer exists, if another transaction has locked the job, if the
+   *     job has changed since the event was claimed, or if the epoch was rotated
    */
   static boolean delete(Connection transaction, StoreIdentity store, Row event)
       throws SQLException {
@@ -220,7 +223,7 @@ final class CompletionSql {
 
   /**
    * Stores the error of a callback or reconciler. For a callback, also restarts the backoff, so
-   * that it counts from the failure instead of the claim.
+   * that the delay is measured from the failure instead of from the claim.
    */
   static Results recordFailure(Connection runtime, StoreIdentity store, ErrorSql.Entry error)
       throws SQLException {
@@ -275,8 +278,8 @@ final class CompletionSql {
   }
 
   /**
-   * Deletes an event and the job's earlier events. The job lock prevents concurrent and
-   * out-of-order callbacks.
+   * Deletes an event and the job's earlier events. Also locks the job's row, so that the job's
+   * callbacks run neither concurrently nor out of order.
    */
   private static Statement deleteEvents() {
     return Statement.ofRows(
@@ -348,8 +351,8 @@ final class CompletionSql {
   }
 
   /**
-   * Returns the time of the next call. The backoff starts at one second and doubles with each
-   * earlier call, up to 15 minutes.
+   * Returns when an event's callback is next due. The backoff starts at one second and doubles with
+   * each earlier call, up to 15 minutes.
    */
   private static Field<Instant> afterBackoff(Field<Integer> earlierCalls) {
     return field(

@@ -22,7 +22,7 @@ final class Connections {
   private final StoreConnection heartbeat;
   private final StoreConnection borrowed;
 
-  /** The connection of the dispatcher role, or null if polls use the queue's data source. */
+  /** The connection of the dispatcher role, or null if polls use the runtime's data source. */
   private final @Nullable StoreConnection dispatcher;
 
   private volatile boolean isUnderLoad;
@@ -46,7 +46,10 @@ final class Connections {
     return heartbeat;
   }
 
-  /** Returns the runtime connection for the claim thread's next round trip. */
+  /**
+   * Returns the connection for the next write by the claim thread, which polls for jobs and claims
+   * them.
+   */
   StoreConnection forClaims() {
     return isUnderLoad ? borrowed : main;
   }
@@ -60,7 +63,7 @@ final class Connections {
     return dispatcher == null ? main() : dispatcher;
   }
 
-  /** Returns the dispatcher connection for the claim thread's next round trip. */
+  /** Returns the connection for the claim thread's next poll. */
   StoreConnection forPolls() {
     return dispatcher == null ? forClaims() : dispatcher;
   }
@@ -72,7 +75,7 @@ final class Connections {
     }
   }
 
-  /** Returns the claim thread's connections to their pools. */
+  /** Releases the borrowed connection and the dispatcher connection to their pools. */
   void releaseBorrowed() {
     setUnderLoad(false);
     if (dispatcher != null) {
@@ -82,7 +85,7 @@ final class Connections {
 
   /**
    * Runs a round trip on the main or the heartbeat connection. Borrows a connection from the pool
-   * only if both are lost or blocked.
+   * only if neither is available.
    */
   <T> T onAny(Duration timeout, SqlFunction<T> statements) throws SQLException {
     for (StoreConnection held : List.of(main, heartbeat)) {

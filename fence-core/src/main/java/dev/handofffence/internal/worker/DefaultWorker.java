@@ -30,12 +30,14 @@ final class DefaultWorker implements Worker {
 
   /**
    * The delay before a worker switches between its busy and idle modes. A worker that is busy for
-   * this long stops requesting notifications. A worker that is about to sleep for longer returns
-   * its borrowed connections to the pool.
+   * this long stops requesting notifications of new jobs. If an idle worker is about to sleep for
+   * longer than this, it returns its borrowed connections to the pool.
    */
   private static final long MODE_SWITCH_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-  /** The number of consecutive claims after which claims get their own connection. */
+  /**
+   * After this many consecutive claim queries, further claim queries use a connection of their own.
+   */
   private static final int LOAD_THRESHOLD = 4;
 
   /** A loop counts as blocked if one iteration takes longer than this. */
@@ -62,8 +64,8 @@ final class DefaultWorker implements Worker {
   private final CancellationSource reconcilerCancellation = new CancellationSource();
 
   /**
-   * The loops that the worker needs to run jobs. A failure of any of them makes the worker
-   * unhealthy.
+   * The loops without which the worker cannot run jobs. Each loop repeats a task on its own thread.
+   * A failure of any of them makes the worker unhealthy.
    */
   private final List<Loop> essentialLoops = new ArrayList<>();
 
@@ -84,7 +86,10 @@ final class DefaultWorker implements Worker {
   /** The thread that runs {@link #shutDown}; null until the worker is drained or closed. */
   private volatile @Nullable Thread shutdownThread;
 
-  /** Consecutive claims without an empty poll or a long wait. Confined to the claim thread. */
+  /**
+   * The number of consecutive claim queries without an empty poll or a long wait. Confined to the
+   * claim thread.
+   */
   private int consecutiveClaims;
 
   /** Whether a notification ended the last wait. Confined to the claim thread. */
@@ -138,8 +143,9 @@ final class DefaultWorker implements Worker {
   }
 
   /**
-   * Fires the due schedules and returns the delay until the next iteration, in nanoseconds. Writes
-   * on a borrowed connection, so that it does not delay outcomes.
+   * Fires the due schedules and returns the delay until the next iteration, in nanoseconds. Borrows
+   * a separate connection from the pool for its writes, so that they do not delay the recording of
+   * outcomes.
    */
   private long fireSchedules() throws SQLException {
     if (!claimer.hasSchedules() || !mayClaim()) {
@@ -193,8 +199,9 @@ final class DefaultWorker implements Worker {
   }
 
   /**
-   * Resets the poll interval to its minimum. A worker that is being woken by notifications keeps
-   * its longer interval, because frequent polls would only compete with other notified workers.
+   * Resets the poll interval to its minimum. As an exception, a worker that is being woken by
+   * notifications keeps its longer interval, because frequent polls would only compete with other
+   * notified workers.
    */
   private void resetPollInterval() {
     if (!followsNotification || !heartbeat.requestsNotifications()) {
@@ -215,9 +222,9 @@ final class DefaultWorker implements Worker {
   }
 
   /**
-   * Whether the worker may start new work. Returns false while the worker is draining or
-   * disconnected. Also returns false while heartbeats, lease renewals or outcome writes are failing
-   * or blocked.
+   * Whether the worker may start new jobs, reconcilers or callbacks. Returns false while the worker
+   * is draining or disconnected. Also returns false while heartbeats, lease renewals or outcome
+   * writes are failing or blocked.
    */
   private boolean mayClaim() {
     return heartbeat.isRegistered()

@@ -56,8 +56,9 @@ final class Engine {
   }
 
   /**
-   * Opens the main connection and starts the loops. Call this before claiming, so that every lease
-   * can be renewed.
+   * Opens the main connection, which records outcomes. Also starts the loops, which are the threads
+   * that renew leases and record outcomes. Call this before claiming, so that every lease can be
+   * renewed.
    */
   void open() throws SQLException {
     if (!connections.main().isOpen()) {
@@ -133,7 +134,8 @@ final class Engine {
   /**
    * Stops tracking an attempt and notifies listeners.
    *
-   * @param next the job's new state; null if the outcome was dropped and is left to lease recovery
+   * @param next the job's new state; null if the worker gave up recording the outcome, in which
+   *     case the job is recovered after its lease expires
    */
   void finish(Attempt attempt, @Nullable NextState next) {
     if (!attempt.occupiesSlot()) {
@@ -170,13 +172,13 @@ final class Engine {
     context.helperThreads().execute(attempt::cancel);
   }
 
-  /** Cancels all current and future attempts. */
+  /** Cancels the tokens of all current and future attempts. */
   void cancelAll() {
     canceled = true;
     attempts(attempt -> true).forEach(this::cancel);
   }
 
-  /** Closes the claim thread's connections. Must be called on that thread. */
+  /** Closes the connections of the thread that claims jobs. Must be called on that thread. */
   void endClaiming() {
     connections.releaseBorrowed();
     if (!started || outcomes.isClosed()) {

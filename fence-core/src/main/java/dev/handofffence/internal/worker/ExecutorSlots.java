@@ -34,7 +34,10 @@ final class ExecutorSlots {
    */
   private static final long MAX_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-  /** The worker prefetches as many attempts as it expects to start within this time. */
+  /**
+   * The prefetch window. The worker prefetches as many attempts as it expects to start within this
+   * time.
+   */
   private static final long PREFETCH_WINDOW_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   /**
@@ -236,8 +239,8 @@ final class ExecutorSlots {
 
   /**
    * Records that the thread pool has started or rejected an attempt. Returns true if the caller
-   * must finish the attempt. If {@link #withdraw} has already released the claim, frees the slot
-   * and returns false.
+   * must now run the attempt or release its claim. If {@link #withdraw} has already released the
+   * claim, frees the slot and returns false.
    */
   private boolean dequeue(Attempt attempt) {
     if (attempt.transition(StartState.SUBMITTED, StartState.DEQUEUED)) {
@@ -268,7 +271,7 @@ final class ExecutorSlots {
 
   /**
    * Releases the claim of an attempt that the thread pool has not started, so that another worker
-   * can run the job. The slot stays occupied until the pool reaches the task.
+   * can run the job. The slot stays occupied until the pool dequeues the attempt's task.
    *
    * @return false if the attempt is not queued in the thread pool
    */

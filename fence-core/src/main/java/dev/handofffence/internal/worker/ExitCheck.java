@@ -20,8 +20,8 @@ final class ExitCheck {
   private ExitCheck() {}
 
   /**
-   * Returns the executor's exit if it is consistent with the attempt, and otherwise a safe
-   * replacement.
+   * Returns the executor's exit if it agrees with the attempt's handoff and send. Otherwise returns
+   * the exit to record instead.
    */
   static <R> @Nullable WorkExit<R> verify(
       Attempt attempt, Invocation invocation, @Nullable WorkExit<R> exit) {
@@ -50,8 +50,8 @@ final class ExitCheck {
   }
 
   /**
-   * Whether the executor's exit contradicts the observed one, which is the exit that the send
-   * produced.
+   * Whether the executor's exit contradicts {@code observed}, which is the exit that {@code
+   * thenSend} returned to the executor.
    */
   private static boolean contradicts(@Nullable WorkExit<?> exit, WorkExit<?> observed) {
     if (observed instanceof WorkExit.Pending) {

@@ -20,13 +20,13 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Chooses the partitions for each claim. The jobs of one contract in one scope form a backlog, and
- * backlogs take turns in round-robin order. Within a backlog, the partition with the highest
- * priority goes first. While a backlog is blocked by flow control, it keeps its position in the
- * order. Not thread-safe.
+ * Chooses the partitions for each claim. In this class, a claim is one query that claims a batch of
+ * jobs. The jobs of one contract in one scope form a backlog, and backlogs take turns in
+ * round-robin order. Within a backlog, the partition with the highest priority goes first. While a
+ * backlog is blocked by flow control, it keeps its position in the order. Not thread-safe.
  *
- * <p>Each partition has a cursor, which is the latest due time claimed so far. Claims start at the
- * cursor to skip dead index entries that have not been vacuumed yet.
+ * <p>Each partition has a cursor, which is the latest due time among the jobs claimed so far.
+ * Claims start at the cursor to skip dead index entries that have not been vacuumed yet.
  */
 final class FairScheduler {
 
@@ -79,7 +79,7 @@ final class FairScheduler {
     final TreeMap<Short, Position> partitions = new TreeMap<>();
     int claimedCount;
 
-    /** The cursor position of the current claim. */
+    /** The due time at which the current claim starts to scan. */
     long start;
 
     Backlog(Key key) {
@@ -106,7 +106,10 @@ final class FairScheduler {
     }
   }
 
-  /** Sets the condition for partitions that cannot be claimed at present. */
+  /**
+   * Sets the predicate that identifies the partitions to skip because flow control is blocking
+   * them.
+   */
   void skipWhile(Predicate<Partition> condition) {
     isWaiting = condition;
   }
@@ -138,7 +141,10 @@ final class FairScheduler {
     added.forEach(order::addFirst);
   }
 
-  /** Reactivates recently emptied partitions after a notification. */
+  /**
+   * Puts recently emptied partitions back in the round-robin order after a notification of new
+   * jobs.
+   */
   void expectWork() {
     for (Position position : recentlyEmptied) {
       backlog(position.partition, order)
@@ -163,7 +169,8 @@ final class FairScheduler {
    * Returns the partitions for the next claim. Pass the result of that claim to {@link
    * #recordClaims}.
    *
-   * @param isCompatible whether a contract can share a batch with the first one
+   * @param isCompatible whether a contract can share a batch with the contract that {@link
+   *     #nextContract} returns
    */
   List<PartitionCursor> next(LongPredicate isCompatible) {
     selected.clear();
@@ -195,12 +202,13 @@ final class FairScheduler {
   }
 
   /**
-   * Updates the round-robin order after a claim. A partition that filled its quota moves to the
-   * back. A partition with fewer jobs is dropped until a poll finds it again. A partition that the
-   * claim did not reach keeps its position.
+   * Updates the round-robin order after a claim. If a partition supplied as many jobs as were
+   * requested from it, its backlog moves to the back. A partition that supplied fewer is dropped
+   * until a poll finds it again. If the batch was full before the claim reached a backlog, that
+   * backlog keeps its position.
    *
    * @param slots the number of jobs requested
-   * @param maxPerPartition the quota of each partition
+   * @param maxPerPartition the maximum number of jobs requested from each partition
    * @param elapsedNanos the duration of the claim query
    */
   void recordClaims(List<ClaimedWork> claimed, int slots, int maxPerPartition, long elapsedNanos) {
@@ -221,8 +229,9 @@ final class FairScheduler {
   }
 
   /**
-   * Updates the round-robin order after a claim in which flow control set the quota of each
-   * partition. A partition that received fewer jobs gets its next turn earlier.
+   * Updates the round-robin order after a claim in which flow control set each partition's quota,
+   * which is the maximum number of jobs to claim. The backlogs with a nonzero quota move to the
+   * back. Among them, those that supplied the fewest jobs go first.
    */
   void recordAllottedClaims(ClaimBatch batch, long elapsedNanos) {
     moveCursors(batch.jobs(), elapsedNanos);

@@ -19,8 +19,8 @@ final class FlowWaits {
   private static final long RECHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
-   * Slows down rechecks when hundreds of scopes are waiting. The recheck interval for one scope is
-   * at least this time multiplied by the number of current waits.
+   * Slows down rechecks when hundreds of scopes are waiting. If a wait applies to a single scope,
+   * its recheck interval is at least this time multiplied by the number of current waits.
    */
   private static final long RECHECK_NANOS_PER_SCOPE = TimeUnit.MILLISECONDS.toNanos(5);
 
@@ -53,7 +53,10 @@ final class FlowWaits {
     return providers.containsKey(contractKey);
   }
 
-  /** Reports the end of a lease. Returns whether that may allow another claim. */
+  /**
+   * Records that an attempt in the partition has ended, and with it the attempt's lease. Returns
+   * whether that may allow another claim.
+   */
   boolean release(Partition partition) {
     return hasProvider(partition.contractKey()) && released.add(partition);
   }
@@ -89,7 +92,10 @@ final class FlowWaits {
     }
   }
 
-  /** Removes the waits that have expired, or that a finished attempt may have ended. */
+  /**
+   * Removes expired waits. Also removes the waits for a provider that may have capacity again
+   * because an attempt has ended.
+   */
   void refresh(long now) {
     for (Partition partition : Set.copyOf(released)) {
       released.remove(partition);

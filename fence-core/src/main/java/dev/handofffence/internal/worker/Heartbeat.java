@@ -18,8 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Registers the worker, sends heartbeats and listens for notifications. These share one thread and
- * connection, so each heartbeat also checks the LISTEN session. Thread-safe.
+ * Registers the worker, sends heartbeats and listens for notifications of new jobs. These tasks
+ * share one thread and connection, so each heartbeat also checks the LISTEN session. Thread-safe.
  */
 final class Heartbeat {
 
@@ -72,7 +72,8 @@ final class Heartbeat {
    * Creates a heartbeat without starting it.
    *
    * @param isWaitingForJobs whether the worker wants notifications of new jobs
-   * @param onWake called when jobs may be available or the drain request has changed
+   * @param onWake called when jobs may be available or the value of {@link #drainRequested()} has
+   *     changed
    */
   Heartbeat(Engine engine, BooleanSupplier isWaitingForJobs, Runnable onWake) {
     this.connection = engine.connections().heartbeat();
@@ -166,8 +167,9 @@ final class Heartbeat {
   }
 
   /**
-   * Periodically checks whether an incomplete copy of the database has lost rows, or a schema
-   * change has hidden jobs from workers. To a poll, such a store would look like an empty queue.
+   * Periodically checks for two kinds of damage: rows that are missing because the database was
+   * copied incompletely, and jobs that a schema change has hidden from workers. To a poll, such a
+   * store would look like an empty queue.
    */
   private void checkIntegrity() throws SQLException {
     if (nextIntegrityCheckAt - System.nanoTime() <= 0) {

@@ -24,11 +24,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs one attempt: decodes the payload, calls the executor with an active fence, and converts its
- * result or exception to an outcome. Thread-safe.
+ * Runs one attempt: decodes the payload, calls the executor with a valid fence, and converts the
+ * executor's exit or exception to an outcome. Thread-safe.
  *
  * <p>The permit is already committed. If the attempt fails before the executor is called, the
- * effect cannot have happened. If the executor throws, the outcome is ambiguous.
+ * effect cannot have happened. If the executor throws, the outcome is ambiguous, unless the
+ * provider has already reported a pending operation.
  */
 final class Invoker {
 
@@ -133,8 +134,8 @@ final class Invoker {
   }
 
   /**
-   * Compares the stored formats with the registered contract, and the payload with its fingerprint.
-   * Returns the code of the first mismatch, or null.
+   * Checks that this worker's contract supports the job's stored payload and result formats, and
+   * that the payload matches its fingerprint. Returns the code of the first mismatch, or null.
    */
   private static @Nullable String findMismatch(
       WorkContract<?, ?> contract, ContractRow row, ClaimedWork work) {
@@ -149,7 +150,10 @@ final class Invoker {
     return MessageDigest.isEqual(work.fingerprint(), fingerprint) ? null : "payload_hash_mismatch";
   }
 
-  /** Whether both the registered and the stored contract have a result type. */
+  /**
+   * Whether the contract has a result type both in this worker and as stored when the job was
+   * enqueued.
+   */
   private static boolean hasResult(WorkContract<?, ?> contract, ContractRow row) {
     return contract.hasResult() && !row.resultFormat().equals(PayloadCodecs.NONE);
   }
@@ -186,8 +190,8 @@ final class Invoker {
   }
 
   /**
-   * Whether the attempt was canceled while its lease was valid, for example by a shutdown. Unlike a
-   * timeout, this does not count toward the attempt limit.
+   * Whether the attempt's token was canceled while the lease was valid, for example by a shutdown.
+   * Unlike a timeout, this does not count toward the attempt limit.
    */
   private static boolean wasStopped(Attempt attempt) {
     return attempt.token().isCancelled() && !attempt.leaseToken().isCancelled();

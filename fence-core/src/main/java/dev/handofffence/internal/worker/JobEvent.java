@@ -29,7 +29,10 @@ record JobEvent(
     Map<String, String> headers)
     implements WorkListener.Event {
 
-  /** Creates an event that only identifies a call. Use {@link #with} to add what happened. */
+  /**
+   * Creates an event that only identifies the attempt or call. Use {@link #with} to add what
+   * happened.
+   */
   static JobEvent of(
       String contract, String scope, UUID workId, int attempt, Map<String, String> headers) {
     return new JobEvent(

@@ -12,9 +12,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Renews the leases of an {@link Engine} in batches. It uses connections that the worker already
+ * Renews the leases of a worker's attempts in batches. It uses connections that the worker already
  * holds, so renewal also works if the pool is exhausted. A second thread, which never accesses the
- * database, cancels attempts whose lease has expired.
+ * database, cancels the tokens of attempts whose lease has expired.
  */
 final class LeaseRenewer {
 
@@ -49,8 +49,9 @@ final class LeaseRenewer {
   }
 
   /**
-   * Renews the leases that are due, and returns the delay until the next renewal in nanoseconds. If
-   * the thread pool has not started an attempt in time, its claim is released instead of renewed.
+   * Renews the leases that are due for renewal, and returns the delay until the next renewal in
+   * nanoseconds. If the thread pool has not started an attempt in time, the attempt's claim is
+   * released instead of renewed.
    */
   private long renew() throws SQLException {
     long now = System.nanoTime();
@@ -105,8 +106,8 @@ final class LeaseRenewer {
   }
 
   /**
-   * Cancels an attempt that has lost its lease, and reports the loss. If no thread can be created
-   * for the cancellation, this method throws and {@link #checkExpiry} tries again.
+   * Cancels the token of an attempt that has lost its lease, and reports the loss. If no thread can
+   * be created for the cancellation, this method throws and {@link #checkExpiry} tries again.
    */
   private void markLeaseLost(Attempt attempt) {
     if (withdraw(attempt)) {

@@ -31,8 +31,8 @@ final class Loop {
 
   /**
    * How far ahead {@link #nextRunAt} is set during an iteration, when the start of the next
-   * iteration is not known yet. Every call of {@link #wakeBy} then requests an earlier time and
-   * wakes the loop.
+   * iteration is not known yet. Any time passed to {@link #wakeBy} is then earlier than {@code
+   * nextRunAt}, so the call always wakes the loop.
    */
   private static final long FAR_FUTURE_NANOS = Duration.ofDays(365).toNanos();
 
@@ -85,7 +85,9 @@ final class Loop {
     }
   }
 
-  /** Ends the current or next delay. */
+  /**
+   * Ends the delay between iterations. If an iteration is running, skips the delay that follows it.
+   */
   void wake() {
     wakeSignal.signal();
   }

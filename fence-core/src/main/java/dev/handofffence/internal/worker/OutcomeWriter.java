@@ -36,8 +36,9 @@ import org.slf4j.LoggerFactory;
  * Records attempt outcomes in batches on a dedicated thread.
  *
  * <p>Outcomes are buffered for 5 ms, or up to 20 ms under sustained load. An {@linkplain
- * Attempt#isUrgent urgent} outcome flushes the buffer. If a batch cannot record an outcome, for
- * example because its job is locked, that outcome is retried individually.
+ * Attempt#isUrgent urgent} outcome, such as one that flow control depends on, flushes the buffer.
+ * If a batch cannot record an outcome, for example because another transaction has locked the job,
+ * that outcome is retried individually.
  */
 final class OutcomeWriter {
 
@@ -236,8 +237,8 @@ final class OutcomeWriter {
   }
 
   /**
-   * Handles a failed write of one outcome. Logs the first failure, and drops the outcome once the
-   * attempt's lease has expired.
+   * Handles a failed write of one outcome. Logs the first failure. If the attempt's lease has
+   * expired, discards the outcome, so that the job is recovered instead.
    */
   private void onWriteFailed(Attempt attempt, Retry retry, Throwable e) {
     if (!retry.wasReported) {
@@ -257,7 +258,10 @@ final class OutcomeWriter {
     engine.finish(attempt, next);
   }
 
-  /** Drops outcomes and leaves their jobs to lease recovery. */
+  /**
+   * Discards the matching outcomes without recording them. Their jobs are recovered after the
+   * leases expire.
+   */
   private void drop(HealthIssue reason, Predicate<Attempt> condition) {
     fillBuffer(System.nanoTime());
     List<Attempt> dropped =

@@ -66,8 +66,9 @@ final class PoolSize {
   }
 
   /**
-   * Returns the maximum number of concurrent completion callbacks. Each holds a connection, and
-   * half of the spare connections are left for executors and the application.
+   * Returns the maximum number of concurrent completion callbacks. Each callback holds a
+   * connection. Callbacks may use half of the connections that an idle worker leaves in the pool.
+   * The other half is left for executors and the application.
    */
   static int forCallbacks(WorkerConfig config) {
     int max = Math.max(MIN_CALLBACKS, config.concurrency());
@@ -75,8 +76,8 @@ final class PoolSize {
   }
 
   /**
-   * Limits the default concurrency to a third of the pool, which leaves the application a reserve
-   * even if all handoffs and callbacks block.
+   * Limits the default concurrency to a third of the pool size, which leaves connections for the
+   * application even if all handoffs and callbacks block.
    */
   static int limitConcurrency(DataSource runtime, int concurrency) {
     return Math.max(1, Math.min(concurrency, of(runtime) / 3));

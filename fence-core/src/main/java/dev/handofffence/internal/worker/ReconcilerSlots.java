@@ -14,14 +14,17 @@ import java.util.function.Predicate;
  * Limits the number of concurrent reconciler calls. Each combination of contract and scope has its
  * own slots, so an unresponsive provider blocks neither executors nor other reconcilers.
  *
- * <p>A call that is still running after its timeout is stuck. A stuck call frees its slot, but it
- * counts toward a second, higher limit on the number of threads. Thread-safe.
+ * <p>A call counts as stuck if it is still running after its timeout. A stuck call frees its slot,
+ * but it counts toward a second, higher limit on the number of threads. Thread-safe.
  */
 final class ReconcilerSlots {
 
   private static final int EXECUTOR_SLOTS_PER_RECONCILER_SLOT = 4;
 
-  /** The limits of a contract across all scopes, as a multiple of its limits in one scope. */
+  /**
+   * Across all scopes, a contract may use this many times the slots and threads that it may use in
+   * one scope.
+   */
   private static final int CONTRACT_LIMIT_FACTOR = 4;
 
   /** A call that has run this long is slow, and other jobs stop waiting for its slot. */

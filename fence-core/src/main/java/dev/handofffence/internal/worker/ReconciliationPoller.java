@@ -24,7 +24,8 @@ final class ReconciliationPoller {
   private static final int BATCH_SIZE = 50;
   private static final Duration MIN_POLL_INTERVAL = Duration.ofSeconds(1);
 
-  // These limits keep an iteration short, so that the next one can revisit skipped jobs.
+  // These limits keep an iteration short, because a job that could not be claimed is not tried
+  // again until the next iteration.
   private static final int MAX_JOBS_PER_ITERATION = 1_000;
   private static final Duration MAX_ITERATION_TIME = Duration.ofSeconds(10);
 

@@ -34,7 +34,10 @@ final class Registrations {
     providerChanges.forEach(this::mergeProvider);
   }
 
-  /** Applies changed settings to all contracts that use the provider with the same name. */
+  /**
+   * Overrides a provider's settings with those in {@code changes}, for all contracts that use the
+   * provider. The provider is matched by name.
+   */
   private void mergeProvider(Provider changes) {
     Map<String, List<String>> contractsByProvider =
         byName.keySet().stream().collect(Collectors.groupingBy(this::providerName));

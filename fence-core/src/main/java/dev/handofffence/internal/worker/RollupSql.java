@@ -28,7 +28,10 @@ import org.jooq.impl.SQLDataType;
  */
 final class RollupSql {
 
-  /** The grouping key of attempts. See {@code durable.attempt_rollup}. */
+  /**
+   * The values by which attempts are grouped for counting. {@code kind} is "succeeded", "declined"
+   * or "error". See {@code durable.attempt_rollup}.
+   */
   record Cause(String contract, String kind, String code, String exceptionClass) {}
 
   /** Attempts with the same cause. Times are values of {@link System#nanoTime}. */
@@ -42,8 +45,8 @@ final class RollupSql {
   /**
    * The arguments of {@code record_attempts}. {@code last_age} is the time since the last attempt,
    * and {@code first_age} the time since the first, both in microseconds. The clock is read
-   * separately for each value. {@code last_age} is computed earlier, so that it cannot exceed
-   * {@code first_age}.
+   * separately for each value. The order of these two columns therefore matters: computing {@code
+   * last_age} before {@code first_age} ensures that {@code last_age <= first_age}.
    */
   private static final ArrayTable<Count> COUNTS =
       new ArrayTable<>(

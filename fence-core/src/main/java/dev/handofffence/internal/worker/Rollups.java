@@ -26,8 +26,9 @@ final class Rollups {
 
   /**
    * The maximum number of distinct causes per flush. A cause is a combination of contract, kind of
-   * outcome, code and exception class. Failures with further causes are counted under the code
-   * "(other)". This limits memory use if an application puts unique IDs in its codes.
+   * outcome, code and exception class. Once the limit is reached, failures with a new cause are
+   * counted under the code "(other)". This limits memory use if an application puts unique IDs in
+   * its codes.
    */
   private static final int MAX_CAUSES = 200;
 

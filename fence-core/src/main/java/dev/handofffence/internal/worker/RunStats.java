@@ -10,9 +10,9 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Counts what an {@link Engine} has done, and how many of its operations are in progress. An
- * operation is a claim query, a reconciler call, or an attempt whose outcome is not recorded yet.
- * Shutdown waits for all operations. Thread-safe.
+ * Counts what a background worker or a {@code runOnce} call has done, and how many of its
+ * operations are in progress. Here, an operation is a claim query, a reconciler call, or an attempt
+ * whose outcome is not recorded yet. Shutdown waits for all operations. Thread-safe.
  */
 final class RunStats {
 

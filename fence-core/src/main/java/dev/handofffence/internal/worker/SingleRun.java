@@ -35,10 +35,10 @@ final class SingleRun {
   private volatile long phaseDeadline;
 
   /**
-   * The state that the {@code runOnce} calls of one builder share.
+   * The state that the {@code runOnce} calls on one {@code Worker.Builder} share.
    *
-   * @param scheduler carries the round-robin position to the next call; holds null while a call is
-   *     using the scheduler
+   * @param scheduler keeps the round-robin order of partitions for the next call; holds null while
+   *     a call is using the scheduler
    */
   record Shared(WorkerContext context, AtomicReference<@Nullable FairScheduler> scheduler) {}
 

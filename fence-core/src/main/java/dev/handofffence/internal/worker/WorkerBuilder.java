@@ -186,8 +186,8 @@ public final class WorkerBuilder implements Worker.Builder {
   }
 
   /**
-   * Returns the slots and the round-robin position, which {@code runOnce} calls share until a
-   * setting changes.
+   * Returns the state that is shared by all {@code runOnce} calls until a setting changes. It
+   * includes the slots and the round-robin order of partitions.
    */
   private synchronized SingleRun.Shared runOnceState() {
     if (runOnceState == null) {

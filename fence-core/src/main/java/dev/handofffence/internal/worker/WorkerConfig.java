@@ -33,7 +33,8 @@ record WorkerConfig(
   }
 
   /**
-   * Returns how long a heartbeat stays valid. The worker gets notifications only during that time.
+   * Returns how long a heartbeat stays valid. The worker is notified of new jobs only during that
+   * time.
    */
   Duration heartbeatTtl() {
     return heartbeatInterval.multipliedBy(4);

@@ -8,11 +8,11 @@ import java.util.Objects;
 import java.util.concurrent.Executor;
 
 /**
- * The components that the threads of one worker share. The {@code runOnce} calls of one builder
- * also share a context.
+ * The components that the threads of one worker share. The {@code runOnce} calls on one {@code
+ * Worker.Builder} also share a context.
  *
- * @param helperThreads runs tasks that could block a worker's own threads, such as cancellation
- *     callbacks
+ * @param helperThreads runs cancellation callbacks and other tasks that could block a worker's own
+ *     threads
  */
 record WorkerContext(
     WorkerConfig config,
@@ -31,8 +31,8 @@ record WorkerContext(
   }
 
   /**
-   * Returns a stored contract from the cache. A poll must already have found jobs of this contract,
-   * which fills the cache.
+   * Returns a stored contract from the cache. Polls fill the cache, so a poll must already have
+   * found jobs of this contract.
    */
   ContractRow contractRow(long contractKey) {
     return Objects.requireNonNull(leases.contracts().find(contractKey));

@@ -35,7 +35,10 @@ import org.jooq.Param;
 import org.jooq.impl.SQLDataType;
 import org.jspecify.annotations.Nullable;
 
-/** SQL for a worker's row, which holds its heartbeat and drain request. */
+/**
+ * SQL for a worker's row, which holds the time of its last heartbeat and any operator request to
+ * drain it.
+ */
 final class WorkerSql {
 
   private static final Param<UUID> WORKER_ID = param("worker_id", SQLDataType.UUID);
@@ -58,8 +61,8 @@ final class WorkerSql {
       Script.of(Statement.of(select(StoreSql.EPOCH_LOCK, StoreSql.asyncCommit())), StoreSql.READ);
 
   /**
-   * Detects a failover and marks the affected jobs as ambiguous. The statement timeout is disabled,
-   * because there may be many such jobs.
+   * Detects a failover and marks jobs as ambiguous if the record of their attempts may have been
+   * lost. The statement timeout is disabled, because there may be many such jobs.
    */
   private static final Script CHECK_SERVER =
       Script.of(
@@ -93,7 +96,7 @@ final class WorkerSql {
   /**
    * Inserts or updates the worker's row. Requires autocommit mode.
    *
-   * @param idle whether enqueues should send notifications
+   * @param idle whether enqueues should notify this worker of new jobs
    * @param wasIdle the previous value of {@code idle}
    */
   static HeartbeatResult sendHeartbeat(

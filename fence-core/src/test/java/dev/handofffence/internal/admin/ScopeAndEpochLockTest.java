@@ -13,8 +13,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests the triggers that guard scopes and the epoch. They acquire the exclusive scope or epoch
- * lock even when someone updates the tables with plain SQL.
+ * Tests the triggers that guard scopes and the epoch. An update of {@code durable.scope} must
+ * acquire the scope lock exclusively, and an update of {@code durable.store} must do the same with
+ * the epoch lock. This applies even to updates in plain SQL.
  */
 class ScopeAndEpochLockTest {
 

@@ -55,7 +55,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests the JSON codec with Jackson 2 and Jackson 3. Both must produce the same bytes, and must
- * accept the same changes to a payload class.
+ * agree on whether an old payload can be decoded after its class has changed.
  */
 @ParameterizedClass
 @EnumSource
@@ -317,7 +317,7 @@ class JsonCodecTest {
     assertThat(encode(read(PaymentWithNote.class, written))).isEqualTo(written);
   }
 
-  /** Simulates jobs that were enqueued when the field had a different type. */
+  /** Simulates jobs that were enqueued when the {@code cents} field had a different type. */
   @ParameterizedTest
   @ValueSource(strings = {"null", "\"\"", "\"12\"", "12.5", "true", "[]", "99999999999999999999"})
   void mismatchedValue_isNotCoerced(String cents) {
@@ -325,8 +325,8 @@ class JsonCodecTest {
   }
 
   /**
-   * A conversion could silently change the value. For example, a timestamp in milliseconds that is
-   * read as seconds would be more than 50,000 years in the future.
+   * A conversion could silently change the value. For example, reading epoch milliseconds as
+   * seconds would give a date more than 50,000 years in the future.
    */
   @ParameterizedTest
   @ValueSource(

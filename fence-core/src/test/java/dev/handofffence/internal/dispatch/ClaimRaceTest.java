@@ -60,7 +60,10 @@ class ClaimRaceTest {
     }
   }
 
-  /** Claims until no job is ready. An empty result may only mean that the rows were locked. */
+  /**
+   * Claims until no job is ready. A claim query can return nothing because other workers have
+   * locked the rows, so the loop counts the ready jobs separately.
+   */
   private static List<Claim> claimAll(Store store, List<PartitionCursor> partitions)
       throws SQLException {
     List<Claim> claims = new ArrayList<>();

@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.UUID;
 
-/** Creates claimed jobs for tests without a database. */
+/** Creates claimed jobs for tests that do not use a database. */
 public final class ClaimedWorkFixture {
 
   private ClaimedWorkFixture() {}

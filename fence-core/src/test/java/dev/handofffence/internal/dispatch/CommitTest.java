@@ -33,8 +33,9 @@ import org.postgresql.PGConnection;
  * Tests the locking and durability of a worker's transactions (protocol section 3). Most tests hold
  * a lock in a second transaction and check how the worker behaves.
  *
- * <p>{@code worker.finish} returns null and records nothing if the job is locked or the worker no
- * longer owns it. {@code finishInBackground} waits for locks on another thread.
+ * <p>{@code worker.finish} records an attempt's outcome. It returns null and records nothing if the
+ * job is locked or the worker no longer owns the job. {@code finishInBackground} records the
+ * outcome on another thread and waits for locks if necessary.
  */
 class CommitTest {
 
@@ -97,8 +98,8 @@ class CommitTest {
   }
 
   /**
-   * A handoff locks the work row and then the dispatch row. The worker must use the same order when
-   * it records an outcome, or the two could deadlock.
+   * A handoff locks the job's row in {@code durable.work} and then the dispatch row. The worker
+   * must use the same order when it records an outcome, or the two transactions could deadlock.
    */
   @Test
   void outcomeBlockedOnWorkRow_hasNotLockedDispatchRow() throws Exception {
@@ -120,7 +121,10 @@ class CommitTest {
     }
   }
 
-  /** A claim reads the store row after it acquires the epoch lock, so it sees the new epoch. */
+  /**
+   * The worker reads the active epoch after acquiring the epoch lock, so it sees a rotation that
+   * committed during the wait.
+   */
   @Test
   void claimBlockedByRotation_claimsNothing() throws Exception {
     UUID work = insertJob();
@@ -140,8 +144,9 @@ class CommitTest {
   }
 
   /**
-   * Disabling a scope waits for an uncommitted claim. It must then settle the claim's permit,
-   * although that permit is missing from the snapshot of the statement that waited.
+   * {@code disableScope} waits for a worker's claim to commit. The waiting statement took its
+   * snapshot before that commit, so it cannot see the claim's permit. {@code disableScope} must
+   * still settle the permit.
    */
   @Test
   void scopeDisableBlockedByClaim_settlesItsPermit() throws Exception {
@@ -159,7 +164,7 @@ class CommitTest {
     assertThat(store.permits(work)).isEqualTo("unresolved");
   }
 
-  /** The claim becomes stale while the outcome waits for the lock. */
+  /** The claim becomes stale while the worker waits for a row lock to record the outcome. */
   @Test
   void blockedOutcome_isEvaluatedAgainstLockedRow() throws Exception {
     UUID work = insertJob();
@@ -185,8 +190,9 @@ class CommitTest {
   }
 
   /**
-   * The transaction that holds the lock expires the job's deadline. The waiting worker must see the
-   * new deadline and fail the job instead of scheduling a retry.
+   * While the worker waits to record an outcome, the transaction that has locked the job sets the
+   * job's deadline to the current time. The worker must see the new deadline and fail the job
+   * instead of scheduling a retry.
    */
   @Test
   void blockedRetry_seesDeadlineOfLockedRow() throws Exception {
@@ -269,8 +275,8 @@ class CommitTest {
   }
 
   /**
-   * Committed changes other than lease renewals must survive a crash, even if {@code
-   * synchronous_commit} is off by default.
+   * Committed changes other than lease renewals must survive a crash, even if the database is
+   * configured with {@code synchronous_commit = off}.
    */
   @Test
   void commits_areSynchronousExceptForRenewals() throws SQLException {

@@ -6,8 +6,8 @@ import java.sql.SQLException;
 import java.util.UUID;
 
 /**
- * Simulates an open handoff by acquiring its epoch lock and row locks for a job in {@link
- * Store#SCOPE}.
+ * Simulates an open handoff by acquiring the epoch lock and the row locks that a handoff holds. The
+ * job must be in the default test scope, {@link Store#SCOPE}.
  */
 final class HandoffLocks {
 

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Tests outcomes that a worker reports twice, after losing its claim, or while the job is locked
+ * Tests duplicate outcomes, late outcomes, and outcomes that are reported while the job is locked
  * (protocol section 4).
  *
  * <p>{@code worker.finish} returns null and records nothing if the job is locked or the worker no
@@ -235,7 +235,10 @@ class LateOutcomeTest {
     }
   }
 
-  /** Claims the job, loses the lease and lets another worker claim it. Returns the stale claim. */
+  /**
+   * Claims the job, lets the lease expire and has another worker claim the job. Returns the stale
+   * claim.
+   */
   private Claim staleClaim(UUID work) throws SQLException {
     Claim claim = worker.claim(work);
     loseLease(claim);
@@ -245,7 +248,10 @@ class LateOutcomeTest {
     return claim;
   }
 
-  /** Records a handoff, expires and recovers the lease, and makes the job due again. */
+  /**
+   * Inserts a handoff record and expires the lease. Then recovers the lease and makes the job due
+   * again.
+   */
   private void loseLease(Claim claim) throws SQLException {
     store.recordHandoff(claim.workId());
     store.expireLease(claim.workId());

@@ -88,7 +88,7 @@ class LeaseTest {
   }
 
   @Test
-  void expiredLease_isNotSettled_whileAHandoffTransactionIsOpen() throws SQLException {
+  void expiredLease_isNotRecovered_whileAHandoffTransactionIsOpen() throws SQLException {
     UUID work = insertJob();
     Claim claim = worker.claim(work);
 
@@ -123,8 +123,9 @@ class LeaseTest {
   }
 
   /**
-   * An uncommitted cancellation locks the dispatch row, so the renewal skips it. Renewals start
-   * when two thirds of the lease remain, which leaves time to renew after the transaction ends.
+   * An uncommitted cancellation locks the dispatch row, so the renewal skips that row. Renewals
+   * start when two thirds of the lease remain, which leaves time to renew after the cancellation
+   * commits or rolls back.
    */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})

@@ -21,8 +21,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests the recovery of overdue jobs. A job is overdue if its lease has expired, or if its deadline
- * or idempotency window passed while it waited to be claimed.
+ * Tests the recovery of overdue jobs. A job is overdue if its lease has expired. A job that is
+ * waiting to be claimed is overdue if its deadline or idempotency window has passed.
  */
 class OverdueTest {
 
@@ -90,9 +90,9 @@ class OverdueTest {
 
   /**
    * Recovery uses two statements. The first locks the jobs and skips any with an open handoff. The
-   * second settles them and must skip the same jobs. Otherwise, a handoff could commit just after
-   * the second statement has taken its snapshot. That statement would miss the handoff record and
-   * conclude that the provider was not called.
+   * second settles the locked jobs and must ignore the skipped ones. Otherwise, a handoff could
+   * commit just after the second statement has taken its snapshot. That statement would miss the
+   * handoff record and conclude that the provider was not called.
    */
   @Test
   void jobThatTheFirstStatementSkipped_isNotRecoveredByTheSecond() throws SQLException {
@@ -168,7 +168,7 @@ class OverdueTest {
     assertThat(recoverOverdue()).containsExactly(NextState.READY);
   }
 
-  /** A job past its deadline cannot be claimed, so recovery must remove it from the queue. */
+  /** A job past its deadline cannot be claimed, so recovery must mark the job as failed. */
   @Test
   void expiredJob_failsWithoutBeingClaimed() throws SQLException {
     UUID work = insertJob();

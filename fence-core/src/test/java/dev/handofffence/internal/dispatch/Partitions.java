@@ -4,14 +4,14 @@ import dev.handofffence.fixture.DurableDatabase;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Reads the partitions that have ready jobs, as the superuser. */
+/** Uses a superuser connection to list the partitions that have ready jobs. */
 final class Partitions {
 
   private Partitions() {}
 
   /**
    * Returns a cursor (the position from which a worker claims) at the start of each partition. The
-   * list is sorted by contract key, scope key and rank.
+   * list is sorted by {@code contract_key} (the contract's primary key), scope key and rank.
    */
   static List<PartitionCursor> of(DurableDatabase database) {
     return of(database, "true");

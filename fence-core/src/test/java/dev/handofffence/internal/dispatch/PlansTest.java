@@ -42,7 +42,8 @@ class PlansTest {
 
   /**
    * The due time from which the worker searches for jobs to claim, in microseconds since 1970. It
-   * lies just after the dead rows, as if the worker had already processed those jobs.
+   * is one hour after the due time of the deleted jobs that {@link #leaveDeadRows} leaves behind,
+   * as if the worker had already processed those jobs.
    */
   private static final long CURSOR_AFTER_DEAD_ROWS =
       Instant.parse("2026-01-01T01:00:00Z").getEpochSecond() * 1_000_000;
@@ -58,8 +59,9 @@ class PlansTest {
       Store.definition(ProviderSafety.IDEMPOTENT);
 
   /**
-   * An operation may read twice as many pages in the large store, plus 50. This margin allows for
-   * deeper indexes, but not for a table scan.
+   * Measures each database operation in a small store, and again after adding many jobs. An
+   * operation that first read n pages may then read at most 2n + 50. This margin allows for deeper
+   * indexes, but not for a table scan.
    */
   @Test
   @Tag("slow")
@@ -83,8 +85,9 @@ class PlansTest {
   }
 
   /**
-   * Renewals and outcomes must find each lease by its primary key. Scanning all leases looks cheap
-   * to the planner while there are few, but a worker may later hold thousands.
+   * The statements that renew leases and record outcomes must find each dispatch row by its primary
+   * key. Scanning all leases looks cheap to the planner while there are few, but a worker may later
+   * hold thousands.
    */
   @Test
   void everyOperation_findsLeaseByKey() throws SQLException {
@@ -139,8 +142,8 @@ class PlansTest {
 
   /**
    * Flow control may add at most 5% to the page reads of a job that has no limit or pause. The test
-   * measures the worst case: jobs are claimed one at a time and perform no handoff, so the overhead
-   * is the largest share of the total.
+   * measures the worst case: jobs are claimed one at a time and perform no handoff, which maximizes
+   * the relative overhead.
    */
   @ParameterizedTest
   @ValueSource(ints = {1, BATCH})
@@ -293,7 +296,7 @@ class PlansTest {
 
     /**
      * Returns the page reads for enqueueing, claiming and finishing one job. The result is the
-     * minimum of eight runs, which excludes one-time costs such as planning.
+     * minimum of eight measurements, which excludes one-time costs such as planning.
      */
     int pagesPerJob(List<PartitionCursor> partitions) throws SQLException {
       WorkQueue queue = store.queue().scope(Store.SCOPE);

@@ -23,8 +23,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests how {@link DispatchPoller} finds the partitions that have due jobs, using the dispatcher
- * role.
+ * Tests how {@link DispatchPoller} finds the partitions that have due jobs. The poller connects as
+ * the dispatcher role.
  */
 class PollTest {
 

@@ -56,8 +56,8 @@ class RetryTimeTest {
   }
 
   /**
-   * The attempt numbers include those at which doubling overflows 32 or 64 bits. The longest delays
-   * must be exact even if they span a daylight saving transition.
+   * The attempt numbers include those at which doubling the delay would overflow 32 or 64 bits. The
+   * longest delays must be exact even if they span a daylight saving transition.
    */
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 3, 10, 31, 32, 33, 40, 63, 64, 65, 1000, 999_999})
@@ -70,7 +70,7 @@ class RetryTimeTest {
     assertThat(dueAfterOutcome(work)).isEqualTo(delayAfter(attempt));
   }
 
-  /** Computes min(300 days, 7 ms × 2^(n-1)) independently of the library. */
+  /** Computes min(300 days, 7 ms × 2^(attempt-1)) independently of the library. */
   private static Duration delayAfter(int attempt) {
     BigInteger millis = BigInteger.valueOf(7).shiftLeft(attempt - 1);
     return Duration.ofMillis(
@@ -143,8 +143,8 @@ class RetryTimeTest {
     "retry_until, 59 seconds, FAILED",
     "retry_until, 1 hour, READY",
   })
-  void retryAfterDeadline_isNotScheduled(String column, String remaining, NextState next)
-      throws SQLException {
+  void retryPastDeadlineOrRetryBudget_isNotScheduled(
+      String column, String remaining, NextState next) throws SQLException {
     UUID work = insertJob(ONE_MINUTE_BACKOFF);
     Claim claim = worker.claim(work);
     store.change(
@@ -163,7 +163,7 @@ class RetryTimeTest {
     assertThat(worker.claimPartitionOf(work)).isEmpty();
   }
 
-  /** The job is retried because another worker may be able to decode it. */
+  /** The job is retried because another worker may be able to decode its payload. */
   @ParameterizedTest
   @CsvSource({"0, 1", "1, 2", "2, 4", "5, 32", "6, 60", "8, 60"})
   void undecodableJob_isRetriedWithBackoff(int earlierFailures, int seconds) throws SQLException {
@@ -236,7 +236,10 @@ class RetryTimeTest {
     return store.write(definition(retry));
   }
 
-  /** Inserts a job whose attempts are due the given numbers of minutes after it was enqueued. */
+  /**
+   * Inserts a job with a retry schedule. Each argument is one attempt's due time, in minutes after
+   * the job was enqueued.
+   */
   private static UUID insertWithRetrySchedule(long... minutes) {
     WorkContract<String, String> definition = definition(ONE_MINUTE_BACKOFF);
     UUID work = store.write(definition);

@@ -14,7 +14,10 @@ import java.util.Objects;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** A worker that a test drives one operation at a time, and can abandon to simulate a crash. */
+/**
+ * A worker that a test drives one operation at a time. A test can stop calling it to simulate a
+ * crash.
+ */
 final class SteppedWorker implements AutoCloseable {
 
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
@@ -53,12 +56,12 @@ final class SteppedWorker implements AutoCloseable {
         .orElseThrow();
   }
 
-  /** Renews a lease, or returns null if it was lost. */
+  /** Renews a lease, or returns null if the lease has expired or the claim is stale. */
   @Nullable Lease renew(Claim claim) throws SQLException {
     return renew(List.of(claim)).get(0);
   }
 
-  /** Renews a lease and fails if it was lost. */
+  /** Renews a lease and throws if the lease has expired or the claim is stale. */
   Lease renewOrFail(Claim claim) throws SQLException {
     return Objects.requireNonNull(renew(claim));
   }
@@ -80,8 +83,8 @@ final class SteppedWorker implements AutoCloseable {
   }
 
   /**
-   * Recovers the expired leases of the claims. The result is null for each job that is locked or
-   * does not need recovery.
+   * Recovers the expired leases of the claims. The returned list contains null for each job that is
+   * locked or does not need recovery.
    */
   List<@Nullable NextState> recoverLeases(List<Claim> claims) throws SQLException {
     return new LostLeases(store.identity())

@@ -26,7 +26,8 @@ class TransitionTest {
   /**
    * The expected transitions. Each line has the form {@code exit conditions -> permit-state
    * job-state}, and the first matching line applies. {@link Case#conditions} defines the
-   * conditions. An omitted condition matches any value.
+   * conditions. An omitted condition matches any value, and {@code any} matches every exit. A slash
+   * separates a job state from its reason.
    */
   private static final String TABLE =
       """
@@ -182,7 +183,7 @@ class TransitionTest {
    *
    * @param isAmbiguous whether an earlier attempt may have had an effect
    * @param isInTime whether there is time for another attempt
-   * @param hasAttempt whether the policy allows another attempt
+   * @param hasAttempt whether the retry policy allows another attempt
    */
   private record Case(
       Exit exit,

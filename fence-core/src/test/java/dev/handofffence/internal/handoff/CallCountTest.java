@@ -4,7 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-/** Tests the limit of 30 fence calls per transaction. */
+/**
+ * Tests how calls of {@code HandoffFence.execute} are counted. The library logs a warning if a
+ * transaction has more than 30.
+ */
 class CallCountTest {
 
   private static final long TRANSACTION_ID = 7;

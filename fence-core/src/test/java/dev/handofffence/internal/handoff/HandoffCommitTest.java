@@ -32,7 +32,7 @@ import org.postgresql.ds.PGSimpleDataSource;
 @Timeout(300)
 class HandoffCommitTest {
 
-  /** Two round trips for the fence and one for the callback. */
+  /** Two round trips for the fence and one for the handoff callback. */
   private static final int ROUND_TRIPS = 3;
 
   private static Application application;
@@ -138,7 +138,10 @@ class HandoffCommitTest {
     boolean run(DSLContext transaction);
   }
 
-  /** Runs an attempt and routes only its handoff through the proxy. */
+  /**
+   * Runs an attempt and routes only its handoff through {@link #proxy}, which counts round trips
+   * and can reset the connection.
+   */
   private static Attempted attempt(Callback callback, String... options) {
     DataSource proxied = proxied(options);
     return application.attempt(

@@ -11,9 +11,9 @@ import org.junit.jupiter.api.Test;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /**
- * Tests that only the worker can create invocations. {@link InvocationBinder}, which creates them,
- * identifies its caller by a {@link Lookup}, so the restriction also holds on the class path, where
- * internal packages are accessible.
+ * Tests that only the worker can create invocations. They are created through {@link
+ * InvocationBinder}, which requires a {@link Lookup} as proof of the calling class. The restriction
+ * therefore also holds on the class path, where internal packages are accessible.
  */
 class InvocationBinderTest {
 

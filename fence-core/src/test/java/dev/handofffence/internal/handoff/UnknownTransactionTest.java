@@ -17,8 +17,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that {@link CommitVerifier} does not confirm a handoff with an unknown transaction ID, or
- * one from another store or epoch.
+ * Tests that {@link CommitVerifier} does not report a handoff as committed in two cases: PostgreSQL
+ * does not know the transaction ID, or the handoff belongs to another store or epoch.
  */
 class UnknownTransactionTest {
 

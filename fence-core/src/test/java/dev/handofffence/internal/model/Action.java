@@ -5,8 +5,8 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One step in a job's lifecycle. {@link ConformanceTest} applies each action to the protocol model
- * and to the library, without concurrency, and compares the results.
+ * One step in a job's lifecycle. {@link ConformanceTest} applies each action to both the protocol
+ * model and the library, and compares the results. Actions run one at a time.
  */
 enum Action {
   CLAIM,
@@ -33,7 +33,10 @@ enum Action {
   REVERSE,
   RESCHEDULE,
   START_TIME_ARRIVES,
-  /** A worker recovers a job whose lease, deadline or idempotency window has expired. */
+  /**
+   * A worker decides the next state of an overdue job: one whose lease, deadline or idempotency
+   * window has expired.
+   */
   RECOVER_OVERDUE,
   CANCEL,
   RESOLVE_APPLIED,
@@ -52,7 +55,10 @@ enum Action {
   static final String REFUSED = "refused";
   static final String NOTHING = "nothing";
 
-  /** The outcome of the current claim, or null if this action does not end it. */
+  /**
+   * The outcome that the worker reports for the current claim, or null if this action is not such a
+   * report.
+   */
   final @Nullable Exit exit;
 
   Action() {
@@ -159,7 +165,7 @@ enum Action {
       case LEASE_EXPIRES -> tables.leaseExpired = true;
       case DEADLINE_PASSES -> {
         tables.deadlinePassed = true;
-        // A lease expires at the deadline at the latest.
+        // A lease never lasts beyond the job's deadline.
         tables.leaseExpired = tables.dispatch == Dispatch.LEASED;
       }
       default -> {

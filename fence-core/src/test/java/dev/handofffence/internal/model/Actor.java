@@ -8,7 +8,7 @@ final class Actor {
   /** The actor's position in its workflow. */
   enum Step {
     IDLE,
-    /** A worker has a claim that it has not started. */
+    /** The worker has claimed the job but has not started the attempt. */
     CLAIMED,
     /** The worker's handoff has locked the rows, and the handoff callback is running. */
     IN_HANDOFF,
@@ -32,10 +32,10 @@ final class Actor {
     /** A retry needs no evidence. */
     NONE("reads the job", "retries the job");
 
-    /** How a counterexample describes obtaining the evidence. */
+    /** The text that the model checker's trace shows when the actor makes this finding. */
     final String observation;
 
-    /** How a counterexample describes the resulting command. */
+    /** The text that the trace shows when the actor issues the resulting command. */
     final String decision;
 
     Finding(String observation, String decision) {
@@ -63,7 +63,7 @@ final class Actor {
   int generation;
   Exit exit = Exit.SUCCEEDED;
 
-  /** The handoff's transaction was lost in a crash, so its id can be reused. */
+  /** The handoff's transaction was lost in a crash, so PostgreSQL can reuse the transaction ID. */
   boolean transactionLost;
 
   /** A failover or restore lost the claim. */
@@ -87,10 +87,16 @@ final class Actor {
   // An operator command
   Finding evidence = Finding.NONE;
 
-  /** The job revision that the actor has read, or -1 if it has read none or an outdated one. */
+  /**
+   * The job revision that the actor has read, or -1 if the actor has not read the job or the job
+   * has changed since.
+   */
   int revision = -1;
 
-  /** Packs or unpacks the fields of a worker. The numbers are field widths in bits. */
+  /**
+   * Packs a worker's fields into a {@code long}, or unpacks them. The numbers are field widths in
+   * bits.
+   */
   void packOrUnpackWorker(Bits bits) {
     packOrUnpack(bits);
     generation = bits.number(generation, 3);

@@ -12,7 +12,9 @@ record Contract(Safety safety, int attempts) {
     RECONCILE_BEFORE_RETRY(false, Reason.RECONCILIATION_REQUIRED),
     MANUAL_RESOLUTION(false, Reason.MANUAL_RESOLUTION);
 
-    /** Whether the effect may be repeated with the same provider key. */
+    /**
+     * Whether the provider call can be repeated with the same provider key without a second effect.
+     */
     final boolean isRepeatable;
 
     /** The reason with which an ambiguous job is suspended. */

@@ -71,9 +71,9 @@ final class EnvironmentSteps extends Steps {
   }
 
   /**
-   * Returns whether a worker is in an attempt that can still call the provider. The provider key
-   * cannot expire during such an attempt, because the library starts one only if the attempt
-   * timeout fits into the idempotency window.
+   * Returns whether a worker is in an attempt that can still call the provider. The provider cannot
+   * forget the provider key during such an attempt. The library starts an attempt only if the
+   * attempt would time out before the idempotency window ends.
    */
   private boolean canSend() {
     return Stream.of(current.actors)
@@ -87,7 +87,10 @@ final class EnvironmentSteps extends Steps {
     abortHandoffs(next);
   }
 
-  /** Aborts the open handoffs. Their workers do not know whether they committed. */
+  /**
+   * Aborts the open handoff transactions. An affected worker does not know whether its handoff
+   * committed.
+   */
   private static void abortHandoffs(State next) {
     for (int i = 0; i < State.WORKERS; i++) {
       Actor actor = next.actors[i];
@@ -107,8 +110,8 @@ final class EnvironmentSteps extends Steps {
           tables -> {
             transitions.claim(tables);
             tables.ledger = current.tables.ledger & (1 << tables.generation);
-            // Model only the ambiguous case. Otherwise the job would be ready again, as it is
-            // after the restore to before the first claim.
+            // Model only the ambiguous case. An unambiguous job would become ready again, and
+            // the first restore in this method already covers a ready job.
             tables.ambiguous = true;
 
             transitions.endClaim(tables, Exit.LOST);
@@ -125,8 +128,9 @@ final class EnvironmentSteps extends Steps {
   }
 
   /**
-   * Adds the possible failovers, of which an execution has at most one. Each step includes the
-   * library's failover recovery, because that runs before any other transaction.
+   * Adds one step for each possible failover. A sequence of steps contains at most one failover.
+   * The library recovers from a failover before it runs any other transaction, so the recovery is
+   * part of the same step.
    */
   private void failOver() {
     if (setup.has(Feature.LOSSLESS_FAILOVER)
@@ -142,8 +146,8 @@ final class EnvironmentSteps extends Steps {
             next.flush();
           });
     }
-    // A job that an operator ran before its start time is excluded. As documented, the library
-    // does not protect it from a failover.
+    // The failovers below lose data. They are skipped if an operator ran the job before its start
+    // time, because the library does not protect such a job from a second effect.
     if (!setup.has(Feature.FAILOVER)
         || current.isRestored
         || current.tables.epoch > 0
@@ -186,8 +190,8 @@ final class EnvironmentSteps extends Steps {
   }
 
   /**
-   * Adds a step that reverts the database to an earlier state. Results that were acknowledged to
-   * callers are no longer expected to be durable.
+   * Adds a step that reverts the database to an earlier state. The step can undo commits that
+   * callers saw succeed, so the invariants stop requiring those commits to be durable.
    */
   private void rewind(String description, Consumer<State> restorePoint) {
     step(
@@ -216,8 +220,8 @@ final class EnvironmentSteps extends Steps {
 
   /**
    * Marks the claims and handoff records that a failover or restore has lost. The workers are
-   * unaware of the loss and continue their attempts. A lost claim gets lease generation 0, which
-   * matches no row.
+   * unaware of the loss and continue their attempts. The library never mistakes a later claim for a
+   * lost one. To model this, the lost claim gets lease generation 0, which matches no row.
    */
   private void loseClaims(State next) {
     for (int i = 0; i < State.WORKERS; i++) {

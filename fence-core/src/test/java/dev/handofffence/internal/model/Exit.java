@@ -10,7 +10,10 @@ enum Exit {
   NO_EFFECT("reports a permanent failure without effect", Permit.NO_EFFECT, false),
   /** The attempt never started because no slot was free. */
   CLAIM_RELEASED("releases an unstarted claim", Permit.NO_EFFECT, true),
-  /** The attempt never started because the same worker is still running an earlier one. */
+  /**
+   * The attempt never started because the same worker is still running an earlier attempt of this
+   * job.
+   */
   POSTPONED("releases a job that it is still running", Permit.NO_EFFECT, true),
   /** The worker cannot read the payload or build the executor. */
   UNAVAILABLE("releases a job that it cannot decode", Permit.NO_EFFECT, true),
@@ -20,13 +23,16 @@ enum Exit {
   /** The lease expired without an outcome. */
   LOST("records no outcome", Permit.UNRESOLVED, false);
 
-  /** The description used in counterexamples. */
+  /** The description used in the model checker's counterexamples. */
   final String text;
 
   /** The resulting permit state. */
   final Permit permit;
 
-  /** Whether the executor was never started: the attempt does not count. */
+  /**
+   * Whether the claim was released before the executor started. Such a claim does not count toward
+   * the maximum attempts.
+   */
   final boolean isRelease;
 
   Exit(String text, Permit permit, boolean isRelease) {

@@ -18,10 +18,10 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Checks a small model of flow control: no claim may commit during a pause or exceed a concurrency
- * limit of one. The test explores every interleaving of three workers, which may crash, and an
- * operator who pauses and resumes claims.
+ * limit of one. The test explores every interleaving of three workers and one operator. The workers
+ * may crash, and the operator pauses and resumes claiming.
  *
- * <p>{@link ProtocolTest} cannot check limits, because its model has only one job.
+ * <p>{@link ProtocolTest} cannot check concurrency limits, because its model has only one job.
  */
 class FlowControlTest {
 

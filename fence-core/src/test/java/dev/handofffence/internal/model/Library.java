@@ -100,7 +100,7 @@ final class Library implements AutoCloseable {
     return "history-" + scopeCount++;
   }
 
-  /** Returns a job with the same rows in another scope. */
+  /** Copies the job's rows to a new scope and returns the copy. */
   Job copy(Job original) {
     Job copy = new Job(newScope(), UUID.randomUUID());
     String sql = "";
@@ -229,8 +229,9 @@ final class Library implements AutoCloseable {
   }
 
   /**
-   * Tries to claim the job. A job that is due within six hours is made due first. This skips a
-   * retry delay, but keeps a rescheduled start time, which is twelve hours away.
+   * Tries to claim the job. To skip a retry delay, a due time within the next six hours is first
+   * set to now. A rescheduled job is not affected, because {@link Action#RESCHEDULE} sets a start
+   * time twelve hours away.
    */
   private String claim(Job job) throws SQLException {
     store.change(
@@ -288,7 +289,10 @@ final class Library implements AutoCloseable {
             "report-" + outcomeCount++);
   }
 
-  /** Records the outcome as a worker does: in a batch, or on its own if the batch skips it. */
+  /**
+   * Records the outcome as a worker does: first as a batch, then individually if the batch could
+   * not handle the outcome.
+   */
   private String recordOutcome(AttemptOutcome outcome) throws SQLException {
     NextState next = leases.finish(runtime, List.of(outcome), List.of(), List.of()).get(0);
     return text(

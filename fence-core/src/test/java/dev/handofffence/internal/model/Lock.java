@@ -3,7 +3,8 @@ package dev.handofffence.internal.model;
 /**
  * The library's PostgreSQL locks, in acquisition order. The epoch and scope locks are advisory
  * locks, and the others are row locks. A constant such as {@code EPOCH} stands for the exclusive
- * mode, and one with a suffix, such as {@code EPOCH_SHARED}, for a weaker mode of the same lock.
+ * mode. A constant with a suffix, such as {@code EPOCH_SHARED}, stands for a weaker mode of the
+ * same lock.
  */
 enum Lock {
   EPOCH_SHARED,

@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 
 /**
  * Models PostgreSQL's locks for the model checker. Determines which transactions must wait for an
- * open handoff, and which can deadlock.
+ * open handoff transaction, and which transactions can deadlock.
  */
 final class Locking {
 
@@ -22,7 +22,7 @@ final class Locking {
   /** Maps a transaction to those with which it can deadlock, if any. */
   private final Map<Transaction, Set<Transaction>> deadlocks = new EnumMap<>(Transaction.class);
 
-  /** The transactions that each actor could begin now. */
+  /** The candidate transactions: those that each actor could begin in the current state. */
   private final List<Set<Transaction>> candidates =
       Stream.<Set<Transaction>>generate(() -> EnumSet.noneOf(Transaction.class))
           .limit(State.ACTORS)
@@ -56,8 +56,8 @@ final class Locking {
 
   /**
    * Returns the locks that an open handoff holds in the model. A real handoff also locks the scope,
-   * job and permit. The model omits those locks, because no invariant depends on them. They affect
-   * only which diagnostic code a refused handoff reports.
+   * job and permit. The model omits those locks, because no invariant depends on them. The omitted
+   * locks affect only which diagnostic code a refused handoff reports.
    */
   private List<Lock> heldByHandoff() {
     List<Lock> locks = new ArrayList<>();

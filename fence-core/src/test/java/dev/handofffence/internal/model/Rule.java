@@ -15,8 +15,16 @@ import java.util.Set;
  * The rules of docs/protocol.md that the model checker can disable. {@link ProtocolTest} shows that
  * each rule is needed: without it, an {@link Invariant} is violated.
  *
- * <p>A commit is flushed when it has been written to disk, and acknowledged when the caller has
- * received the response.
+ * <p>The rule texts use these terms:
+ *
+ * <ul>
+ *   <li>A commit is <em>flushed</em> when it has been written to disk, and <em>acknowledged</em>
+ *       when the caller has received the response.
+ *   <li>A <em>lost claim</em> is a claim whose lease expired without an outcome. In {@link
+ *       #FAILOVER_SKIPS_GENERATIONS}, it is instead a claim whose commit a failover undid.
+ *   <li>The <em>exact claim</em> is the claim with the same epoch and lease generation.
+ *   <li>A <em>repeated enqueue</em> enqueues a job again after a failover has lost it.
+ * </ul>
  */
 enum Rule {
   // Section 3: time, locks and commits

@@ -25,7 +25,10 @@ class ScheduleModelTest {
     ROW_LOCK,
     /** One transaction enqueues the job and advances the schedule to its next run. */
     ONE_COMMIT,
-    /** A run that is enqueued after a restore is ambiguous, because it may have run before. */
+    /**
+     * A run that is enqueued after a restore is ambiguous, because its effect may have happened
+     * before the restore.
+     */
     LOST_RUN_IS_AMBIGUOUS
   }
 
@@ -71,7 +74,10 @@ class ScheduleModelTest {
     return seen.stream().anyMatch(state -> state.contains(Flag.VIOLATED));
   }
 
-  /** Adds the worker's next steps: it starts to fire the schedule, or else commits or crashes. */
+  /**
+   * Adds the worker's next steps: an idle worker starts to fire the schedule, and a worker that is
+   * already firing it commits or crashes.
+   */
   private void fire(Set<Flag> current, Flag worker) {
     if (current.contains(worker)) {
       Set<Flag> crashed = without(current, worker);

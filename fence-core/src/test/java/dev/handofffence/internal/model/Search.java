@@ -33,8 +33,9 @@ final class Search implements Steps.Listener {
   /**
    * One step of a counterexample.
    *
-   * @param swapsWorkers whether {@link State#pack} exchanged the two workers after this step. The
-   *     trace undoes the exchange so that each worker keeps its name.
+   * @param swapsWorkers whether {@link State#pack} exchanged the two workers after this step. That
+   *     method sorts the workers so that symmetric states are stored only once. The trace undoes
+   *     the exchange so that each worker keeps its name.
    */
   private record TraceStep(int actor, String description, boolean swapsWorkers) {
 
@@ -56,7 +57,8 @@ final class Search implements Steps.Listener {
   private final State to;
   private final long[] packed = new long[State.WORDS];
 
-  // Packed states are stored in chunks. The hash table stores each state's index plus one.
+  // Each state is packed into a few longs, which are stored in large arrays (chunks).
+  // The hash table stores each state's index plus one, so that 0 marks an empty entry.
   private final List<long[]> chunks = new ArrayList<>();
   private int count;
   private int[] table = new int[1 << 16];
@@ -71,7 +73,10 @@ final class Search implements Steps.Listener {
 
   private @Nullable Invariant violated;
 
-  /** The step that violates the invariant, or null if the last state does. */
+  /**
+   * The step that violates the invariant, or null if there is no such step, as with a deadlock or a
+   * job that cannot finish.
+   */
   private @Nullable TraceStep violatingStep;
 
   /** The next state to reach while a counterexample is reconstructed. */

@@ -18,13 +18,13 @@ record Setup(Contract contract, int claims, int faults, Set<Feature> features) {
     FENCE,
     /** The job has a deadline, which may pass. */
     DEADLINE,
-    /** The provider may forget the key of an ambiguous job. */
+    /** The provider may forget the idempotency key of an ambiguous job. */
     KEY_EXPIRY,
-    /** The job can be canceled and retried by an operator. */
+    /** The application may cancel the job, and an operator may retry it. */
     COMMANDS,
     /** The scope may be disabled. */
     DISABLING,
-    /** The epoch can be rotated and the job released. */
+    /** An operator may rotate the epoch and then release the job. */
     ROTATION,
     /** A failover may lose commits without changing the epoch. */
     FAILOVER,

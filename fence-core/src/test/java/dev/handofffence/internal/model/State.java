@@ -30,7 +30,7 @@ final class State {
   /** The number of effects, capped at two. */
   int effects;
 
-  // Results acknowledged to callers
+  // The commits that callers have seen succeed (acknowledged commits)
   boolean ackedEnqueue;
   boolean ackedOutcome;
   boolean ackedCancel;
@@ -46,7 +46,10 @@ final class State {
   /** Whether an operator retried the job after it failed or was canceled. */
   boolean wasRetried;
 
-  /** Whether an operator retried the job while it was ready, which discards its start time. */
+  /**
+   * Whether an operator retried the job while it was waiting for its start time. Such a retry
+   * discards the start time.
+   */
   boolean wasStartedEarly;
 
   /**

@@ -13,8 +13,8 @@ abstract class Steps {
   static final int ENVIRONMENT = -1;
 
   /**
-   * What a step does. It modifies {@code next}, a copy of the current state, in which {@code self}
-   * is the actor that performs the step.
+   * What a step does. It modifies {@code next}, a copy of the current state. {@code self} is the
+   * actor in {@code next} that performs the step.
    */
   interface Change {
     void apply(State next, Actor self);
@@ -79,7 +79,7 @@ abstract class Steps {
     }
   }
 
-  /** Adds a transaction after which the actor is idle, whether or not it commits. */
+  /** Adds a transaction. The actor is idle afterward, whether or not the transaction commits. */
   final void transact(
       int actor, Transaction transaction, String description, boolean isAllowed, Change writes) {
     Change after = (next, self) -> self.resetToIdle();
@@ -119,7 +119,10 @@ abstract class Steps {
     }
   }
 
-  /** Returns whether a transaction that stays open can acquire its locks. */
+  /**
+   * Returns whether the transaction can acquire its locks now. Unlike {@link #transact}, this adds
+   * no step.
+   */
   final boolean tryLock(int actor, Transaction transaction) {
     return locking.begin(actor, transaction, current);
   }

@@ -7,7 +7,10 @@ import java.util.StringJoiner;
 /** The database in the protocol model: the rows of a single job, its scope and the store. */
 final class Tables {
 
-  /** The {@code work} row. Success is not stored; a missing dispatch row implies it. */
+  /**
+   * The {@code work} row. Success is not stored: an {@code ENQUEUED} job without a dispatch row has
+   * succeeded.
+   */
   enum Work {
     ABSENT,
     ENQUEUED,
@@ -69,7 +72,7 @@ final class Tables {
   boolean cancelRequested;
   boolean ambiguous;
 
-  /** A success arrived during the current lease, or after the job failed or was canceled. */
+  /** A webhook or a stale claim reported a success while the job was leased, failed or canceled. */
   boolean effectConfirmed;
 
   /**
@@ -78,7 +81,10 @@ final class Tables {
    */
   boolean latePending;
 
-  /** An attempt (not a webhook) reported a success. A second report implies a duplicate send. */
+  /**
+   * An attempt (not a webhook) reported a success. If another attempt does so too, the effect has
+   * happened twice. Never set if the job is safe to repeat.
+   */
   boolean attemptSucceeded;
 
   boolean conflict;
@@ -87,20 +93,23 @@ final class Tables {
   boolean markedByFailover;
 
   /**
-   * The stored idempotency window ends after the provider has forgotten the key. Set only if the
-   * test disables {@link Rule#REPEATED_ENQUEUE_INHERITS_WINDOW}.
+   * The idempotency window that the library has stored ends later than the provider's actual
+   * window. Set only if the test disables {@link Rule#REPEATED_ENQUEUE_INHERITS_WINDOW}.
    */
   boolean windowIsTooLong;
 
   boolean hasStartTime;
 
   /**
-   * The generation of the last recovered lease whose worker can still report a late outcome, or 0.
-   * Used only by {@link ConformanceTest}.
+   * The generation of the most recently recovered lease, as long as its worker can still report a
+   * late outcome. Otherwise 0. Used only by {@link ConformanceTest}.
    */
   int unreportedGeneration;
 
-  /** The job is keyed and finished with a rejection. Set only in {@link ConformanceTest}. */
+  /**
+   * The job is {@code PROVIDER_KEYED}, and it finished because the provider rejected it. Set only
+   * in {@link ConformanceTest}.
+   */
   boolean keyRejected;
 
   /**
@@ -126,8 +135,8 @@ final class Tables {
 
   /**
    * Creates empty tables for a job that is claimed at most {@code maxClaims} times. The permit
-   * array is larger than that, because an operator's retry skips a lease generation and resolving a
-   * job can add a permit.
+   * array is larger than that, because an operator's retry skips a lease generation, and because
+   * resolving a job can add a permit.
    */
   Tables(int maxClaims) {
     this.maxClaims = maxClaims;
@@ -170,9 +179,10 @@ final class Tables {
   }
 
   /**
-   * Packs or unpacks the stored data that the model checker needs to distinguish states. Counters
-   * such as {@link #lostLeases} are omitted, because a search is too short to reach their limits.
-   * The numbers are field widths in bits.
+   * Packs the fields into a {@code long}, or unpacks them. Only stored data that the model checker
+   * needs to distinguish states is included. Counters such as {@link #lostLeases} are omitted,
+   * because the model checker allows too few claims for them to reach their limits. The numbers are
+   * field widths in bits.
    */
   void packOrUnpack(Bits bits) {
     epoch = bits.number(epoch, 1);

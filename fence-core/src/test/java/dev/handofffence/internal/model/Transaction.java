@@ -51,12 +51,15 @@ enum Transaction {
       PERMIT);
 
   /**
-   * The rule that makes this transaction lock rows before reading them. Null if the transaction
-   * always does so in the model.
+   * The rule that makes this transaction lock rows before reading them. A test can disable the rule
+   * to show that it is needed. Null if the model has no such rule for this transaction, which then
+   * always locks first.
    */
   final @Nullable Rule lockRule;
 
-  /** The rule that makes the commit wait for the flush to disk, or null if it does not wait. */
+  /**
+   * The rule that makes the commit wait for the flush to disk, or null if the commit never waits.
+   */
   final @Nullable Rule flushRule;
 
   @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable

@@ -23,7 +23,7 @@ final class Transitions {
   /** Consecutive decode failures after which a job is suspended. */
   static final int MAX_DECODE_FAILURES = 10;
 
-  /** The number of lost leases that do not count as attempts. */
+  /** The maximum number of lost leases that do not count as attempts. */
   static final int MAX_LOST_LEASES = 100;
 
   private final Contract contract;
@@ -107,7 +107,10 @@ final class Transitions {
         || (tables.latePending && !contract.isRepeatable() && has(Rule.PENDING_REFUSES_HANDOFF));
   }
 
-  /** Records a success that a webhook reports. It belongs to no claim, so its generation is 0. */
+  /**
+   * Records a success that a webhook reports. The report belongs to no claim, so it uses lease
+   * generation 0.
+   */
   void complete(Tables tables) {
     recordEvidence(tables, 0, Exit.SUCCEEDED);
   }
@@ -188,7 +191,11 @@ final class Transitions {
         : Permit.NO_EFFECT;
   }
 
-  /** Returns whether the job needs recovery by a worker. */
+  /**
+   * Returns whether the job is overdue, so that a worker must decide its next state. A leased job
+   * is overdue when its lease has expired. A ready job is overdue when its deadline or idempotency
+   * window has passed.
+   */
   boolean isOverdue(Tables tables) {
     return !tables.isOfOlderEpoch()
         && ((tables.dispatch == LEASED && tables.leaseExpired)
@@ -205,8 +212,8 @@ final class Transitions {
   }
 
   /**
-   * Marks the job as ambiguous if the failover may have lost one of its claims. A finished job
-   * becomes ambiguous only if it is retried later.
+   * Marks an unfinished job as ambiguous if a failover may have lost one of the job's claims. For a
+   * finished job, only notes the failover, so that a later retry makes the job ambiguous.
    */
   void recoverFromFailover(Tables tables) {
     if (tables.isFinished()) {
@@ -320,7 +327,7 @@ final class Transitions {
     return isAmbiguous(tables) && (tables.dispatch == SUSPENDED || tables.dispatch == READY);
   }
 
-  /** Records the effect on the last unresolved permit, or on a new one. */
+  /** Records the effect on the last unresolved permit, or on a new permit if none is unresolved. */
   void resolveApplied(Tables tables) {
     int generation = tables.generation;
     while (generation > 0 && tables.permits[generation] != Permit.UNRESOLVED) {

@@ -153,8 +153,8 @@ final class WorkerSteps extends Steps {
   private void verifyCommit(int workerId) {
     Actor worker = current.actors[workerId];
     step(workerId, "cannot tell whether its handoff committed", exitWith(Exit.UNKNOWN));
-    // After a crash, another transaction can reuse the handoff's transaction ID and commit.
-    // A worker that checks only the status of that ID would then be misled.
+    // After a crash, another transaction can get the handoff's transaction ID and then commit.
+    // A worker that checks only the status of that ID would conclude that its handoff committed.
     if (current.tables.isInLedger(worker)
         || (worker.transactionLost && !has(Rule.COMMIT_IS_VERIFIED))) {
       step(workerId, "learns that its handoff committed", advanceTo(Step.PREPARED));

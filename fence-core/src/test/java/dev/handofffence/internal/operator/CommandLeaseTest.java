@@ -83,8 +83,8 @@ class CommandLeaseTest {
   }
 
   /**
-   * Canceling a finished job locks its row without changing it. PostgreSQL treats the lock as a
-   * write, so the caller's commit waits for any synchronous standby.
+   * Canceling a finished job locks the job's row but does not change the row. PostgreSQL treats the
+   * lock as a write, so the caller's commit waits for any synchronous standby.
    */
   @Test
   void cancelOfAFinishedJob_onlyLocksIt() throws SQLException {

@@ -30,7 +30,10 @@ final class LeaseFixture extends OperatorFixture {
 
   private final UUID worker = UUID.randomUUID();
 
-  /** Claims an unfinished job for reconciliation, regardless of its state. */
+  /**
+   * Reserves an unfinished job for a reconciler call, regardless of its state. Unlike a regular
+   * claim, this starts no attempt.
+   */
   AmbiguousWork claimForReconciliation(String scope, UUID work) {
     String reconcileAt = store.dispatch(work, "coalesce(quote_literal(reconcile_at), 'NULL')");
     store.change("dispatch", work, "reconcile_at = '-infinity'");

@@ -24,7 +24,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests how a worker finds and claims the jobs that are due for reconciliation. */
+/**
+ * Tests how a worker finds and claims the jobs that are due for reconciliation. Here, a claim
+ * reserves a job for a reconciler call and starts no attempt.
+ */
 class ReconciliationsTest {
 
   private static final WorkContract<String, String> CONTRACT =

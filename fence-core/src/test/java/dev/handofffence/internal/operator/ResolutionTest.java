@@ -175,8 +175,8 @@ class ResolutionTest {
   }
 
   /**
-   * Evidence that the effect was applied changes only the latest unresolved permit, to {@code
-   * applied}. Evidence that it was not applied changes all unresolved permits to {@code no_effect}.
+   * Evidence that the effect was applied sets only the latest unresolved permit to {@code applied}.
+   * Evidence that the effect was not applied sets all unresolved permits to {@code no_effect}.
    */
   @ParameterizedTest
   @CsvSource({"true, unresolved applied, succeeded", "false, no_effect no_effect, canceled"})

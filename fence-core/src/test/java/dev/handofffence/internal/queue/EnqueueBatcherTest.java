@@ -225,9 +225,9 @@ class EnqueueBatcherTest {
   }
 
   /**
-   * Starts one enqueue call that blocks while getting a connection, and then the given number of
-   * calls that queue up behind it as a batch. Returns the futures of all calls, starting with the
-   * blocked one.
+   * Starts one enqueue call that blocks while getting a connection. Then starts {@code waiting}
+   * more calls, which queue up behind the first and form a batch. Returns the futures of all calls,
+   * starting with the blocked one.
    */
   private List<CompletableFuture<EnqueueResult>> enqueueBehindBlockedCall(int waiting) {
     List<CompletableFuture<EnqueueResult>> futures = new ArrayList<>();
@@ -269,9 +269,9 @@ class EnqueueBatcherTest {
   }
 
   /**
-   * A data source that blocks connection requests until {@link #open} is called. It can also fail
-   * the nth connection request, counting from 1, or answer it with a connection that loses its
-   * responses.
+   * A data source that blocks connection requests until {@link #open} is called. A test can also
+   * select a connection request by its number, counting from 1. That request then either fails or
+   * returns a connection that drops the server's responses.
    */
   private final class Gate extends AbstractDataSource {
 

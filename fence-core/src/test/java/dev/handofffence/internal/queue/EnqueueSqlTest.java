@@ -36,8 +36,8 @@ import org.junit.jupiter.api.Test;
  * Tests the results, round trips, lock order and cost of the enqueue statements.
  *
  * <p>The first use of a scope or contract takes three round trips. The first insert writes nothing,
- * a query finds that the scope or contract row is missing, and a second insert writes that row
- * along with the jobs.
+ * because the scope or contract has no row yet. A query then identifies this cause, and a second
+ * insert writes the missing row along with the jobs.
  */
 class EnqueueSqlTest {
 
@@ -192,8 +192,8 @@ class EnqueueSqlTest {
   }
 
   /**
-   * Returns one job for each of twenty scopes. The order of the scopes depends on {@code key},
-   * which is the key of each job.
+   * Returns one job for each of twenty scopes. All jobs have the given key, whose hash also
+   * determines the order of the scopes.
    */
   private List<NewWork> inTwentyScopes(String key) {
     return IntStream.range(0, 20)

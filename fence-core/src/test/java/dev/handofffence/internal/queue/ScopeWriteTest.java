@@ -12,7 +12,10 @@ import java.sql.SQLException;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
-/** Tests that a {@link ScopeWrite} restores the settings of the caller's transaction. */
+/**
+ * Tests that a {@link ScopeWrite} restores the PostgreSQL settings of the caller's transaction. A
+ * {@code ScopeWrite} is an atomic change to one scope, such as canceling a job.
+ */
 class ScopeWriteTest {
 
   private static final String SCOPE = "tenant";
@@ -24,8 +27,8 @@ class ScopeWriteTest {
 
   /**
    * {@link ScopeWrite} saves the caller's settings in order to restore them later. A job lookup
-   * inside the write does the same, and must not overwrite the values that {@code ScopeWrite}
-   * saved.
+   * inside the change also saves and restores settings. The lookup must not overwrite the values
+   * that {@code ScopeWrite} saved.
    */
   @Test
   void changeThatLooksUpAJob_restoresTheSettings() throws SQLException {

@@ -20,9 +20,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests the hashes that the library stores: fingerprints, provider keys, and the keys that identify
- * a contract's settings. Existing jobs depend on these values, so they must not change between
- * releases.
+ * Tests the hashes that the library stores: fingerprints, provider keys and contract keys. A
+ * contract key is the hash of a contract's settings. Existing jobs depend on these values, so they
+ * must not change between releases.
  */
 class StoredDigestsTest {
 

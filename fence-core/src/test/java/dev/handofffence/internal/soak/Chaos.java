@@ -23,15 +23,17 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Injects faults and operator commands into {@link WorkSoak}, one at a time. The random seed
- * determines their order.
+ * Injects faults and operator commands into the soak test ({@link WorkSoak}), one at a time. The
+ * random seed determines their order.
  */
 final class Chaos {
 
   private static final int WORKERS = 3;
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
-  /** The harmless reasons why disabling a scope can fail: it is busy or does not exist yet. */
+  /**
+   * The harmless reasons why disabling a scope can fail: the scope is locked or does not exist yet.
+   */
   private static final Set<Problem> EXPECTED_REFUSALS =
       Set.of(Problem.COMMAND_IN_PROGRESS, Problem.SCOPE_NOT_FOUND);
 
@@ -52,8 +54,8 @@ final class Chaos {
   }
 
   /**
-   * The fault types. Faults are injected in shuffled rounds, in which each type occurs the given
-   * number of times.
+   * The fault types. Faults are injected in shuffled rounds, in which each type occurs as often as
+   * its constructor argument says.
    */
   private enum FaultType {
     CANCEL(14),
@@ -81,7 +83,7 @@ final class Chaos {
   /**
    * Injects faults for the given duration.
    *
-   * @param check throws on a failure that no injected fault explains
+   * @param check runs before each fault, and throws if part of the test has failed unexpectedly
    * @return the count and duration of each fault type
    */
   String run(Duration duration, Runnable check) {
@@ -167,8 +169,8 @@ final class Chaos {
   }
 
   /**
-   * Disables a random scope and adds a new one. The command can time out, because a worker that is
-   * paused during a handoff holds the scope lock.
+   * Disables a random scope and adds a new one. The command can time out, because a worker process
+   * that the test has frozen during a handoff still holds the scope lock.
    */
   private void disableScope() {
     String scope = context.randomScope(random);
@@ -223,7 +225,7 @@ final class Chaos {
     WorkStore store = context.administration();
     UUID active = Retries.retry(store::epoch).orElseThrow();
     try {
-      // After a lost response, the previous attempt may already have rotated the epoch.
+      // A call whose response was lost may have rotated the epoch, so check before retrying.
       UUID next =
           Retries.retry(
               () ->

@@ -26,8 +26,8 @@ import org.jooq.DSLContext;
 
 /**
  * The executor of the soak test. It follows the protocol but randomly stalls, fails, loses
- * responses and throws. Half of its handoffs use {@code thenSend}; the others manage their own
- * transaction.
+ * responses and throws. Half of its attempts use {@code thenSend}, which lets the library commit
+ * the handoff and then run the send. The other attempts manage the handoff transaction themselves.
  *
  * <p>Each attempt draws one random number between 0 and 1, {@code failurePoint}. A value below 0.25
  * selects a failure: the lower the value, the earlier the attempt fails.
@@ -77,9 +77,9 @@ record ErraticExecutor(
   }
 
   /**
-   * Performs the handoff and the send with {@code thenSend}. The callback passes {@code IDEMPOTENT}
-   * to the ledger regardless of the contract, which turns off the ledger's check for repeated
-   * handoffs. The library alone must then prevent a duplicate effect.
+   * Performs the handoff and the send with {@code thenSend}. {@link Ledger} normally denies a
+   * second handoff unless the job is safe to repeat. The handoff callback turns this check off by
+   * always passing {@code IDEMPOTENT}. The library alone must then prevent a duplicate effect.
    */
   private WorkExit<String> handOffWithThenSend(
       WorkContext<String, String> work,
@@ -131,8 +131,8 @@ record ErraticExecutor(
   }
 
   /**
-   * Performs the handoff in a new transaction. Returns empty if it committed, or else the exit with
-   * which the attempt must end.
+   * Performs the handoff in a new transaction. Returns an empty {@code Optional} if the handoff
+   * committed. Otherwise, returns the exit with which the attempt must end.
    */
   private Optional<WorkExit<String>> handOff(
       WorkContext<String, String> work, SplittableRandom random) throws Exception {
@@ -174,7 +174,8 @@ record ErraticExecutor(
 
   /**
    * Queries the provider and the ledger, and randomly fails or hangs. A suspended job without a
-   * committed handoff has sent nothing and cannot send later.
+   * committed handoff is reported as not applied, because its attempts have sent nothing and can no
+   * longer send.
    */
   @Override
   public Evidence<String> reconcile(Work<String, String> work, CancellationToken cancellation)

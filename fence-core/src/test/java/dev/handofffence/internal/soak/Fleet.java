@@ -38,7 +38,7 @@ final class Fleet implements AutoCloseable {
   }
 
   /**
-   * A paused process or stalled connection.
+   * A frozen process or a stalled connection. Unrelated to the operator's pause command.
    *
    * @param end the action that ends the pause
    * @param until the {@link System#nanoTime} at which the pause ends
@@ -88,7 +88,7 @@ final class Fleet implements AutoCloseable {
     workers.remove(random.nextInt(workers.size())).kill();
   }
 
-  /** Pauses a process until {@link #resumeDue} resumes it. */
+  /** Freezes a random worker process until {@link #resumeDue} resumes it. */
   void pauseRandomWorker(int millis) {
     Worker worker = randomWorker();
     worker.process().pause();

@@ -15,8 +15,8 @@ final class Retries {
   private Retries() {}
 
   /**
-   * Runs the operation and returns its result. Retries outages and lock conflicts for up to two
-   * minutes.
+   * Runs the operation and returns its result. After an outage or a lock conflict, retries the
+   * operation for up to two minutes.
    */
   static <T> T retry(Callable<T> operation) {
     long startedAt = System.nanoTime();
@@ -39,7 +39,8 @@ final class Retries {
   }
 
   /**
-   * Logs an operation that was slow. This does not fail the test, because the machine may be busy.
+   * Logs an operation that was slow. Slowness does not fail the test, because the machine may be
+   * busy.
    */
   private static void reportSlow(long nanos, String lastError) {
     if (nanos > SLOW_NANOS) {

@@ -20,7 +20,10 @@ import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** State shared by the soak test's threads: store, epoch, scopes and observations. */
+/**
+ * State shared by the soak test's threads: store, epoch, scopes and observations. Observations are
+ * what the test sees outside the database, such as the provider's effects.
+ */
 final class SoakContext implements AutoCloseable {
 
   private static final int SCOPES = 6;
@@ -95,7 +98,7 @@ final class SoakContext implements AutoCloseable {
 
   /**
    * Requests the cancellation of a job, and returns whether the command changed the job. If the job
-   * is now canceled, records that for the history check at the end of the test.
+   * is now canceled, records the cancellation for the history checker.
    */
   boolean cancel(WorkFilter work, AuditInfo audit) {
     boolean isCanceled = operator().cancel(work, audit).changed() > 0;

@@ -49,7 +49,10 @@ final class SoakWorker {
     this.faults = new WorkerFaults(seed);
   }
 
-  /** Arguments: URL, store id, epoch, port of the provider, worker id, seed, deployment. */
+  /**
+   * Arguments: URL, store id, epoch, port of the provider, worker id, random seed, and deployment
+   * (the version number of the simulated application).
+   */
   public static void main(String[] arguments) throws InterruptedException {
     CountDownLatch stopRequested = new CountDownLatch(1);
     ChildJvm.exitWithParent(stopRequested::countDown);
@@ -88,8 +91,8 @@ final class SoakWorker {
   }
 
   /**
-   * Returns the library's default transaction runner for half of the seeds, and one that uses
-   * jOOQ's transactions for the others.
+   * Returns the library's default transaction runner if the random seed is even. Otherwise, returns
+   * a runner that uses jOOQ's transactions.
    */
   private TransactionRunner transactions(DataSource application) {
     return seed % 2 == 0

@@ -19,8 +19,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Runs jobs under worker and server crashes, pauses, network faults, restores, cancellations,
- * disabled scopes, epoch rotations and deployments, then checks the history.
+ * A soak test that runs jobs while it injects faults, and then runs the history checker. The faults
+ * are worker crashes, server crashes, frozen worker processes and network failures. The test also
+ * restores backups, cancels jobs, disables scopes, rotates the epoch and simulates deployments.
  *
  * <p>Run it with {@code mvn -Psoak -pl fence-core -am -Dsoak.minutes=10}. {@code -Dsoak.seed}
  * repeats the random choices of an earlier run, but not its timing.
@@ -82,9 +83,9 @@ class WorkSoak {
   }
 
   /**
-   * Finishes the remaining jobs in rounds. Each round kills the workers so that nothing more can be
-   * sent, resolves the suspended jobs, and then runs new workers until every job is finished or
-   * suspended.
+   * Finishes the remaining jobs in rounds. Each round first kills the workers, so that nothing more
+   * can be sent. It then resolves the suspended jobs and runs new workers until every job is
+   * finished or suspended.
    */
   private static void finishRemainingJobs(SoakContext context, Fleet fleet) {
     Operators operators = new Operators(context, fleet);
@@ -106,7 +107,8 @@ class WorkSoak {
   }
 
   /**
-   * Returns the number of dispatch rows that match the SQL condition, plus all completion events.
+   * Returns the number of dispatch rows that match the SQL condition, plus the number of completion
+   * events.
    */
   private static int count(DurableDatabase database, String condition) {
     return Integer.parseInt(

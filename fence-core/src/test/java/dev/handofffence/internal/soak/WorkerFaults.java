@@ -53,7 +53,9 @@ final class WorkerFaults {
     };
   }
 
-  /** Wraps a data source so that connecting and preparing statements randomly fail. */
+  /**
+   * Wraps a data source so that {@code getConnection} and {@code prepareStatement} randomly fail.
+   */
   DataSource withFaults(DataSource source) {
     return (DataSource)
         Proxy.newProxyInstance(

@@ -28,7 +28,7 @@ import org.springframework.jdbc.datasource.DelegatingDataSource;
  */
 final class PlanRecorder implements AutoCloseable {
 
-  /** The number of buffers that one index lookup is allowed to read. */
+  /** The number of buffers that one index lookup is assumed to read at most. */
   private static final int BUFFERS_PER_LOOKUP = 8;
 
   /** Captures the SQL text in an {@code auto_explain} message. */

@@ -46,9 +46,9 @@ import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 
 /**
- * The workload whose query plans {@link StatementPlansTest} checks. It makes the library execute
- * its SQL statements by using every feature of the public API on a few jobs. It can run repeatedly
- * on the same store.
+ * The workload whose query plans {@link StatementPlansTest} checks. The workload uses every feature
+ * of the public API on a few jobs, so that the library executes its SQL statements. The workload
+ * can run repeatedly on the same store.
  */
 final class PlanWorkload {
 

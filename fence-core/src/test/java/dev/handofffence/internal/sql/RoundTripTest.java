@@ -43,7 +43,7 @@ class RoundTripTest {
   @Test
   void maxStatements_runInOneAutocommitTransaction() throws SQLException {
     try (Connection connection = database.runtime().getConnection()) {
-      // Repeated, because the driver behaves differently once the statements are prepared.
+      // Repeated, because the driver behaves differently with server-side prepared statements.
       for (int run = 0; run < 10; run++) {
         List<String> transactions =
             roundTrip(RoundTrip.MAX_STATEMENTS)
@@ -69,9 +69,9 @@ class RoundTripTest {
   }
 
   /**
-   * A round trip is prepared on the server only if it contains at most nine scripts ({@link
-   * RoundTrip#MAX_PREPARED_SCRIPTS}). A script is a fixed sequence of statements. In this test,
-   * each script has one statement.
+   * A script is a fixed sequence of statements. A round trip uses server-side prepared statements
+   * only if it contains at most nine scripts ({@link RoundTrip#MAX_PREPARED_SCRIPTS}). In this
+   * test, each script has one statement.
    */
   @Test
   void onlyShortRoundTrips_arePreparedOnServer() throws SQLException {

@@ -37,7 +37,7 @@ import org.postgresql.PGStatement;
 
 /**
  * Tests that {@link RowDecoder} reads the same values as jOOQ in PostgreSQL's text and binary
- * formats, and rejects values that it cannot represent.
+ * formats. Also tests that the decoder rejects values that it cannot represent.
  */
 class RowDecoderTest {
 
@@ -116,8 +116,8 @@ class RowDecoderTest {
   }
 
   /**
-   * These results are not compared with jOOQ's, because jOOQ applies one sign to all components of
-   * an interval.
+   * Intervals with mixed signs are compared with fixed values instead of jOOQ's results, because
+   * jOOQ applies one sign to all components of an interval.
    */
   @ParameterizedTest
   @CsvSource({"1 day -00:00:00.25, PT23H59M59.75S", "-1 day 01:00:00, PT-23H"})

@@ -30,8 +30,8 @@ class SqlSnapshotTest {
       "run SqlSnapshotTest with -Dfence.docs.write=true and review the diff";
 
   /**
-   * The name under which each statement's SQL is printed. Wherever else the statement is used, the
-   * snapshot shows only this name.
+   * The name of each statement, such as {@code RenewSql.RENEW}. The snapshots contain a statement's
+   * SQL once, under this name. Other uses of the statement show only the name.
    */
   private final IdentityHashMap<Object, String> names = new IdentityHashMap<>();
 
@@ -115,7 +115,10 @@ class SqlSnapshotTest {
     return renderEach(children);
   }
 
-  /** Returns the fields of an instance, or the constants of a class and its nested classes. */
+  /**
+   * Returns the field values of {@code instance}. If {@code instance} is null, returns the
+   * constants of {@code type} and its nested classes.
+   */
   private static Map<String, Object> fields(
       String prefix, Class<?> type, @Nullable Object instance) {
     Map<String, Object> values = new TreeMap<>();

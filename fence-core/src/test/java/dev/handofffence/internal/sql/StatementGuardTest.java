@@ -82,8 +82,9 @@ class StatementGuardTest {
   }
 
   /**
-   * The delay lets the server execute the SAVEPOINT at the start of a handoff. Canceling the
-   * SAVEPOINT would abort the application's transaction.
+   * A handoff in an application's transaction starts with a SAVEPOINT statement. The guard delays
+   * its first cancel request to give that statement time to finish. Canceling the SAVEPOINT would
+   * abort the application's transaction.
    */
   @Test
   void firstCancelRequest_isDelayed() throws Exception {

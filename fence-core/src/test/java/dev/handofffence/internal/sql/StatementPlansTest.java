@@ -23,8 +23,9 @@ import org.junit.jupiter.params.provider.EnumSource;
 class StatementPlansTest {
 
   /**
-   * The number of jobs in each of four states. It is high enough that scanning the index entries of
-   * one state exceeds {@link #MAX_BUFFERS_PER_SCAN}.
+   * The number of jobs in each of four states: ready, pending, failed and succeeded. With this many
+   * jobs, scanning the index entries of one state reads more than {@link #MAX_BUFFERS_PER_SCAN}
+   * buffers.
    */
   private static final int JOBS_PER_STATE = 10_000;
 
@@ -60,7 +61,10 @@ class StatementPlansTest {
   private final Map<String, String> failures = new TreeMap<>();
   private final Map<String, String> names = SqlSnapshotTest.namesByText();
 
-  /** The planner's statistics, described by what the store contained at the last ANALYZE. */
+  /**
+   * The planner's statistics at the start of a test. With {@code MISSING}, ANALYZE has not run. The
+   * other constants say what the store contained when ANALYZE ran.
+   */
   enum Statistics {
     MISSING("", 0),
     OF_ANOTHER_SCOPE("'other'", 1),
@@ -82,8 +86,8 @@ class StatementPlansTest {
   void everyStatement_readsFewBuffersInALargeScope(Statistics statistics) throws Exception {
     forEachTable("ALTER TABLE %s SET (autovacuum_enabled = off)");
     try (PlanRecorder recorder = new PlanRecorder(names)) {
-      // Test both plan types, because PostgreSQL may switch to a generic plan after five
-      // executions.
+      // Test both custom and generic plans, because PostgreSQL may switch to a generic plan after
+      // five executions of a statement.
       PlanWorkload generic = new PlanWorkload(database, recorder, "force_generic_plan");
       PlanWorkload custom = new PlanWorkload(database, recorder, "force_custom_plan");
       if (statistics != Statistics.MISSING) {
@@ -146,7 +150,10 @@ class StatementPlansTest {
                 .formatted(command)));
   }
 
-  /** Adds ready, pending, failed and succeeded jobs, and rows in the other tables that can grow. */
+  /**
+   * Adds ready, pending, failed and succeeded jobs. Also adds rows to the other tables that can
+   * grow, such as the schedule table.
+   */
   private void fill(String scope, int jobs) {
     WorkRows.of(database, PlanWorkload.BACKLOG).inScopes(scope).write(jobs);
     WorkRows.of(database, PlanWorkload.CHARGE).inScopes(scope).writeSucceeded(1);

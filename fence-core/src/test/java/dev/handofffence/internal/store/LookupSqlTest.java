@@ -24,7 +24,7 @@ class LookupSqlTest {
   @AutoClose private final DurableDatabase database = DurableDatabase.create();
   private final PageReads pageReads = new PageReads(database);
 
-  /** Lookups must stay efficient with stale statistics. */
+  /** Lookups must stay efficient with stale planner statistics. */
   @Test
   @Tag("slow")
   void lookup_doesNotScanScopeThatHasGrown() throws SQLException {

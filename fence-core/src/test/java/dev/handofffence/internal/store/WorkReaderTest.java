@@ -11,7 +11,8 @@ import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that payloads are decoded only with the version and format that they were enqueued with.
+ * Tests that payloads are decoded only with the contract version and serialization format that they
+ * were enqueued with.
  */
 class WorkReaderTest {
 
@@ -40,7 +41,10 @@ class WorkReaderTest {
     assertUnreadable(CONTRACT, "1", "text", "seven");
   }
 
-  /** A null payload could make an executor throw after it has already called the provider. */
+  /**
+   * An upgrade function converts the payload of an older contract version. It must not return null,
+   * because an executor could then throw after calling the provider.
+   */
   @Test
   @SuppressWarnings("NullAway") // simulates an application without null checks
   void upgradeToNull_isRefused() {

@@ -14,9 +14,9 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests when an attempt's lease is first renewed, and when its start timeout expires. If the thread
- * pool has not started the attempt within that timeout, the attempt is overdue and the worker
- * postpones it.
+ * Tests when an attempt's lease is first renewed, and when the attempt's start timeout expires. The
+ * start timeout is how long a claimed attempt may wait for a thread. After that time, the attempt
+ * counts as overdue, and the worker postpones it.
  */
 class AttemptTest {
 
@@ -34,7 +34,8 @@ class AttemptTest {
   /**
    * A job that is close to its deadline gets a shorter lease, which is renewed earlier. The start
    * timeout must still be based on the contract's full lease duration. Otherwise, the worker could
-   * postpone the attempt early, and the job would not be due again until after its deadline.
+   * postpone the attempt early. Postponing delays the job by five seconds, so the job could miss
+   * its deadline.
    */
   @Test
   void nearDeadline_doesNotShortenTheStartTimeout() {

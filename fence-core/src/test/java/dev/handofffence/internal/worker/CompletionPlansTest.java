@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests that processing a completion event reads only a few database pages, even with a large
- * backlog and with missing or stale planner statistics.
+ * backlog of events and with missing or stale planner statistics.
  */
 @Tag("slow")
 class CompletionPlansTest {

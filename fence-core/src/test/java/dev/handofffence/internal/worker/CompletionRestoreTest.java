@@ -18,8 +18,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * A worker reads a job's result when it claims the completion event. If a restore loses that result
- * and the job succeeds again, the callback must not receive the old result.
+ * Tests that a completion callback never receives a result that was lost when a backup was
+ * restored. A worker reads a job's result while claiming the job's completion event. After a
+ * restore, the job may succeed again while that worker still has the old result in memory.
  */
 @Tag("slow")
 class CompletionRestoreTest {

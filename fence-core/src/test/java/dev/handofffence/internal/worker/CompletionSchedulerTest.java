@@ -9,10 +9,10 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests completion events that have been claimed but have to wait a long time for a slot. The
- * scheduler defers such an event, which lets other backlogs go first. It must keep the deferred
- * event in memory instead of claiming it again, because every claim increases the event's retry
- * delay.
+ * Tests completion events that have been claimed but have to wait a long time for a slot. {@link
+ * CompletionScheduler} defers such an event: it sets the event aside so that events of other
+ * contracts or scopes can go first. The scheduler must keep the deferred event in memory instead of
+ * claiming it again, because every claim increases the event's retry delay.
  */
 class CompletionSchedulerTest {
 

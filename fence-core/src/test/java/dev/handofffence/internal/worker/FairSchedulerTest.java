@@ -14,8 +14,9 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests the round-robin order in which a worker claims jobs from partitions. A partition's quota is
- * the maximum number of jobs that one claim query may fetch from it. Its cursor is the due time at
- * which the next query starts reading.
+ * the maximum number of jobs that one claim query may fetch from that partition. The query reads
+ * jobs in order of due time. A partition's cursor is the due time from which the next query
+ * continues.
  *
  * <p>The numbers passed to {@code recordClaims} are the number of jobs requested, the quota, and
  * the query's duration in nanoseconds.
@@ -76,8 +77,8 @@ class FairSchedulerTest {
 
   /**
    * The claim query skips locked jobs, so a partition can appear empty although it has a due job.
-   * The scheduler must drop that partition from the round-robin order. Otherwise, it would keep
-   * selecting that partition instead of those with a lower priority.
+   * The scheduler must drop that partition from the round-robin order. Otherwise, the scheduler
+   * would keep selecting that partition instead of those with a lower priority.
    */
   @Test
   void emptyPartition_isDroppedEvenIfOthersFillAllSlots() {
@@ -89,8 +90,8 @@ class FairSchedulerTest {
   }
 
   /**
-   * A notification of a new job does not name the partition, so the scheduler tries the partitions
-   * that recently ran out of jobs.
+   * The PostgreSQL notification that announces a new job does not name the job's partition, so the
+   * scheduler tries the partitions that recently ran out of jobs.
    */
   @Test
   void notification_reactivatesRecentlyEmptiedPartitions() {
@@ -142,9 +143,10 @@ class FairSchedulerTest {
   }
 
   /**
-   * A job can become available after the cursor has passed its due time, because the transaction
-   * that enqueued it committed late or a worker released it. To find such jobs, the query regularly
-   * starts one second before the cursor (a rewind) or at the beginning of the partition (a rescan).
+   * A job can become available after the cursor has passed the job's due time. This happens if the
+   * enqueuing transaction commits late, or if a worker releases the job. To find such jobs, the
+   * query regularly starts one second before the cursor (a rewind) or at the beginning of the
+   * partition (a rescan).
    */
   @Test
   void claim_rewindsEvery100MillisAndRescansEverySecond() {
@@ -162,8 +164,8 @@ class FairSchedulerTest {
   }
 
   /**
-   * A rescan reads a partition from the beginning. It becomes slow when a long transaction keeps
-   * vacuum from removing the dead rows there.
+   * A rescan reads a partition from the beginning. Rescans become slow when a long transaction
+   * prevents VACUUM from removing the partition's dead rows.
    */
   @Test
   void slowRescan_runsLessOften() {

@@ -4,8 +4,8 @@ import dev.handofffence.WorkContext;
 import java.util.UUID;
 
 /**
- * Gives tests the ID of the worker that runs an attempt, which the public API does not expose. The
- * history checker uses this ID to match a provider call with its lease.
+ * Gives tests the ID of the worker that runs an attempt. The public API does not expose this ID.
+ * The history checker needs it to find the lease under which a provider call was made.
  */
 public final class LeaseOwners {
 

@@ -28,8 +28,8 @@ class LoopTest {
   private final Loop loop = new Loop("test", "Testing", this::step, () -> {});
 
   /**
-   * Runs one iteration. Throws the next pending failure, if any, or returns the delay until the
-   * next iteration.
+   * Runs one iteration. Throws the next failure that the test has queued. If there is none, returns
+   * the delay in nanoseconds until the next iteration.
    */
   private long step() throws Exception {
     steps.incrementAndGet();
@@ -65,7 +65,9 @@ class LoopTest {
     assertThat(loop.isHealthy()).isTrue();
   }
 
-  /** An exception that throws when the loop tries to describe it. */
+  /**
+   * An exception whose {@code getCause} method throws, so that the loop's error reporting fails.
+   */
   private static final class UndescribableException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

@@ -28,8 +28,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Tests that a worker retries a completion callback or a cancellation if the JVM cannot create a
- * thread for it.
+ * Tests that a worker tries again if the JVM cannot create a thread. In one test, the thread is
+ * needed to run a completion callback. In the other, it is needed to cancel an attempt's token.
  */
 @Timeout(300)
 class MissingThreadTest {

@@ -6,8 +6,8 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests the rate limit for the PostgreSQL notifications that wake a worker. More than ten
- * notifications in 100 ms turn them off for 500 ms.
+ * Tests the rate limit for the PostgreSQL notifications that wake a worker. After more than ten
+ * notifications in 100 ms, the worker stops requesting notifications for 500 ms.
  */
 class NotificationLimitTest {
 

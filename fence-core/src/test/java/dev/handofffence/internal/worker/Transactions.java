@@ -4,8 +4,8 @@ import dev.handofffence.TransactionRunner;
 import dev.handofffence.WorkContext;
 
 /**
- * Gives a test executor the {@link TransactionRunner} of its queue. A real application would inject
- * the runner into the executor.
+ * Gives a test executor the {@link TransactionRunner} through which the worker's {@code WorkQueue}
+ * runs application transactions. A real application would inject the runner into the executor.
  */
 public final class Transactions {
   private Transactions() {}

@@ -9,15 +9,16 @@ import org.jooq.types.YearToSecond;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts between {@code interval} columns and exact durations. Intervals with months are
- * rejected.
+ * Converts between {@code interval} columns and {@link Duration}. Intervals with months or years
+ * are rejected, because their length varies.
  *
- * <p>Do not add a converted interval directly to a timestamp. jOOQ sends 24 hours as one day, and
- * in PostgreSQL a day lasts 23 or 25 hours at a daylight saving transition. Convert the interval to
- * seconds first, with {@code make_interval(secs => extract(epoch from ...))}.
+ * <p>In SQL, do not add an interval from this converter directly to a timestamp. jOOQ sends 24
+ * hours as one day, and in PostgreSQL a day lasts 23 or 25 hours at a daylight saving transition.
+ * Convert the interval to seconds first, with {@code make_interval(secs => extract(epoch from
+ * ...))}.
  *
  * <p>jOOQ parses seconds as floating point, which can introduce small errors. This converter
- * removes them by rounding to microseconds, the precision of PostgreSQL.
+ * removes those errors by rounding to microseconds, the precision of PostgreSQL.
  */
 public final class DurationConverter extends AbstractConverter<YearToSecond, Duration> {
 

@@ -108,8 +108,9 @@ public final class Benchmarks {
   }
 
   /**
-   * Measures a workload once on each library, rotating their order from round to round. Round 0 is
-   * the warm-up and is left out of the report.
+   * Runs one round of a workload, which means measuring it once on each library under comparison.
+   * The order of the libraries changes from round to round. Round 0 is the warm-up and is left out
+   * of the report.
    */
   private void compare(Database database, DataSource pool, Workload workload, int round)
       throws Exception {
@@ -131,7 +132,7 @@ public final class Benchmarks {
     }
     if (round > 0) {
       report.addRound(workload, samples);
-      save(); // An interrupted run keeps its completed rounds.
+      save(); // Keeps the completed rounds if the benchmarks are interrupted.
     }
   }
 

@@ -53,8 +53,8 @@ final class Database implements AutoCloseable {
   }
 
   /**
-   * Removes all jobs and orders. Reusing the database lets the pool's connections stay open between
-   * measurements.
+   * Removes the jobs and customer orders of the previous measurement. Reusing the database lets
+   * pooled connections stay open between measurements.
    */
   void reset() {
     DSL.using(superuser(name), SQLDialect.POSTGRES)
@@ -85,7 +85,7 @@ final class Database implements AutoCloseable {
     return superuser(name).getConnection();
   }
 
-  /** The application's JDBC URL, including its credentials. */
+  /** The JDBC URL of the temporary database, including the temporary role's credentials. */
   String url() {
     return owner().getUrl() + "&user=" + name + "&password=" + password;
   }

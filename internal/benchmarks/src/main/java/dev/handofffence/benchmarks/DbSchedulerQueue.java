@@ -17,8 +17,8 @@ import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 
 /**
- * Runs the benchmark's jobs on db-scheduler. It uses lock-and-fetch polling, which is
- * db-scheduler's strategy for high throughput.
+ * Runs the benchmark's jobs on db-scheduler, another job queue library. This class uses
+ * lock-and-fetch polling, which is db-scheduler's strategy for high throughput.
  */
 final class DbSchedulerQueue implements JobQueue {
 

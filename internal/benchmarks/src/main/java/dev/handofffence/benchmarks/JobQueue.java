@@ -4,7 +4,10 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 
-/** Runs the jobs of a {@link Shop} on one library. */
+/**
+ * An adapter for one of the libraries that the benchmarks compare. It enqueues and runs the jobs of
+ * the sample application, {@link Shop}.
+ */
 interface JobQueue {
 
   /** Enqueues one job in the caller's transaction. */

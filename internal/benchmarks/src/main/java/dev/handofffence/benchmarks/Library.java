@@ -1,6 +1,6 @@
 package dev.handofffence.benchmarks;
 
-/** The libraries under comparison. */
+/** The job queue libraries that the benchmarks compare, and plain JDBC as a baseline. */
 enum Library {
   FENCE("Handoff Fence"),
   DB_SCHEDULER("db-scheduler"),

@@ -5,7 +5,9 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
-/** Runs the application's SQL on a thread pool, to show its cost without a durable queue. */
+/**
+ * Runs the benchmark's jobs on a thread pool, to show what their SQL costs without a durable queue.
+ */
 final class MemoryQueue implements JobQueue {
 
   private final Shop shop;

@@ -15,8 +15,8 @@ import org.jooq.impl.DSL;
 final class Monitor implements AutoCloseable {
 
   /**
-   * The FROM and WHERE clauses that select the statements of the application's role, which has the
-   * same name as the database. Utility statements such as COMMIT are excluded, because
+   * The FROM and WHERE clauses that select the statements of the benchmarked application. Its role
+   * has the same name as the database. Utility statements such as COMMIT are excluded, because
    * pg_stat_statements undercounts them when they run as prepared statements.
    */
   private static final String FROM_APPLICATION_STATEMENTS =

@@ -13,7 +13,7 @@ import java.util.Objects;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.IntStream;
 
-/** Collects samples and formats their medians as Markdown. */
+/** Collects benchmark measurements and formats their medians as Markdown. */
 final class Report {
 
   static final String START = "<!-- results:start -->";

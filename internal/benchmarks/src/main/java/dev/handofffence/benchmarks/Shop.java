@@ -18,8 +18,8 @@ import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /**
- * The application that the benchmarks run on each library. It executes the SQL of a payment,
- * simulates the provider and records each job's latency. Thread-safe.
+ * The application that the benchmarks run on each job queue library. This class executes the SQL of
+ * a payment, simulates the provider and records each job's latency. Thread-safe.
  */
 final class Shop {
 
@@ -101,8 +101,8 @@ final class Shop {
   }
 
   /**
-   * Starts measuring a job's latency. It first waits for {@link #startMeasurement}, so that the
-   * worker's startup time is not measured.
+   * Starts measuring a job's latency. This method first waits for {@link #startMeasurement}, so
+   * that the worker's startup time is not measured.
    */
   void startTimer(int order) {
     firstJob.countDown();

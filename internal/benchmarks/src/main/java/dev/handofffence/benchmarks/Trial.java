@@ -103,7 +103,10 @@ final class Trial {
     }
   }
 
-  /** Starts an action for each order. Closing the result waits for all of them. */
+  /**
+   * Starts an action for each order. Closing the returned object waits up to one minute for the
+   * actions to finish.
+   */
   static AutoCloseable inParallel(int threads, List<Integer> orders, IntConsumer action) {
     ExecutorService executor = Executors.newFixedThreadPool(threads);
     orders.forEach(order -> executor.execute(() -> action.accept(order)));

@@ -6,10 +6,10 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Verifies that the build detects incompatible API changes. The baseline is the version that the
- * rail has just published to a local Maven repository. This class builds the library twice and
- * compares each build with that baseline. The first build uses the unchanged source and must pass.
- * The second lacks one public method and must fail.
+ * A step of a rail that verifies that the build detects incompatible API changes. An earlier step
+ * has published a version of the library to a local Maven repository. That version is the baseline.
+ * This class builds the library twice and compares each build with that baseline. The first build
+ * uses the unchanged source and must pass. The second lacks one public method and must fail.
  */
 record ApiBaseline(RailRun run, Publication publication) {
 

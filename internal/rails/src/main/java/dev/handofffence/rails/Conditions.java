@@ -39,9 +39,9 @@ final class Conditions {
   }
 
   /**
-   * Requires that a property, such as the version, matches the regular expression on every
-   * PostgreSQL server that the tests used. The tests write these properties to files as they run.
-   * The check also fails if there is no such file.
+   * Checks a property, such as the version, of every PostgreSQL server that the tests used. Its
+   * value must match the regular expression {@code pattern}. The tests write these properties to
+   * files as they run. The check also fails if there is no such file.
    */
   static void everyServer(RailRun run, String property, String pattern) {
     require(run.servers(), property, pattern);

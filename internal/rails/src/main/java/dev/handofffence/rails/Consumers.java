@@ -16,8 +16,8 @@ final class Consumers {
   private static final String TEST_DIRECTORY = "src/test/java/dev/handofffence/shop/";
 
   /**
-   * The tests that are deleted from the copied application, because they need the project's {@code
-   * docs} directory.
+   * The tests to delete from each copy of the {@code consumer-it} sample application, because they
+   * need the project's {@code docs} directory.
    */
   private static final List<String> TUTORIAL_TESTS =
       List.of("GettingStartedPage", "GettingStartedRail", "GettingStartedTest");
@@ -46,7 +46,7 @@ final class Consumers {
   }
 
   /**
-   * Builds and tests a copy of the application in the {@code consumer-it} module.
+   * Builds and tests a copy of the {@code consumer-it} sample application.
    *
    * @param modular whether to use the module path
    * @param extraArguments additional Maven arguments, which override the defaults

@@ -31,15 +31,15 @@ record EncapsulationCheck(RailRun run, Consumers consumers) {
           "CreatesAFence", "InvocationFence is not public in dev.handofffence.internal.handoff");
 
   void verify() throws IOException {
-    // First make sure that the project compiles when it uses only the public API.
+    // First make sure that the sample project compiles when it uses only the public API.
     run.maven("encapsulation control", project("allowed"), consumers.arguments("compile"));
     mustFail("modular", MODULE_PATH_ERRORS);
     mustFail("classpath", CLASS_PATH_ERRORS);
   }
 
   /**
-   * Creates a Maven project from the sources in {@code allowed} and in the directory named {@code
-   * kind}.
+   * Creates a Maven project from two directories of sample classes. One is "allowed", whose classes
+   * use only the public API. The {@code kind} parameter names the other.
    */
   private Path project(String kind) throws IOException {
     Path project = run.path("encapsulation-" + kind);

@@ -41,7 +41,7 @@ record GettingStartedRail(Versions versions) implements Rail {
     return List.of(
         "install",
         // Build sequentially. The tutorial tests are in the consumer-it module, and they use
-        // modules that it does not declare as dependencies.
+        // modules that are not its declared dependencies. A parallel build would not await those.
         "-T1",
         "-Pgetting-started",
         "-Dmaven.install.skip",

@@ -3,9 +3,9 @@ package dev.handofffence.rails;
 import java.io.IOException;
 
 /**
- * Tests the published library with the newest supported jOOQ version. The sample application is
- * built twice: first with table classes from the newest jOOQ code generator, and then with classes
- * from the oldest.
+ * Tests the published library with the newest supported jOOQ version. A sample application is built
+ * twice: first with table classes from the newest jOOQ code generator, and then with classes from
+ * the oldest supported generator.
  */
 record JooqRail(Versions versions) implements Rail {
 

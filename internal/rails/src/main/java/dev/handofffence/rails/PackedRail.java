@@ -4,8 +4,8 @@ import java.io.IOException;
 
 /**
  * Tests the packaged artifacts. It publishes the library to an empty Maven repository and builds
- * sample applications against it. It also verifies that internal classes are inaccessible and that
- * the build detects incompatible API changes.
+ * sample applications against that repository. The rail also verifies that internal classes are
+ * inaccessible and that the build detects incompatible API changes.
  */
 record PackedRail(Versions versions) implements Rail {
 

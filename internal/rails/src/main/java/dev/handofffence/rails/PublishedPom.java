@@ -12,8 +12,8 @@ import org.w3c.dom.Document;
 import org.xml.sax.SAXException;
 
 /**
- * Checks that a published POM has the metadata that Maven Central requires and does not depend on a
- * parent POM.
+ * Checks that a published POM has no parent POM and contains the metadata that Maven Central
+ * requires.
  */
 record PublishedPom(Path file) {
 

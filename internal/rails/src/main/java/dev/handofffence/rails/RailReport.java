@@ -16,10 +16,10 @@ import org.jspecify.annotations.Nullable;
  * @param finished ISO-8601 finish time
  * @param command the command line that executes the rail again
  * @param source the commit and checksum of the tested source tree
- * @param system machine and tool versions
+ * @param system the operating system, processor count, and Java and Maven versions
  * @param runs the Maven commands that the rail executed, in order
  * @param artifacts the built artifacts
- * @param servers the servers used by tests
+ * @param servers the properties of each PostgreSQL server that the tests used
  * @param tests totals of all test reports
  */
 record RailReport(

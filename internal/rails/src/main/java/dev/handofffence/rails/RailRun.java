@@ -30,7 +30,10 @@ final class RailRun {
   private List<Map<String, String>> servers = List.of();
   private TestCounts tests = TestCounts.NONE;
 
-  /** Writes a report with the outcome {@code pending} and clears the working directory. */
+  /**
+   * Writes an initial report, which marks the rail as unfinished ({@code pending}), and clears the
+   * working directory.
+   */
   RailRun(String rail, Path root, MavenLauncher maven) throws IOException {
     this.rail = rail;
     this.root = root;

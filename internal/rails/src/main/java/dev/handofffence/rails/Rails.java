@@ -83,8 +83,8 @@ final class Rails {
 
   /**
    * Verifies that the rail named {@code strict} skipped no tests, and that its PostgreSQL servers
-   * ran the Docker image that the POM specifies. Crash tests start their own embedded servers, so
-   * those servers are exempt.
+   * ran the Docker image that the POM specifies. The embedded servers that crash tests start for
+   * themselves are exempt.
    */
   private static void verifyStrictRun(RailRun run) {
     Conditions.noneSkipped(run);

@@ -8,9 +8,9 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 
 /**
- * The JSON file that holds a {@link RailReport}. A rail first writes a report with the outcome
- * {@code pending}, and replaces it atomically at the end. An interrupted rail therefore never
- * appears to have passed.
+ * The JSON file that holds a {@link RailReport}. A rail first writes a report that marks the rail
+ * as unfinished ({@code pending}), and replaces that report atomically at the end. An interrupted
+ * rail therefore never appears to have passed.
  */
 final class ReportFile {
 

@@ -9,8 +9,8 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * A Maven repository in a local directory that holds one version of the library. A rail's sample
- * applications use it as their local repository.
+ * A directory that serves as a Maven repository for one version of the library. A rail's sample
+ * applications use the directory as their local repository.
  */
 record Repository(Path folder, String version) {
 

@@ -10,7 +10,7 @@ import java.util.TreeSet;
 
 /**
  * Builds the published artifacts twice, in different directories and time zones, and verifies that
- * they are identical.
+ * both builds produce identical files.
  */
 record ReproducibleRail() implements Rail {
 

@@ -12,8 +12,8 @@ import java.util.Properties;
 import java.util.TreeMap;
 
 /**
- * Reads the files in which test JVMs describe their PostgreSQL servers, for example their versions
- * and timeouts.
+ * Reads the files in which test JVMs describe their PostgreSQL servers. Each file lists properties
+ * such as the server's version and timeouts.
  */
 final class ServerFacts {
 

@@ -11,8 +11,8 @@ import java.util.function.Consumer;
  *
  * @param name the rail's name
  * @param arguments additional Maven arguments
- * @param ownServer whether the tests start their own server even if {@code FENCE_TEST_JDBC_URL} is
- *     set
+ * @param ownServer whether the tests start their own PostgreSQL server even if {@code
+ *     FENCE_TEST_JDBC_URL} names an existing one
  * @param before checks prerequisites
  * @param after checks that the intended environment was used
  */

@@ -19,7 +19,10 @@ class ReportFileTest {
   @TempDir private Path root;
   private RailRun run;
 
-  /** Starts each test with a new run that replaces the report of an earlier, successful run. */
+  /**
+   * Records that a rail passed and then starts it again, so that the new report must replace a
+   * successful one.
+   */
   @BeforeEach
   void beginAfterARunThatPassed() throws IOException {
     Files.writeString(root.resolve("file"), "text");

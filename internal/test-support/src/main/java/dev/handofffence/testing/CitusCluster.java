@@ -30,7 +30,10 @@ public record CitusCluster(CitusNode coordinator, List<CitusNode> dataNodes) {
 
   private static @Nullable CitusCluster shared;
 
-  /** Returns the cluster of this JVM, or throws if there is neither a URL nor Docker. */
+  /**
+   * Returns the cluster of this JVM, or throws if {@code FENCE_CITUS_URL} is not set and Docker is
+   * unavailable.
+   */
   public static synchronized CitusCluster shared() {
     if (shared == null) {
       String url = System.getenv().getOrDefault(URL_VARIABLE, "");

@@ -32,7 +32,10 @@ public final class CitusNode {
     this.port = port;
   }
 
-  /** Returns the host and port that other nodes connect to, as SQL arguments. */
+  /**
+   * Returns the host and port that other nodes connect to, as arguments for a SQL function, such as
+   * {@code 'data1', 5432}.
+   */
   public String address() {
     return "'" + host + "', " + port;
   }
@@ -63,7 +66,8 @@ public final class CitusNode {
 
   /**
    * Blocks every COMMIT and PREPARE TRANSACTION after its WAL flush, until {@link #releaseCommits}
-   * is called. It does so by configuring a synchronous standby that does not exist.
+   * is called. This method configures a synchronous standby that does not exist, so those
+   * statements wait for an acknowledgment that never arrives.
    */
   public void holdCommits() {
     set("synchronous_standby_names", "absent");

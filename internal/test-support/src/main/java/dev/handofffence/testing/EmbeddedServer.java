@@ -84,7 +84,7 @@ final class EmbeddedServer implements Server {
     restart(mode, () -> {});
   }
 
-  /** Crashes the server, copies its data directory and restarts it. */
+  /** Crashes the server, copies its data directory and restarts the server. */
   void backUp() {
     restart("immediate", () -> copy(data, backup()));
   }
@@ -97,7 +97,10 @@ final class EmbeddedServer implements Server {
     restart("immediate", () -> copy(backup(), data));
   }
 
-  /** Crashes the server, starts the last backup as a standby on the same port and promotes it. */
+  /**
+   * Crashes the server, starts the last backup as a standby on the same port, and promotes that
+   * standby.
+   */
   void promoteBackup() {
     try {
       Files.writeString(backup().resolve("standby.signal"), "");

@@ -15,8 +15,8 @@ import java.util.List;
 import org.postgresql.ds.common.BaseDataSource;
 
 /**
- * Runs PgBouncer in transaction mode in front of the test server. Tests connect through it when
- * they use a restricted role. To enable it, set the system property {@code
+ * Runs PgBouncer in transaction mode in front of the test server. Tests connect through PgBouncer
+ * when they use a restricted role. To enable PgBouncer, set the system property {@code
  * fence.test.pooler=pgbouncer}.
  *
  * <p>The server must use trust authentication for local connections, as the embedded server does.
@@ -70,8 +70,8 @@ final class Pooler implements AutoCloseable {
   }
 
   /**
-   * Returns the command that starts PgBouncer. PgBouncer cannot run as root, so in that case it
-   * switches to the user {@code nobody}.
+   * Returns the command that starts PgBouncer. PgBouncer cannot run as root. If the tests run as
+   * root, the command therefore switches to the user {@code nobody}.
    */
   private static List<String> command(Path folder, Path configuration) {
     List<String> command = new ArrayList<>(List.of("pgbouncer"));

@@ -18,21 +18,22 @@ import org.postgresql.ds.PGSimpleDataSource;
  * <p>The server is chosen in this order:
  *
  * <ol>
- *   <li>The existing server in the environment variable or system property {@code
- *       FENCE_TEST_JDBC_URL}. It must be version 16 or later, and the URL must have superuser
+ *   <li>An existing server, if {@code FENCE_TEST_JDBC_URL} is set as an environment variable or a
+ *       system property. The server must be version 16 or later, and the URL must have superuser
  *       credentials.
  *   <li>The kind of server in the system property {@code fence.test.server}, if that is {@code
- *       testcontainers} or {@code embedded}. The default is {@code auto}.
+ *       testcontainers} or {@code embedded}. The default value, {@code auto}, skips this step.
  *   <li>A container, if Docker is available.
  *   <li>An embedded server.
  * </ol>
  *
  * <p>The property {@code fence.test.image} sets the container image. With {@code
- * fence.test.pooler=pgbouncer}, connections go through PgBouncer in transaction mode. Superuser
- * connections and connections through a {@link WireProxy} bypass PgBouncer.
+ * fence.test.pooler=pgbouncer}, connections go through PgBouncer in transaction mode. The
+ * exceptions are superuser connections and connections through the fault-injecting {@link
+ * WireProxy}.
  *
- * <p>Sessions use a time zone other than UTC. The servers and databases that this class creates are
- * removed when the JVM exits.
+ * <p>The data sources of this class use a time zone other than UTC, except for those from {@link
+ * #actingAs}. The servers and databases that this class creates are removed when the JVM exits.
  */
 public final class PostgresServer implements AutoCloseable {
 
@@ -327,7 +328,8 @@ public final class PostgresServer implements AutoCloseable {
   }
 
   /**
-   * Starts a proxy in front of this server.
+   * Starts a proxy in front of this server, with which a test can count round trips and inject
+   * network faults.
    *
    * @return the proxy; the caller closes it
    */

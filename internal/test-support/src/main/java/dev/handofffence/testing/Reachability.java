@@ -22,8 +22,8 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Finds the code of a module that is unused or used only by tests. It walks the call graph from the
- * public API and from the members that picocli, Spring and JUnit call by reflection.
+ * Finds unused code in a module, including code that only tests use. This class walks the call
+ * graph from the public API and from the members that picocli, Spring and JUnit call by reflection.
  */
 public final class Reachability {
 
@@ -126,8 +126,8 @@ public final class Reachability {
 
   /**
    * Returns the fields that are never read. This check finds unused constants, such as SQL
-   * statements. Walking the call graph misses them, because the static initializers that create
-   * them always count as reachable.
+   * statements. The call graph cannot reveal that a constant is unused, because its static
+   * initializer always counts as reachable.
    */
   private Stream<JavaField> unreadFields() {
     return module.stream()
@@ -191,9 +191,9 @@ public final class Reachability {
   }
 
   /**
-   * Searches the given types for methods that override {@code unit} or that {@code unit} overrides.
-   * Methods are matched by name and parameter count, because generic overrides have different
-   * erased types.
+   * Searches the given types for methods that match {@code unit}. A match in a subtype overrides
+   * {@code unit}, and a match in a supertype is overridden by it. Methods are matched by name and
+   * parameter count, because generic overrides have different erased types.
    */
   private static Stream<? extends JavaCodeUnit> matchingMethods(
       JavaCodeUnit unit, Stream<JavaClass> types) {

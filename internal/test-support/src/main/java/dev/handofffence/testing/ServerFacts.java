@@ -41,7 +41,10 @@ final class ServerFacts {
     write();
   }
 
-  /** Records the timeouts of a role's sessions, with their sources from {@code pg_settings}. */
+  /**
+   * Records the timeouts of a role's sessions, and where each value was configured ({@code
+   * pg_settings.source}).
+   */
   void recordTimeouts(DataSource role) {
     if (!isEnabled() || facts.containsKey(TIMEOUTS.get(0))) {
       return;

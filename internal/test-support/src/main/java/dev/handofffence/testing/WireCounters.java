@@ -3,8 +3,9 @@ package dev.handofffence.testing;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the protocol messages that pass through a {@link WireProxy}. Each connection has its own
- * instance. Its counts are also added to a parent instance, which holds the total for the proxy.
+ * Counts the PostgreSQL protocol messages that pass through a {@link WireProxy}. Each connection
+ * has its own instance, which also adds its counts to a parent instance. The parent holds the total
+ * for the proxy.
  */
 final class WireCounters {
 

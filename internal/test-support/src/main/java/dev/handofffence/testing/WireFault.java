@@ -67,7 +67,7 @@ public final class WireFault implements AutoCloseable {
     mayContinue.complete(false);
   }
 
-  /** Releases the connection, so that a failed test leaves no thread blocked. */
+  /** Calls {@link #release()}, so that a failed test leaves no thread blocked. */
   @Override
   public void close() {
     release();

@@ -6,7 +6,8 @@ import java.util.Optional;
 
 /**
  * Relays messages from the client to the PostgreSQL server on one {@link WireProxy} connection. It
- * also counts the messages and triggers each {@link WireFault} that matches a statement.
+ * also counts the messages and triggers the simulated network faults ({@link WireFault}) that a
+ * test has registered for particular SQL statements.
  */
 final class WireFrontend {
 

@@ -9,8 +9,9 @@ import java.util.function.Predicate;
  * <p>A request is everything that the client sends in one round trip. It can contain several
  * statements.
  *
- * <p>If a JDBC statement contains several SQL statements, each is matched separately. The exception
- * is PostgreSQL's simple query protocol, where the whole text is matched at once.
+ * <p>If a JDBC statement contains several SQL statements, the proxy compares each of them with the
+ * point's SQL text or predicate. The exception is PostgreSQL's simple query protocol, where the
+ * proxy compares the whole text at once.
  */
 public final class WirePoint {
 
@@ -54,8 +55,9 @@ public final class WirePoint {
   }
 
   /**
-   * Returns the point after the server has executed the whole request, including an implicit
-   * commit, and before the client receives the response.
+   * Returns the point just before the client receives the response to a statement. By then, the
+   * server has executed the whole request that contains the statement, including any implicit
+   * commit.
    *
    * @param statement the full SQL text, ignoring case and surrounding whitespace
    * @return the point

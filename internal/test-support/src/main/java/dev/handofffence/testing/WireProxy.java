@@ -15,8 +15,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.postgresql.PGConnection;
 
 /**
- * A PostgreSQL proxy that counts client messages and blocks or resets connections at chosen
- * statements.
+ * A PostgreSQL proxy that counts client messages and injects faults. A fault blocks or resets a
+ * connection at a chosen point, just before or after the server executes a particular SQL
+ * statement.
  *
  * <pre>{@code
  * try (WireProxy proxy = server.proxy()) {
@@ -183,7 +184,8 @@ public final class WireProxy implements AutoCloseable {
   }
 
   /**
-   * Resets the first connection that reaches the point. Faults trigger in registration order.
+   * Registers a fault that resets the first connection to reach the point. Faults for the same
+   * point trigger in registration order.
    *
    * @param point where to reset the connection
    * @return the fault
@@ -195,7 +197,8 @@ public final class WireProxy implements AutoCloseable {
   }
 
   /**
-   * Blocks the first connection that reaches the point. Faults trigger in registration order.
+   * Registers a fault that blocks the first connection to reach the point. Faults for the same
+   * point trigger in registration order.
    *
    * @param point where to block the connection
    * @return the fault, with which the test can wait until the connection is blocked, and then

@@ -40,7 +40,10 @@ final class WireReader {
     return new WireMessage((char) type, bytes(length - WireMessage.LENGTH_BYTES));
   }
 
-  /** Returns whether no more input is buffered, in which case the output should be flushed. */
+  /**
+   * Returns whether no more input is buffered. A caller that forwards the messages should then
+   * flush its output stream.
+   */
   boolean isIdle() throws IOException {
     return in.available() == 0;
   }

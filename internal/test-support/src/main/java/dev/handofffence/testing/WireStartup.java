@@ -6,7 +6,7 @@ import java.nio.ByteBuffer;
 
 /**
  * The first packet that a client sends to PostgreSQL. Unlike later messages, it has no type byte. A
- * request code says whether it starts a session, requests encryption or cancels a query.
+ * request code says whether the packet starts a session, requests encryption or cancels a query.
  */
 final class WireStartup {
 

@@ -1,5 +1,6 @@
 /**
- * A PostgreSQL test server and a protocol-aware proxy for counting messages and injecting faults.
+ * A PostgreSQL test server and a proxy. The proxy parses the PostgreSQL wire protocol to count
+ * messages and inject faults.
  */
 @NullMarked
 package dev.handofffence.testing;

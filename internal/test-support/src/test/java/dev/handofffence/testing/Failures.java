@@ -10,7 +10,7 @@ final class Failures {
 
   private Failures() {}
 
-  /** Asserts that the call throws and returns the SQLSTATE. */
+  /** Asserts that the call throws an {@link SQLException}. Returns the exception's SQLSTATE. */
   static String sqlState(Executable failing) {
     return assertThrows(SQLException.class, failing).getSQLState();
   }

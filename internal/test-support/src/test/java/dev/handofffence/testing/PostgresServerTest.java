@@ -8,7 +8,7 @@ import javax.sql.DataSource;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests the templates, data sources, restarts and backups of {@link PostgresServer}. */
+/** Tests the template databases, data sources, restarts and backups of {@link PostgresServer}. */
 class PostgresServerTest {
 
   private final PostgresServer server = PostgresServer.shared();

@@ -14,7 +14,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that the test proxy withholds exactly the response to which a {@link WireFault} applies.
+ * Tests that the test proxy withholds only the PostgreSQL response that an injected network fault
+ * ({@link WireFault}) targets.
  */
 class WireBackendTest {
 

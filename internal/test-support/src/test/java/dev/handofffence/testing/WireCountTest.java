@@ -12,8 +12,8 @@ import org.junit.jupiter.api.Test;
 import org.postgresql.jdbc.PreferQueryMode;
 
 /**
- * Tests how {@link WireProxy} counts protocol messages. The three numbers of a {@link WireCount}
- * are round trips, Parse messages and executed statements.
+ * Tests how {@link WireProxy} counts PostgreSQL wire protocol messages. The three numbers of a
+ * {@link WireCount} are round trips, Parse messages and executed statements.
  */
 class WireCountTest {
 

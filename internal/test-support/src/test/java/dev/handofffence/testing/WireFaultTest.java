@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests the network faults of {@link WireProxy}. At a chosen SQL statement, {@code cut} resets the
- * connection, and {@code hold} blocks it until the test releases it.
+ * connection, and {@code hold} blocks the connection until the test calls {@code release}.
  */
 class WireFaultTest {
 
@@ -221,8 +221,8 @@ class WireFaultTest {
   }
 
   /**
-   * Waits until the table is locked. When the proxy blocks the second statement, it has forwarded
-   * the LOCK statement, but the server may not have executed it yet.
+   * Waits until the table is locked. When the proxy blocks the second statement, the first one
+   * (LOCK TABLE) has been forwarded but may not have been executed yet.
    */
   private void awaitTableLocked() throws SQLException {
     String locks = "SELECT count(*) FROM pg_locks WHERE relation = 'sample'::regclass AND granted";

@@ -68,7 +68,8 @@ final class ConnectionOptions {
   }
 
   /**
-   * Returns a data source whose sessions switch to {@code role}. The user must be a member of it.
+   * Returns a data source whose sessions switch to {@code role}. The connecting user must be a
+   * member of that role.
    */
   DataSource actingAs(String role) {
     return source(Optional.of(role));

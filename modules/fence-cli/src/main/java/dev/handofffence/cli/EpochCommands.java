@@ -11,7 +11,8 @@ import picocli.CommandLine.Option;
 
 /**
  * The {@code fence epoch} commands, for use after a restore. The {@code rotate} command locks out
- * old processes and suspends unfinished jobs. The {@code release} command lets those jobs continue.
+ * processes that started earlier, and suspends unfinished jobs. The {@code release} command lets
+ * those jobs continue.
  */
 @Command(
     name = "epoch",

@@ -116,8 +116,8 @@ public final class Fence {
   }
 
   /**
-   * Builds the command tree, and passes the environment and the terminal to the options that need
-   * them.
+   * Builds the command tree, and passes the arguments to the option classes that need them. {@code
+   * terminal} displays a prompt and returns the user's answer.
    */
   static CommandLine commandLine(Map<String, String> environment, UnaryOperator<String> terminal) {
     IFactory factory =

@@ -76,7 +76,8 @@ final class FilterOptions {
   }
 
   /**
-   * Builds the filter. A UUID is treated as a job ID if that job exists, and otherwise as a key.
+   * Builds the filter. If the KEY argument is the ID or provider key of an existing job, it selects
+   * that job. Otherwise, it is treated as a job key.
    */
   WorkFilter filter(WorkOperator operator) {
     WorkFilter filter = WorkFilter.all();

@@ -5,8 +5,8 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /**
- * The audit options plus {@code --command-id}, for commands that store the ID to detect a repeated
- * run.
+ * The audit options plus {@code --command-id}, for commands that store the ID to detect that they
+ * are being repeated.
  */
 final class IdempotentAuditOptions extends AuditOptions {
 

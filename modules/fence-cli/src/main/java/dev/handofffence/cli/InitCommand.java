@@ -101,9 +101,9 @@ final class InitCommand extends StoreCommand {
   }
 
   /**
-   * Drops the roles that this command created before it failed. Their passwords were never printed,
-   * so nobody could use them. If the roles were kept, they would stay unusable, because {@code
-   * fence init} does not reset the passwords of existing roles.
+   * Drops the roles that this command created before it failed. Nobody can log in with these roles,
+   * because their passwords were never printed. Running {@code fence init} again would not help,
+   * because it does not reset the passwords of existing roles.
    */
   private void dropNewRoles(RolesSql roles) {
     for (String role : newRoles) {

@@ -24,7 +24,7 @@ record JdbcUrl(String address, Map<String, String> parameters) {
     return new JdbcUrl(address, all);
   }
 
-  /** Returns the complete URL, including any user name and passwords. Do not print it. */
+  /** Returns the complete URL, including any credentials. Do not print it. */
   String withCredentials() {
     return parameters.isEmpty()
         ? address

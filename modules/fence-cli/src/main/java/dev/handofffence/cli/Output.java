@@ -47,7 +47,7 @@ final class Output {
     return result.changed() == 0 ? ExitCode.NO_MATCH : ExitCode.OK;
   }
 
-  /** Prints how many jobs a dry run would change, grouped by contract, state and code. */
+  /** Prints how many jobs a dry run would change, grouped by contract, status and code. */
   static void printCounts(PrintWriter out, CommandResult result) {
     result
         .preview()

@@ -67,10 +67,10 @@ final class RolesSql {
   }
 
   /**
-   * Returns the roles that are assigned to a task, such as {@code operator}. The store records
-   * these assignments as column privileges, which survive the renaming of a role. The view {@code
+   * Returns the roles that are assigned to a task, such as {@code operator}. The view {@code
    * durable.service_role} has one column per task, and each role is granted SELECT on the column
-   * for its task.
+   * for its task. These grants record the assignments in a way that survives the renaming of a
+   * role.
    */
   private List<String> rolesOf(String task) {
     return db.fetch(

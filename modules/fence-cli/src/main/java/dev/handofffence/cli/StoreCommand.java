@@ -44,7 +44,7 @@ abstract class StoreCommand implements Callable<Integer> {
    */
   final List<WorkView> list(FilterOptions filters, int limit, String advice) {
     WorkOperator operator = operator();
-    // Request one extra job, if the maximum allows it, to find out whether there are more.
+    // Request one extra job, unless that exceeds MAX_ROWS, to find out whether there are more.
     List<WorkView> jobs =
         operator.list(filters.filter(operator), limit > 0 && limit < MAX_ROWS ? limit + 1 : limit);
     if (jobs.size() <= limit && jobs.size() < MAX_ROWS) {

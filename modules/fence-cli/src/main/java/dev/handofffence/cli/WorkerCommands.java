@@ -56,7 +56,7 @@ final class WorkerCommands {
     @Parameters(paramLabel = "WORKER", description = "The worker's ID or name.")
     private String worker;
 
-    /** Requests that a worker drain or resume. Returns false if the worker has stopped. */
+    /** Sends the drain or resume request to a worker. Returns false if the worker has stopped. */
     abstract boolean applyTo(UUID id);
 
     @Override

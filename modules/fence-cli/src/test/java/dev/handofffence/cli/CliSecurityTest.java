@@ -83,11 +83,12 @@ class CliSecurityTest {
   }
 
   /**
-   * {@code fence init} prints a password only for a role that it creates. A failed run must
-   * therefore leave no new roles behind, or their passwords would never be printed.
+   * {@code fence init} prints a password only for a role that it creates. If the command fails, it
+   * must therefore leave no new roles behind, or their passwords would never be printed.
    *
-   * <p>The test makes the first run fail by creating one of the roles in advance with the forbidden
-   * CREATEDB attribute. {@code %p} stands for the random prefix of the test's role names.
+   * <p>The test makes the first {@code fence init} fail by creating one of the roles in advance
+   * with the forbidden CREATEDB attribute. {@code %p} stands for the random prefix of the test's
+   * role names.
    */
   @ParameterizedTest
   @ValueSource(strings = {"%p_runtime", "%p_viewer"})
@@ -139,7 +140,10 @@ class CliSecurityTest {
         .contains("\n  forged", "\n      at ");
   }
 
-  /** The library rejects such a name, but a role with write access can store it directly. */
+  /**
+   * The library rejects contract names with control characters, but a role with write access can
+   * store such a name with SQL.
+   */
   @Test
   void controlCharactersInAContractName_doNotReachTheTerminal() {
     try (Shell shell = new Shell()) {

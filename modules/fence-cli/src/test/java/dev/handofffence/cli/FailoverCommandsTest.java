@@ -80,7 +80,8 @@ class FailoverCommandsTest {
   }
 
   /**
-   * Runs a subcommand of {@code fence failover}, asserts that it succeeds and returns its output.
+   * Runs a subcommand of {@code fence failover} and returns its output. Asserts that the subcommand
+   * succeeds.
    */
   private String run(String arguments) {
     var result = shell.fence(("failover " + arguments).split(" "));

@@ -12,7 +12,7 @@ import java.net.Socket;
 /**
  * A TCP proxy that looks like a connection pooler to {@code fence doctor}. Like PgBouncer, it sends
  * the client a made-up backend process ID instead of the real one. The doctor detects a pooler by
- * comparing this ID with {@code pg_backend_pid()}.
+ * comparing the ID that it received with {@code pg_backend_pid()}.
  */
 final class FakePooler implements AutoCloseable {
 

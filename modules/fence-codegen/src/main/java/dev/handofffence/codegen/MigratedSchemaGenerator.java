@@ -42,8 +42,8 @@ import org.postgresql.ds.PGSimpleDataSource;
  * </ul>
  *
  * <p>To use an external server, set the environment variable or system property {@code
- * FENCE_CODEGEN_URL} to its JDBC URL. The role needs CREATEDB, because the generator creates and
- * drops a temporary database.
+ * FENCE_CODEGEN_URL} to the server's JDBC URL. The database user in that URL needs CREATEDB,
+ * because the generator creates and drops a temporary database.
  */
 public final class MigratedSchemaGenerator extends JavaGenerator {
 

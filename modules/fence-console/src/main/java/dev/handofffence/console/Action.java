@@ -93,7 +93,7 @@ enum Action {
   }
 
   /**
-   * Renders the input for the new start time. CSS shows it only while {@link #RESCHEDULE} is
+   * Renders the input for the new start time. CSS shows the input only while {@link #RESCHEDULE} is
    * selected.
    */
   static Html timeField(String value) {

@@ -84,7 +84,10 @@ final class BulkActionPage {
         criteria.isEmpty() ? Html.EMPTY : Html.of("<button>Preview all matches</button>"));
   }
 
-  /** Returns the text to sign in the preview form's CSRF token. See {@link FormTokens}. */
+  /**
+   * Returns the text to sign in the preview form's CSRF token. The token is then valid only for the
+   * current search criteria.
+   */
   private String previewSubject() {
     return "preview " + criteria.query();
   }

@@ -72,8 +72,9 @@ record Chart(List<Bucket> buckets, List<Series> series) {
   }
 
   /**
-   * Returns the top value of the y-axis. The peak is rounded up to a multiple of 2, 20, 200 and so
-   * on, so that the label halfway up the axis is also a round number.
+   * Returns the top value of the y-axis. A peak of up to 20 is rounded up to a multiple of 2, a
+   * peak of up to 200 to a multiple of 20, and so on. The label halfway up the axis is then also a
+   * round number.
    */
   private static long axisMaximum(long peak) {
     long unit = 2;

@@ -22,8 +22,9 @@ import org.jspecify.annotations.Nullable;
  * loopback interface or put it behind an authenticating proxy.
  *
  * <p>To prevent DNS rebinding, a request gets status 403 unless its {@code Host} header is {@code
- * localhost}, an IP address or an allowed name. A client is disconnected if it takes more than ten
- * seconds to send the headers, send the body or read the response.
+ * localhost}, an IP address or one of the {@code allowedHosts} passed to {@link #start}. A client
+ * is disconnected if it takes more than ten seconds to send the headers, send the body or read the
+ * response.
  */
 public final class ConsoleServer implements AutoCloseable {
 
@@ -32,13 +33,13 @@ public final class ConsoleServer implements AutoCloseable {
       Pattern.compile("localhost|\\d+(\\.\\d+){3}|\\[[0-9a-f:.]+]");
 
   /**
-   * The maximum size of a request body. The largest form confirms a bulk action and lists all of
-   * its jobs. The limit is four times the maximum length of that list, to leave room for URL
-   * encoding and the other fields.
+   * The maximum size of a request body. The largest body is the confirmation of a bulk action,
+   * which contains a list of all affected jobs. The limit is four times the maximum length of that
+   * list, to leave room for URL encoding and the other fields.
    */
   private static final int MAX_FORM_BYTES = 4 * PreviewedJobs.MAX_LENGTH;
 
-  /** The content length with which the JDK's server sends a response without a body. */
+  /** The content length that makes the JDK's server send a response without a body. */
   private static final int NO_BODY = -1;
 
   private final HttpServer server;

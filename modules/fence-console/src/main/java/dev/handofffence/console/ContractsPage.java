@@ -9,7 +9,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Shows job counts by contract and state. */
+/** Shows job counts by contract and status. */
 final class ContractsPage {
 
   private static final List<WorkStatus> STATES =

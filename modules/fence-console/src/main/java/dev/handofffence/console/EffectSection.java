@@ -12,8 +12,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The top of the job page: whether the effect happened, the job's status, and its IDs at the
- * provider.
+ * The top of the job page: whether the effect happened, the job's status, and its provider key and
+ * reference.
  *
  * @param flowWait the pause, limit, hold or circuit breaker that delays the job, if any
  * @param content the payload and result, or empty if the user may not read them
@@ -22,7 +22,8 @@ record EffectSection(
     WorkDetails details, Optional<FlowWait> flowWait, Optional<WorkContent> content) {
 
   /**
-   * The longest result shown in this section. Longer results appear only in the payload section.
+   * The longest result shown in this section. Longer results appear only in the section of the page
+   * that shows the payload.
    */
   private static final int MAX_RESULT_BYTES = 200;
 

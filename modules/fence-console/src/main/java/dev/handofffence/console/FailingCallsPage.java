@@ -12,7 +12,10 @@ final class FailingCallsPage {
 
   private static final int MAX_ROWS = 100;
 
-  /** The form's CSRF token signs this prefix followed by the search criteria. */
+  /**
+   * The form's CSRF token is a signature over this prefix and the search criteria, so it is valid
+   * only for that search.
+   */
   private static final String CSRF_SUBJECT_PREFIX = "calls ";
 
   private final PageContext context;

@@ -7,7 +7,10 @@ import java.util.List;
 /** The part of the Store page that lists failovers and restores, with forms to acknowledge them. */
 final class FailoverSection {
 
-  /** The form's CSRF token signs this prefix followed by the failover's ID. */
+  /**
+   * The form's CSRF token is a signature over this prefix and the failover's ID, so it is valid
+   * only for that failover.
+   */
   private static final String CSRF_SUBJECT_PREFIX = "failover ";
 
   private final PageContext context;

@@ -73,7 +73,7 @@ public final class FenceConsole {
 
   /**
    * Sets the secret that signs the CSRF tokens in the console's forms. All processes that serve the
-   * same console must share it. Default: a random secret.
+   * same console must use the same secret. Default: a random secret.
    *
    * @param secret at least 32 random bytes
    * @return a copy with this secret
@@ -165,7 +165,9 @@ public final class FenceConsole {
     return new PageContext(request, WorkOperator.of(dataSource), WorkStore.of(dataSource), tokens);
   }
 
-  /** Checks the browser's origin headers, as a CSRF defense in addition to the form token. */
+  /**
+   * Checks the browser's origin headers, as a CSRF defense in addition to the token in each form.
+   */
   private static boolean isFromAnotherSite(ConsoleRequest request) {
     Optional<String> site = request.header("sec-fetch-site");
     if (site.isPresent()) {

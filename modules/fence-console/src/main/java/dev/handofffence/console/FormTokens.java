@@ -13,10 +13,11 @@ import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * Creates and verifies the CSRF tokens of forms. A token signs the user's name and a subject, which
- * is a string that identifies what the form acts on, such as a job and its revision.
+ * Creates and verifies the CSRF tokens of forms. A token is a signature that covers the user's name
+ * and a subject. The subject is a string that identifies what the form acts on, such as a job and
+ * its revision.
  *
- * <p>Each form also gets its own command ID, so submitting it twice applies the action once.
+ * <p>Each form also gets its own command ID, so submitting the form twice applies the action once.
  */
 final class FormTokens {
 

@@ -112,7 +112,7 @@ final class Layout {
    * Renders a table. On narrow screens, each row becomes a block of labeled cells.
    *
    * @param caption the caption for screen readers
-   * @param rows the cells; the first of each row is its header
+   * @param rows the cells of each row; the first cell is the row's header
    */
   static Html table(String caption, List<String> columns, List<List<Object>> rows) {
     return Html.of(

@@ -18,7 +18,7 @@ record PageContext(
     return request.user().has(Permission.OPERATE);
   }
 
-  /** Prefixes a path with the base path. */
+  /** Prefixes a path with the path at which the console is mounted. */
   String path(String relativePath) {
     return request.basePath() + relativePath;
   }
@@ -44,7 +44,7 @@ record PageContext(
 
   /**
    * Renders a form with a CSRF token and a required Reason field. Renders nothing for a read-only
-   * user. See {@link #token} for the meaning of {@code subject}.
+   * user. The token is valid only for {@code subject}, which identifies what the form acts on.
    */
   Html form(String relativePath, String subject, Object fields, Object buttons) {
     return canOperate()

@@ -10,9 +10,10 @@ import java.util.UUID;
 import java.util.regex.Pattern;
 
 /**
- * Encodes the jobs of a bulk action's preview in a form field, so that any console instance can
- * process the confirmation. Each job is written as {@code id*revision*scope}, and jobs are
- * separated by spaces. The scope is omitted if it equals that of the previous job.
+ * Encodes a list of jobs in a form field. A user first previews a bulk action and then confirms it.
+ * The confirmation form carries the previewed jobs, so any console instance can process it. Each
+ * job is written as {@code id*revision*scope}, and jobs are separated by spaces. The scope is
+ * omitted if it equals that of the previous job.
  */
 final class PreviewedJobs {
 

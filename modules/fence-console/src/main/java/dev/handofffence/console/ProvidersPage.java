@@ -100,7 +100,10 @@ final class ProvidersPage {
     return providers;
   }
 
-  /** Whether the circuit breaker is open or the provider has requested a delay. */
+  /**
+   * Whether the circuit breaker is open or the provider has reported that its rate limit was
+   * exceeded.
+   */
   static boolean isHeld(ProviderView provider) {
     return provider
         .waiting()

@@ -14,8 +14,8 @@ import java.util.function.Supplier;
 
 /**
  * The thread pool of {@link ConsoleServer}. It disconnects slow clients: when a thread has waited
- * too long for network I/O, a timer interrupts it, which closes the connection. The JDK's HTTP
- * server has its own timeouts, but they can only be set for the whole JVM.
+ * too long for network I/O, a timer interrupts the thread. The interrupt closes the connection. The
+ * JDK's HTTP server has its own timeouts, but they can only be set for the whole JVM.
  */
 final class RequestThreads implements Executor, AutoCloseable {
   /** The maximum number of concurrent requests, including those waiting for network I/O. */

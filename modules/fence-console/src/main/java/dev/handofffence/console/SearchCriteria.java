@@ -75,7 +75,7 @@ record SearchCriteria(Map<String, String> fields) {
     return fields.getOrDefault(name, "");
   }
 
-  /** Returns a copy with one field replaced; an empty value removes it. */
+  /** Returns a copy with one field replaced; an empty value removes the field. */
   SearchCriteria with(String name, String value) {
     Map<String, String> changed = new LinkedHashMap<>(fields);
     changed.put(name, value);
@@ -115,8 +115,8 @@ record SearchCriteria(Map<String, String> fields) {
 
   /**
    * Converts the criteria to a filter. The text in the "Key or ID" field is tried as a job ID, then
-   * as an exact key. If neither matches a job, it is used as a key prefix, without any trailing
-   * asterisk.
+   * as an exact key. If neither matches a job, the text is used as a key prefix. A trailing
+   * asterisk is removed from the prefix.
    */
   WorkFilter filter(WorkOperator operator) {
     WorkFilter filter = WorkFilter.all();

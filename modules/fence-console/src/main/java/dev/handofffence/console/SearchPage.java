@@ -35,8 +35,8 @@ final class SearchPage {
   private final int limit;
 
   /**
-   * Caches the reason why flow control delays a job. The key is the contract name and the scope,
-   * because all jobs that share them have the same reason.
+   * Caches the reason why flow control delays a job. The map key consists of the contract name and
+   * the scope, because the reason is the same for all jobs of one contract in one scope.
    */
   private final Map<List<String>, Optional<FlowWait>> waits = new HashMap<>();
 

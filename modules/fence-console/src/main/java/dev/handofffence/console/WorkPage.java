@@ -32,8 +32,9 @@ final class WorkPage {
   private static final int MAX_HEX_BYTES = 512;
 
   /**
-   * If a dry run reports one of these problems, the action does not apply to the job's state, and
-   * the page hides it. For any other problem, the page explains why the action is unavailable.
+   * The error types that mean that an operator action does not apply to the job's state. The page
+   * makes a dry run of each action, and hides the action if the dry run reports one of these
+   * errors. For any other error, the page explains why the action is unavailable.
    */
   private static final Set<Problem> NOT_APPLICABLE =
       Set.of(Problem.TRANSITION_REJECTED, Problem.WORK_TERMINAL, Problem.NOT_AMBIGUOUS);
@@ -174,8 +175,8 @@ final class WorkPage {
   }
 
   /**
-   * Renders the input for the provider's result. CSS shows it only while "The effect happened" is
-   * selected.
+   * Renders the field in which the operator enters the result of the provider call. CSS shows the
+   * field only while the action "The effect happened" is selected.
    */
   private Html resultField(String format) {
     return format.equals("none")
@@ -187,8 +188,8 @@ final class WorkPage {
   }
 
   /**
-   * Whether to preselect an action after a failed submission. The user must choose again if the job
-   * has changed.
+   * Whether to preselect an action because the user chose it in a form submission that failed. If
+   * the job has changed since that form was rendered, the user must choose again.
    */
   private boolean isChosen(Action action, WorkView work) {
     return submitted("action").equals(action.value())
@@ -205,8 +206,8 @@ final class WorkPage {
   }
 
   /**
-   * Returns the problem that would prevent an action, if any. It makes a dry run with placeholders
-   * for the result, start time, reason and actor.
+   * Returns the problem that would prevent an action, if any. This method makes a dry run of the
+   * action with placeholders for the result, start time, reason and actor.
    */
   private Optional<Problem> refusal(Action action, WorkView work) {
     WorkFilter filter = WorkFilter.byId(work.workId()).withScope(work.scope());

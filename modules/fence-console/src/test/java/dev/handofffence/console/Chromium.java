@@ -19,8 +19,9 @@ import org.junit.jupiter.api.Assumptions;
 /**
  * Controls a locally installed Chromium through Playwright, which also requires Node.js.
  *
- * <p>By default, a browser test is skipped if either program is missing. To make it fail instead,
- * set the system property {@code fence.browser} to {@code required} or to the path of a browser.
+ * <p>By default, a browser test is skipped if either program is missing. To make the test fail
+ * instead, set the system property {@code fence.browser} to {@code required} or to the path of a
+ * browser.
  */
 final class Chromium implements AutoCloseable {
 

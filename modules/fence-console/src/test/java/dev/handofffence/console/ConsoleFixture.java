@@ -46,8 +46,9 @@ import javax.sql.DataSource;
 /**
  * A test fixture that provides a store with restricted roles, a running console and an HTTP client.
  *
- * <p>A request names its user in the {@code X-User} header. The user vera has read-only access,
- * anna can also change jobs, and olga can change jobs and read their payloads.
+ * <p>A request names its user in the {@code X-User} header. The user "vera" can only view jobs, and
+ * "anna" can view and change them. The user "olga" has the permissions of "anna" and can also read
+ * payloads.
  */
 final class ConsoleFixture implements AutoCloseable {
 
@@ -111,7 +112,9 @@ final class ConsoleFixture implements AutoCloseable {
     }
   }
 
-  /** Serves a console that is misconfigured to use the viewer role for actions. */
+  /**
+   * Serves a console that is misconfigured to run operator commands with the read-only viewer role.
+   */
   ConsoleServer serveWithViewerRole() {
     return serve(dataSource("viewer"));
   }
@@ -253,7 +256,7 @@ final class ConsoleFixture implements AutoCloseable {
     return URLEncoder.encode(text, StandardCharsets.UTF_8);
   }
 
-  /** Returns the hidden fields of the page's action form. */
+  /** Returns the hidden fields of the page's form for operator commands. */
   static Map<String, String> form(HttpResponse<String> page) {
     return form(page, "<form class=\"actions\"");
   }

@@ -23,8 +23,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests the console's workflows and accessibility in a real browser. The user vera has read-only
- * access, anna can also change jobs, and olga can change jobs and read their payloads.
+ * Tests the console's workflows and accessibility in a real browser. The user "vera" can only view
+ * jobs, and "anna" can view and change them. The user "olga" has the permissions of "anna" and can
+ * also read payloads.
  */
 @Tag("slow")
 class ConsoleInBrowserTest {
@@ -34,7 +35,10 @@ class ConsoleInBrowserTest {
   private static Chromium chromium;
   private static ConsoleFixture fixture;
 
-  /** The browser page that the read-only tests share, because opening a browser context is slow. */
+  /**
+   * The browser page that the read-only tests use. It is shared because opening a browser context
+   * is slow.
+   */
   private static Page sharedPage;
 
   @BeforeAll

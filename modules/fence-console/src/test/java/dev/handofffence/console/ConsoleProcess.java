@@ -12,8 +12,9 @@ import java.util.Set;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /**
- * Runs the console in a separate JVM, so that a test can kill it. All of these processes sign their
- * forms with the same secret, so a form from one process can be submitted to another.
+ * Runs the console in a separate JVM, so that a test can kill it. All console processes that this
+ * class starts sign their HTML forms with the same secret, so a form from one process can be
+ * submitted to another.
  */
 record ConsoleProcess(Process process, int port) implements AutoCloseable {
 

@@ -14,8 +14,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests the console over HTTP, with restricted database roles. The user vera has read-only access,
- * anna can also change jobs, and olga can change jobs and read their payloads.
+ * Tests the console over HTTP, with restricted database roles. The user "vera" can only view jobs,
+ * and "anna" can view and change them. The user "olga" has the permissions of "anna" and can also
+ * read payloads.
  */
 class FenceConsoleTest {
 

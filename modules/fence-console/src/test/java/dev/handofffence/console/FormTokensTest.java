@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** Verifies that the signed token in a console form expires. A token is valid for 12 hours. */
+/** Verifies that the signed CSRF token in a console form expires after 12 hours. */
 class FormTokensTest {
 
   private static final Pattern FIELD = Pattern.compile("name=\"(.*?)\" value=\"(.*?)\"");

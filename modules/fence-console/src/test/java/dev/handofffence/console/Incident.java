@@ -17,9 +17,9 @@ import java.util.List;
 import org.jooq.DSLContext;
 
 /**
- * Creates the jobs that an operator might find after a provider outage. They include a lost
- * response, a declined payout, a failing completion callback and a conflict. This class is also the
- * executor of these jobs, and each job's payload selects its outcome.
+ * Creates the jobs that an operator might find after a provider outage. The scenarios include a
+ * lost response, a rejected payout, a failing completion callback and a conflict. This class is
+ * also the executor of these jobs, and each job's payload selects its outcome.
  */
 final class Incident
     implements WorkExecutor<String, String>, WorkCompletionHandler<String, String> {

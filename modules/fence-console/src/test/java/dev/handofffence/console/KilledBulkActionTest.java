@@ -14,8 +14,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Kills the console in the middle of a bulk command, and verifies that resubmitting the form
- * completes the command.
+ * Kills the console in the middle of a bulk command, and verifies that the command completes when
+ * its confirmation form is submitted to a new console process.
  */
 @Tag("slow")
 class KilledBulkActionTest {
@@ -73,7 +73,7 @@ class KilledBulkActionTest {
         .isEqualTo(String.valueOf(JOBS));
   }
 
-  /** Returns the confirmation form of the preview page. */
+  /** Requests a preview of a bulk retry, and returns the form that confirms the retry. */
   private Map<String, String> confirmationForm(ConsoleProcess console) {
     Map<String, String> actionForm =
         ConsoleFixture.form(fixture.get(console.port(), "anna", SEARCH));

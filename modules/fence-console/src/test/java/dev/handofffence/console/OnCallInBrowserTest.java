@@ -32,7 +32,8 @@ import org.junit.jupiter.api.TestMethodOrder;
  * Follows an on-call operator through the console during an incident. The operator must be able to
  * answer each typical question, such as whether a payout happened, by opening at most two pages.
  *
- * <p>The tests share and modify the jobs that {@link Incident} creates, so their order matters.
+ * <p>The tests share and modify the jobs that {@link Incident} creates, so the order of the tests
+ * matters.
  */
 @Tag("slow")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)

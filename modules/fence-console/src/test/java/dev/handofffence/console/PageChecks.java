@@ -45,9 +45,9 @@ final class PageChecks {
   private PageChecks() {}
 
   /**
-   * Asserts for each view that the page has no accessibility violations and does not scroll
-   * horizontally. Also saves a screenshot of each view, with a file name that starts with {@code
-   * name}.
+   * Asserts for each entry in {@link #VIEWS} that the page has no accessibility violations and does
+   * not scroll horizontally. Also saves a screenshot of each view, with a file name that starts
+   * with {@code name}.
    */
   static void verify(Page page, String name) {
     page.evaluate(AXE);

@@ -23,8 +23,8 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Verifies that the console explains why a job is waiting, and lets an operator resume or
- * reschedule it. The user vera has read-only access, anna can also change jobs, and olga can
- * additionally read payloads and exception messages.
+ * reschedule it. The user "vera" can only view jobs, and "anna" can view and change them. The user
+ * "olga" has the permissions of "anna" and can also read payloads and exception messages.
  */
 class WaitingJobsTest {
 

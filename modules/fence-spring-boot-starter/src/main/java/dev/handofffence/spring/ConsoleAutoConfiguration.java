@@ -40,7 +40,8 @@ class ConsoleAutoConfiguration {
 
   /**
    * Maps a user's application roles to console permissions. A user needs at least one of the
-   * configured roles: being logged in is not enough, because customers log in too.
+   * configured roles: being logged in is not enough, because the application's ordinary users also
+   * log in.
    */
   private static Optional<ConsoleUser> userFromRoles(Roles roles, HttpServletRequest request) {
     Principal principal = request.getUserPrincipal();

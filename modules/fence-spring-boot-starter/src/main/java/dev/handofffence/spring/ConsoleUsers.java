@@ -5,14 +5,14 @@ import jakarta.servlet.http.HttpServletRequest;
 import java.util.Optional;
 
 /**
- * Resolves the console user and their permissions for a request. Define a bean of this type to
+ * Determines the console user and their permissions for a request. Define a bean of this type to
  * replace the role mapping in {@code fence.console.roles}. Implementations must be thread-safe.
  */
 @FunctionalInterface
 public interface ConsoleUsers {
 
   /**
-   * Resolves the user of a request.
+   * Determines the user of a request.
    *
    * @param request the current request
    * @return the user, or empty to deny access

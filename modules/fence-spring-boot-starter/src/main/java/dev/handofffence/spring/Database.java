@@ -15,7 +15,7 @@ import org.springframework.jdbc.datasource.UserCredentialsDataSourceAdapter;
 
 /**
  * Holds the application's DataSource, and creates additional data sources for other roles in the
- * same database. The additional data sources are not beans, because Spring Boot would then stop
+ * same database. The additional data sources are not beans. If they were, Spring Boot would stop
  * auto-configuring the application's DataSource.
  */
 final class Database {

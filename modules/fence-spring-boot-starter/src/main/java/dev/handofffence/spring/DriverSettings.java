@@ -13,9 +13,9 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.util.ClassUtils;
 
 /**
- * Creates unpooled data sources with the same driver settings as the application's pool, such as
- * TLS. The settings are read from the pool itself. The URL in a connection's metadata is not
- * enough, because it omits settings that were passed as driver properties.
+ * Creates unpooled data sources that copy the JDBC driver settings, such as TLS options, of the
+ * application's pool. The settings are read from the pool itself. The URL in a connection's
+ * metadata is not enough, because it omits settings that were passed as driver properties.
  */
 final class DriverSettings {
 

@@ -45,9 +45,9 @@ record ExceptionTranslation(Object target) implements InvocationHandler {
   }
 
   /**
-   * Returns the Spring exception for the failure's SQLSTATE. The exception keeps the message that
-   * Handoff Fence gave the failure, because PostgreSQL's original message may contain application
-   * data.
+   * Returns the Spring exception for the failure's SQLSTATE. The Spring exception uses the message
+   * of {@code failure}, which this library wrote. PostgreSQL's original message is not used,
+   * because it may contain application data.
    */
   private static RuntimeException translate(String task, DataAccessException failure) {
     SQLException cause = new SQLException(failure.getMessage(), failure.sqlState(), failure);

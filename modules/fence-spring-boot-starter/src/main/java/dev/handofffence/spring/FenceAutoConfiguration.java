@@ -156,8 +156,8 @@ class FenceAutoConfiguration {
   }
 
   /**
-   * Schedules retention. The unused {@code queue} parameter makes Spring create the queue first,
-   * which validates the schema.
+   * Schedules retention. The unused {@code queue} parameter makes Spring create the queue first.
+   * Creating the queue validates the schema.
    */
   @Bean
   @ConditionalOnProperty("fence.retention.work-ttl")

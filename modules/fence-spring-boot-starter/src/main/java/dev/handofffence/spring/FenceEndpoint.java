@@ -15,7 +15,8 @@ import org.springframework.boot.actuate.endpoint.annotation.Endpoint;
 import org.springframework.boot.actuate.endpoint.annotation.ReadOperation;
 
 /**
- * The Actuator endpoint that reports overdue, retrying and suspended jobs, and the active workers.
+ * The Actuator endpoint that lists the active workers and counts overdue, retrying and suspended
+ * jobs. Here, overdue means ready and due for longer than {@link #OVERDUE_AFTER}.
  */
 @Endpoint(id = "fence")
 final class FenceEndpoint {

@@ -17,7 +17,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param datasource Name of the DataSource bean to use if there are several candidates.
  * @param storeId Expected store ID. Startup fails if the database contains a different store.
  * @param epoch Expected epoch. Defaults to the epoch that is active at startup.
- * @param providers Limits by provider name, which replace those declared in the code.
+ * @param providers Concurrency and rate limits, by provider name. They replace the limits declared
+ *     in the application's code.
  */
 @ConfigurationProperties("fence")
 record FenceProperties(
@@ -45,9 +46,9 @@ record FenceProperties(
    * @param synchronousReplication Whether failovers promote only synchronous standbys and therefore
    *     lose no commits. Requires fence.schema.mode=deploy, which saves the value in the database.
    *     If unset, the saved value is kept.
-   * @param sentinel Whether to treat crashes and restored disk snapshots as possible data loss.
-   *     Requires fence.schema.mode=deploy, which saves the value in the database. If unset, the
-   *     saved value is kept.
+   * @param sentinel Whether to treat database crashes and restored disk snapshots as possible data
+   *     loss. Requires fence.schema.mode=deploy, which saves the value in the database. If unset,
+   *     the saved value is kept.
    */
   record Schema(
       @DefaultValue("check") SchemaMode mode,
@@ -67,7 +68,7 @@ record FenceProperties(
    *
    * @param enabled Whether to run a worker in this process.
    * @param concurrency Maximum concurrent attempts. Defaults to four per processor, but at most a
-   *     third of the connection pool.
+   *     third of the connection pool's size.
    * @param name Worker name shown to operators. Defaults to the process ID.
    * @param heartbeatInterval Time between heartbeats. Defaults to 5 s.
    * @param stallThreshold Time without progress after which the worker is reported as stalled. Also
@@ -98,8 +99,9 @@ record FenceProperties(
   /**
    * Tracing settings.
    *
-   * @param relation Whether the first attempt continues the trace that enqueued the job (parent) or
-   *     starts a new trace with a link to it (link).
+   * @param relation How a job's first attempt relates to the trace in which the job was enqueued.
+   *     With "parent", the attempt continues that trace. With "link", it starts a new trace that
+   *     links to the original one.
    */
   record Tracing(@DefaultValue("link") Relation relation) {
 
@@ -111,11 +113,11 @@ record FenceProperties(
   }
 
   /**
-   * Credentials of a restricted database role.
+   * Credentials of the schema owner or of a restricted database role.
    *
    * @param username Name of the database role.
-   * @param password Password of the role. Omit it if this process only grants privileges to the
-   *     role.
+   * @param password Password of the role. Omit it if this process never connects as the role and
+   *     needs only the role's name to grant it privileges.
    */
   record Credentials(String username, @Nullable String password) {
 

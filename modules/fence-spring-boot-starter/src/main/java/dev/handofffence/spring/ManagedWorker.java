@@ -10,7 +10,7 @@ import org.springframework.context.SmartLifecycle;
 
 /**
  * Starts and stops a worker with the application context. At shutdown, the worker drains while the
- * web server finishes its requests, before the connection pools are closed.
+ * web server finishes its requests. The connection pools are closed afterward.
  */
 final class ManagedWorker implements Worker, SmartLifecycle {
 

@@ -18,7 +18,7 @@ import org.springframework.util.function.SingletonSupplier;
 
 /**
  * Determines whether the current thread has an open transaction on a given DataSource. To track
- * transactions, it adds a listener to every transaction manager bean.
+ * transactions, this class adds a listener to every transaction manager bean.
  *
  * <p>Spring's {@link TransactionSynchronizationManager} is not precise enough. It still reports an
  * active transaction during after-commit callbacks, and it does not say which DataSource the
@@ -65,7 +65,8 @@ final class OpenTransactions implements BeanPostProcessor, PriorityOrdered {
   }
 
   /**
-   * Returns whether a transaction is active that began without notifying a {@link BeginListener}.
+   * Returns whether this thread has an active transaction that no {@link BeginListener} was
+   * notified of.
    */
   private static boolean isUntracked() {
     return TransactionSynchronizationManager.isActualTransactionActive()

@@ -7,7 +7,8 @@ import org.springframework.core.type.AnnotatedTypeMetadata;
 
 /**
  * The condition for creating the {@code WorkOperator} bean. It matches if the application has the
- * operator role's password, or uses a single role for everything.
+ * operator role's password, or uses a single database role for everything. A single role is assumed
+ * if neither an operator role nor a dispatcher role is configured.
  */
 final class OperatorAccessCondition implements Condition {
 

@@ -27,7 +27,7 @@ record ProviderSettings(
   /**
    * A concurrency limit and a rate limit. Both apply to the total across all workers.
    *
-   * @param concurrency Maximum number of leased jobs.
+   * @param concurrency Maximum number of the provider's jobs that workers may own at the same time.
    * @param rate Maximum number of attempts per period.
    * @param period Period of the rate, in seconds if it has no unit. Defaults to the period declared
    *     in the code, or to 1 s if the code declares no rate.
@@ -57,8 +57,8 @@ record ProviderSettings(
   }
 
   /**
-   * Finds the named provider in the executors' contracts, and returns a copy with the configured
-   * limits.
+   * Finds the named provider in the executors' contracts, and returns a copy of that provider with
+   * the configured limits.
    */
   Provider applyTo(String name, Collection<WorkExecutor<?, ?>> executors) {
     try {

@@ -11,14 +11,17 @@ import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 
-/** Purges expired jobs and keys periodically. Safe to run in several processes concurrently. */
+/**
+ * Periodically purges finished jobs and job keys once their retention periods have ended. Safe to
+ * run in several processes concurrently.
+ */
 final class RetentionScheduler implements SmartInitializingSingleton, DisposableBean {
 
   private static final Logger LOG = LoggerFactory.getLogger(RetentionScheduler.class);
 
   /**
-   * The time limit of one purge call. Between calls, the thread checks whether the application is
-   * stopping.
+   * The time limit of one purge call. Between calls, the background thread checks whether the
+   * application is stopping.
    */
   private static final Duration STOP_CHECK_INTERVAL = Duration.ofSeconds(1);
 

@@ -69,8 +69,8 @@ final class SchemaDeployment implements InitializingBean {
   }
 
   /**
-   * Fails if restricted roles are configured without an owner role. The runtime role would then own
-   * the schema, so its privileges could not be restricted.
+   * Fails if restricted roles are configured without an owner role. Without an owner role, the
+   * runtime role would own the schema, so the runtime role's privileges could not be restricted.
    */
   private void rejectRestrictedRoles() {
     if (properties.dispatcher() != null || properties.operator() != null) {

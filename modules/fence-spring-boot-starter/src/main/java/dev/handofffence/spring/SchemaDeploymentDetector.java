@@ -3,7 +3,10 @@ package dev.handofffence.spring;
 import java.util.Set;
 import org.springframework.boot.sql.init.dependency.AbstractBeansOfTypeDatabaseInitializerDetector;
 
-/** Makes beans that depend on database initialization wait for the library's migrations. */
+/**
+ * Tells Spring Boot that {@link SchemaDeployment} initializes the database. Spring then runs the
+ * library's migrations before it creates beans that depend on database initialization.
+ */
 final class SchemaDeploymentDetector extends AbstractBeansOfTypeDatabaseInitializerDetector {
 
   @Override

@@ -8,7 +8,7 @@ import java.time.Duration;
  * and attempts can no longer record their outcomes.
  *
  * @param drain how long to wait before canceling running attempts
- * @param stop how long to wait after canceling them
+ * @param stop how long to wait for the canceled attempts to end
  */
 record ShutdownTimeouts(Duration drain, Duration stop) {
 

@@ -134,7 +134,7 @@ class ActuatorTest {
     orders.create("unpaid", 1);
     orders.create("withdrawn", 3);
     Set<String> seenSamples = new HashSet<>();
-    // A job does not count as retrying while an attempt is running. The next assertions
+    // The "retrying" metric omits a job while its attempt is running. The next assertions
     // therefore poll Actuator until they observe a job between two attempts.
     Eventually.that(
         () -> {

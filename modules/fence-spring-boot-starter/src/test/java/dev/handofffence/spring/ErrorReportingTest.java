@@ -35,9 +35,9 @@ class ErrorReportingTest {
   }
 
   /**
-   * An executor that returns MDC values as its result. Its completion callback catches an SQL
-   * error, which leaves the transaction aborted. The callback therefore fails, and the worker
-   * stores an error.
+   * An executor that returns MDC values as its result. Its completion callback causes an SQL error
+   * and catches the exception. PostgreSQL has aborted the transaction nonetheless, so the worker
+   * stores an error for the callback.
    */
   static class ErrorSwallowingExecutor extends Ping
       implements WorkCompletionHandler<String, String> {

@@ -23,7 +23,8 @@ import org.springframework.context.annotation.Bean;
 class HandoffSettingsTest {
 
   /**
-   * Records the timeouts that apply during its handoff, and the SQL that a jOOQ listener observes.
+   * An executor that records the timeouts that apply during its handoff, and the SQL that a jOOQ
+   * listener observes.
    */
   static class RecordingExecutor extends Ping {
     final List<String> sql = new CopyOnWriteArrayList<>();

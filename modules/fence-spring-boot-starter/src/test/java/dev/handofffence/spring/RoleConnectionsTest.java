@@ -20,8 +20,8 @@ import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 
 /**
- * Tests how the starter connects as an additional database role, such as the operator. It must
- * combine that role's credentials with the driver settings of the application's DataSource.
+ * Tests how the starter connects as an additional database role, such as the operator. The starter
+ * must combine that role's credentials with the driver settings of the application's DataSource.
  */
 class RoleConnectionsTest {
 

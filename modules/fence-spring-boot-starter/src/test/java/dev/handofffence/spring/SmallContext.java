@@ -11,8 +11,8 @@ import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
 
 /**
- * Starts a Spring context with only the given beans and the starter's core and tracing
- * configuration. This is faster than starting a Spring Boot application.
+ * Starts a Spring context with only the given beans, {@link FenceAutoConfiguration} and {@link
+ * TracingAutoConfiguration}. This is faster than starting a Spring Boot application.
  */
 final class SmallContext {
 

@@ -24,8 +24,8 @@ import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
 import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
 
 /**
- * Tests {@link SpringTransactions} with a JPA transaction manager. JPA is the harder case, because
- * changed entities reach the database only when they are flushed.
+ * Tests {@link SpringTransactions} with a JPA transaction manager. JPA is harder to support than
+ * plain JDBC, because changed entities reach the database only when they are flushed.
  */
 class SpringTransactionsTest {
 

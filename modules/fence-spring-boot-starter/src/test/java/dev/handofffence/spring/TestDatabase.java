@@ -54,8 +54,8 @@ record TestDatabase(String name) {
 
   /**
    * Returns the command-line arguments that connect a Spring Boot application to this database,
-   * followed by the given arguments. They also disable Spring Security, which only the console test
-   * needs.
+   * followed by the given arguments. The returned arguments also disable Spring Security's
+   * auto-configuration. Only {@link ConsoleTest} needs Spring Security, and enables it explicitly.
    */
   String[] settings(String... others) {
     List<String> all =

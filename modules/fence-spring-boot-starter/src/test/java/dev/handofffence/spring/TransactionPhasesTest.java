@@ -46,8 +46,8 @@ import org.springframework.transaction.support.TransactionTemplate;
 
 /**
  * Enqueues and cancels jobs in each phase of a Spring transaction, such as before and after the
- * commit. Each call must join the transaction, commit separately or throw. It must never be lost
- * silently.
+ * commit. Each call must join the transaction, commit separately or throw. A call's write must
+ * never be lost silently.
  */
 class TransactionPhasesTest {
 
@@ -308,8 +308,9 @@ class TransactionPhasesTest {
    * Uses the queue at a time when there is no transaction to join. First asserts that a plain
    * enqueue throws, and then makes three writes that commit separately.
    *
-   * <p>Spring only logs an assertion that fails in {@code afterCompletion}. Such a failure skips
-   * the three writes, so {@link #assertWritten} detects it.
+   * <p>If the assertion fails in {@code afterCompletion}, Spring logs the error instead of
+   * rethrowing it. The test still fails, because the three writes are skipped and {@link
+   * #assertWritten} checks for them.
    */
   private void writeOutsideATransaction(String key) {
     // This query can bind a connection to the thread. With auto-commit off, it also begins a

@@ -11,8 +11,8 @@ import java.util.Locale;
 /**
  * The flow control gauges: running jobs per provider, blocked providers and active pauses. A
  * provider is blocked while flow control keeps its jobs from being claimed, either in all scopes or
- * in individual ones. Each blocked scope adds 1 to the gauge. There is no scope tag, because it
- * would create too many time series.
+ * in individual ones. A provider that is blocked in individual scopes counts once for each of those
+ * scopes. There is no scope tag, because it would create too many time series.
  */
 final class FlowGauges {
 

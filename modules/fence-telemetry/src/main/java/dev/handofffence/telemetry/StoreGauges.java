@@ -38,8 +38,8 @@ final class StoreGauges implements AutoCloseable {
   private static final long INTERVAL_NANOS = Duration.ofSeconds(15).toNanos();
 
   /**
-   * The minimum ratio of the wait after a refresh to the duration of that refresh. Even on a large
-   * store, the queries therefore run at most about 5% of the time.
+   * After a refresh, the background thread waits at least this many times as long as the refresh
+   * took. Even on a large store, the queries therefore run at most about 5% of the time.
    */
   private static final int MIN_IDLE_RATIO = 20;
 
@@ -111,7 +111,7 @@ final class StoreGauges implements AutoCloseable {
    * Refreshes the gauges. Clears them on failure, because stale values would hide an outage.
    *
    * @return false if the database was unreachable. The caller normally waits longer after a slow
-   *     refresh, but does not do so in this case.
+   *     refresh, but uses the regular interval if the result is false.
    */
   private boolean refresh(WorkOperator operator) {
     try {

@@ -16,8 +16,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Publishes Micrometer metrics. Meters are tagged by contract, never by scope, key or job ID. This
- * class is thread-safe.
+ * Publishes Micrometer metrics. Most meters are tagged by contract. There are no tags for scopes,
+ * job keys or job IDs. This class is thread-safe.
  *
  * <pre>{@code
  * WorkMetrics metrics = new WorkMetrics(registry);
@@ -34,7 +34,9 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
   /** Gauge: jobs waiting for a retry. */
   public static final String RETRYING = "fence.work.retrying";
 
-  /** Gauge: leased jobs of a provider in all workers. */
+  /**
+   * Gauge: jobs that workers currently own, by provider. The value is the total across all workers.
+   */
   public static final String PROVIDER_RUNNING = "fence.provider.running";
 
   /**
@@ -46,13 +48,19 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
   /** Gauge: active pauses. The {@code target} tag describes what is paused, such as a provider. */
   public static final String PAUSES = "fence.pauses";
 
-  /** Gauge: schedules, by contract and status. */
+  /**
+   * Gauge: recurring schedules, by contract and schedule status (active, paused, overdue or
+   * failing).
+   */
   public static final String SCHEDULES = "fence.schedules";
 
   /** Gauge: jobs waiting for a reconciler or an operator. */
   public static final String SUSPENDED = "fence.work.suspended";
 
-  /** Gauge: failovers that may have lost commits and are not acknowledged. */
+  /**
+   * Gauge: failovers that may have lost commits and that no operator has acknowledged (marked as
+   * reviewed).
+   */
   public static final String FAILOVERS = "fence.failovers.unacknowledged";
 
   /**
@@ -61,10 +69,16 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
    */
   public static final String FAILING_CALLS = "fence.calls.failing";
 
-  /** Gauge: pending jobs, whose provider will report the outcome later, by contract and code. */
+  /**
+   * Gauge: pending jobs, by contract and code. A job is pending if its provider will report the
+   * outcome later.
+   */
   public static final String PENDING = "fence.work.pending";
 
-  /** Gauge: unacknowledged conflicts, by contract and kind. At most 1,000 conflicts are counted. */
+  /**
+   * Gauge: unacknowledged conflicts, by contract and kind of conflict, such as {@code
+   * duplicate_effect}. At most 1,000 conflicts are counted.
+   */
   public static final String CONFLICTS = "fence.work.conflicts";
 
   /** Gauge: 1 if the worker is healthy, otherwise 0. */
@@ -73,7 +87,7 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
   /** Gauge: the fraction of the worker's slots in use, from 0 to 1. */
   public static final String UTILIZATION = "fence.worker.utilization";
 
-  /** Counter: recorded attempts, by outcome and code. */
+  /** Counter: attempts whose outcome has been recorded, by outcome and code. */
   public static final String ATTEMPTS = "fence.attempts";
 
   /** Timer: the execution time of attempts. */
@@ -82,7 +96,7 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
   /** Timer: the time from a job's due time to the start of its attempt. */
   public static final String WAIT = "fence.attempt.wait";
 
-  /** Counter: handoffs, by result. */
+  /** Counter: handoffs. The {@code code} tag holds the result, such as prepared or denied. */
   public static final String HANDOFFS = "fence.handoffs";
 
   /** Counter: attempts that lost their lease while running. */
@@ -90,7 +104,7 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
 
   /**
    * The maximum number of distinct values of the {@code code} tag. Applications can define any
-   * number of codes, so further ones are reported as {@code other}.
+   * number of codes, so codes beyond this limit are reported as {@code other}.
    */
   private static final int MAX_CODES = 100;
 
@@ -140,8 +154,9 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
   }
 
   /**
-   * Registers the store-wide gauges. A background thread refreshes them every 15 seconds, or less
-   * often if the query is slow, until {@link #close()}. Scrapes never query the database.
+   * Registers the store-wide gauges. A background thread refreshes them from the database until
+   * {@link #close()} is called. The interval is 15 seconds, or longer if the database queries are
+   * slow. Scrapes never query the database.
    *
    * @param operator an operator that can read all scopes
    * @return this instance

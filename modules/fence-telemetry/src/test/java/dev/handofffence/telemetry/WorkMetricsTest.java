@@ -194,7 +194,8 @@ class WorkMetricsTest {
 
   @Test
   void threadsThatRaceOnANewCode_bothUseItAsTheTag() {
-    // Each instance accepts only 100 codes, so many instances are needed to make a race likely.
+    // Threads can race only on the first use of a code, and each instance tracks at most 100 codes.
+    // The test therefore needs many instances to make a race likely.
     List<WorkMetrics> instances =
         Stream.generate(() -> new WorkMetrics(registry)).limit(5_000).toList();
     List<String> codes = IntStream.range(0, 100).mapToObj(i -> "code_" + i).toList();
@@ -227,7 +228,7 @@ class WorkMetricsTest {
 
   /**
    * Returns a conflict whose job is a stub. The stub supports only the contract name, which is all
-   * that the gauge reads.
+   * that the gauge for conflicts reads.
    */
   private static WorkConflict conflict() {
     WorkView job =

@@ -6,7 +6,7 @@ import java.lang.reflect.Modifier;
  * Detects {@code ifThrown} calls that may match too many exceptions. An executor uses {@code
  * ifThrown} to map an exception type to an exit, such as a failure without an effect. That exit is
  * wrong if the type also covers timeouts, after which the effect may have happened. The base
- * exception class of a provider's client usually does cover them.
+ * exception class of a provider's client usually does cover timeouts.
  *
  * <p>{@link TestWorker#verifyFailureModes} cannot create the client's timeout exceptions itself, so
  * the test must register them with {@link FakeProvider#mayThrow}.
@@ -18,9 +18,10 @@ final class ExceptionMappings {
   private ExceptionMappings() {}
 
   /**
-   * Checks the exception types that the executor passed to {@code ifThrown} in the run without
-   * faults. An abstract type fails the test. A concrete type that can have subclasses causes a
-   * warning. The check is skipped if the test has registered exceptions with {@code mayThrow}.
+   * Checks the exception types that the executor passed to {@code ifThrown} during {@code
+   * baseline}, the test run in which no fault is injected. An abstract type fails the test. A
+   * concrete type that can have subclasses causes a warning. The check is skipped if the test has
+   * registered exceptions with {@code mayThrow}.
    */
   static void check(ScenarioRun baseline, FakeProvider<?> provider) {
     if (provider.ambiguousFailures().isEmpty()) {

@@ -16,11 +16,14 @@ import java.util.function.Supplier;
 
 /**
  * Implements {@link TestWorker#verifyFailureModes}. It runs an executor once without faults and
- * once per {@link FaultScenario}, and reports the mistakes that it observes.
+ * once per {@link FaultScenario}, and reports the executor bugs ({@link Mistake}) that it observes.
  */
 final class FailureModeVerifier<P, R> implements Faults.OtherWorkers {
 
-  /** The maximum number of times that the clock is advanced while a job recovers from one fault. */
+  /**
+   * The maximum number of times that the simulated clock is advanced to let a job finish after a
+   * fault.
+   */
   private static final int MAX_STEPS = 20;
 
   private final WorkQueue queue;
@@ -108,7 +111,7 @@ final class FailureModeVerifier<P, R> implements Faults.OtherWorkers {
 
   /**
    * Copies the key, payload and headers of the application's request. The copy has no deadline and
-   * allows many attempts, so that the job can always recover from the fault.
+   * allows many attempts, so that neither limit prevents a retry after the injected fault.
    */
   private WorkRequest<P, R> request(String keySuffix) {
     WorkRequest<P, R> original = requests.get();
@@ -145,9 +148,9 @@ final class FailureModeVerifier<P, R> implements Faults.OtherWorkers {
   }
 
   /**
-   * Runs the job on another worker while the given attempt is still running. If the job becomes
-   * suspended, this method returns without advancing time. Advancing time would run the reconciler,
-   * which could report no effect just before the running attempt causes one.
+   * Runs the given attempt's job on another worker while that attempt is still running. If the job
+   * becomes suspended, this method returns without advancing time. Advancing time would run the
+   * reconciler, which could report no effect just before the running attempt causes one.
    */
   @Override
   public void finish(RecordedAttempt attempt) {

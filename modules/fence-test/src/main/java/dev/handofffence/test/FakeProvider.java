@@ -19,8 +19,9 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  *
  * <p>Like a payment API, a provider created with {@link #returning} deduplicates calls by
- * idempotency key. If a key is repeated, the provider replays the first response or error, or
- * throws if the parameters have changed. It forgets keys after 24 hours of simulated time.
+ * idempotency key. In this class, "key" always means the idempotency key. If a call repeats a key
+ * with the same parameters, the provider replays the first response or error. If the parameters
+ * differ, the call throws. The provider forgets keys after 24 hours of simulated time.
  *
  * <pre>{@code
  * FakeProvider<String> bank = FakeProvider.returning(() -> "ch_1");
@@ -64,17 +65,18 @@ public final class FakeProvider<R extends @Nullable Object> {
   /** Hooks that run before and after a call's effect. */
   interface Behavior {
 
-    /** Runs before the effect, which does not happen if this throws. */
+    /** Runs before the effect. If this method throws, the effect does not happen. */
     default void before() throws Exception {}
 
     /**
-     * Runs after the effect. An exception replaces the response.
+     * Runs after the effect. If this method throws, the provider's caller gets the exception
+     * instead of the response.
      *
      * @param causedEffect false if the call was deduplicated or rejected
      */
     default void after(boolean causedEffect) throws Exception {}
 
-    /** Runs when the call is refused because its parameters have changed. */
+    /** Runs when a call fails because it repeats a key with different parameters. */
     default void mismatch() {}
   }
 
@@ -111,7 +113,7 @@ public final class FakeProvider<R extends @Nullable Object> {
    * Simulates a request, applying the next scheduled failure if there is one. Call this instead of
    * the real client.
    *
-   * @param key the idempotency key passed to {@code thenSend}
+   * @param key the idempotency key that {@code Handoff.thenSend} passes to its lambda
    * @return the response
    */
   public R call(UUID key) {
@@ -121,7 +123,7 @@ public final class FakeProvider<R extends @Nullable Object> {
   /**
    * Simulates a request whose parameters must be the same whenever its key is repeated.
    *
-   * @param key the idempotency key passed to {@code thenSend}
+   * @param key the idempotency key that {@code Handoff.thenSend} passes to its lambda
    * @param parameters an immutable value or an array, compared with {@link Objects#deepEquals}
    * @return the response
    * @throws IllegalArgumentException if the provider remembers the key with other parameters
@@ -211,7 +213,7 @@ public final class FakeProvider<R extends @Nullable Object> {
   }
 
   /**
-   * Advances the provider's clock, which expires keys. {@link TestWorker#advance} does this
+   * Advances the provider's clock, so that keys can expire. {@link TestWorker#advance} does this
    * automatically for a provider that has been called on an executor's thread.
    *
    * @param time the amount of time to simulate
@@ -225,8 +227,9 @@ public final class FakeProvider<R extends @Nullable Object> {
   }
 
   /**
-   * Makes the next call fail without an effect, like a declined card. The error is replayed until
-   * the key expires. If the key is already known, its stored response is replayed instead.
+   * Makes the next call fail without an effect, like a declined card. Later calls with the same key
+   * get the same error until the key expires. However, if the next call repeats a key that the
+   * provider remembers, that call gets the stored response, and {@code error} is discarded.
    *
    * @param error the checked or unchecked exception to throw
    */
@@ -235,8 +238,9 @@ public final class FakeProvider<R extends @Nullable Object> {
   }
 
   /**
-   * Makes the next call apply its effect and fail, like an HTTP 500 after a charge. The error is
-   * replayed as for {@link #reject}, so a retry cannot learn the outcome.
+   * Makes the next call apply its effect and fail, like an HTTP 500 after a charge. As with {@link
+   * #reject}, later calls with the same key get the same error, so a retry cannot learn the
+   * outcome.
    *
    * @param error the checked or unchecked exception to throw
    */
@@ -295,7 +299,8 @@ public final class FakeProvider<R extends @Nullable Object> {
   }
 
   /**
-   * Simulates a slow response by running an action between the next call's effect and its return.
+   * Simulates a slow response by running an action during the next call, after the effect and
+   * before the call returns.
    *
    * @param action runs on the calling thread, for example to {@linkplain TestWorker#advance advance
    *     time}
@@ -316,9 +321,10 @@ public final class FakeProvider<R extends @Nullable Object> {
   }
 
   /**
-   * Registers a client exception that leaves the outcome ambiguous, such as a timeout. {@link
-   * TestWorker#verifyFailureModes} throws it before the effect in one scenario and after the effect
-   * in another, as it does with common JDK exceptions.
+   * Registers an exception, such as a timeout, that the real provider's client can throw and that
+   * leaves the outcome ambiguous. {@link TestWorker#verifyFailureModes} tests the executor twice
+   * with this exception: the provider throws it once before the effect and once after. Common JDK
+   * exceptions are always tested in this way.
    *
    * @param failure creates the exception
    * @return this provider

@@ -6,11 +6,11 @@ enum FaultPoint {
   STARTED,
   /** The handoff callback is about to run. */
   CALLBACK,
-  /** The callback has returned and the transaction is still open. */
+  /** The handoff callback has returned, and the handoff transaction is still open. */
   CALLBACK_RETURNED,
-  /** The handoff's commit is confirmed. */
+  /** The library has verified that the handoff transaction committed. */
   COMMITTED,
-  /** The provider was called and has had no effect yet. */
+  /** The provider has been called but has not applied the effect yet. */
   CALLED,
   /** The provider has applied the effect but not yet responded. */
   APPLIED,

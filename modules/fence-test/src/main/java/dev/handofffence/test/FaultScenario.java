@@ -6,8 +6,8 @@ package dev.handofffence.test;
  *
  * @param description the text that follows "Seen when" in the failure report
  * @param point where in the attempt the fault is injected
- * @param expectation the acceptable final states
- * @param disablesScope whether the fault disables the scope
+ * @param expectation the states that the job may be in when the scenario ends
+ * @param disablesScope whether the fault disables the job's scope
  */
 record FaultScenario(
     String description,
@@ -28,7 +28,7 @@ record FaultScenario(
 
   /** The acceptable results after a fault. */
   enum Expectation {
-    /** The job succeeds, or is suspended if its effect cannot be repeated safely. */
+    /** The job succeeds, or is suspended if it is not safe to repeat. */
     SUCCESS,
     /** Any state that is consistent with the provider's effects. */
     ANY

@@ -44,7 +44,7 @@ final class Faults {
   /** Actions of other processes during an attempt. */
   interface OtherWorkers {
 
-    /** Runs the job until it is finished or suspended. */
+    /** Runs the attempt's job on another worker until the job is finished or suspended. */
     void finish(RecordedAttempt attempt);
 
     /** Recovers expired leases and runs due jobs. */
@@ -79,8 +79,8 @@ final class Faults {
   }
 
   /**
-   * Returns the scenario in which a response is lost and the provider forgets the key before the
-   * retry.
+   * Returns the scenario in which a response is lost and the provider forgets the idempotency key
+   * before the retry.
    */
   static FaultScenario keyExpiry(StoreTime storeTime, Duration keyLifetime) {
     FaultScenario.Fault outage =
@@ -153,7 +153,7 @@ final class Faults {
             FaultPoint.APPLIED,
             this::takeOver));
     // An executor that calls the fence directly must check the cancellation token itself.
-    // For all other executors, thenSend checks it.
+    // For all other executors, Handoff.thenSend checks the token.
     if (usesFence) {
       scenarios.add(
           scenario(
@@ -240,8 +240,8 @@ final class Faults {
   }
 
   /**
-   * Simulates a crash in the handoff callback. It closes the connection first, which releases the
-   * handoff's locks as a real crash would.
+   * Simulates a crash in the handoff callback. This method first closes the handoff's database
+   * connection, which releases the handoff's locks as a real crash would.
    */
   private void crashInCallback(RecordedAttempt attempt) {
     try {
@@ -257,7 +257,10 @@ final class Faults {
         attempt.transaction().configuration().deriveAppending(new FailingStatement()).dsl());
   }
 
-  /** Fails the first statement on the server, which aborts the transaction. */
+  /**
+   * Causes a PostgreSQL error when the handoff callback runs its first statement. The error aborts
+   * the transaction.
+   */
   private static final class FailingStatement implements ExecuteListener {
 
     private static final long serialVersionUID = 1L;

@@ -44,7 +44,7 @@ final class FenceExtension
 
   /**
    * Drops the database if this test class created it. A nested class shares the database of its
-   * enclosing class and leaves it in place.
+   * enclosing class and does not drop that database.
    */
   @Override
   public void afterAll(ExtensionContext context) {
@@ -66,8 +66,8 @@ final class FenceExtension
   }
 
   /**
-   * Returns the test class's fixture. {@link #beforeAll} creates it in the context of the class,
-   * from which all test methods inherit it.
+   * Returns the test class's fixture. {@link #beforeAll} stores the fixture in the class's {@link
+   * ExtensionContext}, where all test methods can find it.
    */
   private static Fixture fixture(ExtensionContext context) {
     return getOrCreate(context, Fixture.class, () -> newFixture(context));
@@ -75,7 +75,7 @@ final class FenceExtension
 
   /**
    * Returns a value from JUnit's extension store, and creates it if it is missing. JUnit's own
-   * methods for this differ between versions 5 and 6.
+   * methods for this are not used, because they differ between versions 5 and 6.
    */
   private static <T> T getOrCreate(ExtensionContext context, Class<T> type, Supplier<T> factory) {
     Store store = context.getStore(NAMESPACE);

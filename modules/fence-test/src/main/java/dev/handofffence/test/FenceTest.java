@@ -29,10 +29,10 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
  * queue is cleared before each test; application tables are not.
  *
  * <p>To use an existing server (PostgreSQL 16 or newer), set the environment variable or system
- * property {@code FENCE_TEST_JDBC_URL} to a superuser URL. Otherwise the JUnit configuration
- * parameter {@code fence.test.server} selects {@code embedded}, {@code testcontainers} or {@code
- * auto}. The default, {@code auto}, prefers embedded PostgreSQL, and uses Testcontainers if only
- * that library is on the class path.
+ * property {@code FENCE_TEST_JDBC_URL} to a JDBC URL with superuser credentials. Otherwise the
+ * JUnit configuration parameter {@code fence.test.server} selects {@code embedded}, {@code
+ * testcontainers} or {@code auto}. The default, {@code auto}, uses embedded PostgreSQL if it is on
+ * the class path, and Testcontainers otherwise.
  */
 @Documented
 @Inherited

@@ -38,8 +38,8 @@ final class ManualWorker implements TestWorker {
   private static final int MAX_STEPS = 10_000;
 
   /**
-   * The default number of slots. There are several so that a test's attempts can wait for each
-   * other.
+   * The default number of slots. There are several so that one attempt can wait for another without
+   * a deadlock.
    */
   private static final int CONCURRENCY = 8;
 
@@ -51,8 +51,9 @@ final class ManualWorker implements TestWorker {
   private final Map<String, WorkExecutor<?, ?>> executors = new LinkedHashMap<>();
 
   /**
-   * One worker per nesting level. Calls are nested when a test runs jobs from inside an attempt,
-   * for example to simulate a takeover. The store sees each level as a separate process.
+   * One worker per nesting level of {@link #runOnce} calls. These calls are nested when a test runs
+   * jobs from inside an attempt, for example to simulate another worker taking over the job. The
+   * store sees each level as a separate process.
    */
   private final List<Worker.Builder> workers = new ArrayList<>();
 
@@ -87,9 +88,10 @@ final class ManualWorker implements TestWorker {
   }
 
   /**
-   * Returns a copy for fault injection, which does not throw when a problem stops the worker. The
-   * copy has one slot, so that it cannot claim the jobs intended for a nested worker while an
-   * attempt is running.
+   * Returns a copy of this worker for fault injection. The copy does not throw when a problem, such
+   * as an epoch mismatch, stops it. It has only one slot, so it claims no other job while an
+   * attempt is running. This leaves the other jobs to any worker that is started from inside that
+   * attempt.
    */
   ManualWorker ignoringEarlyStops() {
     return new ManualWorker(queue, dispatcher, storeTime, problem -> {}, 1)
@@ -112,7 +114,10 @@ final class ManualWorker implements TestWorker {
     return queue.find(request.contract(), request.key()).orElseThrow();
   }
 
-  /** Runs until there is no more progress. Jobs without an executor stay due. */
+  /**
+   * Runs due jobs until none remain or the worker makes no more progress. Jobs without an executor
+   * stay due.
+   */
   @Override
   public void runDue() {
     Due before = new Due(0, 0);
@@ -204,8 +209,9 @@ final class ManualWorker implements TestWorker {
   /**
    * Runs everything that is due, and returns the time until something else becomes due. Each
    * iteration queries that time first and runs the jobs second, because the database clock keeps
-   * running. In the opposite order, a job that became due between the two steps would be missed by
-   * both. The loop repeats until nothing changes, because running a job can schedule a retry.
+   * running. In the opposite order, a job that became due between the two steps would neither run
+   * nor be reported as a future event. The loop repeats until nothing changes, because running a
+   * job can schedule a retry.
    */
   private Optional<Duration> runUntilNextEvent() {
     while (true) {

@@ -13,8 +13,9 @@ import org.jooq.DSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an executor did during one attempt of {@link TestWorker#verifyFailureModes}: its handoff,
- * provider calls and exit. Not thread-safe.
+ * What an executor did during one attempt: its handoff, provider calls and exit. {@link
+ * TestWorker#verifyFailureModes} records this in each of its scenarios. A scenario is a test case
+ * that injects one fault. Not thread-safe.
  */
 final class RecordedAttempt {
 
@@ -26,9 +27,12 @@ final class RecordedAttempt {
     IN_CALLBACK,
     /** The handoff has started and has no result yet. The callback is not running. */
     DECIDING,
-    /** The fence's checks have passed, but the commit is not confirmed yet. */
+    /**
+     * The fence's checks have passed, but the library has not yet verified that the handoff
+     * committed.
+     */
     PREPARED,
-    /** The commit is confirmed, so the provider may be called. */
+    /** The library has verified that the handoff committed, so the provider may be called. */
     COMMITTED,
     /** The handoff was denied, was refused or failed. */
     REFUSED
@@ -47,7 +51,7 @@ final class RecordedAttempt {
 
     boolean responded;
 
-    /** Whether the provider refused the call because its parameters had changed. */
+    /** Whether the call failed because it repeated an idempotency key with different parameters. */
     boolean mismatched;
 
     Call(UUID key, Phase phase, boolean afterCancellation) {
@@ -94,8 +98,8 @@ final class RecordedAttempt {
   }
 
   /**
-   * Reports that the attempt has reached a point, and injects the scenario's fault if it is planned
-   * for that point.
+   * Reports that the attempt has reached the given point. If the scenario's fault is planned for
+   * that point, injects the fault.
    */
   void reach(FaultPoint point) throws Exception {
     requireAlive();
@@ -120,7 +124,7 @@ final class RecordedAttempt {
     return new Crash();
   }
 
-  /** Records an exception type that the executor passes to {@code ifThrown}. */
+  /** Records an exception type that the executor maps to an exit with {@code Handoff.ifThrown}. */
   void recordMappedType(Class<?> type) {
     mappedTypes.add(type);
   }
@@ -138,7 +142,7 @@ final class RecordedAttempt {
     events.add(event);
   }
 
-  /** Keeps an exception for the failure report, unless it simulates a crash. */
+  /** Keeps an exception for the failure report, unless the attempt has been marked as crashed. */
   void threw(Throwable error) {
     if (!crashed && !errors.contains(error)) {
       errors.add(error);
@@ -206,8 +210,8 @@ final class RecordedAttempt {
   }
 
   /**
-   * Replaces the {@code DSLContext} that the callback receives. A fault uses this to add a listener
-   * that makes a statement fail.
+   * Replaces the {@code DSLContext} that the handoff callback receives. One scenario uses this
+   * method to add a jOOQ listener that makes a statement fail.
    */
   void replaceTransaction(DSLContext instrumented) {
     transaction = instrumented;
@@ -234,7 +238,7 @@ final class RecordedAttempt {
     return denied;
   }
 
-  /** Returns the callback's open transaction. */
+  /** Returns the handoff callback's open transaction. */
   DSLContext transaction() {
     if (transaction == null) {
       throw new IllegalStateException("No callback is running");

@@ -32,9 +32,10 @@ class RecordingExecutor<P, R> implements WorkExecutor<P, R>, WorkCompletionHandl
   }
 
   /**
-   * Returns the contract with its provider replaced by one that has no limits. Limits would delay
-   * the competing attempts of a scenario. The replacement has a different name, because other
-   * contracts may still declare limits under the original name.
+   * Returns the contract with its provider replaced by one that has no rate or concurrency limits.
+   * Some injected faults start a second attempt while the first is still running, and limits would
+   * delay the second one. The replacement has a different name, because other contracts may still
+   * declare limits under the original name.
    */
   @Override
   public WorkContract<P, R> contract() {

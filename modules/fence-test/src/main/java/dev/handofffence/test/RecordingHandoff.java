@@ -6,8 +6,8 @@ import dev.handofffence.test.RecordedAttempt.Phase;
 import java.util.function.Function;
 
 /**
- * Wraps a handoff of the executor under test to record whether it committed and what the send
- * threw.
+ * Wraps a handoff of the executor under test. Records whether the handoff committed, and any
+ * exception from the provider call.
  */
 record RecordingHandoff<T, R>(Handoff<T, R> handoff, RecordedAttempt attempt)
     implements Handoff<T, R> {

@@ -8,8 +8,9 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * Builds the assertion error of {@link TestWorker#verifyFailureModes}. For each mistake, it lists
- * the scenarios that revealed it.
+ * Builds the assertion error of {@link TestWorker#verifyFailureModes}. The message lists each
+ * executor bug ({@link Mistake}) together with the test cases ({@link FaultScenario}) that revealed
+ * the bug.
  */
 final class Report {
 

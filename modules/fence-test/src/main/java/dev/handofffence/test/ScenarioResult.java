@@ -13,8 +13,9 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * The result of running an executor under one {@link FaultScenario}. It finds the executor's
- * mistakes by comparing the recorded attempts, the provider's effects and the job's final state.
+ * The result of running an executor under one {@link FaultScenario}. This record finds bugs in the
+ * executor ({@link Mistake}) by comparing the recorded attempts, the provider's effects and the
+ * job's final state.
  *
  * @param work the job after the scenario
  * @param completionFailed whether the completion callback had still not committed when the scenario
@@ -23,7 +24,10 @@ import java.util.UUID;
 record ScenarioResult(
     WorkContract<?, ?> contract, ScenarioRun run, Work<?, ?> work, boolean completionFailed) {
 
-  /** Returns the mistakes found in the attempts or, if there are none, in the final state. */
+  /**
+   * Returns the mistakes that the scenario revealed. The job's state is checked only if the
+   * attempts show no mistake.
+   */
   Set<Mistake> mistakes() {
     Set<Mistake> mistakes = EnumSet.noneOf(Mistake.class);
     run.attempts().forEach(attempt -> evaluate(attempt, mistakes));
@@ -47,7 +51,10 @@ record ScenarioResult(
     }
   }
 
-  /** Requires the fault-free baseline run to succeed. */
+  /**
+   * Throws unless the job has succeeded or is pending. Called for the scenario that injects no
+   * fault.
+   */
   void requireSuccess() {
     if (!wasAccepted()) {
       throw new AssertionError(
@@ -140,8 +147,9 @@ record ScenarioResult(
   }
 
   /**
-   * Whether an attempt repeated a provider call when that was not allowed. An idempotent contract
-   * may repeat any call, and a keyed contract may repeat a call that got no response.
+   * Whether an attempt repeated a provider call when that was not allowed. With an idempotent
+   * contract, the attempt may repeat any call. With a keyed contract, it may repeat only a call
+   * that got no response.
    */
   private boolean hasCalledAgain(List<Call> calls) {
     return !isIdempotent()

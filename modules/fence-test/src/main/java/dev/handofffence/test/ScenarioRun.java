@@ -12,8 +12,9 @@ import java.util.UUID;
 /**
  * One execution of a {@link FaultScenario}. It injects the fault and collects the attempts.
  *
- * <p>Attempts never run in parallel: if a fault starts a second attempt, the first one waits for
- * it. A provider call therefore belongs to the newest attempt that is still running.
+ * <p>Attempts never run in parallel: if the injected fault starts a second attempt, the first
+ * attempt blocks until the second has ended. A provider call therefore belongs to the newest
+ * attempt that has not ended.
  */
 final class ScenarioRun {
 
@@ -44,7 +45,7 @@ final class ScenarioRun {
     cleanups.clear();
   }
 
-  /** Registers a cleanup action to run when the attempt returns. */
+  /** Registers a cleanup action to run when the current attempt ends. */
   synchronized void addCleanup(Runnable cleanup) {
     cleanups.add(cleanup);
   }
@@ -60,7 +61,10 @@ final class ScenarioRun {
     }
   }
 
-  /** Injects the fault the first time its point is reached. */
+  /**
+   * Injects the scenario's fault if it is planned for the given point and has not been injected
+   * yet.
+   */
   void reach(FaultPoint point, RecordedAttempt attempt) throws Exception {
     if (shouldInject(point)) {
       if (!scenario.equals(Faults.NONE)) {

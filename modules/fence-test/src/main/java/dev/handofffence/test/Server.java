@@ -17,8 +17,9 @@ interface Server {
   void stop();
 
   /**
-   * Returns the external server if its URL is set. Otherwise, starts the server that the JUnit
-   * configuration parameters select.
+   * Returns an existing server if the system property or environment variable {@code
+   * FENCE_TEST_JDBC_URL} is set. Otherwise, starts the server that the JUnit configuration
+   * parameters select.
    */
   static Server choose(Function<String, Optional<String>> parameters) {
     String url = System.getProperty(ExternalServer.SETTING, System.getenv(ExternalServer.SETTING));

@@ -1,6 +1,8 @@
 package dev.handofffence.test;
 
-/** Throws checked exceptions without declaring them, to simulate client failures. */
+/**
+ * Throws checked exceptions without declaring them, to simulate failures of a provider's client.
+ */
 final class SneakyThrow {
 
   private SneakyThrow() {}

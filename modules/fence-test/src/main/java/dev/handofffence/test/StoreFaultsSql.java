@@ -23,9 +23,10 @@ final class StoreFaultsSql {
   }
 
   /**
-   * Gives a job a new provider key. Fault scenarios may all enqueue the same request, which always
-   * produces the same key. Without a new key, the fake provider would treat a call as a duplicate
-   * from an earlier scenario.
+   * Gives a job a new provider key. {@link TestWorker#verifyFailureModes} may enqueue the same
+   * request for every fault that it tests, and equal requests have the same provider key. Without a
+   * new key, the fake provider would treat a call as a duplicate of the call made while testing an
+   * earlier fault.
    */
   static void replaceProviderKey(DSLContext tx, UUID work) {
     StoreTimeSql.showAllScopes(tx);
@@ -57,7 +58,7 @@ final class StoreFaultsSql {
         work);
   }
 
-  /** Disables a scope, suspending its jobs and releasing their leases. */
+  /** Disables a scope, suspending its jobs and clearing their leases. */
   static void disableScope(DSLContext tx, String scope) {
     StoreTimeSql.showAllScopes(tx);
     tx.execute(
@@ -85,7 +86,7 @@ final class StoreFaultsSql {
     return Objects.requireNonNull(before, "active_epoch");
   }
 
-  /** Terminates the callback's session to simulate a network failure. */
+  /** Terminates the handoff callback's database session to simulate a network failure. */
   static void loseConnection(DSLContext tx) {
     tx.fetch("select pg_terminate_backend(pg_backend_pid())");
   }

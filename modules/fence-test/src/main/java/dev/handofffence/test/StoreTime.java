@@ -31,7 +31,7 @@ final class StoreTime {
     return owner;
   }
 
-  /** Makes retry delays exact, so that tests are repeatable. */
+  /** Removes the random jitter from retry delays, so that tests are repeatable. */
   void disableJitter() {
     StoreTimeSql.disableJitter(owner);
   }
@@ -56,7 +56,7 @@ final class StoreTime {
     return Optional.ofNullable(CURRENT.get());
   }
 
-  /** Advances the provider's clock together with the store's from now on. */
+  /** Attaches a provider, so that {@link #advance} also advances that provider's clock. */
   void attach(FakeProvider<?> provider) {
     providers.add(provider);
   }
@@ -103,8 +103,9 @@ final class StoreTime {
   }
 
   /**
-   * Returns a contract's jobs as an application transaction sees them. Row-level security may hide
-   * scopes from that transaction, so all scopes are made visible during the query.
+   * Returns a contract's jobs in all scopes, including jobs that the given transaction has not
+   * committed yet. Row-level security may hide scopes from that transaction, so this method makes
+   * all scopes visible during the query.
    */
   List<JobKey> enqueued(Configuration transaction, WorkContract<?, ?> contract) {
     DSLContext tx = transaction.dsl();

@@ -15,8 +15,8 @@ final class StoreTimeSql {
 
   /**
    * A subquery of everything that a worker waits for, such as due times, deadlines and lease
-   * expirations. {@code at} is the time of the event. {@code changes} is a version counter that
-   * reveals when a worker has processed the row.
+   * expirations. {@code at} is the time of the event. {@code changes} is a version counter for
+   * detecting whether a worker has processed the row.
    */
   private static final String EVENTS =
       """
@@ -32,17 +32,23 @@ final class StoreTimeSql {
 
   private StoreTimeSql() {}
 
-  /** Makes all scopes visible under row-level security, in case the role is not the owner. */
+  /**
+   * Makes all scopes visible under row-level security, in case the transaction's database role is
+   * not the schema owner.
+   */
   static void showAllScopes(DSLContext tx) {
     setScopes(tx, allScopes(tx));
   }
 
-  /** Returns all scopes in the format of the {@code durable.scopes} setting. */
+  /**
+   * Returns all scopes in the format of the {@code durable.scopes} setting, which lists the scope
+   * keys that row-level security lets a transaction see.
+   */
   static String allScopes(DSLContext tx) {
     return text(tx, "select coalesce(array_agg(scope_key)::text, '') from durable.all_scopes");
   }
 
-  /** Returns whether the role can list all scopes. */
+  /** Returns whether the transaction's database role can list all scopes. */
   static boolean seesAllScopes(DSLContext tx) {
     return text(tx, "select has_table_privilege('durable.all_scopes', 'select')::text")
         .equals("true");
@@ -130,8 +136,9 @@ final class StoreTimeSql {
   }
 
   /**
-   * Shifts the activation times of the epochs if there has been a rotation. A trigger forbids
-   * updates of the table, so the trigger is disabled and enabled again within this transaction.
+   * Moves the activation times of the epochs into the past if there has been a rotation. A trigger
+   * forbids updates of the {@code epoch} table, so the trigger is disabled and enabled again within
+   * this transaction.
    */
   private static void advanceEpochs(DSLContext tx, long micros) {
     if (tx.fetch("select 1 from durable.epoch where epoch_no > 1").isEmpty()) {
@@ -145,9 +152,11 @@ final class StoreTimeSql {
   }
 
   /**
-   * Shifts the timestamp of each {@code outcome} row of kind {@code pending} that was recorded
-   * before its job finished. The job's finish time also moves, so this preserves the order of the
-   * two. Call this method before updating the jobs, because it reads their original finish times.
+   * Shifts some timestamps of the {@code outcome} table into the past. The table holds outcomes
+   * from sources other than a job's current attempt, such as webhooks. A row is shifted if it
+   * reports a pending operation and was recorded before its job finished. The job's finish time is
+   * shifted by the same amount, so the row still precedes it. Call this method before updating the
+   * jobs, because it reads their original finish times.
    *
    * <p>Other {@code outcome} rows are not shifted, because the library compares their timestamps
    * with those of permits and history entries, which are not shifted either.

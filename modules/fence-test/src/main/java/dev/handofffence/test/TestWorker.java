@@ -12,8 +12,8 @@ import javax.sql.DataSource;
 import org.jooq.Configuration;
 
 /**
- * A worker controlled by the test. Jobs run only during calls to its methods, which block until
- * nothing is due. Not thread-safe.
+ * A worker controlled by the test. Jobs run only when the test calls a method such as {@link
+ * #runDue}. Such a call blocks until nothing is due. Not thread-safe.
  *
  * <pre>{@code
  * worker.register(executor);
@@ -49,7 +49,7 @@ public interface TestWorker {
    * @param <P> the payload type
    * @param <R> the result type
    * @param request the job to enqueue
-   * @return the job after the run, which may still be waiting for a retry
+   * @return the job in its current state. It may still be waiting for a retry.
    */
   <P, R> Work<P, R> run(WorkRequest<P, R> request);
 
@@ -57,10 +57,10 @@ public interface TestWorker {
   void runDue();
 
   /**
-   * Advances the store's time without waiting. Schedules, retries, deadlines, lease expirations and
-   * completion callbacks occur in chronological order. Time also passes for each {@link
-   * FakeProvider} that an executor has called, so its idempotency keys can expire. Application
-   * clocks are unaffected.
+   * Advances the store's time without waiting. The worker processes everything that becomes due in
+   * that time, in chronological order: schedule runs, retries, deadlines, lease expirations and
+   * completion callbacks. Time also passes for each {@link FakeProvider} that an executor has
+   * called, so the provider's idempotency keys can expire. Application clocks are unaffected.
    *
    * @param time the amount of time to simulate
    */
@@ -89,28 +89,30 @@ public interface TestWorker {
 
   /**
    * Tests an executor by running the request repeatedly, each time with a different fault: a
-   * refused handoff, a database failure, a provider failure or a simulated crash. After each run,
-   * it checks the provider's effects against the contract's {@link
-   * dev.handofffence.ProviderSafety}. Deletes all jobs from the queue.
+   * refused handoff, a database failure, a provider failure or a simulated crash. After each of
+   * these scenarios, this method checks the provider's effects against the contract's {@link
+   * dev.handofffence.ProviderSafety}. As a side effect, it deletes all jobs from the queue.
    *
    * @param <P> the payload type
    * @param <R> the result type
    * @param request a request that succeeds when no fault is injected
    * @param provider the provider that the executor calls
-   * @throws AssertionError listing each mistake, the scenario that revealed it and the fix
+   * @throws AssertionError listing each bug found in the executor, the scenario that revealed it
+   *     and the fix
    * @throws IllegalStateException if no executor is registered for the contract
    */
   <P, R> void verifyFailureModes(WorkRequest<P, R> request, FakeProvider<?> provider);
 
   /**
    * Runs {@link #verifyFailureModes(WorkRequest, FakeProvider)} with a new request per scenario.
-   * Use this if each job needs its own application rows.
+   * Use this if each job needs its own rows in the application's tables.
    *
    * @param <P> the payload type
    * @param <R> the result type
    * @param requests supplies requests that succeed when no fault is injected
    * @param provider the provider that the executor calls
-   * @throws AssertionError listing each mistake, the scenario that revealed it and the fix
+   * @throws AssertionError listing each bug found in the executor, the scenario that revealed it
+   *     and the fix
    * @throws IllegalStateException if no executor is registered for the contract
    */
   <P, R> void verifyFailureModes(Supplier<WorkRequest<P, R>> requests, FakeProvider<?> provider);

@@ -36,8 +36,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests {@link TestWorker#verifyFailureModes}. It must accept correct executors, and report the
- * right {@link Mistake} for each deliberately faulty one.
+ * Tests {@link TestWorker#verifyFailureModes}, which runs an executor in scenarios such as a lost
+ * provider response. The method must accept correct executors, and report the right kind of bug
+ * ({@link Mistake}) for each deliberately faulty one.
  */
 @FenceTest
 final class FailureModesTest {
@@ -337,7 +338,8 @@ final class FailureModesTest {
 
   @Test
   void retrySchedule_chargesTwiceOnlyIfTheWindowExceedsTheKeyLifetime() {
-    // The fake provider remembers a key for one day. The "unsafe" job wrongly assumes seven days.
+    // The fake provider remembers a provider key for one day. The "unsafe" job wrongly declares an
+    // idempotency window of seven days.
     var retriedAfterThreeDays =
         CONTRACT.retryPolicy(RetryPolicy.schedule(List.of(Duration.ZERO, Duration.ofDays(3))));
     worker.register(

@@ -37,7 +37,7 @@ final class FakeProviderTest {
   }
 
   @Test
-  void scheduledFailures_applyInOrder() {
+  void queuedFailures_applyInOrder() {
     FakeProvider<Integer> provider = FakeProvider.returning(responses::incrementAndGet);
     provider.failBefore(new UnsupportedOperationException());
     provider.dropResponse();

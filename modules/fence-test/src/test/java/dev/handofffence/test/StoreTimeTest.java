@@ -28,10 +28,12 @@ final class StoreTimeTest {
       List.of("old-epoch", "new-epoch", "pending-before", "pending-after");
 
   /**
-   * A canceled job's effect is reported as unknown if an epoch rotation or a pending outcome was
-   * recorded after the job finished. A rotation may follow a restore that lost a retry of the job,
-   * and a pending operation may still succeed. Advancing the time must therefore preserve the order
-   * of these timestamps.
+   * Advancing the time must preserve the order of the store's timestamps, because a canceled job's
+   * reported effect depends on that order. The effect is unknown if one of two events was recorded
+   * after the job finished. The first is a pending outcome, because the provider's operation may
+   * still succeed. The second is an epoch rotation, which can indicate that a backup was restored.
+   * An operator may have retried the job after that backup, and the store would have no record of
+   * the retry.
    */
   @Test
   void advance_doesNotChangeTheReportedEffectOfFinishedJobs(DataSource database, DSLContext db) {

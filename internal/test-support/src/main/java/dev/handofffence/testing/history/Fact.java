@@ -48,7 +48,7 @@ sealed interface Fact {
   /**
    * The provider applied an effect.
    *
-   * @param key the job's key
+   * @param key the provider key that the executor sent
    * @param responseSent whether the worker may have received the response
    * @param startedAt when the calling executor started
    */
@@ -56,7 +56,10 @@ sealed interface Fact {
       Instant at, UUID worker, int attempt, UUID key, boolean responseSent, Instant startedAt)
       implements Fact {
 
-    /** Returns whether the handoff belongs to the same attempt and committed before this effect. */
+    /**
+     * Returns whether the given handoff belongs to the same attempt and committed before this
+     * effect.
+     */
     boolean isAllowedBy(Handoff handoff) {
       return handoff.worker.equals(worker) && handoff.attempt == attempt && !handoff.at.isAfter(at);
     }
@@ -109,7 +112,7 @@ sealed interface Fact {
   /**
    * A {@code dispatch} row.
    *
-   * @param at the due time or the time of suspension
+   * @param at when the job is due or, for a suspended job, when it was suspended
    */
   record Dispatch(
       Instant at,
@@ -125,8 +128,8 @@ sealed interface Fact {
    * A {@code permit} row.
    *
    * @param at when the permit was granted
-   * @param epoch the permit's epoch number. If the worker started in an older epoch, that number is
-   *     used instead, so that the checker detects claims that a rotation should have prevented
+   * @param epoch the epoch number of the permit or of its worker, whichever is lower. This lets the
+   *     checker detect claims that a rotation should have prevented
    * @param worker the worker that claimed the job; null if the store created the permit to record
    *     evidence of an effect
    * @param settledAt the time of the last state change; null while the permit is admitted
@@ -170,7 +173,7 @@ sealed interface Fact {
    *
    * @param event the type of the entry, such as {@code suspended}, or the name of a command, such
    *     as {@code retry}
-   * @param actor who issued the command or reported the outcome; otherwise null
+   * @param actor who issued the command or reported the outcome; null for other events
    * @param code for a command, the resulting state or suspension reason
    */
   record Event(
@@ -235,10 +238,10 @@ sealed interface Fact {
   /**
    * A schedule enqueued the job.
    *
-   * @param copies the number of jobs for this planned time
+   * @param copies the number of jobs that the schedule enqueued for the time {@code planned}
    * @param next the schedule's next planned time
-   * @param expectedNext the next planned time, calculated from the number of enqueued and skipped
-   *     runs
+   * @param expectedNext the value that {@code next} should have, calculated from the number of
+   *     enqueued and skipped runs
    */
   record Run(Instant at, Instant planned, int copies, Instant next, Instant expectedNext)
       implements Fact {}
@@ -249,7 +252,7 @@ sealed interface Fact {
   /** The scope of the job was disabled. */
   record ScopeDisabled(Instant at) implements Fact {}
 
-  /** An epoch was activated. */
+  /** The epoch with the given number became the store's current epoch. */
   record EpochActivated(Instant at, int epoch) implements Fact {}
 
   // Values that are part of the facts above
@@ -257,9 +260,9 @@ sealed interface Fact {
   /**
    * The lease in a {@code dispatch} row.
    *
-   * @param worker the lease owner; null if the claim found that the job could no longer run, for
-   *     example because its deadline had passed. Such a claim writes a lease without an owner and
-   *     grants no permit
+   * @param worker the lease owner; null if a worker tried to claim a job that could no longer run,
+   *     for example because its deadline had passed. In that case, the claim statement writes a
+   *     lease without an owner and grants no permit
    */
   record Lease(@Nullable UUID worker, Instant from, Instant until) {
 

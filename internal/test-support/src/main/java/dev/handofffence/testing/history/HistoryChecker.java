@@ -34,7 +34,8 @@ public final class HistoryChecker {
    * Checks the history of a store.
    *
    * @param superuser a data source that bypasses row-level security
-   * @param observations the provider's effects and the results acknowledged to callers
+   * @param observations what the test observed outside the database, such as the provider's effects
+   *     and the results of enqueue calls
    * @return the violations, grouped by job
    * @throws SQLException if the store cannot be read
    */
@@ -46,7 +47,7 @@ public final class HistoryChecker {
   }
 
   /**
-   * Checks the rules that need neither a provider nor an application's ledger.
+   * Checks only the rules for which the store's own records are enough.
    *
    * @param superuser a data source that bypasses row-level security
    * @return the violations, grouped by job
@@ -92,8 +93,8 @@ public final class HistoryChecker {
 
   /**
    * Finds enqueue calls that had the same key but returned different job IDs. A rule sees only one
-   * job at a time, so this method copies the first call into the history of the later job. {@link
-   * Rule#KEY_IDENTIFIES_ONE_JOB} can then report the mismatch.
+   * job at a time, so this method copies the fact about the first call into the history of the
+   * later job. {@link Rule#KEY_IDENTIFIES_ONE_JOB} can then report the mismatch.
    */
   private void linkResultsWithSameKey() {
     Map<String, Enqueued> first = new HashMap<>();

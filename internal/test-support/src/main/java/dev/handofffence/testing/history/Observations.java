@@ -72,8 +72,8 @@ public final class Observations {
    * @param work the job ID
    * @param worker the worker ID
    * @param attempt the attempt number
-   * @param key the job's key
-   * @param responseSent whether the executor may receive the response
+   * @param key the provider key that the executor sent
+   * @param responseSent whether the provider's response might reach the executor
    * @param startedAt when the executor started
    */
   public void effect(

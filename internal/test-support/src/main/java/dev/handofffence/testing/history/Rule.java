@@ -30,8 +30,8 @@ import java.util.stream.Stream;
  * The rules that {@link HistoryChecker} applies to each job.
  *
  * <p>A constant's argument is an excerpt from {@code docs/protocol.md}; search for it there to read
- * the full rule. Each constant returns the {@linkplain Fact facts} that violate its rule. It omits
- * facts that have a legitimate explanation, such as an operator's retry or a restore.
+ * the full rule. Each constant returns the {@linkplain Fact facts} that violate its rule. The
+ * result omits facts that have a legitimate explanation, such as an operator's retry or a restore.
  */
 public enum Rule {
 
@@ -68,8 +68,8 @@ public enum Rule {
   },
 
   /**
-   * Detects a job that has an unresolved permit but is not marked as ambiguous. Such a job could
-   * later fail although it may have had an effect.
+   * Detects a job that has an {@code unresolved} permit but is not marked as ambiguous. Such a job
+   * could later finish as {@code failed}, although it may have had an effect.
    */
   UNRESOLVED_PERMIT_IS_AMBIGUOUS("A job is ambiguous if it has an `unresolved` permit") {
     @Override
@@ -285,7 +285,8 @@ public enum Rule {
    * Detects a lease that ends after the attempt timeout or the deadline.
    *
    * <p>A lease may end exactly at the deadline, but {@code isPastDeadline} is already true at that
-   * instant. The rule therefore checks the time one microsecond before the lease ends.
+   * instant. The rule therefore subtracts one microsecond from the end of the lease before it calls
+   * that method.
    */
   LEASE_IS_BOUNDED("A lease never extends beyond the attempt timeout or the deadline.") {
     @Override
@@ -303,8 +304,8 @@ public enum Rule {
 
   /**
    * Detects a permit that was wrongly settled as {@code applied}. That state requires an effect at
-   * the provider. In addition, either the permit's own attempt must have received the response, or
-   * a command such as {@code resolve} must have marked the job as succeeded.
+   * the provider. In addition, either the permit's own attempt must have received the provider's
+   * response, or a command such as {@code resolve} must have marked the job as succeeded.
    */
   SUCCESS_MATCHES_ITS_CLAIM(
       "Recording an outcome requires the exact claim, checked on the locked row.") {
@@ -325,8 +326,9 @@ public enum Rule {
   },
 
   /**
-   * Detects evidence of a success that the store ignored. A leased job is exempt, because the store
-   * waits for the lease to end before it acts on the evidence.
+   * Detects a reported success that neither finished the job nor was recorded as a conflict. A
+   * leased job is exempt, because the store waits for the lease to end before it acts on the
+   * report.
    */
   SUCCESS_IS_NEVER_DISCARDED("A reported success finishes the job or is recorded as a conflict.") {
     @Override
@@ -382,7 +384,8 @@ public enum Rule {
 
   /**
    * Detects a lost lease whose permit was settled wrongly: as {@code no_effect} although the
-   * attempt may have called the provider, or as {@code unresolved} although it cannot have.
+   * attempt may have called the provider, or as {@code unresolved} although no such call was
+   * possible.
    */
   RECOVERY_FOLLOWS_THE_HANDOFF_RECORD("A lost claim without a handoff record had no effect.") {
     @Override
@@ -396,7 +399,10 @@ public enum Rule {
     }
   },
 
-  /** Detects a job that was enqueued shortly after a failover but was not marked as ambiguous. */
+  /**
+   * Detects a job that was enqueued during the replay period after a failover, but was not marked
+   * as ambiguous.
+   */
   REPEATED_ENQUEUE_IS_AMBIGUOUS(
       "a job that is enqueued during the following replay period starts as ambiguous") {
     @Override
@@ -467,7 +473,7 @@ public enum Rule {
     }
   },
 
-  /** Detects a retry that could reach the provider after it has forgotten the provider key. */
+  /** Detects a retry that could still be running when the idempotency window ends. */
   REPEAT_FITS_THE_WINDOW(
       "An ambiguous job is repeated only if the whole attempt fits into its idempotency window.") {
     @Override
@@ -520,7 +526,9 @@ public enum Rule {
 
   // Section 6: the fence
 
-  /** Detects an effect whose handoff is not in the ledger. */
+  /**
+   * Detects an effect without an earlier handoff of the same attempt in the application's ledger.
+   */
   SENT_AFTER_THE_COMMIT("A handoff counts only after its commit is verified.") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
@@ -586,8 +594,9 @@ public enum Rule {
   },
 
   /**
-   * Detects a conflict that was reported without a cause. The rule assumes that the provider
-   * behaves as the contract declares, for example that it deduplicates keyed requests.
+   * Detects a conflict that was reported although no evidence contradicts the job's record. The
+   * rule assumes that the provider behaves as the contract declares, for example that it
+   * deduplicates keyed requests.
    */
   CONFLICT_HAS_A_CAUSE("an applied or pending operation for a failed or canceled job") {
     @Override

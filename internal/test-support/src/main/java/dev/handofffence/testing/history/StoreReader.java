@@ -28,9 +28,10 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts database rows to {@linkplain Fact facts} for {@link HistoryChecker}. It reads the {@code
- * durable} schema and the test application's ledger in the {@code app} schema. The connection must
- * be a superuser's, so that row-level security hides nothing.
+ * Converts database rows to {@linkplain Fact facts} for {@link HistoryChecker}. A fact is a
+ * timestamped observation about a job or the store. This class reads the {@code durable} schema and
+ * the test application's ledger in the {@code app} schema. The connection must be a superuser's, so
+ * that row-level security hides nothing.
  */
 final class StoreReader {
 
@@ -48,7 +49,8 @@ final class StoreReader {
 
   /**
    * Selects the permits. The column {@code oldest_epoch} is the permit's epoch or its worker's
-   * epoch, whichever is older. It reveals a worker that kept claiming jobs after a rotation.
+   * epoch, whichever is older. If a worker keeps claiming jobs after a rotation, this column shows
+   * the replaced epoch even if the permits store the new one.
    */
   private static final String PERMITS =
       """
@@ -85,11 +87,12 @@ final class StoreReader {
       """;
 
   /**
-   * Calculates how much of each provider limit was in use when each permit was granted. It counts
-   * permits instead of trusting the library's own counters.
+   * Calculates how much of each provider limit was in use when each permit was granted. The query
+   * counts permits instead of trusting the library's own counters.
    *
-   * <p>A permit adds 1 to a running total when it is granted. It subtracts 1 when it is settled
-   * (for a concurrency limit) or one period later (for a rate limit).
+   * <p>A permit adds 1 to a running total when it is granted. For a concurrency limit, the permit
+   * subtracts 1 when it is settled. For a rate limit, it subtracts 1 once the limit's period has
+   * passed since the grant.
    */
   private static final String USAGE =
       """

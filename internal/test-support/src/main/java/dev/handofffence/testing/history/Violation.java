@@ -9,8 +9,8 @@ import java.util.UUID;
  *
  * @param rule the violated rule
  * @param work the job ID
- * @param facts the offending facts
- * @param history all facts about the job, in chronological order
+ * @param facts the observations, such as database rows or provider calls, that violate the rule
+ * @param history all observations about the job, in chronological order
  */
 public record Violation(Rule rule, UUID work, List<String> facts, List<String> history) {
 

@@ -23,8 +23,9 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * All {@linkplain Fact facts} about one job, including those about its scope and its store. The
- * methods are the queries that each {@link Rule} uses to check the job.
+ * All {@linkplain Fact facts} about one job, including those about its scope and its store. A fact
+ * is a timestamped observation, such as a database row or a provider call. The methods are the
+ * queries that each {@link Rule} uses to check the job.
  *
  * <p>An {@link Event} is an entry in the job's stored history, often named after the command that
  * wrote it. Commands come from operators, from reconcilers ({@code reconcile}) and from outcome
@@ -131,8 +132,8 @@ record WorkHistory(UUID id, List<Fact> facts) {
   }
 
   /**
-   * Returns the events that prove that no earlier attempt had an effect. A resolution as not
-   * applied or rejected is such a proof.
+   * Returns the events that prove that no earlier attempt had an effect. A resolution is such a
+   * proof if its result is "rejected" or "not applied".
    *
    * <p>For a keyed job, an attempt that exits with {@code rejected} is also a proof, because all
    * attempts send the same provider key. That exit has no event of its own, so this method uses the
@@ -166,8 +167,8 @@ record WorkHistory(UUID id, List<Fact> facts) {
   }
 
   /**
-   * Returns whether the attempt that lost its lease may have called the provider. That requires a
-   * handoff record, unless the contract is idempotent.
+   * Returns whether the attempt that lost its lease may have called the provider. This is the case
+   * if the attempt has a handoff record or the contract is {@code IDEMPOTENT}.
    */
   boolean mayHaveSent(Recovered lost) {
     return contract().anyMatch(contract -> contract.safety().equals("idempotent"))
@@ -195,8 +196,8 @@ record WorkHistory(UUID id, List<Fact> facts) {
   }
 
   /**
-   * Returns whether the time is within one hour after a failover. Some contracts have a longer
-   * replay period, but none has a shorter one.
+   * Returns whether the time is within one hour after a failover. One hour is the shortest replay
+   * period of any contract.
    */
   boolean isInReplayPeriod(Instant time) {
     return all(Fact.Failover.class)
@@ -207,8 +208,8 @@ record WorkHistory(UUID id, List<Fact> facts) {
   }
 
   /**
-   * Returns whether a command changed the job's start time before the given time. Only a reschedule
-   * or the retry of a ready job does that.
+   * Returns whether a command changed the job's start time before the given time. Only two commands
+   * do that: a reschedule, and a retry while the job is ready.
    */
   boolean isStartMovedBefore(Instant time) {
     boolean isReady = true;
@@ -251,7 +252,7 @@ record WorkHistory(UUID id, List<Fact> facts) {
                 permits("unresolved").anyMatch(first -> !first.at().isAfter(windowStart)));
   }
 
-  /** Returns the earliest due time allowed by the request and the retry schedule. */
+  /** Returns the earliest due time allowed by the enqueue request and the retry schedule. */
   Instant earliestDueTime(int attempt) {
     return all(Work.class)
         .map(row -> row.at().plus(delay(row.contract().retrySchedule(), attempt)))
@@ -318,8 +319,8 @@ record WorkHistory(UUID id, List<Fact> facts) {
   }
 
   /**
-   * Returns whether the job was resolved in this interval, or was finished by the provider's
-   * rejection.
+   * Returns whether this interval contains a resolution of the job, or a provider's rejection that
+   * finished the job.
    */
   boolean isResolvedOrRejectedBetween(Instant from, Instant until) {
     Stream<Event> rejections =
@@ -339,8 +340,8 @@ record WorkHistory(UUID id, List<Fact> facts) {
 
   /**
    * Returns whether the second claim began before the retry delay had elapsed. The result is false
-   * if the delay cannot be calculated: the contract has a retry schedule, or later evidence has
-   * changed the time at which the first permit was settled.
+   * if the delay cannot be checked. That happens if the contract has a retry schedule, or if later
+   * evidence has changed the time at which the first permit was settled.
    */
   boolean isPremature(ConsecutiveClaims pair) {
     return !pair.first().isSettledAfter(pair.next().at())
@@ -351,8 +352,8 @@ record WorkHistory(UUID id, List<Fact> facts) {
   }
 
   /**
-   * Returns whether a reconciler was called too early or for a job that does not allow
-   * reconciliation.
+   * Returns whether a reconciler was called too soon after the job was suspended. For a {@code
+   * MANUAL_RESOLUTION} job, which must never be reconciled, the result is always true.
    */
   boolean isPremature(Reconciliation reconciliation) {
     return contract()

@@ -20,12 +20,13 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds the history of one job in memory for {@link RuleTest}. All times are milliseconds after
- * the enqueue.
+ * Builds the history of one job in memory for {@link RuleTest}. A history is a list of facts:
+ * timestamped observations such as database rows and provider calls. All times are milliseconds
+ * after the enqueue.
  *
- * <p>Alice and Bob are workers. In the default history, Alice claims the job at 10 ms and starts
- * the executor at 20 ms. She writes the handoff record at 25 ms, commits it at 30 ms, calls the
- * provider at 40 ms and settles the permit at 60 ms.
+ * <p>Alice and Bob are workers. In the history that {@link #succeeded} returns, Alice claims the
+ * job at 10 ms and starts the executor at 20 ms. She writes the handoff record at 25 ms, commits it
+ * at 30 ms, calls the provider at 40 ms and settles the permit at 60 ms.
  */
 final class HistoryBuilder {
 

@@ -52,7 +52,8 @@ import org.junit.jupiter.params.provider.EnumSource;
  *
  * <p>{@code ALICE} and {@code BOB} are workers. Times are milliseconds after the enqueue. The
  * arguments of {@code permit} are the lease generation, the attempt number, the state, and the
- * times at which the permit was granted and settled.
+ * times at which the permit was granted and settled. A {@code Quiescent} entry marks the time by
+ * which every job should have finished and its completion callback should have run.
  */
 class RuleTest {
 

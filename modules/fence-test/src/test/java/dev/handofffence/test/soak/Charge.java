@@ -25,8 +25,8 @@ import java.util.UUID;
  * provider failures and worker crashes that each {@link Order} specifies.
  *
  * @param pause a callback that blocks an attempt to simulate a stalled worker, or empty for a
- *     healthy worker. {@link Order#stall} determines whether it runs before the handoff or at the
- *     end of the attempt.
+ *     healthy worker. {@link Order#stall} determines whether the callback runs before the handoff
+ *     or at the end of the attempt.
  */
 record Charge(WorkContract<String, String> contract, Shop shop, Optional<Runnable> pause)
     implements WorkExecutor<String, String>, WorkReconciler<String, String> {
@@ -92,7 +92,7 @@ record Charge(WorkContract<String, String> contract, Shop shop, Optional<Runnabl
   }
 
   /**
-   * Simulates a crash by throwing, if this is a stalled worker and the order specifies a crash at
+   * Simulates a crash by throwing, if {@code pause} is present and the order specifies a crash at
    * this point.
    */
   private void crashAt(Stall point, Order order) {

@@ -18,8 +18,9 @@ import org.postgresql.ds.PGSimpleDataSource;
 final class Database implements AutoCloseable {
 
   /**
-   * A query that generates the UPDATE statements for {@link #advanceTime}. It skips the two
-   * statistics tables, whose primary keys contain a timestamp and could collide during the update.
+   * A query that generates the UPDATE statements for {@link #advanceTime}. It skips {@code
+   * attempt_rollup} and {@code backlog_sample}. Their primary keys contain a timestamp, so the
+   * update could cause a unique violation.
    */
   private static final String GENERATE_TIMESTAMP_UPDATES =
       """
@@ -55,7 +56,7 @@ final class Database implements AutoCloseable {
     pool.setMaximumPoolSize(40);
   }
 
-  /** Simulates elapsed time by moving every stored timestamp into the past. */
+  /** Simulates elapsed time by moving the stored timestamps into the past. */
   void advanceTime(Duration time) {
     executeGenerated(GENERATE_TIMESTAMP_UPDATES, time.toString());
   }
@@ -91,8 +92,9 @@ final class Database implements AutoCloseable {
   /**
    * Crashes the primary and promotes the standby.
    *
-   * @param lag the simulated time since replication stopped. The standby missed those calls of
-   *     {@link #advanceTime}, so its timestamps are shifted after the promotion.
+   * @param lag the simulated time since replication stopped. The standby missed the updates that
+   *     {@link #advanceTime} made in that period, so this method shifts the standby's timestamps
+   *     after the promotion.
    */
   void failOver(Duration lag) {
     primary.close();

@@ -21,9 +21,12 @@ import java.util.OptionalInt;
 record Failovers(Shop shop, Operator operator) {
 
   /**
-   * If a lost keyed job without a reconciler is enqueued again more than this long after its
-   * charge, the test tolerates a second charge. The provider may forget the key before the new job
-   * runs. The threshold in docs/high-availability.md is half the idempotency window, or about 12
+   * The age of a charge above which the test tolerates a second charge. It applies when a failover
+   * loses a keyed job that has no reconciler, and the application enqueues the job again. If the
+   * first charge is older than this, the provider may forget the provider key before the new job
+   * runs.
+   *
+   * <p>The threshold in docs/high-availability.md is half the idempotency window, or about 12
    * hours. One hour is subtracted to allow for the attempt timeout and for the real time that
    * passes during the test.
    */
@@ -33,7 +36,10 @@ record Failovers(Shop shop, Operator operator) {
   private record OrderSnapshot(
       WorkView job, int charges, boolean successReported, OptionalInt chargesAtCancellation) {}
 
-  /** Promotes a synchronous standby, and checks that the failover is acknowledged automatically. */
+  /**
+   * Promotes a synchronous standby, and checks that the library acknowledges the failover itself,
+   * so that no operator has to review it.
+   */
   void synchronous(Runnable traffic) {
     WorkStore store = WorkStore.of(shop.database.pool);
     shop.database.startStandby(true);
@@ -63,9 +69,8 @@ record Failovers(Shop shop, Operator operator) {
   }
 
   /**
-   * Stops replication, runs the traffic and promotes the standby, so that everything the traffic
-   * committed is lost. The lost jobs are then enqueued again, and a worker runs after the given
-   * downtime.
+   * Stops replication, runs the traffic and promotes the standby. This loses all of the traffic's
+   * commits. The lost jobs are then enqueued again, and a worker runs after the given downtime.
    */
   void lossy(Duration downtime, Runnable traffic) {
     shop.database.startStandby(false);

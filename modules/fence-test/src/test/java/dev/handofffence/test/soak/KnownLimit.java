@@ -12,8 +12,8 @@ enum KnownLimit {
   LOST_MANUAL_ENQUEUE,
   /**
    * A keyed job without a reconciler charged the customer, and a failover then lost the job. By the
-   * time the application enqueued it again, more than half the idempotency window had passed. The
-   * provider may therefore forget the key before the new job runs.
+   * time the application enqueued it again, more than half the idempotency window had passed since
+   * the charge. The provider may therefore forget the provider key before the new job runs.
    */
   OLD_KEY_WITHOUT_RECONCILER,
   /**

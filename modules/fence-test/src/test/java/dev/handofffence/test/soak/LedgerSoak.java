@@ -11,8 +11,8 @@ import org.junit.jupiter.api.Timeout;
  * commands.
  *
  * <p>Run it with {@code mvn -Psoak -pl modules/fence-test -am -Dtest=LedgerSoak -Dsoak.minutes=15}.
- * Each {@link Round} prints its random seed. To repeat a round's random choices, pass that seed as
- * {@code -Dsoak.seed}.
+ * Each iteration ({@link Round}) prints its random seed. To repeat a round's random choices, pass
+ * that seed as {@code -Dsoak.seed}.
  */
 @Timeout(value = 1, unit = TimeUnit.DAYS) // soak.minutes sets the duration
 class LedgerSoak {

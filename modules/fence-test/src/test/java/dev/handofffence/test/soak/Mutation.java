@@ -56,8 +56,9 @@ enum Mutation {
   }
 
   /**
-   * Returns a task that runs one round of the soak test with this mutation. If the mutation changes
-   * a source file, the changed file is compiled into the given directory, which must be empty.
+   * Returns a task that runs one iteration of the soak test with this mutation. If the mutation
+   * changes a source file, the changed file is compiled into the given directory, which must be
+   * empty.
    */
   Runnable simulation(Path directory, long seed) throws IOException, ReflectiveOperationException {
     if (original.isEmpty()) {

@@ -14,9 +14,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Verifies that {@link LedgerSoak} can find bugs: a single {@link Round} must fail for each {@link
- * Mutation} of the library. To run only some mutations, set {@code -Dsoak.mutation} to a regular
- * expression that matches their names.
+ * Verifies that the soak test ({@link LedgerSoak}) can find bugs. Each {@link Mutation} adds a
+ * deliberate bug to the library, and a single iteration ({@link Round}) must detect it. To run only
+ * some mutations, set {@code -Dsoak.mutation} to a regular expression that matches their names.
  */
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 class MutationSoak {

@@ -69,8 +69,8 @@ final class Operator {
   }
 
   /**
-   * Runs three bulk commands as dry runs and checks that they change nothing. Saves the preview of
-   * the retry for {@link #confirmPreview}.
+   * Runs the bulk commands retry, cancel and resolve as dry runs and checks that they change
+   * nothing. Saves the preview of the retry for {@link #confirmPreview}.
    */
   void preview(WorkFilter filter) {
     WorkOperator dryRun = shop.operator.dryRun();

@@ -103,9 +103,11 @@ record Oracle(Shop shop) {
   /**
    * Returns whether a documented exception to the guarantees ({@link KnownLimit}) explains why a
    * job is failed or canceled although its order was charged. Even then, the store must report that
-   * the effect may have happened. This report is not required in one case: the job was enqueued
-   * again after a failover lost it, and the provider, having forgotten the key, rejected the new
-   * request.
+   * the effect may have happened.
+   *
+   * <p>That report is not required in the following case. A failover lost a keyed job that has no
+   * reconciler, and the application enqueued the job again. The provider had forgotten the provider
+   * key by the time the new job ran, and rejected the new request.
    */
   private boolean isExplainedByKnownLimit(Order order, WorkView job) {
     return (order.limits.contains(KnownLimit.OLD_KEY_WITHOUT_RECONCILER) && job.rejected())
@@ -120,8 +122,8 @@ record Oracle(Shop shop) {
   }
 
   /**
-   * Checks at the end of a {@link Round} that every job has finished, and counts the orders that a
-   * {@link KnownLimit} affected.
+   * Checks at the end of a test iteration ({@link Round}) that every job has finished, and counts
+   * the orders that a {@link KnownLimit} affected.
    */
   void checkFinished() {
     for (WorkView job : shop.jobs().values()) {
@@ -146,8 +148,9 @@ record Oracle(Shop shop) {
   }
 
   /**
-   * Returns whether a job needs no more retries: it succeeded, or it finished with a conflict or
-   * after a cancellation.
+   * Returns whether a job has finished and needs no operator retry. A succeeded job always
+   * qualifies. A failed or canceled job qualifies only if it has a conflict or the application
+   * requested its cancellation.
    */
   boolean isFinished(WorkView job) {
     Order order = shop.order(job.key());

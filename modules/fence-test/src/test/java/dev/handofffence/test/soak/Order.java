@@ -27,14 +27,18 @@ final class Order {
     LOST_REQUEST,
     LOST_RESPONSE,
     /**
-     * The provider makes the charge but returns an error, which it stores for the idempotency key.
+     * The provider makes the charge but returns an error. If the provider deduplicates requests,
+     * later calls with the same provider key get the same error.
      */
     STORED_ERROR,
     DECLINED,
     PENDING
   }
 
-  /** What happens to an attempt for this order if a {@link StalledWorker} runs it. */
+  /**
+   * What happens to an attempt for this order on a {@link StalledWorker}, which simulates a worker
+   * that stops responding.
+   */
   enum Stall {
     /** The attempt blocks before its handoff. */
     BEFORE_HANDOFF,
@@ -54,7 +58,10 @@ final class Order {
 
   final FakeProvider<String> provider;
 
-  /** The responses to the next calls. Later calls succeed. */
+  /**
+   * The responses to the next provider calls. Once this queue is empty, no more faults are injected
+   * into the calls.
+   */
   final Queue<Response> responses = new ConcurrentLinkedQueue<>();
 
   /**
@@ -114,7 +121,7 @@ final class Order {
     return "receipt-" + key;
   }
 
-  /** Looks up a provider key in the ledger, as a reconciler or an operator would. */
+  /** Looks up a provider key in the provider's ledger, as a reconciler or an operator would. */
   Evidence<String> lookUp(UUID providerKey) {
     return provider.effects().contains(providerKey)
         ? Evidence.applied(receipt())

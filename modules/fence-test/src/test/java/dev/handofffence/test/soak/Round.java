@@ -24,8 +24,9 @@ final class Round {
   private static final List<ProviderSafety> SAFETY_MODES = List.of(ProviderSafety.values());
 
   /**
-   * The delays to pick from at random. They lie on both sides of the lease duration (30 minutes)
-   * and of the time for which the provider remembers a key (1,440 minutes).
+   * The delays to pick from at random. They include values below and above two thresholds: the
+   * lease duration (30 minutes) and the time for which the provider remembers a provider key (1,440
+   * minutes).
    */
   private static final List<Integer> DELAYS_IN_MINUTES =
       List.of(1, 35, 35, 180, 720, 1_350, 1_500, 4_400);
@@ -59,7 +60,8 @@ final class Round {
     for (Runnable scenario : scenarios) {
       traffic();
       // The scenarios expect new jobs to run immediately, which a replay period can prevent.
-      // Earlier failovers are already acknowledged, so their replay periods end within an hour.
+      // A replay period lasts only one hour if its failover has been acknowledged (marked as
+      // reviewed), as all earlier failovers have been.
       shop.advanceTime(Duration.ofHours(1));
       scenario.run();
       oracle.check();
@@ -68,8 +70,8 @@ final class Round {
   }
 
   /**
-   * Loses the response to a charge, and lets the provider forget the key before the job can be
-   * retried.
+   * Loses the response to a charge, and lets the provider forget the provider key before the job
+   * can be retried.
    */
   private void expiredKey() {
     Order order = shop.createOrder(PROVIDER_KEYED, Response.LOST_RESPONSE);
@@ -88,8 +90,8 @@ final class Round {
    * meantime, the operator resolves one of the jobs incorrectly.
    */
   private void lateOutcomes() {
-    // Run all due jobs first, so that the stalled worker claims only the new ones. The second call
-    // runs the jobs that reconcilers resolved as not applied during the first.
+    // Run all due jobs first, so that the stalled worker claims only the new ones. During the
+    // first call, reconcilers may resolve jobs as not applied. The second call runs those jobs.
     shop.runWorker();
     shop.runWorker();
     for (Stall stall : Stall.values()) {
@@ -141,7 +143,8 @@ final class Round {
   /**
    * Performs a failover that loses jobs after they have run, so that the application enqueues them
    * again. When a worker next runs, the new jobs are only 20 hours old. However, the original
-   * charges are 25 hours old, so the provider has forgotten their keys.
+   * charges are 25 hours old, so the provider has forgotten their provider keys, which it keeps for
+   * 24 hours.
    */
   private void lostEnqueues() {
     failovers.lossy(
@@ -155,7 +158,10 @@ final class Round {
         });
   }
 
-  /** Interrupts running attempts with a random outage. */
+  /**
+   * Interrupts running attempts with a randomly chosen fault: a failover, a database crash or lease
+   * expiry.
+   */
   private void outage() {
     SAFETY_MODES.forEach(this::createRandomOrder);
     SAFETY_MODES.forEach(this::createRandomOrder);
@@ -197,8 +203,8 @@ final class Round {
   }
 
   /**
-   * Creates random orders, and then performs random actions and checks the guarantees after each.
-   * An action on a single order picks a recent one.
+   * Creates random orders and then performs random actions. Checks the library's guarantees after
+   * each action. An action that needs an order uses one of the 16 newest orders.
    */
   private void traffic() {
     SAFETY_MODES.forEach(this::createRandomOrder);

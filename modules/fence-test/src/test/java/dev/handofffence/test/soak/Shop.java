@@ -26,8 +26,8 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
- * The simulated application in one {@link Round} of the soak test. It creates orders, enqueues
- * their charges, runs workers and keeps the simulated clock.
+ * The simulated application in one iteration ({@link Round}) of the soak test. It creates orders,
+ * enqueues their charges, runs workers and keeps the simulated clock.
  */
 final class Shop {
 
@@ -68,8 +68,8 @@ final class Shop {
   }
 
   /**
-   * Configures a worker for all contracts. If {@code pause} is present, each attempt calls it to
-   * simulate a stall.
+   * Configures a worker for all contracts. If {@code pause} is present, each attempt calls that
+   * blocking callback to simulate an unresponsive worker.
    */
   Worker.Builder worker(Optional<Runnable> pause) {
     Worker.Builder worker = Worker.builder(queue);

@@ -14,8 +14,8 @@ import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 
 /**
- * Runs the soak test on a new database. It repeats {@link Round} until the given duration has
- * passed, and always runs it at least once.
+ * Runs the soak test on a new database. The test consists of iterations called {@linkplain Round
+ * rounds}. It runs at least one round, and starts more until the given duration has passed.
  *
  * <p>This record is public because {@link Mutation} instantiates it through another class loader.
  */
@@ -49,7 +49,7 @@ public record Simulation(long seed, Duration duration) implements Runnable {
         shop.count("rounds", 1);
         shop.count("simulated days", shop.now.toDays());
         database.deleteJobs();
-        database.advanceTime(Duration.ofDays(1)); // ends the replay period
+        database.advanceTime(Duration.ofDays(1)); // ends any failover's replay period
 
         LockSupport.parkNanos(PAUSE.toNanos());
       } while (System.nanoTime() - start < duration.toNanos());

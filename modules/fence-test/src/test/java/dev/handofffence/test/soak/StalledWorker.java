@@ -35,7 +35,7 @@ final class StalledWorker {
     shop.count("stalled attempts", attempts);
   }
 
-  /** Lets the attempts report their outcomes, and waits for them. */
+  /** Unblocks the attempts, and waits until they have reported their outcomes. */
   void resume() {
     resumed.complete(true);
     await(run);
