@@ -305,6 +305,70 @@ select pg_catalog.set_config(
 ROLLBACK TO SAVEPOINT durable_enqueue;
 
 -- EnqueueSql.SAVEPOINT.set: EnqueueSql.CALLER_TRANSACTION.insertSingle[0]
+-- EnqueueSql.SCOPE_WRITE.diagnose[0]: StoreSql.READ
+-- EnqueueSql.SCOPE_WRITE.diagnose[1]: DiagnosisSql.QUERY
+
+-- EnqueueSql.SCOPE_WRITE.insertSingle[0]
+select
+  pg_catalog.set_config(
+    'durable.scopes',
+    '{' || :single_scope_key || '}',
+    true
+  ),
+  pg_catalog.pg_advisory_xact_lock_shared(7521414230330205697),
+  pg_catalog.pg_advisory_xact_lock_shared(:single_scope_key),
+  case
+    when pg_catalog.current_setting('transaction_isolation') <> 'read committed' then durable.require_current_snapshot(array[:single_scope_key])
+  end;
+
+-- EnqueueSql.SCOPE_WRITE.insertSingle[1]: InsertJobsSql.SINGLE
+-- EnqueueSql.SCOPE_WRITE.insertSingle[2]
+select case
+  when :is_due then (
+    select pg_catalog.pg_notify(
+      'durable_work',
+      cast(chosen.worker_id as varchar)
+    )
+    from (
+      select durable.worker.worker_id
+      from durable.worker
+      where (
+        durable.worker.idle_until > pg_catalog.statement_timestamp()
+        and :single_name = any (
+          durable.worker.contracts
+        )
+      )
+      order by pg_catalog.random()
+      fetch next 1 rows only
+    ) as chosen
+  )
+end;
+
+-- EnqueueSql.SCOPE_WRITE.lockScopes[0]
+select
+  pg_catalog.set_config(
+    'durable.scopes',
+    cast(cast(
+      :scopes
+      as bigint[]
+    ) as varchar),
+    true
+  ),
+  pg_catalog.pg_advisory_xact_lock_shared(7521414230330205697),
+  (
+    select count(pg_catalog.pg_advisory_xact_lock_shared(scope.scope_key))
+    from unnest(cast(
+      :scopes
+      as bigint[]
+    )) as scope (scope_key)
+  ),
+  case
+    when pg_catalog.current_setting('transaction_isolation') <> 'read committed' then durable.require_current_snapshot(cast(
+      :scopes
+      as bigint[]
+    ))
+  end;
+
 -- EnqueueSql.WAKE_WORKERS[0]
 select pg_catalog.pg_notify(
   'durable_work',

@@ -21,8 +21,8 @@ public enum Problem {
       "DUR101",
       "An active read-write transaction is required.",
       "The transaction has completed, or the connection is closed, read-only or in autocommit mode."
-          + " This code is also used for an unsupported isolation level, and when a method that"
-          + " commits is called inside a transaction.",
+          + " This code is also used for an unsupported isolation level, and when enqueueAndCommit() or"
+          + " enqueueAllAndCommit() is called inside a transaction.",
       "Pass the Configuration or Connection of an open transaction. The fence, workers and"
           + " operator commands require READ COMMITTED."),
   /** DUR102: The request conflicts with an earlier request. */
@@ -191,10 +191,10 @@ public enum Problem {
       "The transaction was rolled back or is still open, or its status is no longer "
           + "available.",
       "Do not call the provider. Return retryBeforeEffect."),
-  /** DUR130: The provider may have forgotten the job's key. */
+  /** DUR130: The provider may have forgotten the job's provider key. */
   IDEMPOTENCY_WINDOW_PASSED(
       "DUR130",
-      "The provider may have forgotten the job's key.",
+      "The provider may have forgotten the job's provider key.",
       "The job is ambiguous, and another attempt could end after its idempotency window.",
       "Check the outcome with the provider and resolve the job. If the effect was not applied, "
           + "the job can run again."),
@@ -257,8 +257,10 @@ public enum Problem {
   SCHEDULE_FAILED(
       "DUR151",
       "A schedule cannot enqueue its job.",
-      "The worker cannot decode the payload, does not know the time zone, or lacks the cron-utils library.",
-      "Fix the error that the worker logged, or store the schedule again. The schedule is retried every minute."),
+      "The worker cannot decode the payload, does not know the time zone, or lacks the cron-utils library."
+          + " This code is also logged when a schedule is replaced with a new timing and the due runs of the old definition cannot be enqueued, for example because the contract has changed.",
+      "Fix the error that the worker logged, or store the schedule again. The schedule is retried every minute."
+          + " If the schedule was replaced, only its oldest due run is kept. Enqueue jobs for the other runs if you need them."),
   /** DUR155: The database is not PostgreSQL. */
   UNSUPPORTED_DATABASE(
       "DUR155",

@@ -110,6 +110,11 @@ final class Merchant {
         ledger.stream().filter(each -> each.safety == safety && each.order.equals(order)).count();
   }
 
+  /** Counts the charges of all orders for one contract. */
+  long totalCharges(ProviderSafety safety) {
+    return ledger.stream().filter(each -> each.safety == safety).count();
+  }
+
   /** Makes the provider forget its idempotency keys, as if the idempotency window had passed. */
   void expireKeys() {
     rememberedKeys.clear();

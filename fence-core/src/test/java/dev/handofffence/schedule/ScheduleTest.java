@@ -195,6 +195,63 @@ class ScheduleTest {
   }
 
   @Test
+  void changedTiming_keepsTheCallersCommitAndMessageSettings() throws SQLException {
+    queue.schedule(daily("old"));
+    advanceDays(1);
+    try (Connection tx = store.database.runtime().getConnection()) {
+      tx.setAutoCommit(false);
+      DSL.using(tx)
+          .execute("SET LOCAL synchronous_commit = local; SET LOCAL client_min_messages = error");
+      queue.in(tx).schedule(weekly("new"));
+      assertThat(DSL.using(tx).fetchValue("SHOW synchronous_commit")).isEqualTo("local");
+      assertThat(DSL.using(tx).fetchValue("SHOW client_min_messages")).isEqualTo("error");
+      tx.rollback();
+    }
+    assertThat(operator.list(WorkFilter.all(), 10)).isEmpty();
+    run();
+    assertThat(calls).extracting(call -> call.payload + call.day).containsExactly("old0");
+  }
+
+  @Test
+  void changedTiming_skipsTheDueRunsOfAPausedSchedule() {
+    queue.schedule(daily("old").catchUp(CatchUp.ALL));
+    operator.pauseSchedule("default", "report", AUDIT);
+    advanceDays(3);
+    queue.schedule(weekly("new"));
+    run();
+    assertThat(calls).isEmpty();
+    assertThat(view().status()).isEqualTo(Status.PAUSED);
+    assertThat(view().skippedRuns()).isEqualTo(3);
+  }
+
+  @Test
+  void changedTiming_endsEvenIfRunsBecomeDueAsFastAsTheyAreFired() throws SQLException {
+    queue.schedule(daily("old").catchUp(CatchUp.ALL));
+    advanceDays(1);
+    try (Connection tx = store.database.superuser().getConnection()) {
+      // Each firing takes a simulated day. The limit of 20 days keeps a failing test from hanging.
+      DSL.using(tx)
+          .execute(
+              """
+          CREATE FUNCTION public.add_day() RETURNS trigger LANGUAGE plpgsql AS $$
+          BEGIN
+            NEW.clock_offset = least(NEW.clock_offset + interval '24 hours', interval '20 days');
+            RETURN NEW;
+          END $$;
+          CREATE TRIGGER add_day BEFORE UPDATE OF last_run_at ON durable.schedule
+          FOR EACH ROW EXECUTE FUNCTION public.add_day()
+          """);
+    }
+    queue.schedule(weekly("new"));
+    assertThat(operator.list(WorkFilter.all(), 100)).hasSize(1);
+    store.database.execute("DROP FUNCTION public.add_day CASCADE");
+    run();
+    assertThat(calls)
+        .extracting(call -> call.payload + call.day)
+        .containsExactlyInAnyOrder("old0", "new1");
+  }
+
+  @Test
   void changes_joinTheCallersTransaction() throws SQLException {
     try (Connection tx = store.database.runtime().getConnection()) {
       tx.setAutoCommit(false);

@@ -109,7 +109,7 @@ final class Enqueuer {
         ProviderKey.of(
             store.storeId(), scope, request.contract().name(), request.key(), new byte[0]);
     NewWork job = encode(scope, request).withProviderKey(providerKey);
-    EnqueueCall call = new EnqueueCall(store, EnqueueSql.LIBRARY_TRANSACTION, List.of(job));
+    EnqueueCall call = new EnqueueCall(store, EnqueueSql.SCOPE_WRITE, List.of(job));
     OperationResult<Enqueued> result = Objects.requireNonNull(call.run(transaction).get(job.id()));
     boolean conflicts =
         result instanceof OperationResult.Failure<Enqueued> rejection

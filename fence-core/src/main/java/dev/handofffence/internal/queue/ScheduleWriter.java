@@ -13,6 +13,7 @@ import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -44,15 +45,29 @@ record ScheduleWriter(
   /**
    * Fires batches of runs until no run is due. A broken definition causes no exception, so that the
    * application can still replace it.
+   *
+   * <p>More runs can become due meanwhile. They are fired only while the backlog shrinks, so that
+   * the loop ends even if firing a run takes longer than the schedule's interval.
    */
   private List<NewWork> fireOldDefinition(String scope, Schedule replacement) throws SQLException {
     List<NewWork> jobs = new ArrayList<>();
+    Instant startedAt = null;
+    Duration previousLag = Duration.ZERO;
     while (true) {
       Optional<Row> due = FiringSql.lockBeforeTimingChange(transaction, scope, replacement);
       if (due.isEmpty()) {
         return jobs;
       }
       Row old = due.get();
+      Instant runAt = old.get(SCHEDULE.NEXT_AT);
+      Duration lag = Duration.between(runAt, old.get(FiringSql.NOW));
+      if (startedAt == null) {
+        startedAt = old.get(FiringSql.NOW);
+      } else if (runAt.isAfter(startedAt) && lag.compareTo(previousLag) >= 0) {
+        reportSkippedRuns(old, "runs become due faster than they are fired");
+        return jobs;
+      }
+      previousLag = lag;
       WorkContract<?, ?> contract = contracts.get(old.get(SCHEDULE.CONTRACT_NAME));
       if (contract == null) {
         reportSkippedRuns(old, "the new definition has a different contract");

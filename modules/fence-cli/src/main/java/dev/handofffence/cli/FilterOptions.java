@@ -18,13 +18,13 @@ final class FilterOptions {
   @Parameters(
       arity = "0..1",
       paramLabel = "KEY",
-      description = "An idempotency key, such as order-4711, a job ID or a provider key.")
+      description = "A job key, such as order-4711, a job ID or a provider key.")
   private @Nullable String key;
 
   @Option(
       names = "--key-prefix",
       paramLabel = "TEXT",
-      description = "Filters by the start of the idempotency key.")
+      description = "Filters by the start of the job key.")
   private @Nullable String keyPrefix;
 
   @Option(names = "--scope", paramLabel = "NAME", description = "Filters by scope.")

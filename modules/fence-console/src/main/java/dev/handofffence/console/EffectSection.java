@@ -80,7 +80,9 @@ record EffectSection(
             case LEASED -> "An attempt is in progress.";
             case PENDING -> "The provider accepted the request and will report the outcome later.";
             case READY, SUSPENDED -> "A request may have reached the provider.";
-            case SUCCEEDED, FAILED, CANCELED ->
+            case FAILED, CANCELED ->
+                "A failover or restore may have lost the record of an attempt. Check with the provider.";
+            case SUCCEEDED ->
                 "A later outcome contradicts the job's state. Check with the provider.";
           };
     };
