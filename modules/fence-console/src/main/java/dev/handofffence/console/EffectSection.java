@@ -81,7 +81,8 @@ record EffectSection(
             case PENDING -> "The provider accepted the request and will report the outcome later.";
             case READY, SUSPENDED -> "A request may have reached the provider.";
             case FAILED, CANCELED ->
-                "A failover or restore may have lost the record of an attempt. Check with the provider.";
+                "A failover or restore may have lost the record of an attempt, or the provider"
+                    + " reported a pending operation after the job finished. Check with the provider.";
             case SUCCEEDED ->
                 "A later outcome contradicts the job's state. Check with the provider.";
           };
