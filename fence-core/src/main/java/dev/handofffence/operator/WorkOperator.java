@@ -172,9 +172,10 @@ public interface WorkOperator {
    * </ul>
    *
    * <p>With any filter, a job is refused if it is leased (DUR116), has succeeded (DUR110), is past
-   * its deadline (DUR123) or belongs to a disabled scope (DUR107). An ambiguous job must be
-   * {@linkplain #resolve resolved} first if it is unsafe to repeat (DUR117) or its idempotency
-   * window has ended (DUR130).
+   * its deadline (DUR123) or belongs to a disabled scope (DUR107). It is also refused if it is
+   * pending, or suspended because its outcome did not arrive in time (DUR142). An ambiguous job
+   * must be {@linkplain #resolve resolved} first if it is unsafe to repeat (DUR117) or its
+   * idempotency window has ended (DUR130).
    *
    * @param filter the jobs to retry
    * @param audit the reason, actor and command ID

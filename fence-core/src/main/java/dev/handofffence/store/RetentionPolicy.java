@@ -36,8 +36,8 @@ public record RetentionPolicy(Duration work, Duration keys, Set<WorkState> state
    * @param work the retention for finished jobs
    * @param keys the retention period for job keys
    * @param states the final states of the jobs to remove
-   * @throws FenceException DUR100 if a duration is too short, or {@code states} is empty or
-   *     contains a state that is not final
+   * @throws FenceException DUR100 if a duration is too short or exceeds {@link #MAX_TTL}, or if
+   *     {@code states} is empty or contains a state that is not final
    */
   public RetentionPolicy {
     states = Set.copyOf(states);
@@ -67,7 +67,7 @@ public record RetentionPolicy(Duration work, Duration keys, Set<WorkState> state
    *     worker's record is kept for the same time after its last heartbeat
    * @param keys how long a job's key is kept after the job finishes; at least seven days, and
    *     longer than {@code work}
-   * @throws FenceException DUR100 if a duration is too short
+   * @throws FenceException DUR100 if a duration is too short or exceeds {@link #MAX_TTL}
    */
   public static RetentionPolicy of(Duration work, Duration keys) {
     return new RetentionPolicy(

@@ -93,9 +93,10 @@ final class EarlyOutcomeSql {
 
   /**
    * Looks up the job's early outcome if the dispatch row has the flag {@code has_outcome}, or if
-   * the exit is pending. Storing an outcome sets the flag. An operator's retry clears the flag but
-   * keeps any stored rejection. The new attempt may then return a pending exit for the operation
-   * that was already rejected. Pending exits therefore always need the lookup.
+   * the exit is pending. Storing an outcome sets the flag. Retrying a failed job creates a new
+   * dispatch row, which clears the flag but keeps any stored rejection. The new attempt may then
+   * return a pending exit for the operation that was already rejected. Pending exits therefore
+   * always need the lookup.
    */
   private static Table<?> find(TransitionRowSql job) {
     Table<?> call =
