@@ -25,8 +25,9 @@ import org.jooq.Configuration;
  *
  * <p><b>Durability.</b> When it prepares a handoff, the fence inserts a handoff record into the
  * store and raises {@code synchronous_commit} to at least {@code on} until your transaction ends.
- * Do not lower this setting again. If an attempt loses its lease and has no handoff record, the
- * library assumes that nothing was sent and retries the job.
+ * Do not lower this setting, because the record must survive a database crash. If an attempt loses
+ * its lease and has no handoff record, the library assumes that nothing was sent and retries the
+ * job.
  *
  * <p><b>Timeouts.</b> The fence does not change your timeouts. It logs one warning per {@link
  * WorkQueue} if {@code lock_timeout}, {@code statement_timeout} or {@code

@@ -138,9 +138,10 @@ public final class RetryPolicy {
   }
 
   /**
-   * Sets the retry budget: the total time for failed attempts and their backoff. Waiting for a
-   * worker, an operator, a provider's limit or the end of a snooze does not count. To limit how
-   * late a job may run, use {@link WorkRequest#deadline(java.time.Instant)}. Default: unlimited.
+   * Sets the retry budget: the total time for failed attempts and their backoff. The budget
+   * excludes snoozes, delays caused by a provider's limit, and time spent waiting for a worker or
+   * an operator. To limit how late a job may run, use {@link
+   * WorkRequest#deadline(java.time.Instant)}. Default: unlimited.
    *
    * @param maxAge 1 ms to 3,660 days, and greater than the last offset if the policy was created
    *     with {@link #schedule}

@@ -283,7 +283,7 @@ public final class WorkContract<P, R> {
   public <O> WorkContract<P, R> upgrade(int from, PayloadCodec<O> old, Function<O, P> upgrade) {
     if (from < 1 || from == version() || options.upgrades.containsKey(from)) {
       throw invalid(
-          "from must be a positive version that this contract cannot read yet, but was " + from);
+          "'from' must be a positive version that this contract cannot read yet, but was " + from);
     }
     Map<Integer, PayloadCodec<P>> newUpgrades = new HashMap<>(options.upgrades);
     newUpgrades.put(from, PayloadCodecs.upgraded(requireValidFormat(old, "payload"), upgrade));
@@ -379,7 +379,7 @@ public final class WorkContract<P, R> {
     change.accept(changed);
     if (idempotencyWindow().isPresent() && changed.window.compareTo(changed.timeout) <= 0) {
       throw invalid(
-          "timeout (%s) must be shorter than idempotencyWindow (%s); change the other setting first"
+          "timeout (%s) must be shorter than idempotencyWindow (%s); if you change both, swap the two calls"
               .formatted(format(changed.timeout), format(changed.window)));
     }
     return new WorkContract<>(name, payload, result, providerSafety, changed);

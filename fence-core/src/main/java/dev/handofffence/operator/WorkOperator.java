@@ -25,11 +25,13 @@ import javax.sql.DataSource;
  *         AuditInfo.reason("provider outage is over").commandId("INC-42"));
  * }</pre>
  *
- * <p>A command applies to every job that matches its filter, in transactions of up to 500 jobs. To
- * resume an interrupted command, repeat it with the same {@link AuditInfo#commandId(String) command
- * ID}. Jobs that do not meet the command's preconditions are counted in {@link
- * CommandResult#refused}. As an exception, a filter with a job key must not match several jobs. If
- * it does, the command throws DUR132 and changes nothing.
+ * <p>A command applies to every job that matches its filter, in transactions of up to 500 jobs. As
+ * an exception, if a filter with a job key matches several jobs, the command throws DUR132 and
+ * changes nothing.
+ *
+ * <p>To resume an interrupted command, repeat it with the same {@link AuditInfo#commandId(String)
+ * command ID}. Jobs that do not meet the command's preconditions are counted in {@link
+ * CommandResult#refused}.
  *
  * <p>Thread-safe. Each transaction uses its own connection. Methods that access the database throw
  * {@link FenceException} DUR103 if it is unreachable, and DUR4xx if its schema is incompatible.
@@ -408,8 +410,8 @@ public interface WorkOperator {
    * is limited to half the duration of the pause. Enqueueing continues.
    *
    * <p>If a worker connects to the new primary before the pause ends, the library knows that claims
-   * were still paused at the switchover. No worker can then have started a waiting job on the old
-   * primary. These jobs therefore do not become ambiguous.
+   * were still paused at the switchover. The jobs that were waiting cannot have started on the old
+   * primary, so they do not become ambiguous.
    *
    * <p>The pause can be extended but not shortened. If it could be ended early, the switchover
    * might lose that update. The new primary would still show the pause, and the library would

@@ -177,7 +177,7 @@ class ArchitectureTest {
           .should()
           .accessTargetWhere(
               DescribedPredicate.describe(
-                  "is exists or notExists of DSL",
+                  "the target is DSL.exists or DSL.notExists",
                   access ->
                       access.getTargetOwner().getFullName().equals("org.jooq.impl.DSL")
                           && isOneOf(access, "exists", "notExists")));

@@ -302,7 +302,7 @@ class FailoverRecoveryTest {
     Duration pause = Duration.ofSeconds(1);
 
     // The first check finds the running attempt. Before that check returns, the attempt finishes
-    // and the deadline passes.
+    // and prepareSwitchover's timeout (half of the pause) expires.
     DataSource slow =
         afterJobQuery(
             DataSource.class,

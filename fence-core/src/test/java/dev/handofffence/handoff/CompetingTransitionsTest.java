@@ -35,7 +35,9 @@ class CompetingTransitionsTest extends HandoffFixture {
       assertThat(second.isDone()).isFalse();
 
       caller.commit();
-      assertThat(second.result()).as("the transition sees the ledger").isTrue();
+      assertThat(second.result())
+          .as("the competing transaction sees the handoff's ledger row")
+          .isTrue();
     }
   }
 

@@ -110,7 +110,7 @@ class UsageErrorTest extends HandoffFixture {
                           DSL.using(pool, SQLDialect.POSTGRES).configuration(),
                           (c, token) -> true,
                           CancellationToken.none())),
-          "another connection each time");
+          "a different connection each time");
     }
     assertNothingLocked();
   }

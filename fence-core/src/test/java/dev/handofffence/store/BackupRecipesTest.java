@@ -124,7 +124,9 @@ class BackupRecipesTest {
         .isEmpty();
     List<String> before = List.copyOf(ledger);
     runJobs(NEW);
-    assertThat(ledger).as("jobs that could have run wait for the operator").isEqualTo(before);
+    assertThat(ledger)
+        .as("a job waits for the operator if it may already have run")
+        .isEqualTo(before);
 
     WorkOperator.of(NEW.dataSource(database, "ops"))
         .confirmNoDataLoss(1, AuditInfo.reason("the source was stopped"));

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(300)
 class PrivilegedWorkerTest {
 
-  private static final String WARNING = "row-level security does not isolate scopes from it";
+  private static final String WARNING = "bypasses the row-level security that isolates scopes";
 
   @AutoClose private final Store store = new Store();
 

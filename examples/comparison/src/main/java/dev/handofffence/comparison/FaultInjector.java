@@ -29,11 +29,11 @@ final class FaultInjector {
   }
 
   /**
-   * Called for each HTTP request that tells {@link ProviderServer} that an attempt has reached the
-   * given point. The fault is injected into the first attempt that reaches {@link Scenario#point}.
-   * If the fault is to kill or freeze the worker process, this method only blocks the request until
-   * {@link #release} is called. In the meantime, {@link Harness} sends SIGKILL or SIGSTOP to the
-   * process.
+   * An attempt reports its progress by sending HTTP requests to {@link ProviderServer}. The server
+   * calls this method with the point that the attempt has reached. The fault is injected into the
+   * first attempt that reaches {@link Scenario#point}. If the fault is to kill or freeze the worker
+   * process, this method only blocks the request until {@link #release} is called. In the meantime,
+   * {@link Harness} sends SIGKILL or SIGSTOP to the process.
    *
    * @return false if the request must fail
    */

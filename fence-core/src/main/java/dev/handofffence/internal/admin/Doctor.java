@@ -241,7 +241,7 @@ final class Doctor {
   private void checkConnectionLimit(String role, int limit) {
     if (limit >= 0 && limit < MIN_WORKER_CONNECTIONS) {
       add(
-          "Role %s is limited to %d connections; a worker needs %d and one more for each attempt."
+          "Role %s is limited to %d connections; a worker needs %d, plus one for each running attempt."
               .formatted(role, limit, MIN_WORKER_CONNECTIONS - 1),
           "ALTER ROLE %s CONNECTION LIMIT -1;".formatted(role));
     }

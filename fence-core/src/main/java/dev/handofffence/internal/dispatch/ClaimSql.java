@@ -192,7 +192,8 @@ final class ClaimSql {
                 .set(DISPATCH.STATE, inline(DispatchState.leased))
                 .set(DISPATCH.LEASE_OWNER, OWNER)
                 // A failover may have lost claims whose workers are still running. Do not reuse
-                // their lease generations, which are assumed to be at most lost_generation.
+                // their lease generations. The column lost_generation holds the highest generation
+                // that such a claim is assumed to have.
                 .set(
                     DISPATCH.LEASE_GENERATION,
                     greatest(DISPATCH.LEASE_GENERATION, DISPATCH.LOST_GENERATION).plus(inline(1)))

@@ -251,8 +251,8 @@ public final class Leases {
    *
    * @param lockTimeout the maximum wait for each lock, after which SQLSTATE 55P03 is thrown
    * @throws dev.handofffence.internal.jdbc.UnusableStoreException if the store ID or epoch does not
-   *     match. Nothing is thrown if only the epoch differs and the provider accepted the request;
-   *     the claim is then treated as stale.
+   *     match. However, if the provider accepted the request, an epoch mismatch is not an error,
+   *     and the claim is treated as stale.
    */
   public NextState finishOne(Connection runtime, AttemptOutcome outcome, Duration lockTimeout)
       throws SQLException {

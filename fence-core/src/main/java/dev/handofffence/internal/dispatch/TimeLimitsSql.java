@@ -104,8 +104,8 @@ public final class TimeLimitsSql {
 
   /**
    * Returns {@code retry_until} after a failed attempt. The first failed attempt starts the budget.
-   * Each later one postpones {@code retry_until} by the time between the job's due time and the
-   * claim.
+   * For later attempts, the wait between the job's due time and the claim must not consume the
+   * budget, so that wait is added to {@code retry_until}.
    */
   private static Field<Instant> budgetAfterAttempt(TransitionRowSql job) {
     return coalesce(

@@ -99,7 +99,7 @@ final class BorrowedConnection implements AutoCloseable {
       rejectIf(
           connection.unwrap(BaseConnection.class).getTransactionState() == TransactionState.FAILED,
           "an earlier error has aborted the transaction");
-      rejectIf(!isPinned(), "the Configuration yields another connection each time");
+      rejectIf(!isPinned(), "the Configuration returns a different connection each time");
       allowed.require(connection);
     } catch (SQLException e) {
       throw FenceErrors.statementFailed(e);
@@ -113,7 +113,7 @@ final class BorrowedConnection implements AutoCloseable {
         return;
       }
     } catch (SQLException | RuntimeException e) {
-      throw new HandoffCleanupException("The callback left a connection that cannot be used", e);
+      throw new HandoffCleanupException("The connection is unusable after the callback", e);
     }
     throw new HandoffCleanupException(
         "The callback closed or replaced the connection, or turned autocommit on", null);

@@ -145,9 +145,9 @@ record CommandSpec(
   }
 
   /**
-   * Whether the filter is specific enough to retry or reschedule this job. The filter must
-   * explicitly select jobs that were stopped or delayed on purpose: canceled jobs, rejected jobs,
-   * and jobs with a future start time.
+   * Whether the filter is specific enough to retry or reschedule this job. A job that is canceled,
+   * is rejected or has a future start time was stopped or delayed on purpose. Such a job qualifies
+   * only if the filter explicitly asks for it, for example by ID.
    */
   private boolean isRequested(LockedWork work) {
     if (filter.namesJobs()) {

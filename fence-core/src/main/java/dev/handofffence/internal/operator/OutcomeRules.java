@@ -191,9 +191,9 @@ final class OutcomeRules {
     if (coversAllUnresolved && rejectsOperationOfLostPermit()) {
       // A failover lost this operation's permit, and may have lost other attempts too. If the
       // provider deduplicates, the rejection applies to all attempts, so the job fails. Otherwise
-      // a lost attempt may have had an effect, so the job must be suspended. Despite its name,
-      // ACCEPTED does that here. It keeps a job pending until the outcome's timeout expires, after
-      // which the job is suspended. A rejection has a timeout of zero, so there is no wait.
+      // a lost attempt may have had an effect, so the job must be suspended. ACCEPTED means
+      // "keep the job pending for outcome.timeout(), then suspend it". That timeout is zero for a
+      // rejection, so ACCEPTED suspends the job immediately.
       return isKeyed() ? Decision.FAILED : Decision.ACCEPTED;
     }
     return matchingPermitIs(PermitState.unresolved) && coversAllUnresolved ? Decision.FAILED : null;

@@ -126,9 +126,9 @@ final class OutcomeSql {
   /**
    * Inserts the outcome. At REPEATABLE READ or above, the caller may not see a recent outcome and
    * may reuse its entry number. A plain insert would then fail with a unique violation. ON CONFLICT
-   * DO NOTHING turns that error into a serialization failure, which tells the caller to retry.
-   * PostgreSQL does not silently skip the insert here, because the existing row is invisible to the
-   * transaction.
+   * DO NOTHING normally skips the insert, but at these isolation levels it raises a serialization
+   * failure if the existing row is invisible to the transaction. That failure tells the caller to
+   * retry.
    */
   private static Statement insertOutcome() {
     return Statement.of(

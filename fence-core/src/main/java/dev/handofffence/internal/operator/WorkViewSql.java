@@ -118,7 +118,7 @@ final class WorkViewSql {
 
   /**
    * Derives the lowercase name of a {@link WorkStatus} from a state of the {@code work_state} view.
-   * Lists, filters and counts all use this expression.
+   * Every query that lists, filters or counts jobs uses this expression.
    */
   static Field<String> status(
       Field<String> state, Field<Integer> attempt, Field<Instant> dueAt, Field<Instant> notBefore) {

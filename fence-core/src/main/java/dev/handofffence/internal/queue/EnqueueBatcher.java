@@ -204,8 +204,9 @@ final class EnqueueBatcher {
    *
    * <p>If {@code failure} is a {@link FenceException}, the connection failed or timed out, so the
    * batch may have committed. The job may therefore exist even if the retry returns an error, such
-   * as a disabled scope. In that case, this method throws {@code failure} instead of returning the
-   * error. If the request was alone in its batch, a connection failure is thrown without a retry.
+   * as a disabled scope. Returning that error would imply that nothing was enqueued, so this method
+   * throws {@code failure} instead. If the request was alone in its batch, a connection failure is
+   * thrown without a retry.
    */
   private OperationResult<Enqueued> retrySingle(Batch batch, NewWork work, Throwable failure) {
     if (!(failure instanceof FenceException unavailable)) {

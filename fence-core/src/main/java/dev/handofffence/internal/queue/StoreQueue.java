@@ -88,7 +88,7 @@ public final class StoreQueue implements WorkQueue {
   public List<EnqueueResult> enqueueAll(List<? extends WorkRequest<?, ?>> requests) {
     if (!transactions.isActive()) {
       throw CallersTransaction.required(
-          "enqueue() requires a transaction on the queue's DataSource that has not completed."
+          "enqueue() requires an open transaction on the queue's DataSource."
               + " Start one or pass one to in(). Outside a transaction, including in an"
               + " after-commit listener, call enqueueAndCommit().");
     }

@@ -72,7 +72,10 @@ public final class SqlFailure {
   public static DataAccessException ofAny(String operation, SQLException failure) {
     String state = String.valueOf(failure.getSQLState());
     return failed(
-        operation, state, HINTS.getOrDefault(state, "the cause has the server's message"), failure);
+        operation,
+        state,
+        HINTS.getOrDefault(state, "see this exception's cause for the server's message"),
+        failure);
   }
 
   /**

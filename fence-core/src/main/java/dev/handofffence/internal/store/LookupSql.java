@@ -61,8 +61,8 @@ public final class LookupSql {
   /**
    * The provider's reference for the job's last pending operation. It normally comes from a permit.
    * The {@code outcome} table holds reports from other sources, such as webhooks. If that table has
-   * the reference of a newer operation, it takes precedence, because a failover may have lost the
-   * newer operation's permit.
+   * the reference of a newer operation, that reference takes precedence, because a failover may
+   * have lost the newer operation's permit.
    */
   public static final Field<String> REFERENCE =
       coalesce(

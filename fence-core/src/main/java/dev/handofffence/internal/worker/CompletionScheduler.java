@@ -40,9 +40,10 @@ final class CompletionScheduler {
 
   /**
    * The claimed events that got no slot within {@link #MAX_WAIT_NANOS}. They return to {@link
-   * #waiting} when their backlog has its next turn. They stay in memory, because every claim of an
-   * event increases its retry backoff, even if no callback has failed. If another worker runs the
-   * callback of such an event first, this worker finds the event deleted and skips the callback.
+   * #waiting} when their backlog has its next turn. They stay in memory, because claiming them
+   * again would increase their retry backoff, even if no callback has failed. If another worker
+   * runs the callback of such an event first, this worker finds the event deleted and skips the
+   * callback.
    */
   private final List<CompletionEvent> deferred = new ArrayList<>();
 

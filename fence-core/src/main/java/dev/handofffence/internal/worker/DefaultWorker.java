@@ -36,7 +36,8 @@ final class DefaultWorker implements Worker {
   private static final long MODE_SWITCH_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   /**
-   * After this many consecutive claim queries, further claim queries use a connection of their own.
+   * Once this many claim queries in a row have found due jobs, the worker uses a dedicated
+   * connection for claiming.
    */
   private static final int LOAD_THRESHOLD = 4;
 
@@ -362,7 +363,7 @@ final class DefaultWorker implements Worker {
     if (!isDone) {
       timedOut = true;
       LOG.warn(
-          "{} attempts and {} reconcilers did not finish before stopTimeout; their jobs are left to recovery",
+          "{} attempts and {} reconcilers did not finish before stopTimeout; their jobs will be recovered later",
           engine.attempts(attempt -> true).size(),
           context.reconcilerSlots().running());
     }

@@ -189,7 +189,7 @@ final class Heartbeat {
       attributes.retainAll(BYPASS_ATTRIBUTES);
       if (!attributes.isEmpty()) {
         LOG.warn(
-            "The runtime role has {}: row-level security does not isolate scopes from it. Connect"
+            "The runtime role has {}: it bypasses the row-level security that isolates scopes. Connect"
                 + " as a role without that attribute.",
             String.join(", ", attributes));
       }

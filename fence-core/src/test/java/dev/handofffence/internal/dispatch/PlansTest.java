@@ -42,8 +42,8 @@ class PlansTest {
 
   /**
    * The due time from which the worker searches for jobs to claim, in microseconds since 1970. It
-   * is one hour after the due time of the deleted jobs that {@link #leaveDeadRows} leaves behind,
-   * as if the worker had already processed those jobs.
+   * is one hour after {@link #DEAD_ROWS_DUE_AT}, so the search skips the dead rows that {@link
+   * #leaveDeadRows} creates.
    */
   private static final long CURSOR_AFTER_DEAD_ROWS =
       Instant.parse("2026-01-01T01:00:00Z").getEpochSecond() * 1_000_000;

@@ -35,7 +35,7 @@ final class EnvironmentSteps extends Steps {
         && !canSend()) {
       step(
           ENVIRONMENT,
-          "the provider forgets the key",
+          "the provider forgets the idempotency key",
           (next, self) -> next.tables.windowPassed = true);
     }
     if (current.tables.beforeStartTime) {
@@ -71,9 +71,9 @@ final class EnvironmentSteps extends Steps {
   }
 
   /**
-   * Returns whether a worker is in an attempt that can still call the provider. The provider cannot
-   * forget the provider key during such an attempt. The library starts an attempt only if the
-   * attempt would time out before the idempotency window ends.
+   * Returns whether a worker is in an attempt that can still call the provider. The idempotency
+   * window cannot end during such an attempt, because the library starts an attempt only if the
+   * time left in the window exceeds the attempt's timeout.
    */
   private boolean canSend() {
     return Stream.of(current.actors)
@@ -102,11 +102,13 @@ final class EnvironmentSteps extends Steps {
   }
 
   private void restore() {
-    restore("the store is restored to before the first claim", tables -> {});
+    restore("the store is restored from a backup taken before the first claim", tables -> {});
     if (current.tables.permits[1] != Permit.ABSENT) {
-      restore("the store is restored to when the first claim was leased", transitions::claim);
       restore(
-          "the store is restored to when the first claim was lost",
+          "the store is restored from a backup taken just after the first claim",
+          transitions::claim);
+      restore(
+          "the store is restored from a backup taken just after the first lease was recovered",
           tables -> {
             transitions.claim(tables);
             tables.ledger = current.tables.ledger & (1 << tables.generation);
@@ -118,11 +120,17 @@ final class EnvironmentSteps extends Steps {
           });
     }
     if (current.wasRetried) {
-      restore("the store is restored to when the job was canceled", transitions::cancel);
+      restore(
+          "the store is restored from a backup taken just after the job was canceled",
+          transitions::cancel);
     }
   }
 
-  /** Turns the rows of a newly enqueued job into the rows that survive a data loss. */
+  /**
+   * The state to which a restore or failover reverts the database. To build that state, {@link
+   * #rewind} starts with a newly enqueued job, and {@code applyTo} replays the changes that were
+   * not lost.
+   */
   private interface RestorePoint {
     void applyTo(Tables tables);
   }
@@ -220,8 +228,9 @@ final class EnvironmentSteps extends Steps {
 
   /**
    * Marks the claims and handoff records that a failover or restore has lost. The workers are
-   * unaware of the loss and continue their attempts. The library never mistakes a later claim for a
-   * lost one. To model this, the lost claim gets lease generation 0, which matches no row.
+   * unaware of the loss and continue their attempts. In the library, a later claim differs from a
+   * lost one in its epoch or lease generation. To model this, the lost claim gets lease generation
+   * 0, which matches no row.
    */
   private void loseClaims(State next) {
     for (int i = 0; i < State.WORKERS; i++) {

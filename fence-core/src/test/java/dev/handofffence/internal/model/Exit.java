@@ -6,15 +6,18 @@ import dev.handofffence.internal.model.Tables.Permit;
 enum Exit {
   SUCCEEDED("reports a success", Permit.APPLIED, false),
   /** No effect; the job may be retried. */
-  RETRY("reports a retryable failure without effect", Permit.NO_EFFECT, false),
-  NO_EFFECT("reports a permanent failure without effect", Permit.NO_EFFECT, false),
+  RETRY("reports a retryable failure that had no effect", Permit.NO_EFFECT, false),
+  NO_EFFECT("reports a permanent failure that had no effect", Permit.NO_EFFECT, false),
   /** The attempt never started because no slot was free. */
   CLAIM_RELEASED("releases an unstarted claim", Permit.NO_EFFECT, true),
   /**
    * The attempt never started because the same worker is still running an earlier attempt of this
    * job.
    */
-  POSTPONED("releases a job that it is still running", Permit.NO_EFFECT, true),
+  POSTPONED(
+      "releases its claim because it is still running an earlier attempt of the job",
+      Permit.NO_EFFECT,
+      true),
   /** The worker cannot read the payload or build the executor. */
   UNAVAILABLE("releases a job that it cannot decode", Permit.NO_EFFECT, true),
   REJECTED("reports a final rejection", Permit.NO_EFFECT, false),

@@ -77,7 +77,7 @@ final class OperatorSteps extends Steps {
     if (!has(Rule.STATE_IN_ONE_STATEMENT) && current.tables.dispatch != Dispatch.ABSENT) {
       step(
           State.APPLICATION,
-          "reads that the job has not failed",
+          "reads the work row and sees that the job has not failed",
           (next, self) -> self.step = Step.READING);
     }
   }
@@ -87,8 +87,8 @@ final class OperatorSteps extends Steps {
     step(
         State.APPLICATION,
         readsAsSucceeded
-            ? "reads that it has no dispatch row: it succeeded"
-            : "reads its dispatch row",
+            ? "finds no dispatch row and concludes that the job succeeded"
+            : "reads the job's dispatch row",
         (next, self) -> {
           next.expect(!readsAsSucceeded || next.tables.hasSucceeded(), Invariant.STATE_IS_ACCURATE);
           self.resetToIdle();
@@ -187,7 +187,10 @@ final class OperatorSteps extends Steps {
         (isCurrent || !has(Rule.COMMAND_CHECKS_REVISION))
             && (evidence == Finding.NONE ? mayRetry() : transitions.mayResolve(current.tables));
     if (!isAllowed && actor.unlockedRead == null) {
-      step(actorId, "is refused, since the job has changed", (next, self) -> self.resetToIdle());
+      step(
+          actorId,
+          "issues a command, which is refused because the job has changed",
+          (next, self) -> self.resetToIdle());
       return;
     }
     transact(

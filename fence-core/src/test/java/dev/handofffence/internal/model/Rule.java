@@ -30,10 +30,10 @@ enum Rule {
   // Section 3: time, locks and commits
   EPOCH_IS_READ_UNDER_ITS_LOCK(
       "One statement acquires the epoch lock, and a later statement reads the store row."),
-  LOCKS_IN_ONE_ORDER("Recording an outcome locks the job before the dispatch row."),
+  LOCKS_IN_ONE_ORDER("Recording an outcome locks the work row before the dispatch row."),
   ENDING_A_CLAIM_LOCKS_FOR_UPDATE(
       "Everything that ends a claim or cancels a job locks the dispatch row FOR UPDATE."),
-  ENQUEUE_READS_LOCKED_SCOPE("Enqueueing reads the scope while it holds its lock."),
+  ENQUEUE_READS_LOCKED_SCOPE("Enqueueing reads the scope while holding the scope lock."),
   CLAIM_CHECKS_LOCKED_ROW("Claiming checks the dispatch row that it has locked."),
   OUTCOME_CHECKS_LOCKED_ROW("Recording an outcome checks the dispatch row that it has locked."),
   RECOVERY_CHECKS_LOCKED_ROW("Lease recovery checks the dispatch row that it has locked."),
@@ -53,10 +53,11 @@ enum Rule {
   CLAIM_BEFORE_DEADLINE("A job past its deadline is not claimed."),
   LATE_SUCCESS_COUNTS("A success that arrives after lease recovery finishes the job."),
   OUTCOME_MATCHES_CLAIM("An outcome or release must match the exact claim."),
-  RELEASE_IS_FINAL("A released job is not started, even if the release fails to commit."),
+  RELEASE_IS_FINAL(
+      "A worker that releases a claim never starts the attempt, even if the release fails."),
   RELEASE_USES_NO_ATTEMPT("Releasing a claim costs no attempt."),
   LOST_LEASE_USES_NO_ATTEMPT(
-      "A claim that ends without an outcome costs no attempt: it may not have begun."),
+      "A lost claim does not count as an attempt, because the executor may not have started."),
   EXPIRED_LEASE_IS_RECOVERED("Any worker recovers expired leases."),
   LATE_OUTCOME_KEEPS_AMBIGUITY(
       "A late outcome without an effect settles only its own permit; the job stays ambiguous."),
@@ -68,7 +69,7 @@ enum Rule {
   REPEATED_ENQUEUE_IS_AMBIGUOUS(
       "A job that is enqueued in the replay period is ambiguous.", FAILOVER),
   REPEATED_ENQUEUE_INHERITS_WINDOW(
-      "The idempotency window of a repeated enqueue starts with the loss interval.",
+      "The idempotency window of a repeated enqueue starts when the loss interval starts.",
       FAILOVER,
       KEY_EXPIRY),
   NO_LOSS_KEEPS_UNRESOLVED(
@@ -79,7 +80,9 @@ enum Rule {
       LOSSLESS_FAILOVER,
       RESTORE),
   NO_LOSS_KEEPS_EVIDENCE(
-      "A job with evidence stays ambiguous even if no data was lost.", FAILOVER, MISTAKES),
+      "A job with evidence of an accepted request stays ambiguous even if no data was lost.",
+      FAILOVER,
+      MISTAKES),
   SUSPENSION_KEEPS_START_TIME(
       "The start time survives suspension, release and resolution.", START_TIME),
   CANCELLATION_KEEPS_START_TIME("The start time survives cancellation.", START_TIME),
@@ -87,7 +90,7 @@ enum Rule {
 
   // Section 5: attempt outcomes
   EXIT_IS_CHECKED("If an executor sends but reports that it did not, the outcome is ambiguous."),
-  AMBIGUOUS_IS_SUSPENDED("An ambiguous outcome suspends the job where repeating is not safe."),
+  AMBIGUOUS_IS_SUSPENDED("An ambiguous outcome suspends a job that is not safe to repeat."),
   REPEAT_WITHIN_WINDOW("An ambiguous job is not repeated after its idempotency window."),
   AMBIGUITY_PERSISTS(
       "A later attempt without an effect does not clear the ambiguity of an earlier one."),
@@ -96,11 +99,11 @@ enum Rule {
   HANDOFF_HOLDS_EPOCH("A handoff holds the epoch lock until its commit."),
   HANDOFF_HOLDS_DISPATCH_ROW("A handoff holds the dispatch row FOR KEY SHARE until its commit."),
   HANDOFF_CHECKS_CLAIM("A handoff checks the exact claim on the locked row."),
-  HANDOFF_CHECKS_CANCELLATION("A handoff checks the requested cancellation on the locked row."),
+  HANDOFF_CHECKS_CANCELLATION("A handoff checks the locked row for a cancellation request."),
   HANDOFF_CHECKS_TIME("A handoff checks lease and deadline before the callback and after it."),
-  COMMIT_IS_VERIFIED("A commit counts only if its handoff record is visible."),
+  COMMIT_IS_VERIFIED("A handoff counts as committed only if its handoff record is visible."),
   RECORDED_HANDOFF_IS_AMBIGUOUS("A lost claim with a handoff record may have had an effect."),
-  MISSING_RECORD_IS_NO_EFFECT("A lost claim without a handoff record needs no operator."),
+  MISSING_RECORD_IS_NO_EFFECT("A lost claim without a handoff record is settled as no_effect."),
   RECORD_IS_READ_AFTER_LOCK("Recovery reads the handoff record after it has locked the job."),
   RECORD_CAN_BE_LOST(
       "A missing handoff record proves nothing after a failover or restore.", FAILOVER),
@@ -116,13 +119,16 @@ enum Rule {
   RETRY_ONLY_IF_SAFE("An operator can retry an ambiguous job only if repeating is safe."),
   RETRY_KEEPS_GENERATION("A retried job continues the lease generation from its last permit."),
   RESTORED_IS_AMBIGUOUS("Jobs in a restored store are ambiguous."),
-  OLD_EPOCH_REPORTS_EVIDENCE("The success of a claim of an older epoch is evidence.", ROTATION),
+  OLD_EPOCH_REPORTS_EVIDENCE(
+      "A success counts as evidence even if its claim belongs to an older epoch.", ROTATION),
   UNEXPECTED_EFFECT_IS_CONFLICT(
-      "Evidence of an effect that was ruled out is a conflict.", MISTAKES),
+      "If an effect was ruled out, evidence that it happened is a conflict.", MISTAKES),
   LATE_DUPLICATE_IS_CONFLICT(
       "A late success after another success is a conflict.", FAILOVER, MISTAKES),
   CURRENT_DUPLICATE_IS_CONFLICT(
-      "A success after a late success is a conflict.", FAILOVER, MISTAKES),
+      "If the current attempt succeeds after a late success, that is a conflict.",
+      FAILOVER,
+      MISTAKES),
   SUCCESS_REFUSES_RETRY(
       "A finished job with an applied outcome cannot be retried.", MISTAKES, COMMANDS),
   RETRY_AFTER_PENDING_IS_AMBIGUOUS(

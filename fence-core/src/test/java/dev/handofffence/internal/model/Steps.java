@@ -87,8 +87,9 @@ abstract class Steps {
   }
 
   /**
-   * Adds a transaction. If the test has disabled {@link Transaction#lockRule}, the transaction
-   * reads without locking, so its read and its write are separate steps.
+   * Adds a transaction. A test can disable the protocol rule that makes the transaction lock rows
+   * before reading them ({@link Transaction#lockRule}). The read and the write are then separate
+   * steps.
    *
    * @param isAllowed whether the transaction's precondition holds
    * @param acknowledged the change if the actor learns that the commit succeeded
@@ -111,7 +112,7 @@ abstract class Steps {
     } else if (unlockedRead == transaction
         && transaction != Transaction.ENQUEUE
         && current.tables.dispatch == Dispatch.ABSENT) {
-      step(actor, "finds that the row was deleted", (next, self) -> self.resetToIdle());
+      step(actor, "finds that the dispatch row was deleted", (next, self) -> self.resetToIdle());
     } else if (unlockedRead == transaction || (unlockedRead == null && isAllowed)) {
       if (locking.begin(actor, transaction, current)) {
         commit(actor, transaction, description, writes, acknowledged, unacknowledged);
@@ -151,9 +152,9 @@ abstract class Steps {
     fault(
         actor,
         description,
-        ", but the commit is not acknowledged",
+        ", but the response to the commit is lost",
         then(committed, unacknowledged));
-    fault(actor, description, ", but the commit is lost", unacknowledged);
+    fault(actor, description, ", but the commit fails", unacknowledged);
   }
 
   private static Change then(Change first, Change second) {

@@ -72,7 +72,10 @@ final class Tables {
   boolean cancelRequested;
   boolean ambiguous;
 
-  /** A webhook or a stale claim reported a success while the job was leased, failed or canceled. */
+  /**
+   * A webhook or a stale claim reported a success, either while the job was leased or after the job
+   * had failed or been canceled.
+   */
   boolean effectConfirmed;
 
   /**

@@ -112,9 +112,15 @@ final class WorkerSteps extends Steps {
       send(workerId);
     } else if (tryLock(workerId, Transaction.HANDOFF)) {
       if (isActiveEpoch(workerId) && mayHandOff(current.actors[workerId]) && isInTime()) {
-        step(workerId, "starts, and its handoff locks the rows", advanceTo(Step.IN_HANDOFF));
+        step(
+            workerId,
+            "starts the attempt and acquires the locks for the handoff",
+            advanceTo(Step.IN_HANDOFF));
       } else {
-        step(workerId, "starts, and the fence refuses", exitWith(Exit.RETRY));
+        step(
+            workerId,
+            "starts the attempt, but the fence refuses the handoff",
+            exitWith(Exit.RETRY));
       }
     }
   }
@@ -132,7 +138,10 @@ final class WorkerSteps extends Steps {
 
   private void decideHandoff(int workerId) {
     if (!isInTime()) {
-      step(workerId, "is refused after the callback", exitWith(Exit.RETRY));
+      step(
+          workerId,
+          "runs the handoff callback, but the fence then refuses the handoff",
+          exitWith(Exit.RETRY));
       return;
     }
     commit(
@@ -169,7 +178,7 @@ final class WorkerSteps extends Steps {
     fault(
         workerId,
         "sends, and the effect happens",
-        ", but the response is pending",
+        ", but the provider reports the outcome as pending",
         (next, self) -> applyEffect(next, self, Exit.PENDING));
     if (!has(Rule.EXIT_IS_CHECKED)) {
       step(
@@ -183,7 +192,8 @@ final class WorkerSteps extends Steps {
         "sends, and the effect happens",
         ", but the response is lost",
         (next, self) -> applyEffect(next, self, Exit.UNKNOWN));
-    fault(workerId, "sends, but nothing arrives", "", exitWith(Exit.UNKNOWN));
+    fault(
+        workerId, "sends, but the request does not reach the provider", "", exitWith(Exit.UNKNOWN));
   }
 
   /**
@@ -225,7 +235,7 @@ final class WorkerSteps extends Steps {
     if (worker.hasReported && !holdsClaim(worker)) {
       step(
           workerId,
-          "repeats its outcome, which changes nothing",
+          "reports its outcome again, which changes nothing",
           (next, self) -> self.resetToIdle());
     } else if (!isActiveEpoch(workerId) && !exit.isEvidence()) {
       step(

@@ -61,7 +61,7 @@ class EnqueueBatcherTest {
     gate.open();
 
     assertThat(futures).allSatisfy(future -> assertThat(future).succeedsWithin(300, SECONDS));
-    assertThat(gate.passed.get()).as("one single request and one batch").isEqualTo(2);
+    assertThat(gate.passed.get()).as("one unbatched request and one batch").isEqualTo(2);
     assertThat(futures.stream().map(future -> future.join().workId()).distinct()).hasSize(11);
     assertThat(database.queryValue("SELECT count(*) FROM durable.dispatch")).isEqualTo("12");
     assertThat(

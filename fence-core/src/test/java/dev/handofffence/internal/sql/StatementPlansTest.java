@@ -55,7 +55,7 @@ class StatementPlansTest {
           entry("CitusSql.CONFIGURE", "creates triggers during deployment, and only on Citus"),
           entry(
               "ScheduleSql.INSERT[0]",
-              "runs only after a minute; differs from UPSERT only in its conflict clause"));
+              "runs only when a worker redeclares its schedules, a minute after startup; differs from UPSERT only in its conflict clause"));
 
   @AutoClose private final DurableDatabase database = DurableDatabase.create();
   private final Map<String, String> failures = new TreeMap<>();

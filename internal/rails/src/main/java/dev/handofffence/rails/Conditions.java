@@ -57,7 +57,7 @@ final class Conditions {
 
   private static void require(List<Map<String, String>> servers, String property, String pattern) {
     if (servers.isEmpty()) {
-      throw new RailException("no test recorded its server");
+      throw new RailException("no test recorded which PostgreSQL server it used");
     }
     for (Map<String, String> server : servers) {
       String value = Objects.toString(server.get(property));

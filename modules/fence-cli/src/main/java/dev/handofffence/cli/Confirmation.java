@@ -12,7 +12,7 @@ import picocli.CommandLine.Option;
 /** The options and the prompt of commands that ask for confirmation before they change jobs. */
 final class Confirmation {
 
-  @Option(names = "--dry-run", description = "Reports the result without changing anything.")
+  @Option(names = "--dry-run", description = "Shows what would happen, without changing anything.")
   boolean isDryRun;
 
   @Option(

@@ -67,7 +67,8 @@ final class FailoverCommands {
     private void warnAboutUnrecordedFailover(FailoverView.Kind kind) {
       err().println("A failover or restore (" + kind + ") has not been recorded yet.");
       err()
-          .println("It will be listed after the next worker start, enqueue, pause or job command.");
+          .println(
+              "It will be listed once a worker starts, a job is enqueued, or an operator pauses or changes jobs.");
     }
   }
 

@@ -6,7 +6,7 @@ import picocli.CommandLine.Option;
 /** The base class of operator commands that have a dry run but need no confirmation. */
 abstract class PreviewableCommand extends StoreCommand {
 
-  @Option(names = "--dry-run", description = "Reports the result without changing anything.")
+  @Option(names = "--dry-run", description = "Shows what would happen, without changing anything.")
   boolean isDryRun;
 
   /** Runs the command and returns its exit code. */

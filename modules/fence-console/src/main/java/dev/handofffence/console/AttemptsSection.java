@@ -89,6 +89,6 @@ record AttemptsSection(WorkDetails details, List<WorkError> errors, boolean show
                 "<p>{}</p><details><summary>Stack trace</summary><pre tabindex=\"0\">{}</pre></details>",
                 error.message(),
                 error.stackTrace())
-            : Html.of("<p>The message requires the permission to read payloads.</p>"));
+            : Html.of("<p>To see the error message, you need permission to read payloads.</p>"));
   }
 }

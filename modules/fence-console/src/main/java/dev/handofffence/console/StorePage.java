@@ -69,7 +69,8 @@ final class StorePage {
     }
     List<Finding> findings = context.store().diagnose(MAX_TRANSACTION_AGE);
     return findings.isEmpty()
-        ? Html.of("<p>No problems found with the privileges of this role.</p>")
+        ? Html.of(
+            "<p>No problems found by the checks that the console's database role can run.</p>")
         : Html.of(
             "<ul class=\"findings\">{}</ul>", findings.stream().map(StorePage::finding).toList());
   }

@@ -59,7 +59,7 @@ final class OpenTransactions implements BeanPostProcessor, PriorityOrdered {
       throw new FenceException(
           Problem.TRANSACTION_REQUIRED,
           "The current transaction's manager is not a bean of the queue's application context, so"
-              + " the queue cannot tell whether it will commit. Declare the manager as a bean.");
+              + " the queue cannot tell whether the transaction will commit. Declare the manager as a bean.");
     }
     return false;
   }

@@ -136,8 +136,8 @@ public final class WorkTraces implements WorkListener {
 
   /**
    * Ends the attempt's span. The span is marked as an error if the attempt {@linkplain Event#failed
-   * failed}. An attempt counts as failed unless it succeeded, is pending, was snoozed or released
-   * its claim.
+   * failed}. An attempt counts as failed unless it succeeded, released its claim, is pending or was
+   * snoozed.
    */
   @Override
   public void onAttemptFinished(Event event) {

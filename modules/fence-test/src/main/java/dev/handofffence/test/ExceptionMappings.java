@@ -36,8 +36,8 @@ final class ExceptionMappings {
     String message =
         "ifThrown("
             + type.getSimpleName()
-            + ") may also match timeouts and server errors, which can follow an effect. Register"
-            + " the client's exceptions for those with FakeProvider.mayThrow, so that the mapping is tested.";
+            + ") may also match timeouts and server errors, which can occur after an effect. Register"
+            + " the client's exceptions for these failures with FakeProvider.mayThrow, so that the mapping is tested.";
     if (Modifier.isAbstract(type.getModifiers())) {
       throw new AssertionError(message);
     } else if (!Modifier.isFinal(type.getModifiers())) {

@@ -57,9 +57,9 @@ enum Mistake {
       "The executor reported success, but the provider applied no effect.",
       "Let client exceptions propagate to thenSend, which records an ambiguous outcome."),
   RETRY_DENIED(
-      "The callback denied the handoff because an earlier attempt had recorded it.",
+      "The callback denied a retry because an earlier attempt had already recorded a handoff.",
       "A ledger row with the same provider key indicates a retry. Insert it with 'on conflict"
-          + " do nothing' and allow the handoff in both cases."),
+          + " do nothing' and allow the handoff even if the row already exists."),
   REPEATED_EFFECT(
       "The provider applied more effects than the contract allows.",
       "PROVIDER_KEYED requires a provider that deduplicates by key. With "

@@ -154,9 +154,9 @@ final class StoreTimeSql {
   /**
    * Shifts some timestamps of the {@code outcome} table into the past. The table holds outcomes
    * from sources other than a job's current attempt, such as webhooks. A row is shifted if it
-   * reports a pending operation and was recorded before its job finished. The job's finish time is
-   * shifted by the same amount, so the row still precedes it. Call this method before updating the
-   * jobs, because it reads their original finish times.
+   * reports a pending operation and was recorded before its job finished. {@link #advance} then
+   * shifts the job's finish time by the same amount, which preserves the order of the two
+   * timestamps. This method must run first, because it reads the original finish times.
    *
    * <p>Other {@code outcome} rows are not shifted, because the library compares their timestamps
    * with those of permits and history entries, which are not shifted either.

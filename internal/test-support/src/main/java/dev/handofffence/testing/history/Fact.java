@@ -128,8 +128,9 @@ sealed interface Fact {
    * A {@code permit} row.
    *
    * @param at when the permit was granted
-   * @param epoch the epoch number of the permit or of its worker, whichever is lower. This lets the
-   *     checker detect claims that a rotation should have prevented
+   * @param epoch the epoch number of the permit or of its worker, whichever is lower. Including the
+   *     worker's epoch lets the checker detect a claim by a worker that a rotation should have
+   *     locked out
    * @param worker the worker that claimed the job; null if the store created the permit to record
    *     evidence of an effect
    * @param settledAt the time of the last state change; null while the permit is admitted

@@ -510,7 +510,8 @@ public enum Rule {
    * retry} may skip the delay.
    *
    * <p>The rule measures the delay from the last state change of the previous attempt's permit. A
-   * late outcome can overwrite that time, so the delay after such an attempt is not checked.
+   * late outcome can overwrite that time, so the rule does not check the delay if the previous
+   * attempt reported a late outcome.
    */
   RETRY_WAITS("The retry delay after attempt n is min(maxDelay, initialDelay × 2^(n-1)).") {
     @Override

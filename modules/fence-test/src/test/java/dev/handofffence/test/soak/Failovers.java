@@ -26,9 +26,9 @@ record Failovers(Shop shop, Operator operator) {
    * first charge is older than this, the provider may forget the provider key before the new job
    * runs.
    *
-   * <p>The threshold in docs/high-availability.md is half the idempotency window, or about 12
-   * hours. One hour is subtracted to allow for the attempt timeout and for the real time that
-   * passes during the test.
+   * <p>According to docs/high-availability.md, that risk begins at an age of about 12 hours (half
+   * the idempotency window). The constant is one hour less, to allow for the attempt timeout and
+   * for the real time that passes during the test.
    */
   private static final Duration OLD_KEY_AGE = Duration.ofHours(11);
 
@@ -48,7 +48,8 @@ record Failovers(Shop shop, Operator operator) {
     failOver("synchronous", Duration.ZERO);
     shop.runWorker();
     if (latestFailover().acknowledgedAt().isEmpty()) {
-      throw new AssertionError(Oracle.VIOLATION + "a synchronous failover needs an operator");
+      throw new AssertionError(
+          Oracle.VIOLATION + "a synchronous failover was not acknowledged automatically");
     }
     store.declareSynchronousReplication(false);
   }
@@ -64,7 +65,7 @@ record Failovers(Shop shop, Operator operator) {
     shop.orders.forEach(order -> order.survivedAsynchronousFailover = true);
     shop.runWorker();
     traffic.run();
-    shop.log("no data loss is confirmed");
+    shop.log("the operator confirms that no data was lost");
     shop.operator.confirmNoDataLoss(latestFailover().id(), Operator.AUDIT);
   }
 

@@ -60,8 +60,8 @@ final class Round {
     for (Runnable scenario : scenarios) {
       traffic();
       // The scenarios expect new jobs to run immediately, which a replay period can prevent.
-      // A replay period lasts only one hour if its failover has been acknowledged (marked as
-      // reviewed), as all earlier failovers have been.
+      // Skip one hour to end any such period. That is enough because all earlier failovers have
+      // been acknowledged (marked as reviewed), which shortens their replay periods to one hour.
       shop.advanceTime(Duration.ofHours(1));
       scenario.run();
       oracle.check();
