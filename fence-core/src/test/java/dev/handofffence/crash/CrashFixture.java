@@ -195,7 +195,7 @@ final class CrashFixture implements AutoCloseable {
   }
 
   /** Returns the number of provider calls. */
-  int effects(ProviderSafety safety) {
+  int sends(ProviderSafety safety) {
     return provider.calls(work(safety));
   }
 

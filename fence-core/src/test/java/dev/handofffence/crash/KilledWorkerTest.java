@@ -70,13 +70,13 @@ class KilledWorkerTest {
       ProviderSafety safety,
       String state,
       String permits,
-      int effects,
+      int sends,
       int handoffs) {
     CrashFixture fixture = crash(killedAt).fixture;
 
     assertThat(fixture.state(safety)).isEqualTo(state);
     assertThat(fixture.permits(safety)).isEqualTo(permits);
-    assertThat(fixture.effects(safety)).isEqualTo(effects);
+    assertThat(fixture.sends(safety)).isEqualTo(sends);
     assertThat(fixture.handoffs(safety)).isEqualTo(handoffs);
   }
 
@@ -111,9 +111,9 @@ class KilledWorkerTest {
     Crash crash = crash(Breakpoint.HANDED_OFF);
 
     assertThat(crash.handoffsBeforeRecovery.get(safety)).isEqualTo(1);
-    assertThat(crash.effectsBeforeRecovery.get(safety)).isZero();
+    assertThat(crash.sendsBeforeRecovery.get(safety)).isZero();
     assertThat(crash.fixture.handoffs(safety)).isEqualTo(2);
-    assertThat(crash.fixture.effects(safety)).isEqualTo(1);
+    assertThat(crash.fixture.sends(safety)).isEqualTo(1);
   }
 
   @ParameterizedTest
@@ -128,7 +128,7 @@ class KilledWorkerTest {
       assertThat(fixture.store.history(fixture.work(safety)))
           .endsWith("claimed unresolved:prepared_earlier suspended:prepared_earlier");
       assertThat(fixture.permits(safety)).isEqualTo("no_effect unresolved");
-      assertThat(fixture.effects(safety)).isZero();
+      assertThat(fixture.sends(safety)).isZero();
     }
   }
 
@@ -142,7 +142,7 @@ class KilledWorkerTest {
     final Breakpoint killedAt;
     final CrashFixture fixture = new CrashFixture().enqueueAll();
     final Map<ProviderSafety, Integer> handoffsBeforeRecovery = new EnumMap<>(ProviderSafety.class);
-    final Map<ProviderSafety, Integer> effectsBeforeRecovery = new EnumMap<>(ProviderSafety.class);
+    final Map<ProviderSafety, Integer> sendsBeforeRecovery = new EnumMap<>(ProviderSafety.class);
     final RunResult secondRecovery;
 
     Crash(Breakpoint killedAt) {
@@ -150,7 +150,7 @@ class KilledWorkerTest {
       kill();
       for (ProviderSafety safety : ProviderSafety.values()) {
         handoffsBeforeRecovery.put(safety, fixture.handoffs(safety));
-        effectsBeforeRecovery.put(safety, fixture.effects(safety));
+        sendsBeforeRecovery.put(safety, fixture.sends(safety));
       }
       fixture.expireLeases();
       fixture.recover();

@@ -42,7 +42,7 @@ final class MutationCompiler {
       List<MatchResult> found = pattern.matcher(source).results().toList();
       if (found.size() != 1) {
         throw new IllegalStateException(
-            "Expected one match in %s, but found %d. Update Fault: %s"
+            "Expected one match in %s, but found %d. Update the mutation that searches for: %s"
                 .formatted(file, found.size(), original));
       }
       return source.substring(0, found.get(0).start())
@@ -96,7 +96,7 @@ final class MutationCompiler {
       if (!compiler
           .getTask(messages, files, null, options, null, files.getJavaFileObjectsFromPaths(sources))
           .call()) {
-        throw new IllegalStateException("A planted fault does not compile: " + messages);
+        throw new IllegalStateException("The mutated source does not compile: " + messages);
       }
     }
     return Path.of(classes);

@@ -41,21 +41,22 @@ class PausedWorkerTest {
     for (ProviderSafety safety : ProviderSafety.values()) {
       assertThat(fixture.state(safety)).isEqualTo("succeeded");
       assertThat(fixture.permits(safety)).isEqualTo("applied");
-      assertThat(fixture.effects(safety)).isEqualTo(1);
+      assertThat(fixture.sends(safety)).isEqualTo(1);
     }
   }
 
   /**
    * The executor ignores its cancellation token, so it calls the provider when the process resumes.
    * By then, a second worker has recovered the jobs. The late calls are harmless, because the
-   * second worker has retried only the jobs that are safe to repeat.
+   * second worker has retried only the jobs that are safe to repeat. Those jobs are sent twice with
+   * the same provider key.
    */
   @Test
   void workerPausedAfterItsHandoff_sendsWithTheSameKeyAndReportsLateOutcomes() {
     fixture.enqueueAll();
     try (WorkerProcess worker = startAndPause(Breakpoint.HANDED_OFF, 4, 1, 100)) {
       fixture.recover();
-      assertThat(fixture.effects(ProviderSafety.MANUAL_RESOLUTION)).isZero();
+      assertThat(fixture.sends(ProviderSafety.MANUAL_RESOLUTION)).isZero();
       worker.resume();
 
       assertThat(worker.next()).contains("lateOutcomes=4", "succeeded=0");
@@ -116,7 +117,7 @@ class PausedWorkerTest {
       assertThat(competitor.resume().succeeded()).isEqualTo(1);
     }
     assertThat(fixture.permits(ProviderSafety.PROVIDER_KEYED)).isEqualTo("no_effect applied");
-    assertThat(fixture.effects(ProviderSafety.PROVIDER_KEYED)).isEqualTo(1);
+    assertThat(fixture.sends(ProviderSafety.PROVIDER_KEYED)).isEqualTo(1);
   }
 
   @Test
@@ -133,7 +134,7 @@ class PausedWorkerTest {
     }
     assertThat(fixture.claims(ProviderSafety.PROVIDER_KEYED)).isEqualTo("1/1 2/2");
     assertThat(fixture.permits(ProviderSafety.PROVIDER_KEYED)).isEqualTo("no_effect applied");
-    assertThat(fixture.effects(ProviderSafety.PROVIDER_KEYED)).isEqualTo(1);
+    assertThat(fixture.sends(ProviderSafety.PROVIDER_KEYED)).isEqualTo(1);
   }
 
   /**
@@ -156,10 +157,9 @@ class PausedWorkerTest {
    *
    * @param lostPermit the expected state of the resumed worker's permit
    */
-  private void assertFinalState(
-      ProviderSafety safety, String state, int effects, String lostPermit) {
+  private void assertFinalState(ProviderSafety safety, String state, int sends, String lostPermit) {
     assertThat(fixture.state(safety)).isEqualTo(state);
-    assertThat(fixture.effects(safety)).isEqualTo(effects);
+    assertThat(fixture.sends(safety)).isEqualTo(sends);
     assertThat(fixture.store.history(fixture.work(safety))).contains(" late_outcome");
     assertThat(fixture.permits(safety))
         .isEqualTo(

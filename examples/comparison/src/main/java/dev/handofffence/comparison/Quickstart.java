@@ -29,7 +29,7 @@ record Quickstart(Harness harness, Consumer<String> out) {
             .map(Scenario.UNDISTURBED::with)
             .toList();
     List<String> labels =
-        List.of("nothing changed", "the customer withdrew", "the tenant was disabled");
+        List.of("nothing changed", "authorization was revoked", "the tenant was disabled");
     List<Result> results = harness.run(scenarios, List.of(Strategy.MANUAL), 1);
     out.accept("");
     for (int i = 0; i < results.size(); i++) {

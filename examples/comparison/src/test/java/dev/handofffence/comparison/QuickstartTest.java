@@ -44,7 +44,7 @@ class QuickstartTest {
     assertThat(String.join("\n", lines).replaceAll(" +", " "))
         .containsSubsequence(
             "nothing changed prepared",
-            "the customer withdrew denied",
+            "authorization was revoked denied",
             "the tenant was disabled refused",
             "SIGKILL with 80 payments in flight",
             "db-scheduler, plain check 190 10 0 0",

@@ -31,10 +31,10 @@ import org.jooq.Select;
 import org.jooq.impl.SQLDataType;
 
 /**
- * Records a late outcome, which an attempt reports after it has lost its claim. The statement adds
- * the outcome to the job's history without changing the job's state. The exceptions are successful
- * and pending outcomes, which the caller records as evidence; see {@link #WAS_ACCEPTED}. If the
- * attempt sent nothing, its permit changes from {@code unresolved} to {@code no_effect}.
+ * Records a late outcome, which an attempt reports after it has lost its claim. The statement never
+ * changes the job's state. It adds most outcomes to the job's history. It writes nothing for a
+ * successful or pending outcome, which the caller records as evidence; see {@link #WAS_ACCEPTED}.
+ * If the attempt sent nothing, its permit changes from {@code unresolved} to {@code no_effect}.
  *
  * <p>A worker reports an outcome a second time if the database's response was lost. The second
  * report looks late, because the first one ended the claim. The statement recognizes the duplicate,

@@ -24,8 +24,8 @@ final class FenceWarnings {
     }
     if (calls.isOverLimit() && !warnedAboutCallCount.getAndSet(true)) {
       LOG.warn(
-          "More than 30 handoffs ran in one transaction: its subtransactions overflow PostgreSQL's"
-              + " cache of 64 and slow down every session. Commit more often.");
+          "More than 30 handoffs ran in one transaction. Each uses up to two subtransactions,"
+              + " and more than 64 of those slow down every PostgreSQL session. Commit more often.");
     }
   }
 }

@@ -45,7 +45,7 @@ enum Exit {
   }
 
   /** Returns whether the provider accepted the request. */
-  boolean isEvidence() {
+  boolean isAccepted() {
     return this == SUCCEEDED || this == PENDING;
   }
 }

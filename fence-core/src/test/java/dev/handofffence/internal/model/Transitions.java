@@ -124,7 +124,7 @@ final class Transitions {
     if (exit == Exit.SUCCEEDED) {
       recordSuccess(tables, Rule.LATE_DUPLICATE_IS_CONFLICT);
     }
-    if (exit.isEvidence()) {
+    if (exit.isAccepted()) {
       recordEvidence(tables, generation, exit);
     } else if (exit.permit == Permit.NO_EFFECT) {
       if (tables.permits[generation] == Permit.UNRESOLVED) {

@@ -237,7 +237,7 @@ final class WorkerSteps extends Steps {
           workerId,
           "reports its outcome again, which changes nothing",
           (next, self) -> self.resetToIdle());
-    } else if (!isActiveEpoch(workerId) && !exit.isEvidence()) {
+    } else if (!isActiveEpoch(workerId) && !exit.isAccepted()) {
       step(
           workerId,
           "cannot record its outcome after the rotation",
@@ -254,7 +254,7 @@ final class WorkerSteps extends Steps {
             self.resetToIdle();
           },
           (next, self) -> self.unlockedRead = null);
-    } else if (!exit.isEvidence() || tryLock(workerId, Transaction.RECORD_OUTCOME)) {
+    } else if (!exit.isAccepted() || tryLock(workerId, Transaction.RECORD_OUTCOME)) {
       step(workerId, exit.text + " after its claim has ended", this::reportLate);
     }
   }
@@ -272,7 +272,7 @@ final class WorkerSteps extends Steps {
   }
 
   private void countEvidence(State next, Actor self, Exit exit) {
-    if (exit.isEvidence()) {
+    if (exit.isAccepted()) {
       self.hasReported = true;
       next.hasEvidence = true;
       next.reportedSuccesses =

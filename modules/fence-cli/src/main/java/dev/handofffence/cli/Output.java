@@ -95,7 +95,7 @@ final class Output {
       case READY, LEASED, PENDING, SUCCEEDED, CANCELED -> null;
       case FAILED ->
           work.rejected()
-              ? "the provider rejected this key; enqueue a new job to try again"
+              ? "the provider rejected the request; to try again, enqueue a job with a new key"
               : "fix the cause, then run: " + retry;
       case SUSPENDED -> work.suspendReason().map(reason -> nextStep(reason, work)).orElse(retry);
     };

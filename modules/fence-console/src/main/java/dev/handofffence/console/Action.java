@@ -118,7 +118,7 @@ enum Action {
   /** Tells the operator whether a retry could repeat the job's effect. */
   private static String retryRisk(WorkView work) {
     if (work.rejected()) {
-      return "The provider has rejected this key and will probably do so again.";
+      return "The provider has rejected this request and will probably do so again.";
     } else if (!work.ambiguous()) {
       return "No earlier call has had an effect.";
     }

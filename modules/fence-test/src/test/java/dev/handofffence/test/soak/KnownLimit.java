@@ -13,7 +13,8 @@ enum KnownLimit {
   /**
    * A keyed job without a reconciler charged the customer, and a failover then lost the job. By the
    * time the application enqueued it again, more than half the idempotency window had passed since
-   * the charge. The provider may therefore forget the provider key before the new job runs.
+   * the charge. The library always gives such a job at least half a window for its attempts. An
+   * attempt can therefore start after the provider has forgotten the provider key.
    */
   OLD_KEY_WITHOUT_RECONCILER,
   /**
