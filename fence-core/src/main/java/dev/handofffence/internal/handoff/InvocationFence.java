@@ -46,8 +46,9 @@ final class InvocationFence implements HandoffFence {
    * transaction. For {@link TransactionOwner#LIBRARY}, this method commits if the handoff is
    * prepared.
    *
-   * <p>The fence uses savepoints only for {@link TransactionOwner#CALLER}. In all other cases, the
-   * code that began the transaction must roll it back if the handoff is denied or refused.
+   * <p>If the handoff is denied or refused, its writes must be undone. For {@link
+   * TransactionOwner#CALLER}, the fence rolls back to a savepoint. For any other {@code owner},
+   * there is no savepoint, and {@link GuardedSend} rolls back the whole transaction.
    */
   <X extends Exception> OperationResult<HandoffResult> executeIn(
       TransactionOwner owner,

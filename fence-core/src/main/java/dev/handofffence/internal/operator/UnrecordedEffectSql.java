@@ -44,8 +44,11 @@ final class UnrecordedEffectSql {
   /**
    * Whether the job finished before the last epoch rotation. The rotation may have followed the
    * restore of a backup. If an operator retried the job after that backup was taken, the store has
-   * no record of the retry. The clock of a restored server may be behind, so comparing times is not
-   * enough. The condition is also true if the job's latest permit belongs to an earlier epoch.
+   * no record of the retry.
+   *
+   * <p>The condition compares the job's finish time with the time of the rotation. That alone is
+   * not enough, because the clock of a restored server may be behind. The condition is also true if
+   * the job's latest permit belongs to an earlier epoch.
    */
   private static Condition finishedInEarlierEpoch() {
     return WORK.FINISHED_AT

@@ -88,9 +88,10 @@ final class CompletionScheduler {
         int limit = (int) Math.min(remaining, Math.max(1, prefetchPerSlot * free / due.size()));
         quotas.add(new Quota(backlog, limit));
         remaining -= limit;
-        // One slot can run prefetchPerSlot callbacks within PREFETCH_NANOS, so the first
-        // prefetchPerSlot backlogs together count as one occupied slot. Each further backlog counts
-        // as another slot.
+        // Estimate how many slots this claim will fill. A backlog may have only one due event,
+        // and one slot can run prefetchPerSlot callbacks within PREFETCH_NANOS. The first
+        // prefetchPerSlot backlogs therefore count as one slot. To avoid claiming too much,
+        // count a whole slot for each further backlog.
         if (quotas.size() >= prefetchPerSlot) {
           planned.add(backlog);
         }

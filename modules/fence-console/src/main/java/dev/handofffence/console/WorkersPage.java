@@ -93,8 +93,8 @@ final class WorkersPage {
   }
 
   /**
-   * Returns the text to sign in the form's CSRF token. The token is then valid only for this
-   * worker.
+   * Returns the text that is signed to create the form's CSRF token. The token is then valid only
+   * for this worker.
    */
   private static String subject(String worker) {
     return "worker " + worker;

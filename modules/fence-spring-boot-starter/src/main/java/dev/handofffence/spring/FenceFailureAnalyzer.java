@@ -60,8 +60,8 @@ final class FenceFailureAnalyzer implements FailureAnalyzer {
       case STORE_MISMATCH ->
           "The database contains a different store. Check spring.datasource.url and fence.store-id.";
       case SCHEMA_INCONSISTENT ->
-          "To grant privileges to restricted roles, start once with fence.schema.mode=deploy and"
-              + " fence.owner. Otherwise: "
+          "If a restricted role lacks privileges, start once with fence.schema.mode=deploy and"
+              + " the owner's credentials in fence.owner. For any other inconsistency: "
               + problem.fix();
       default -> problem.fix();
     };

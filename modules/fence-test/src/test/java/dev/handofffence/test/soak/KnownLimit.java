@@ -11,10 +11,10 @@ enum KnownLimit {
    */
   LOST_MANUAL_ENQUEUE,
   /**
-   * A keyed job without a reconciler charged the customer, and a failover then lost the job. By the
-   * time the application enqueued it again, more than half the idempotency window had passed since
-   * the charge. The library always gives such a job at least half a window for its attempts. An
-   * attempt can therefore start after the provider has forgotten the provider key.
+   * A keyed job without a reconciler charged the customer, and a failover then lost the job. The
+   * application enqueued the job again, and the library allowed attempts for half the idempotency
+   * window from that moment. The provider could forget the provider key during that time, because
+   * the original charge was already more than half a window old.
    */
   OLD_KEY_WITHOUT_RECONCILER,
   /**
