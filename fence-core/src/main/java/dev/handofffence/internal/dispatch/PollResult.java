@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
  * The result of one poll for due jobs.
  *
  * @param partitions the partitions that have due jobs
- * @param nextDueIn the time until the first job becomes due in the other scanned partitions, or
- *     null if there are no others
+ * @param nextDueIn the time until the next job becomes due. Only scanned partitions without due
+ *     jobs are considered. The value is null if there are no such partitions.
  * @param isComplete whether the scan reached the last partition; if false, the next poll continues
  *     the scan
  */

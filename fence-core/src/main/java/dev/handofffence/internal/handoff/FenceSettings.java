@@ -6,7 +6,8 @@ import javax.sql.DataSource;
 /**
  * The configuration that all fences of one queue share. Thread-safe.
  *
- * @param endpoints the database addresses to which a handoff's connection may lead
+ * @param endpoints the database addresses (host, port and database name) that a handoff is allowed
+ *     to use
  */
 public record FenceSettings(Endpoints endpoints, HandoffTimeouts timeouts, FenceWarnings warnings) {
 

@@ -46,6 +46,8 @@ final class ScheduleSql {
   static final Param<Long> SCOPE_KEY = param("scope_key", SQLDataType.BIGINT);
   static final Param<String> NAME = param("name", SQLDataType.CLOB);
   static final Param<Instant> NEXT_AT = param("next_at", SQLDataType.INSTANT);
+
+  /** The next run's planned time as text, which becomes part of the job's key. */
   static final Param<String> NEXT_LABEL = param("next_label", SQLDataType.CLOB);
 
   /** Matches the schedule whose scope and name were bound by {@link #target}. */

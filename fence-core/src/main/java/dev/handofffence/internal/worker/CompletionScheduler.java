@@ -88,10 +88,10 @@ final class CompletionScheduler {
         int limit = (int) Math.min(remaining, Math.max(1, prefetchPerSlot * free / due.size()));
         quotas.add(new Quota(backlog, limit));
         remaining -= limit;
-        // Estimate how many slots this claim will fill. A backlog may have only one due event,
-        // and one slot can run prefetchPerSlot callbacks within PREFETCH_NANOS. The first
-        // prefetchPerSlot backlogs therefore count as one slot. To avoid claiming too much,
-        // count a whole slot for each further backlog.
+        // Each entry in "planned" stands for a slot that is in use or that this claim should fill.
+        // One slot can run prefetchPerSlot callbacks within PREFETCH_NANOS. If each backlog has
+        // just one due event, it takes that many backlogs to fill a slot, so add no entry until
+        // that many have a quota. From then on, add one per backlog to avoid claiming too much.
         if (quotas.size() >= prefetchPerSlot) {
           planned.add(backlog);
         }

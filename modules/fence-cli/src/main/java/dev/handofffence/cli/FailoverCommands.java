@@ -102,7 +102,8 @@ final class FailoverCommands {
   @Command(
       name = "no-data-loss",
       description = {
-        "Declares that a failover lost no commits, so that its jobs continue.",
+        "Declares that a failover lost no commits.",
+        "Jobs continue if this failover was the only reason that they were ambiguous.",
         "If commits were lost, these jobs can repeat their effects."
       })
   @SuppressWarnings("NullAway.Init") // picocli sets the fields

@@ -225,7 +225,8 @@ final class WorkCommands {
       name = "retry",
       description = {
         "Runs ready, suspended, failed or canceled jobs again.",
-        "A bulk retry includes canceled jobs only with --state, and rejected jobs only with --code.",
+        "A bulk retry skips canceled jobs unless you pass --state canceled.",
+        "It skips rejected jobs unless you pass --code with the rejection code.",
         "The provider key does not change."
       })
   static final class Retry extends FilteredCommand {

@@ -38,8 +38,8 @@ final class StoreGauges implements AutoCloseable {
   private static final long INTERVAL_NANOS = Duration.ofSeconds(15).toNanos();
 
   /**
-   * After a refresh, the background thread waits at least this many times as long as the refresh
-   * took. Even on a large store, the queries therefore run at most about 5% of the time.
+   * The minimum wait after a refresh is the duration of that refresh multiplied by this factor.
+   * Even on a large store, the queries therefore run at most about 5% of the time.
    */
   private static final int MIN_IDLE_RATIO = 20;
 

@@ -12,9 +12,9 @@ enum KnownLimit {
   LOST_MANUAL_ENQUEUE,
   /**
    * A keyed job without a reconciler charged the customer, and a failover then lost the job. The
-   * application enqueued the job again, and the library allowed attempts for half the idempotency
-   * window from that moment. The provider could forget the provider key during that time, because
-   * the original charge was already more than half a window old.
+   * application enqueued the job again when more than half of the idempotency window had passed.
+   * The library has no record of the first charge, and assumes that at least half of the window
+   * remains. It may therefore repeat the request after the provider has forgotten the provider key.
    */
   OLD_KEY_WITHOUT_RECONCILER,
   /**
