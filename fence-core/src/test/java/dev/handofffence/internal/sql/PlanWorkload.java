@@ -99,6 +99,7 @@ final class PlanWorkload {
     searches();
     flowControl();
     schedules();
+    scheduleTimingChange();
     backgroundWorker();
     retention();
     administration();
@@ -122,6 +123,8 @@ final class PlanWorkload {
           String job = enqueue();
           queue.enqueueAndCommit(CHARGE.request(job, ""));
           queue.enqueueAllAndCommit(List.of(CHARGE.request(job, ""), BACKLOG.request(job, "")));
+          // A large payload uses other statements, because it is never batched.
+          queue.enqueueAndCommit(BACKLOG.request(newKey(), "x".repeat(70_000)));
           view.find(CHARGE, job);
           view.reschedule(CHARGE, job, Instant.now().plus(DAY));
           view.cancel(CHARGE, job);
@@ -305,6 +308,17 @@ final class PlanWorkload {
     operator.pauseSchedule(SCOPE, daily.name(), AUDIT);
     operator.resumeSchedule(SCOPE, daily.name(), AUDIT);
     operator.deleteSchedule(SCOPE, daily.name(), AUDIT);
+  }
+
+  /** Changes the timing of an overdue schedule, which enqueues the first job of a new contract. */
+  private void scheduleTimingChange() {
+    String name = newKey();
+    var contract = WorkContract.of(name, String.class, String.class, ProviderSafety.IDEMPOTENT);
+    queue.schedule(Schedule.every(name, DAY, contract, ""));
+    database.execute(
+        "UPDATE durable.schedule SET clock_offset = '3 days' WHERE name = '%s'".formatted(name));
+    queue.schedule(Schedule.every(name, DAY.multipliedBy(2), contract, ""));
+    queue.unschedule(name);
   }
 
   /** Runs a job until its lease is renewed. */

@@ -85,16 +85,16 @@ final class BulkActionPage {
   }
 
   /**
-   * Returns the text to sign in the preview form's CSRF token. The token is then valid only for the
-   * current search criteria.
+   * Returns the text that is signed to create the preview form's CSRF token. The token is then
+   * valid only for the current search criteria.
    */
   private String previewSubject() {
     return "preview " + criteria.query();
   }
 
   /**
-   * Returns the text to sign in the confirmation form's CSRF token. The token is then valid only
-   * for the previewed action and jobs.
+   * Returns the text that is signed to create the confirmation form's CSRF token. The token is then
+   * valid only for the previewed action and jobs.
    */
   private String confirmationSubject(Action action, String jobs) {
     return "confirm " + criteria.query() + " " + action.value() + " " + runAt + " " + jobs;

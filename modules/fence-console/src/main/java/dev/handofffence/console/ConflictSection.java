@@ -54,8 +54,8 @@ final class ConflictSection {
   }
 
   /**
-   * Returns the text to sign in the form's CSRF token. The token is then valid only for this
-   * conflict.
+   * Returns the text that is signed to create the form's CSRF token. The token is then valid only
+   * for this conflict.
    */
   private static String subject(WorkConflict conflict) {
     return subject(conflict.work().workId(), conflict.number());

@@ -103,8 +103,8 @@ final class StorePage {
   }
 
   /**
-   * Returns the text to sign in the release form's CSRF token. The text includes the epoch, so that
-   * an old form cannot release jobs that a later rotation has suspended.
+   * Returns the text that is signed to create the release form's CSRF token. The text includes the
+   * epoch, so that an old form cannot release jobs that a later rotation has suspended.
    */
   private String releaseSubject() {
     return "release " + context.store().epoch().orElseThrow();

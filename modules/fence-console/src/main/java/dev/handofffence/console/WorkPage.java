@@ -246,8 +246,8 @@ final class WorkPage {
   }
 
   /**
-   * Returns the text to sign in the form's CSRF token. The token is then valid only for this
-   * revision of the job.
+   * Returns the text that is signed to create the form's CSRF token. The token is then valid only
+   * for this revision of the job.
    */
   private static String subject(String work, String revision) {
     return "work " + work + " " + revision;
