@@ -27,6 +27,7 @@ CREATE TABLE durable.schedule
     skipped_runs     bigint      NOT NULL DEFAULT 0,
     last_skipped_at  timestamptz,
     error            text,
+    saved_at         timestamptz NOT NULL DEFAULT pg_catalog.clock_timestamp(),
     CONSTRAINT schedule_pk PRIMARY KEY (scope_key, name)
 );
 
@@ -44,6 +45,8 @@ COMMENT ON COLUMN durable.schedule.next_label IS 'The planned time in the job ke
 COMMENT ON COLUMN durable.schedule.due_at IS 'When a worker next evaluates the row. It is later than next_at after an error.';
 COMMENT ON COLUMN durable.schedule.clock_offset IS
     'How far the test kit has advanced the clock of this schedule. Zero in production.';
+COMMENT ON COLUMN durable.schedule.saved_at IS
+    'When the definition was first stored. A worker compares it with its own declaration to detect that a failover lost an update.';
 
 ALTER TABLE durable.schedule ENABLE ROW LEVEL SECURITY;
 CREATE POLICY scope_isolation ON durable.schedule
@@ -65,6 +68,18 @@ FROM durable.schedule r
 WHERE s.disabled_at IS NULL;
 
 COMMENT ON VIEW durable.all_schedules IS 'The schedules of all enabled scopes, without payloads. For operators.';
+
+-- Returns whether commits may have been lost since the given time, because a failover was detected or the epoch was rotated.
+CREATE FUNCTION durable.may_have_lost_commits(since timestamptz) RETURNS boolean
+    LANGUAGE sql
+    STABLE
+    SECURITY DEFINER
+    SET search_path = pg_catalog, pg_temp
+AS
+$$
+SELECT EXISTS (SELECT FROM durable.failover WHERE NOT lossless AND detected_at >= since)
+           OR EXISTS (SELECT FROM durable.epoch WHERE epoch_no > 1 AND activated_at >= since)
+$$;
 
 -- Marks the new job of a scheduled run as ambiguous if the run was planned before a failover, restore or epoch rotation. A job
 -- for the same run may already have been executed and then lost.

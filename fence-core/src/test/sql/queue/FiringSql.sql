@@ -60,6 +60,7 @@ select
   durable.schedule.skipped_runs,
   durable.schedule.last_skipped_at,
   durable.schedule.error,
+  durable.schedule.saved_at,
   (
     select durable.scope.scope_id
     from durable.scope
@@ -68,7 +69,8 @@ select
       and durable.scope.disabled_at is null
     )
   ) as scope_id,
-  (pg_catalog.clock_timestamp() + durable.schedule.clock_offset) as now
+  (pg_catalog.clock_timestamp() + durable.schedule.clock_offset) as now,
+  durable.may_have_lost_commits(since := (greatest(durable.schedule.changed_at, durable.schedule.last_run_at, durable.schedule.last_skipped_at) - durable.schedule.clock_offset)) as may_be_restored
 from durable.schedule
 where (
   durable.schedule.scope_key = :scope_key
@@ -103,6 +105,7 @@ select
   durable.schedule.skipped_runs,
   durable.schedule.last_skipped_at,
   durable.schedule.error,
+  durable.schedule.saved_at,
   (
     select durable.scope.scope_id
     from durable.scope

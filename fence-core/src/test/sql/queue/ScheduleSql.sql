@@ -22,50 +22,20 @@ do nothing;
 
 -- ScheduleSql.ENSURE_SCOPE[1]: ScheduleSql.READ_SCOPE
 
--- ScheduleSql.INSERT[0]
-insert into durable.schedule (
-  scope_key,
-  name,
-  contract_name,
-  contract_version,
-  payload_format,
-  expression,
-  zone,
-  catch_up,
-  overlap,
-  payload,
-  declared,
-  starts_at,
-  changed_at,
-  next_at,
-  next_label,
-  due_at
+-- ScheduleSql.LOCK
+select durable.schedule.saved_at
+from durable.schedule
+where (
+  durable.schedule.scope_key = :scope_key
+  and durable.schedule.name = :name
 )
-values (
-  :scope_key,
-  :name,
-  :contract_name,
-  :contract_version,
-  :payload_format,
-  :expression,
-  :zone,
-  :catch_up,
-  :overlap,
-  :payload,
-  :declared,
-  cast(:starts_at as timestamp with time zone),
-  pg_catalog.clock_timestamp(),
-  cast(:next_at as timestamp with time zone),
-  :next_label,
-  cast(:next_at as timestamp with time zone)
-)
-on conflict
-do nothing;
+for update;
 
 -- ScheduleSql.READ_SCOPE
 select
   durable.scope.scope_id,
   durable.scope.disabled_at,
+  pg_catalog.clock_timestamp() as database_time,
   coalesce(
     (
       select (pg_catalog.clock_timestamp() + durable.schedule.clock_offset)
@@ -76,7 +46,7 @@ select
       )
     ),
     pg_catalog.clock_timestamp()
-  ) as saved_at
+  ) as schedule_time
 from durable.scope
 where durable.scope.scope_key = :scope_key;
 
@@ -94,6 +64,7 @@ insert into durable.schedule (
   payload,
   declared,
   starts_at,
+  saved_at,
   changed_at,
   next_at,
   next_label,
@@ -112,6 +83,7 @@ values (
   :payload,
   :declared,
   cast(:starts_at as timestamp with time zone),
+  cast(:saved_at as timestamp with time zone),
   pg_catalog.clock_timestamp(),
   cast(:next_at as timestamp with time zone),
   :next_label,
@@ -130,6 +102,7 @@ set
   payload = excluded.payload,
   declared = excluded.declared,
   starts_at = excluded.starts_at,
+  saved_at = excluded.saved_at,
   changed_at = case
     when (durable.schedule.expression, durable.schedule.zone, durable.schedule.starts_at) = (
       excluded.expression,
@@ -170,4 +143,8 @@ set
       or durable.schedule.next_at <= (pg_catalog.statement_timestamp() + durable.schedule.clock_offset)
     ) then durable.schedule.next_at
     else cast(:next_at as timestamp with time zone)
-  end - durable.schedule.clock_offset);
+  end - durable.schedule.clock_offset)
+where (
+  :is_new
+  or durable.schedule.saved_at < cast(:saved_at as timestamp with time zone)
+);

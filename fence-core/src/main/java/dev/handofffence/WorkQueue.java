@@ -165,7 +165,8 @@ public interface WorkQueue {
    * Creates or replaces a schedule in this scope, by name. Joins the current transaction, or
    * commits its own if there is none. A replaced schedule keeps its paused state. If its timing
    * changes, this call first enqueues the runs that are due under the old definition, according to
-   * the old catch-up policy.
+   * the old catch-up policy. If a failover or restore was detected since the schedule's last run,
+   * those runs are skipped instead and DUR151 is logged.
    *
    * <p>The schedule fires <b>until it is deleted</b>, on any worker that has an executor for its
    * contract. Use this method for schedules that are application data, such as a customer's

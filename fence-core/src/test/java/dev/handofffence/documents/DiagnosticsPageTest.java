@@ -74,6 +74,6 @@ class DiagnosticsPageTest {
             problem.name(),
             problem.cause(),
             problem.fix())
-        .replaceAll("(?m)^(?=.{161})(.{1,150}) ", "$1\n"); // wrap long lines
+        .replaceAll("(?m)(?:^|\\G)(?=.{161})(.{1,150}) ", "$1\n"); // wrap long lines
   }
 }

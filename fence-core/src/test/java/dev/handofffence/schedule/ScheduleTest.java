@@ -40,6 +40,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs schedules with restricted roles and verifies the resulting provider calls. */
 class ScheduleTest {
@@ -356,12 +357,10 @@ class ScheduleTest {
     contract = keyed ? contract.idempotencyWindow(DAY) : Store.definition(safety);
     queue.schedule(daily("old").catchUp(CatchUp.ALL));
     advanceDays(2);
-    store.database.execute("CREATE TABLE public.backup AS TABLE durable.schedule");
+    backUp();
     queue.schedule(daily("new").catchUp(CatchUp.ALL));
     run();
-    store.database.executeWithoutTriggers(
-        "TRUNCATE durable.schedule, durable.work, durable.permit, durable.handoff;"
-            + " INSERT INTO durable.schedule TABLE public.backup");
+    restoreAfterDays(0);
     if (rotate) {
       store.rotateEpoch();
     } else {
@@ -386,6 +385,107 @@ class ScheduleTest {
     assertThat(calls).hasSize(1);
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "IDEMPOTENT, false",
+    "PROVIDER_KEYED, false",
+    "PROVIDER_KEYED, true",
+    "MANUAL_RESOLUTION, false"
+  })
+  void lostTimingChange_isRepeatedWithoutFiringTheOldTiming(ProviderSafety safety, boolean rotate) {
+    contract = Store.definition(safety);
+    queue.schedule(daily("old").catchUp(CatchUp.ALL));
+    backUp();
+    queue.schedule(dailyAnHourLater("new"));
+    runNextDay();
+    runNextDay();
+    restoreAfterDays(2);
+    if (rotate) {
+      store.rotateEpoch();
+    } else {
+      failOver();
+    }
+
+    try (CapturedLog log = CapturedLog.start()) {
+      WorkQueue.of(store.database.runtime()).schedule(dailyAnHourLater("new"));
+      run();
+      assertThat(calls).extracting(call -> call.payload + call.day).containsExactly("new0", "new1");
+      assertThat(log.text()).contains("DUR151", "a failover or restore");
+    }
+    assertThat(view().skippedRuns()).isEqualTo(2);
+    assertThat(view().lastSkippedAt()).contains(firstRunAt.plus(DAY));
+    assertThat(view().nextRunAt()).isEqualTo(firstRunAt.plus(Duration.ofHours(49)));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void lostDeclaration_isStoredAgainBeforeTheScheduleFires(boolean restart) {
+    Worker.Builder oldVersion = worker().schedule(daily("old"));
+    run(oldVersion);
+    backUp();
+    Worker.Builder newVersion = worker().schedule(dailyAnHourLater("new"));
+    run(newVersion);
+    advanceDays(1);
+    run(newVersion);
+    restoreAfterDays(1);
+    failOver();
+
+    run(restart ? worker().schedule(dailyAnHourLater("new")) : newVersion);
+
+    assertThat(calls).extracting(call -> call.payload + call.day).containsExactly("new0");
+    advanceDays(1);
+    run(oldVersion);
+    assertThat(calls).extracting(call -> call.payload + call.day).containsExactly("new0", "new1");
+  }
+
+  @Test
+  void lostPayloadChange_isStoredAgainByARunningWorker() {
+    run(daily("old"));
+    backUp();
+    Worker.Builder newVersion = worker().schedule(daily("new"));
+    run(newVersion);
+    restoreAfterDays(1);
+    failOver();
+
+    run(newVersion);
+
+    assertThat(calls).extracting(call -> call.payload + call.day).containsExactly("new0");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void changedTiming_firesTheDueRunsIfAFailoverCannotHaveLostTheChange(boolean lossless) {
+    queue.schedule(daily("old").catchUp(CatchUp.ALL));
+    failOver();
+    run();
+    if (lossless) {
+      operator.confirmNoDataLoss(1, AUDIT);
+    } else { // the schedule runs once after the failover
+      store.database.execute("UPDATE durable.failover SET detected_at = now() - interval '9 days'");
+      runNextDay();
+    }
+    advanceDays(lossless ? 3 : 2);
+
+    queue.schedule(weekly("new"));
+    run();
+
+    assertThat(calls)
+        .extracting(call -> call.payload + call.day)
+        .containsExactlyInAnyOrder("old0", "old1", "old2");
+  }
+
+  private void backUp() {
+    store.database.execute("CREATE TABLE public.backup AS TABLE durable.schedule");
+  }
+
+  /** Removes all jobs, and restores the schedules from a backup that is {@code days} old. */
+  private void restoreAfterDays(int days) {
+    store.database.executeWithoutTriggers(
+        "TRUNCATE durable.schedule, durable.work, durable.permit, durable.handoff;"
+            + " INSERT INTO durable.schedule TABLE public.backup");
+    advanceDays(days);
+  }
+
   /** Simulates a failover by making the recorded WAL timeline differ from the server's. */
   private void failOver() {
     store.database.execute("UPDATE durable.server SET timeline = 0");
@@ -393,6 +493,10 @@ class ScheduleTest {
 
   private Schedule daily(String payload) {
     return Schedule.every("report", DAY, contract, payload).startingAt(firstRunAt);
+  }
+
+  private Schedule dailyAnHourLater(String payload) {
+    return daily(payload).startingAt(firstRunAt.plus(Duration.ofHours(1))).catchUp(CatchUp.ALL);
   }
 
   private Schedule weekly(String payload) {
@@ -422,7 +526,11 @@ class ScheduleTest {
 
   /** Declares the given schedules on a worker's builder, and runs the due jobs with that worker. */
   private void run(Schedule... declared) {
-    assertThat(worker().schedule(declared).runOnce(100, TIMEOUT).stoppedBy()).isEmpty();
+    run(worker().schedule(declared));
+  }
+
+  private void run(Worker.Builder worker) {
+    assertThat(worker.runOnce(100, TIMEOUT).stoppedBy()).isEmpty();
   }
 
   private Worker.Builder worker() {

@@ -22,6 +22,7 @@ import static org.jooq.impl.DSL.when;
 
 import dev.handofffence.Schedule;
 import dev.handofffence.WorkContract;
+import dev.handofffence.generated.Routines;
 import dev.handofffence.generated.routines.MarkRepeatedRun;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.JooqCompat;
@@ -37,7 +38,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.util.Collection;
-import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import org.jooq.Condition;
@@ -174,10 +174,21 @@ final class FiringSql {
   private static final Param<String> EXPRESSION = param("expression", SQLDataType.CLOB);
   private static final Param<String> ZONE = param("zone", SQLDataType.CLOB);
   private static final Param<Instant> STARTS_AT = param("starts_at", SQLDataType.INSTANT);
+
+  /**
+   * Whether a failover or an epoch rotation has occurred since the schedule's last run. If the
+   * schedule has not run with its current timing, the time of the timing change is used instead.
+   */
+  static final Field<Boolean> MAY_BE_RESTORED =
+      Routines.mayHaveLostCommits(
+              inDatabaseTime(
+                  greatest(SCHEDULE.CHANGED_AT, SCHEDULE.LAST_RUN_AT, SCHEDULE.LAST_SKIPPED_AT)))
+          .as("may_be_restored");
+
   private static final Statement LOCK_BEFORE_TIMING_CHANGE =
       Statement.ofRows(
           select(SCHEDULE.fields())
-              .select(SCOPE_ID, NOW)
+              .select(SCOPE_ID, NOW, MAY_BE_RESTORED)
               .from(SCHEDULE)
               .where(IS_TARGET)
               .and(SCHEDULE.NEXT_AT.le(ScheduleSql.NOW))
@@ -227,7 +238,7 @@ final class FiringSql {
   }
 
   /** Binds the contract versions and declared schedules of a worker, for {@link #canFire}. */
-  static Binds filter(Collection<WorkContract<?, ?>> contracts, List<Schedule> declared) {
+  static Binds filter(Collection<WorkContract<?, ?>> contracts, Collection<String> declaredNames) {
     return new Binds()
         .set(
             CONTRACTS,
@@ -235,7 +246,7 @@ final class FiringSql {
                 .flatMap(
                     each -> each.versions().stream().map(version -> each.name() + "/" + version))
                 .toArray(String[]::new))
-        .set(DECLARED_NAMES, declared.stream().map(Schedule::name).toArray(String[]::new));
+        .set(DECLARED_NAMES, declaredNames.toArray(String[]::new));
   }
 
   static Rows poll(Connection dispatcher, Binds filter) throws SQLException {

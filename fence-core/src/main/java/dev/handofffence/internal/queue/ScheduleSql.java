@@ -30,6 +30,7 @@ import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.UnaryOperator;
 import org.jooq.Condition;
 import org.jooq.Field;
@@ -37,6 +38,7 @@ import org.jooq.InsertOnDuplicateStep;
 import org.jooq.Param;
 import org.jooq.impl.DSL;
 import org.jooq.impl.SQLDataType;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Stores and deletes schedules. Must be called within a {@link ScopeWrite}, which acquires the
@@ -73,13 +75,18 @@ final class ScheduleSql {
           SCHEDULE.OVERLAP,
           SCHEDULE.PAYLOAD,
           SCHEDULE.DECLARED,
-          SCHEDULE.STARTS_AT);
+          SCHEDULE.STARTS_AT,
+          SCHEDULE.SAVED_AT);
 
-  private static final Field<Instant> SAVED_AT =
-      DSL.coalesce(field(select(NOW).from(SCHEDULE).where(IS_TARGET)), clock()).as("saved_at");
+  private static final Param<Instant> SAVED_AT = parameter(SCHEDULE.SAVED_AT);
+  private static final Param<Boolean> IS_NEW = param("is_new", SQLDataType.BOOLEAN);
+
+  private static final Field<Instant> DATABASE_TIME = clock().as("database_time");
+  private static final Field<Instant> SCHEDULE_TIME =
+      DSL.coalesce(field(select(NOW).from(SCHEDULE).where(IS_TARGET)), clock()).as("schedule_time");
   private static final Statement READ_SCOPE =
       Statement.ofRows(
-          select(SCOPE.SCOPE_ID, SCOPE.DISABLED_AT, SAVED_AT)
+          select(SCOPE.SCOPE_ID, SCOPE.DISABLED_AT, DATABASE_TIME, SCHEDULE_TIME)
               .from(SCOPE)
               .where(SCOPE.SCOPE_KEY.eq(SCOPE_KEY)));
   private static final Script ENSURE_SCOPE =
@@ -90,7 +97,9 @@ final class ScheduleSql {
                   .set(SCOPE.SCOPE_ID, SCOPE_ID)
                   .onConflictDoNothing()),
           READ_SCOPE);
-  private static final Script INSERT = Script.of(Statement.of(insert().onConflictDoNothing()));
+  private static final Statement LOCK =
+      Statement.ofRows(select(SCHEDULE.SAVED_AT).from(SCHEDULE).where(IS_TARGET).forUpdate());
+
   private static final Script UPSERT = Script.of(upsert());
   private static final Statement DELETE =
       Statement.ofRows(
@@ -101,30 +110,23 @@ final class ScheduleSql {
                       select(SCOPE.SCOPE_ID).from(SCOPE).where(SCOPE.SCOPE_KEY.eq(SCOPE_KEY))))
               .returningResult(SCHEDULE.SCOPE_KEY));
 
-  /** The source of a request to store a schedule. */
-  enum Origin {
-    /** A call of {@code WorkQueue.schedule}. */
-    APPLICATION,
-    /**
-     * The startup of a worker whose configuration includes the schedule. The worker overwrites the
-     * stored definition.
-     */
-    STARTING_WORKER,
-    /**
-     * A periodic check by a running worker, which recreates the schedule if it is missing. The
-     * worker does not overwrite a stored definition, because that definition may come from a newer
-     * version of the application.
-     */
-    RUNNING_WORKER
-  }
-
   private ScheduleSql() {}
 
   /**
-   * Stores a schedule, and creates its scope if necessary. {@code template} supplies the scope,
-   * contract and payload of the schedule's jobs.
+   * Creates or replaces a schedule, and creates its scope if necessary. Returns the schedule's
+   * {@code saved_at}.
+   *
+   * @param template supplies the scope, contract and payload of the schedule's jobs
+   * @param declared whether the schedule is declared in a worker's configuration
+   * @param savedAt null for a new definition. If a worker stores its declaration again, this is the
+   *     result of its first call. The declaration then replaces only an older definition.
    */
-  static void save(Connection transaction, Schedule schedule, NewWork template, Origin origin)
+  static Instant save(
+      Connection transaction,
+      Schedule schedule,
+      NewWork template,
+      boolean declared,
+      @Nullable Instant savedAt)
       throws SQLException {
     Binds binds = target(template.scope(), schedule.name());
     Row scope = RoundTrip.execute(transaction, ENSURE_SCOPE, binds).of(READ_SCOPE).single();
@@ -133,23 +135,38 @@ final class ScheduleSql {
     } else if (scope.get(SCOPE.DISABLED_AT) != null) {
       throw new FenceException(Problem.SCOPE_DISABLED);
     }
-    String zone = schedule.zone().orElse("");
-    PlannedRun next =
-        Recurrence.of(schedule.expression(), zone, schedule.start()).next(scope.get(SAVED_AT));
+    PlannedRun next = nextRun(schedule, scope.get(SCHEDULE_TIME));
+    Instant definitionTime = savedAt == null ? scope.get(DATABASE_TIME) : savedAt;
     binds
         .set(parameter(SCHEDULE.CONTRACT_NAME), template.contract().name())
         .set(parameter(SCHEDULE.CONTRACT_VERSION), String.valueOf(template.contract().version()))
         .set(parameter(SCHEDULE.PAYLOAD_FORMAT), template.contract().payloadCodec().format())
         .set(parameter(SCHEDULE.PAYLOAD), template.payload())
         .set(parameter(SCHEDULE.EXPRESSION), schedule.expression())
-        .set(parameter(SCHEDULE.ZONE), zone)
+        .set(parameter(SCHEDULE.ZONE), schedule.zone().orElse(""))
         .set(parameter(SCHEDULE.STARTS_AT), schedule.start())
         .set(parameter(SCHEDULE.CATCH_UP), schedule.catchUp().name())
         .set(parameter(SCHEDULE.OVERLAP), schedule.overlap().name())
-        .set(parameter(SCHEDULE.DECLARED), origin != Origin.APPLICATION)
+        .set(parameter(SCHEDULE.DECLARED), declared)
+        .set(SAVED_AT, definitionTime)
+        .set(IS_NEW, savedAt == null)
         .set(NEXT_AT, next.at())
         .set(NEXT_LABEL, next.label());
-    RoundTrip.execute(transaction, origin == Origin.RUNNING_WORKER ? INSERT : UPSERT, binds);
+    RoundTrip.execute(transaction, UPSERT, binds);
+    return definitionTime;
+  }
+
+  static PlannedRun nextRun(Schedule schedule, Instant after) {
+    return Recurrence.of(schedule.expression(), schedule.zone().orElse(""), schedule.start())
+        .next(after);
+  }
+
+  /** Locks a schedule and returns its {@code saved_at}, or empty if there is no such schedule. */
+  static Optional<Instant> lock(Connection transaction, String scope, String name)
+      throws SQLException {
+    return RoundTrip.query(transaction, LOCK, target(scope, name))
+        .optional()
+        .map(row -> row.get(SCHEDULE.SAVED_AT));
   }
 
   static boolean delete(Connection transaction, String scope, String name) throws SQLException {
@@ -217,6 +234,7 @@ final class ScheduleSql {
             .set(SCHEDULE.CHANGED_AT, DSL.when(sameTiming, SCHEDULE.CHANGED_AT).otherwise(now))
             .set(SCHEDULE.NEXT_AT, nextAt)
             .set(SCHEDULE.NEXT_LABEL, DSL.when(keepsRun, SCHEDULE.NEXT_LABEL).otherwise(NEXT_LABEL))
-            .set(SCHEDULE.DUE_AT, inDatabaseTime(nextAt)));
+            .set(SCHEDULE.DUE_AT, inDatabaseTime(nextAt))
+            .where(DSL.condition(IS_NEW).or(SCHEDULE.SAVED_AT.lt(SAVED_AT))));
   }
 }

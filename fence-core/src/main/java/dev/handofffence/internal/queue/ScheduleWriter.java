@@ -33,13 +33,34 @@ record ScheduleWriter(
     QueueContext context, Connection transaction, Map<String, WorkContract<?, ?>> contracts) {
   private static final Logger LOG = LoggerFactory.getLogger(ScheduleWriter.class);
 
-  /** Stores a schedule, and returns the jobs that were enqueued for its old definition. */
-  List<NewWork> save(Schedule schedule, NewWork template, ScheduleSql.Origin origin)
-      throws SQLException {
-    boolean replaces = origin != ScheduleSql.Origin.RUNNING_WORKER;
-    List<NewWork> jobs = replaces ? fireOldDefinition(template.scope(), schedule) : List.of();
-    ScheduleSql.save(transaction, schedule, template, origin);
-    return jobs;
+  /**
+   * The result of storing a schedule.
+   *
+   * @param at the schedule's {@code saved_at}
+   * @param jobs the jobs that were enqueued for the old definition
+   */
+  record Saved(Instant at, List<NewWork> jobs) {}
+
+  /** Stores a new definition. {@code declared} is true if it is from a worker's configuration. */
+  Saved save(Schedule schedule, NewWork template, boolean declared) throws SQLException {
+    List<NewWork> jobs = fireOldDefinition(template.scope(), schedule);
+    return new Saved(ScheduleSql.save(transaction, schedule, template, declared, null), jobs);
+  }
+
+  /**
+   * Stores a declaration again if the schedule is missing or has an older definition, as it can
+   * after a failover. A newer definition is kept, because it may come from a newer version of the
+   * application.
+   *
+   * @param savedAt when the declaration was first stored
+   */
+  Saved redeclare(Schedule schedule, NewWork template, Instant savedAt) throws SQLException {
+    Optional<Instant> stored = ScheduleSql.lock(transaction, template.scope(), schedule.name());
+    if (stored.isPresent() && !stored.get().isBefore(savedAt)) {
+      return new Saved(savedAt, List.of());
+    }
+    List<NewWork> jobs = fireOldDefinition(template.scope(), schedule);
+    return new Saved(ScheduleSql.save(transaction, schedule, template, true, savedAt), jobs);
   }
 
   /**
@@ -59,6 +80,10 @@ record ScheduleWriter(
         return jobs;
       }
       Row old = due.get();
+      if (old.get(FiringSql.MAY_BE_RESTORED)) {
+        skipAfterFailover(old, replacement);
+        return jobs;
+      }
       Instant runAt = old.get(SCHEDULE.NEXT_AT);
       Duration lag = Duration.between(runAt, old.get(FiringSql.NOW));
       if (startedAt == null) {
@@ -94,16 +119,42 @@ record ScheduleWriter(
         old.get(SCHEDULE.CONTRACT_NAME),
         old.get(SCHEDULE.NEXT_AT),
         cause);
+    countSkippedRuns(old, false);
+  }
+
+  /**
+   * Skips all due runs after a failover. The failover may have lost this same timing change,
+   * together with jobs that ran with the new timing. The runs of the old timing have different
+   * provider keys, so they would repeat the effects of those jobs.
+   */
+  private void skipAfterFailover(Row old, Schedule replacement) throws SQLException {
+    LOG.warn(
+        "{}: the timing of a schedule of contract {} changed after a failover or restore. Its runs"
+            + " since {} are skipped, because they may already have run with the new timing."
+            + " Check with the provider whether any are missing.",
+        Problem.SCHEDULE_FAILED.code(),
+        old.get(SCHEDULE.CONTRACT_NAME),
+        old.get(SCHEDULE.NEXT_AT));
+    countSkippedRuns(old, true);
+    PlannedRun next = ScheduleSql.nextRun(replacement, old.get(FiringSql.NOW));
+    RoundTrip.execute(
+        transaction,
+        Script.of(FiringSql.ADVANCE),
+        target(old).set(ScheduleSql.NEXT_AT, next.at()).set(ScheduleSql.NEXT_LABEL, next.label()));
+  }
+
+  private void countSkippedRuns(Row old, boolean includesOldest) throws SQLException {
     Function<Instant, PlannedRun> nextRunAfter;
     try {
       nextRunAfter = Firing.nextRunAfter(old);
     } catch (RuntimeException e) {
       return; // The old expression cannot be parsed, so the number of runs is unknown.
     }
-    Binds binds = ScheduleSql.target(old.get(FiringSql.SCOPE_ID), old.get(SCHEDULE.NAME));
+    Binds binds = target(old);
     Instant now = old.get(FiringSql.NOW);
+    Instant oldest = old.get(SCHEDULE.NEXT_AT);
+    Instant runAt = includesOldest ? oldest : nextRunAfter.apply(oldest).at();
     int skipped = 0;
-    Instant runAt = nextRunAfter.apply(old.get(SCHEDULE.NEXT_AT)).at();
     while (!runAt.isAfter(now)) {
       skipped++;
       binds.set(FiringSql.PLANNED_AT, runAt);
@@ -113,5 +164,9 @@ record ScheduleWriter(
       RoundTrip.execute(
           transaction, Script.of(FiringSql.RECORD_SKIPPED), binds.set(FiringSql.SKIPPED, skipped));
     }
+  }
+
+  private static Binds target(Row schedule) {
+    return ScheduleSql.target(schedule.get(FiringSql.SCOPE_ID), schedule.get(SCHEDULE.NAME));
   }
 }

@@ -12,17 +12,22 @@ import dev.handofffence.internal.jdbc.StoreConnection;
 import dev.handofffence.internal.jdbc.UnusableStoreException;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.store.ScopeKey;
 import dev.handofffence.internal.validation.Arguments;
+import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -33,7 +38,7 @@ import java.util.function.BooleanSupplier;
 public final class Scheduler {
   /**
    * How far ahead a poll looks for the next due schedule. It is also the interval at which {@link
-   * #declare(StoreConnection)} recreates missing schedules.
+   * #declare(StoreConnection)} restores lost declarations.
    */
   static final Duration LOOKAHEAD = Duration.ofMinutes(1);
 
@@ -45,22 +50,25 @@ public final class Scheduler {
 
   private final QueueContext context;
   private final Map<String, WorkContract<?, ?>> contracts = new HashMap<>();
-  private final List<Schedule> declared;
-  private final List<NewWork> templates;
-  private ScheduleSql.Origin origin = ScheduleSql.Origin.STARTING_WORKER;
+  private final Map<String, Declaration> declarations = new LinkedHashMap<>();
+
+  /** When each declaration was first stored, by schedule name. */
+  private final Map<String, Instant> savedAt = new ConcurrentHashMap<>();
+
   private long nextDeclarationAt = System.nanoTime();
+
+  private record Declaration(Schedule schedule, NewWork template) {}
 
   /** Creates a scheduler and validates the declared schedules. Does not access the database. */
   public Scheduler(
       QueueContext context, List<WorkContract<?, ?>> registered, Collection<Schedule> declared) {
     this.context = context;
-    this.declared = List.copyOf(declared);
     registered.forEach(contract -> contracts.put(contract.name(), contract));
-    this.templates = declared.stream().map(this::encode).toList();
+    declared.forEach(each -> declarations.put(each.name(), new Declaration(each, encode(each))));
   }
 
   public boolean hasDeclarations() {
-    return !declared.isEmpty();
+    return !declarations.isEmpty();
   }
 
   private NewWork encode(Schedule schedule) {
@@ -75,27 +83,24 @@ public final class Scheduler {
   }
 
   /**
-   * Stores the declared schedules on the first call. Later calls recreate any that are missing, for
-   * example after a failover.
+   * Stores the declared schedules on the first call. Later calls store a declaration again if the
+   * database has lost it, for example in a failover.
    */
   public synchronized void declare(StoreConnection runtime) throws SQLException {
     if (nextDeclarationAt - System.nanoTime() <= 0) {
-      for (int i = 0; i < declared.size(); i++) {
-        declare(runtime, declared.get(i), templates.get(i));
+      for (String name : declarations.keySet()) {
+        declare(runtime, name);
       }
-      origin = ScheduleSql.Origin.RUNNING_WORKER;
       nextDeclarationAt = System.nanoTime() + LOOKAHEAD.toNanos();
     }
   }
 
-  private void declare(StoreConnection runtime, Schedule schedule, NewWork template)
-      throws SQLException {
+  private void declare(StoreConnection runtime, String name) throws SQLException {
+    long scopeKey = ScopeKey.of(StoreQueue.DEFAULT_SCOPE);
     try {
-      write(
-              runtime,
-              template.scopeKey(),
-              tx -> new ScheduleWriter(context, tx, contracts).save(schedule, template, origin))
-          .forEach(context.listener()::notifyEnqueued);
+      ScheduleWriter.Saved saved = write(runtime, scopeKey, tx -> save(tx, name));
+      savedAt.put(name, saved.at());
+      saved.jobs().forEach(context.listener()::notifyEnqueued);
     } catch (UnusableStoreException e) {
       // Declared schedules belong to the default scope. If that scope is disabled, the schedules
       // of other scopes must still be fired.
@@ -103,6 +108,15 @@ public final class Scheduler {
         throw e;
       }
     }
+  }
+
+  private ScheduleWriter.Saved save(Connection transaction, String name) throws SQLException {
+    Declaration declaration = Objects.requireNonNull(declarations.get(name));
+    ScheduleWriter writer = new ScheduleWriter(context, transaction, contracts);
+    Instant firstSavedAt = savedAt.get(name);
+    return firstSavedAt == null
+        ? writer.save(declaration.schedule, declaration.template, /* declared= */ true)
+        : writer.redeclare(declaration.schedule, declaration.template, firstSavedAt);
   }
 
   /**
@@ -115,7 +129,7 @@ public final class Scheduler {
     if (!shouldContinue.getAsBoolean()) {
       return RETRY_DELAY;
     }
-    Binds filter = FiringSql.filter(contracts.values(), declared);
+    Binds filter = FiringSql.filter(contracts.values(), declarations.keySet());
     List<Duration> delays = new ArrayList<>(List.of(LOOKAHEAD));
     for (Row row : dispatcher.borrow(connection -> FiringSql.poll(connection, filter))) {
       double seconds = row.get(FiringSql.SECONDS_UNTIL_DUE);
@@ -141,14 +155,28 @@ public final class Scheduler {
             transaction -> {
               Optional<Row> due = FiringSql.lockDue(transaction, scopeKey, filter);
               if (due.isPresent()) {
-                WorkContract<?, ?> contract =
-                    Objects.requireNonNull(contracts.get(due.get().get(SCHEDULE.CONTRACT_NAME)));
-                jobs.addAll(new Firing(context, transaction, due.get(), contract).run());
+                jobs.addAll(fire(transaction, due.get()));
               }
               return due.isPresent();
             });
     jobs.forEach(context.listener()::notifyEnqueued);
     return found;
+  }
+
+  /**
+   * Fires a locked schedule. If its definition is older than this worker's declaration, the
+   * database has lost the declaration. The declaration is then stored instead, and the schedule is
+   * fired in a later call if it is still due.
+   */
+  private List<NewWork> fire(Connection transaction, Row schedule) throws SQLException {
+    String name = schedule.get(SCHEDULE.NAME);
+    if (schedule.get(SCHEDULE.DECLARED)
+        && schedule.get(SCHEDULE.SAVED_AT).isBefore(savedAt.getOrDefault(name, Instant.MIN))) {
+      return save(transaction, name).jobs();
+    }
+    WorkContract<?, ?> contract =
+        Objects.requireNonNull(contracts.get(schedule.get(SCHEDULE.CONTRACT_NAME)));
+    return new Firing(context, transaction, schedule, contract).run();
   }
 
   private <T> T write(StoreConnection runtime, long scopeKey, SqlFunction<T> change)

@@ -215,7 +215,8 @@ public final class StoreQueue implements WorkQueue {
             scope,
             connection ->
                 new ScheduleWriter(context, connection, contracts)
-                    .save(schedule, template, ScheduleSql.Origin.APPLICATION));
+                    .save(schedule, template, /* declared= */ false)
+                    .jobs());
     jobs.forEach(context.listener()::notifyEnqueued);
   }
 

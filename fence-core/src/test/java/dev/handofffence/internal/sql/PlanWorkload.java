@@ -302,7 +302,13 @@ final class PlanWorkload {
               .formatted(change, daily.name()));
       runDue();
     }
-    worker(successfulExecutor()).schedule(daily).runOnce(10, TIMEOUT);
+    var declaring = worker(successfulExecutor()).schedule(daily);
+    declaring.runOnce(10, TIMEOUT);
+    // An older definition makes the worker store its declaration again.
+    database.execute(
+        "UPDATE durable.schedule SET due_at = now(), saved_at = 'epoch' WHERE name = '%s'"
+            .formatted(daily.name()));
+    declaring.runOnce(10, TIMEOUT);
     operator.schedules("", 1);
     operator.scheduleCounts();
     operator.pauseSchedule(SCOPE, daily.name(), AUDIT);

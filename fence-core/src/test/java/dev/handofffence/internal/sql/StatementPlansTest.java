@@ -52,10 +52,7 @@ class StatementPlansTest {
   /** The statements that the workload does not execute, each with the reason. */
   private static final Map<String, String> NOT_EXECUTED =
       Map.ofEntries(
-          entry("CitusSql.CONFIGURE", "creates triggers during deployment, and only on Citus"),
-          entry(
-              "ScheduleSql.INSERT[0]",
-              "runs only when a worker redeclares its schedules, a minute after startup; differs from UPSERT only in its conflict clause"));
+          entry("CitusSql.CONFIGURE", "creates triggers during deployment, and only on Citus"));
 
   @AutoClose private final DurableDatabase database = DurableDatabase.create();
   private final Map<String, String> failures = new TreeMap<>();
