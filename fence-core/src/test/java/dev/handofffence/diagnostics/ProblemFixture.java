@@ -372,10 +372,11 @@ final class ProblemFixture implements AutoCloseable {
     dispatcher.hold();
     Worker.Builder worker = worker(Body.executor(SEND, sending())).dispatcher(dispatcher);
     try (Worker running = worker.stallThreshold(Duration.ofMillis(100)).start()) {
-      Awaitility.await()
-          .atMost(TIMEOUT)
-          .until(() -> running.health().state() == WorkerHealth.State.STALLED);
-      Problem problem = running.health().problem().orElseThrow();
+      WorkerHealth health =
+          Awaitility.await()
+              .atMost(TIMEOUT)
+              .until(running::health, sample -> sample.state() == WorkerHealth.State.STALLED);
+      Problem problem = health.problem().orElseThrow();
       dispatcher.open();
       return problem;
     }
