@@ -1,2 +1,5 @@
 -- CitusSql.CONFIGURE
-select durable.configure_citus()::text;
+select cast(
+  durable.configure_citus()
+  as text
+);

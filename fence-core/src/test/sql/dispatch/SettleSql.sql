@@ -818,7 +818,6 @@ with
       work_id,
       event,
       code,
-      actor,
       reason
     )
     select
@@ -828,7 +827,6 @@ with
       output.work_id,
       'suspended',
       output.code,
-      null,
       output.next
     from output
     where (
@@ -1687,7 +1685,6 @@ with
       work_id,
       event,
       code,
-      actor,
       reason
     )
     select
@@ -1697,7 +1694,6 @@ with
       output.work_id,
       'suspended',
       output.code,
-      null,
       output.next
     from output
     where (
@@ -2556,7 +2552,6 @@ with
       work_id,
       event,
       code,
-      actor,
       reason
     )
     select
@@ -2566,7 +2561,6 @@ with
       output.work_id,
       'suspended',
       output.code,
-      null,
       output.next
     from output
     where (

@@ -116,8 +116,10 @@ with
     )))
     returning durable.dispatch.work_id
   ),
-  changed(work_id, lease_generation) as (
-    select callbacks.work_id, 0
+  changed as (
+    select
+      callbacks.work_id,
+      0 as lease_generation
     from callbacks
     union
     select reconcilers.work_id, 0

@@ -614,7 +614,6 @@ with
       work_id,
       event,
       code,
-      actor,
       reason
     )
     select
@@ -624,7 +623,6 @@ with
       output.work_id,
       'suspended',
       output.code,
-      null,
       output.next
     from output
     where (
@@ -947,9 +945,7 @@ insert into durable.work_event (
   lease_generation,
   work_id,
   event,
-  code,
-  actor,
-  reason
+  code
 )
 select
   durable.work.finished_at,
@@ -964,9 +960,7 @@ select
   ),
   durable.work.work_id,
   cast(durable.work.final_state as text),
-  durable.work.code,
-  null,
-  null
+  durable.work.code
 from
   (
     select distinct

@@ -1,9 +1,12 @@
 package dev.handofffence.internal.admin;
 
+import dev.handofffence.generated.routines.ConfigureCitus;
+import dev.handofffence.internal.sql.FunctionCall;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Statement;
 import javax.sql.DataSource;
 import org.jooq.impl.DSL;
+import org.jooq.impl.SQLDataType;
 
 /**
  * Adapts the store to the presence or absence of the Citus extension. This runs on every
@@ -14,7 +17,8 @@ final class CitusSql {
   private static final String OPERATION = "Configuring the store for Citus";
 
   private static final Statement CONFIGURE =
-      Statement.ofRows(DSL.select(DSL.field("durable.configure_citus()::text", String.class)));
+      Statement.ofRows(
+          DSL.select(new FunctionCall(new ConfigureCitus()).build().cast(SQLDataType.CLOB)));
 
   private CitusSql() {}
 

@@ -1,5 +1,6 @@
 package dev.handofffence.internal.admin;
 
+import static dev.handofffence.generated.Tables.ALL_SCOPES;
 import static dev.handofffence.generated.Tables.DISPATCH_QUEUE;
 import static dev.handofffence.generated.Tables.OPEN_CONFLICT;
 import static dev.handofffence.generated.Tables.STORE;
@@ -99,7 +100,7 @@ final class DoctorSql {
                   from pg_catalog.pg_locks l
                     join pg_catalog.pg_stat_activity a on a.pid = l.pid and a.datname = current_database()
                     cross join lateral (select (l.classid::bigint << 32) | l.objid::bigint) as k (key)
-                    left join durable.all_scopes s on s.scope_key = k.key
+                    left join {1} s on s.scope_key = k.key
                   where l.locktype = 'advisory' and l.objsubid = 1 and l.granted
                     and (k.key = {0} or s.scope_key is not null)
                     and (a.state = 'idle' and a.state_change < now() - interval '1 second' and l.virtualtransaction like '%/0'
@@ -109,7 +110,7 @@ final class DoctorSql {
                   order by 1, 3
                   limit 10
                   """,
-                  DSL.inline(StoreSql.EPOCH_LOCK_KEY))
+                  DSL.inline(StoreSql.EPOCH_LOCK_KEY), ALL_SCOPES)
               .coerce(PID, ROLE, NAME));
 
   /**

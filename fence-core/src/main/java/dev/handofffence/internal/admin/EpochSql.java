@@ -10,6 +10,7 @@ import static org.jooq.impl.DSL.update;
 import static org.jooq.impl.DSL.with;
 
 import dev.handofffence.internal.sql.Columns;
+import dev.handofffence.internal.sql.InsertSelect;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.StoreCheck;
@@ -55,11 +56,12 @@ final class EpochSql {
                     .and(STORE.SCHEMA_VERSION.ge(inline(StoreCheck.SCHEMA_VERSION)))
                     .returning(STORE.EPOCH_NO));
     return Statement.of(
-        with(activated)
-            .insertInto(EPOCH)
-            .columns(EPOCH.EPOCH_NO, EPOCH.EPOCH_, EPOCH.PREVIOUS_EPOCH, EPOCH.ACTOR, EPOCH.REASON)
-            .select(
-                select(Columns.column(activated, STORE.EPOCH_NO), NEXT, EXPECTED, ACTOR, REASON)
-                    .from(activated)));
+        new InsertSelect()
+            .set(EPOCH.EPOCH_NO, Columns.column(activated, STORE.EPOCH_NO))
+            .set(EPOCH.EPOCH_, NEXT)
+            .set(EPOCH.PREVIOUS_EPOCH, EXPECTED)
+            .set(EPOCH.ACTOR, ACTOR)
+            .set(EPOCH.REASON, REASON)
+            .build(with(activated).insertInto(EPOCH), select -> select.from(activated)));
   }
 }

@@ -1,5 +1,6 @@
 package dev.handofffence.internal.admin;
 
+import static dev.handofffence.generated.Tables.SERVICE_GRANT;
 import static dev.handofffence.internal.sql.Columns.named;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.resultQuery;
@@ -118,7 +119,7 @@ final class RoleSql {
           resultQuery(
                   """
                   select g.object, coalesce(a.attname, '') as column_name, g.privilege
-                  from durable.service_grant g
+                  from {1} g
                     join pg_catalog.pg_namespace n on n.nspname = 'durable'
                     left join pg_catalog.pg_class c on c.relnamespace = n.oid and c.relname = g.object
                       and g.privilege in ('SELECT', 'INSERT', 'UPDATE')
@@ -126,7 +127,7 @@ final class RoleSql {
                       and not a.attisdropped and coalesce(a.attname = any (g.columns), true)
                   where g.service = {0}
                   """,
-                  SERVICE)
+                  SERVICE, SERVICE_GRANT)
               .coerce(OBJECT, COLUMN, PRIVILEGE));
 
   private RoleSql() {}

@@ -30,6 +30,8 @@ import dev.handofffence.generated.routines.ChargeClaims;
 import dev.handofffence.generated.tables.Dispatch;
 import dev.handofffence.internal.sql.ArrayColumn;
 import dev.handofffence.internal.sql.ArrayTable;
+import dev.handofffence.internal.sql.FunctionCall;
+import dev.handofffence.internal.sql.InsertSelect;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
@@ -127,7 +129,11 @@ final class ClaimSql {
    */
   static final Statement CHARGE =
       Statement.of(
-          select(StoreSql.call(new ChargeClaims(), CONTRACT_NAMES)).where(QUOTAS.isNotNull()));
+          select(
+                  new FunctionCall(new ChargeClaims())
+                      .set(ChargeClaims.CONTRACTS, CONTRACT_NAMES)
+                      .build())
+              .where(QUOTAS.isNotNull()));
 
   private ClaimSql() {}
 
@@ -262,25 +268,15 @@ final class ClaimSql {
   private static CommonTableExpression<?> insertPermits() {
     return name("granted")
         .as(
-            insertInto(
-                    PERMIT,
-                    PERMIT.GRANTED_AT,
-                    PERMIT.SCOPE_KEY,
-                    PERMIT.LEASE_GENERATION,
-                    PERMIT.ATTEMPT,
-                    PERMIT.EPOCH_NO,
-                    PERMIT.WORK_ID,
-                    PERMIT.LEASE_OWNER)
-                .select(
-                    select(
-                            leased(DISPATCH.LEASED_AT),
-                            leased(DISPATCH.SCOPE_KEY),
-                            leased(DISPATCH.LEASE_GENERATION),
-                            leased(DISPATCH.ATTEMPT),
-                            leased(DISPATCH.EPOCH_NO),
-                            leased(DISPATCH.WORK_ID),
-                            leased(DISPATCH.LEASE_OWNER))
-                        .from(LEASED))
+            new InsertSelect()
+                .set(PERMIT.GRANTED_AT, leased(DISPATCH.LEASED_AT))
+                .set(PERMIT.SCOPE_KEY, leased(DISPATCH.SCOPE_KEY))
+                .set(PERMIT.LEASE_GENERATION, leased(DISPATCH.LEASE_GENERATION))
+                .set(PERMIT.ATTEMPT, leased(DISPATCH.ATTEMPT))
+                .set(PERMIT.EPOCH_NO, leased(DISPATCH.EPOCH_NO))
+                .set(PERMIT.WORK_ID, leased(DISPATCH.WORK_ID))
+                .set(PERMIT.LEASE_OWNER, leased(DISPATCH.LEASE_OWNER))
+                .build(insertInto(PERMIT), select -> select.from(LEASED))
                 .returning(PERMIT.WORK_ID));
   }
 

@@ -17,6 +17,7 @@ import static org.jooq.impl.DSL.trueCondition;
 import static org.jooq.impl.DSL.when;
 
 import dev.handofffence.generated.enums.ProviderSafety;
+import dev.handofffence.internal.sql.InsertSelect;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -116,16 +117,14 @@ final class EarlyOutcomeSql {
     TransitionRowSql job = new TransitionRowSql(merged);
     return name("conflicts")
         .as(
-            insertInto(
-                    CONFLICT, CONFLICT.SCOPE_KEY, CONFLICT.WORK_ID, CONFLICT.ENTRY, CONFLICT.KIND)
-                .select(
-                    select(
-                            job.get(DISPATCH.SCOPE_KEY),
-                            job.get(DISPATCH.WORK_ID),
-                            job.get(ENTRY),
-                            job.get(CONFLICT_KIND))
-                        .from(merged)
-                        .where(job.get(CONFLICT_KIND).isNotNull()))
+            new InsertSelect()
+                .set(CONFLICT.SCOPE_KEY, job.get(DISPATCH.SCOPE_KEY))
+                .set(CONFLICT.WORK_ID, job.get(DISPATCH.WORK_ID))
+                .set(CONFLICT.ENTRY, job.get(ENTRY))
+                .set(CONFLICT.KIND, job.get(CONFLICT_KIND))
+                .build(
+                    insertInto(CONFLICT),
+                    select -> select.from(merged).where(job.get(CONFLICT_KIND).isNotNull()))
                 .onConflictDoNothing()
                 .returning(inline(1).as("inserted")));
   }

@@ -19,6 +19,7 @@ import static org.jooq.impl.DSL.with;
 import static org.jooq.impl.SQLDataType.VARCHAR;
 
 import dev.handofffence.generated.enums.PermitState;
+import dev.handofffence.internal.sql.InsertSelect;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.StoreSql;
@@ -141,24 +142,20 @@ final class LateSql {
             .and(WORK_EVENT.EVENT.eq(inline("late_outcome")));
     return name("recorded")
         .as(
-            insertInto(
-                    WORK_EVENT,
-                    WORK_EVENT.SCOPE_KEY,
-                    WORK_EVENT.LEASE_GENERATION,
-                    WORK_EVENT.WORK_ID,
-                    WORK_EVENT.EVENT,
-                    WORK_EVENT.CODE)
-                .select(
-                    select(
-                            SCOPE_KEY,
-                            column(OWN_PERMIT, PERMIT.LEASE_GENERATION),
-                            WORK_ID,
-                            inline("late_outcome"),
-                            REPORTED_CODE)
-                        .from(OWN_PERMIT)
-                        .where(condition(column(OWN_PERMIT, IS_DUPLICATE)).not())
-                        .andNot(condition(WAS_ACCEPTED))
-                        .andNotExists(earlier))
+            new InsertSelect()
+                .set(WORK_EVENT.SCOPE_KEY, SCOPE_KEY)
+                .set(WORK_EVENT.LEASE_GENERATION, column(OWN_PERMIT, PERMIT.LEASE_GENERATION))
+                .set(WORK_EVENT.WORK_ID, WORK_ID)
+                .set(WORK_EVENT.EVENT, inline("late_outcome"))
+                .set(WORK_EVENT.CODE, REPORTED_CODE)
+                .build(
+                    insertInto(WORK_EVENT),
+                    select ->
+                        select
+                            .from(OWN_PERMIT)
+                            .where(condition(column(OWN_PERMIT, IS_DUPLICATE)).not())
+                            .andNot(condition(WAS_ACCEPTED))
+                            .andNotExists(earlier))
                 .returning(WORK_EVENT.WORK_ID));
   }
 }

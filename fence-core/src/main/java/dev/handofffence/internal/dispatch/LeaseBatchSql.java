@@ -13,7 +13,6 @@ import java.util.List;
 import java.util.UUID;
 import java.util.function.Function;
 import org.jooq.Condition;
-import org.jooq.Field;
 import org.jooq.impl.SQLDataType;
 
 /**
@@ -24,24 +23,20 @@ import org.jooq.impl.SQLDataType;
  */
 final class LeaseBatchSql<S> {
 
-  final Field<Long> scopeKey;
-  final Field<UUID> workId;
-  final Field<Integer> generation;
+  final ArrayColumn<S, Long> scopeKey;
+  final ArrayColumn<S, UUID> workId;
+  final ArrayColumn<S, Integer> generation;
   final ArrayTable<S> rows;
 
   LeaseBatchSql(String alias, Function<S, LeaseKey> key, List<ArrayColumn<S, ?>> additional) {
-    ArrayColumn<S, Long> scopes =
+    scopeKey =
         ArrayColumn.of(alias, "scope_key", SQLDataType.BIGINT, key.andThen(LeaseKey::scopeKey));
-    ArrayColumn<S, UUID> ids =
-        ArrayColumn.of(alias, "work_id", SQLDataType.UUID, key.andThen(LeaseKey::workId));
-    ArrayColumn<S, Integer> generations =
+    workId = ArrayColumn.of(alias, "work_id", SQLDataType.UUID, key.andThen(LeaseKey::workId));
+    generation =
         ArrayColumn.of(
             alias, "generation", SQLDataType.INTEGER, key.andThen(LeaseKey::leaseGeneration));
-    List<ArrayColumn<S, ?>> columns = new ArrayList<>(List.of(scopes, ids, generations));
+    List<ArrayColumn<S, ?>> columns = new ArrayList<>(List.of(scopeKey, workId, generation));
     columns.addAll(additional);
-    scopeKey = scopes.field();
-    workId = ids.field();
-    generation = generations.field();
     rows = new ArrayTable<>(columns);
   }
 
@@ -55,9 +50,9 @@ final class LeaseBatchSql<S> {
    */
   Condition matches(Dispatch row, Condition filter) {
     return row.SCOPE_KEY
-        .eq(scopeKey)
-        .and(row.WORK_ID.eq(workId))
-        .and(row.LEASE_GENERATION.eq(generation))
+        .eq(scopeKey.field())
+        .and(row.WORK_ID.eq(workId.field()))
+        .and(row.LEASE_GENERATION.eq(generation.field()))
         .and(row.EPOCH_NO.eq(StoreSql.epochNo()))
         .and(isTrue(filter));
   }

@@ -14,6 +14,7 @@ import static org.jooq.impl.DSL.when;
 
 import dev.handofffence.generated.enums.PermitState;
 import dev.handofffence.generated.tables.Permit;
+import dev.handofffence.internal.sql.InsertSelect;
 import java.time.Instant;
 import org.jooq.CommonTableExpression;
 import org.jooq.Condition;
@@ -66,33 +67,24 @@ public final class PermitResolutionSql {
   static CommonTableExpression<?> recreate(TransitionRowSql job) {
     return name("recreated")
         .as(
-            insertInto(
-                    PERMIT,
-                    PERMIT.SCOPE_KEY,
-                    PERMIT.WORK_ID,
-                    PERMIT.LEASE_GENERATION,
-                    PERMIT.ATTEMPT,
-                    PERMIT.EPOCH_NO,
-                    PERMIT.STATE,
-                    PERMIT.GRANTED_AT,
-                    PERMIT.SETTLED_AT,
-                    PERMIT.CODE,
-                    PERMIT.RESULT)
-                .select(
-                    select(
-                            job.get(DISPATCH.SCOPE_KEY),
-                            job.get(DISPATCH.WORK_ID),
-                            job.get(DISPATCH.LEASE_GENERATION).plus(inline(1)),
-                            inline(0), // the attempt number is unknown
-                            job.get(DISPATCH.EPOCH_NO),
-                            inline(PermitState.applied),
-                            job.get(TransitionSql.NOW),
-                            job.get(TransitionSql.NOW),
-                            when(job.causedBy(Decision.APPLIED), job.get(TransitionSql.CODE)),
-                            job.get(TransitionSql.RESULT))
-                        .from(job.cte())
-                        .where(earlierAttemptSucceeded(job))
-                        .and(lastUnresolved(job).isNull()))
+            new InsertSelect()
+                .set(PERMIT.SCOPE_KEY, job.get(DISPATCH.SCOPE_KEY))
+                .set(PERMIT.WORK_ID, job.get(DISPATCH.WORK_ID))
+                .set(PERMIT.LEASE_GENERATION, job.get(DISPATCH.LEASE_GENERATION).plus(inline(1)))
+                .set(PERMIT.ATTEMPT, inline(0)) // the attempt number is unknown
+                .set(PERMIT.EPOCH_NO, job.get(DISPATCH.EPOCH_NO))
+                .set(PERMIT.STATE, inline(PermitState.applied))
+                .set(PERMIT.GRANTED_AT, job.get(TransitionSql.NOW))
+                .set(PERMIT.SETTLED_AT, job.get(TransitionSql.NOW))
+                .set(PERMIT.CODE, when(job.causedBy(Decision.APPLIED), job.get(TransitionSql.CODE)))
+                .set(PERMIT.RESULT, job.get(TransitionSql.RESULT))
+                .build(
+                    insertInto(PERMIT),
+                    select ->
+                        select
+                            .from(job.cte())
+                            .where(earlierAttemptSucceeded(job))
+                            .and(lastUnresolved(job).isNull()))
                 .returning(PERMIT.WORK_ID));
   }
 

@@ -12,6 +12,8 @@ import dev.handofffence.generated.routines.RecordResponses;
 import dev.handofffence.internal.sql.ArrayColumn;
 import dev.handofffence.internal.sql.ArrayTable;
 import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.FunctionCall;
+import dev.handofffence.internal.sql.InsertSelect;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.sql.Times;
@@ -19,7 +21,6 @@ import dev.handofffence.internal.store.StoreSql;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jooq.Condition;
-import org.jooq.Field;
 import org.jooq.Param;
 import org.jooq.impl.SQLDataType;
 
@@ -63,11 +64,10 @@ final class ProviderSql {
                   .where(PROVIDER.PROVIDER_.eq(NAME))
                   .and(IS_USABLE)),
           Statement.of(
-              insertInto(
-                      PROVIDER_CONTRACT,
-                      PROVIDER_CONTRACT.CONTRACT_NAME,
-                      PROVIDER_CONTRACT.PROVIDER)
-                  .select(select(CONTRACT_NAME, NAME).where(IS_USABLE))
+              new InsertSelect()
+                  .set(PROVIDER_CONTRACT.CONTRACT_NAME, CONTRACT_NAME)
+                  .set(PROVIDER_CONTRACT.PROVIDER, NAME)
+                  .build(insertInto(PROVIDER_CONTRACT), select -> select.where(IS_USABLE))
                   .onConflict(PROVIDER_CONTRACT.CONTRACT_NAME)
                   .doUpdate()
                   .set(PROVIDER_CONTRACT.PROVIDER, NAME)));
@@ -78,12 +78,10 @@ final class ProviderSql {
       ArrayColumn.of(
           "response", "retry_after", SQLDataType.BIGINT, r -> ArrayColumn.micros(r.retryAfter()));
 
-  /**
-   * A batch of provider responses. Its columns are the arguments of the SQL function {@code
-   * record_responses()}, in order.
-   */
-  static final ArrayTable<ProviderResponse> RESPONSES =
-      new LeaseBatchSql<>("response", ProviderResponse::claim, List.of(FAILED, RETRY_AFTER)).rows;
+  private static final LeaseBatchSql<ProviderResponse> BATCH =
+      new LeaseBatchSql<>("response", ProviderResponse::claim, List.of(FAILED, RETRY_AFTER));
+
+  static final ArrayTable<ProviderResponse> RESPONSES = BATCH.rows;
 
   /** Updates holds and circuit breakers from the {@link #RESPONSES}. */
   static final Script RECORD_RESPONSES =
@@ -91,11 +89,13 @@ final class ProviderSql {
           PreambleSql.ENTER,
           Statement.of(
               select(
-                      StoreSql.call(
-                          new RecordResponses(),
-                          RESPONSES.columns().stream()
-                              .map(ArrayColumn::parameter)
-                              .toArray(Field<?>[]::new)))
+                      new FunctionCall(new RecordResponses())
+                          .set(RecordResponses.SCOPES, BATCH.scopeKey.parameter())
+                          .set(RecordResponses.IDS, BATCH.workId.parameter())
+                          .set(RecordResponses.GENERATIONS, BATCH.generation.parameter())
+                          .set(RecordResponses.FAILED, FAILED.parameter())
+                          .set(RecordResponses.RETRY_AFTER_MICROS, RETRY_AFTER.parameter())
+                          .build())
                   .where(IS_USABLE)));
 
   private ProviderSql() {}

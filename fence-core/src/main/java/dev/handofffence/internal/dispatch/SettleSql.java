@@ -136,7 +136,8 @@ final class SettleSql {
 
   private static Statement lockOverdue() {
     CommonTableExpression<?> work = lockWork(LOST, true);
-    Field<String> ids = coalesce(arrayAgg(LOST.workId).cast(SQLDataType.VARCHAR), inline("{}"));
+    Field<String> ids =
+        coalesce(arrayAgg(LOST.workId.field()).cast(SQLDataType.VARCHAR), inline("{}"));
     return Statement.of(with(work).select(SessionSettings.setLocally(LOCKED_IDS, ids)).from(work));
   }
 
@@ -180,14 +181,14 @@ final class SettleSql {
     Table<?> ordered =
         select(batch.rows.fields())
             .from(batch.rows.table())
-            .orderBy(batch.scopeKey, batch.workId)
+            .orderBy(batch.scopeKey.field(), batch.workId.field())
             .asTable(BATCH);
     Table<?> work =
         lock(
                 select(job.ENQUEUED_AT)
                     .from(job)
-                    .where(job.SCOPE_KEY.eq(batch.scopeKey))
-                    .and(job.WORK_ID.eq(batch.workId))
+                    .where(job.SCOPE_KEY.eq(batch.scopeKey.field()))
+                    .and(job.WORK_ID.eq(batch.workId.field()))
                     .forNoKeyUpdate(),
                 skipLocked)
             .asTable("w");

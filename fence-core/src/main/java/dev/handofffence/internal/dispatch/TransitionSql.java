@@ -9,6 +9,7 @@ import static dev.handofffence.internal.sql.Columns.named;
 import static org.jooq.impl.DSL.deleteFrom;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
+import static org.jooq.impl.DSL.insertInto;
 import static org.jooq.impl.DSL.lateral;
 import static org.jooq.impl.DSL.name;
 import static org.jooq.impl.DSL.select;
@@ -17,7 +18,7 @@ import static org.jooq.impl.DSL.when;
 
 import dev.handofffence.generated.enums.DispatchState;
 import dev.handofffence.generated.enums.SuspendReason;
-import dev.handofffence.internal.store.HistorySql;
+import dev.handofffence.internal.sql.InsertSelect;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
@@ -307,21 +308,23 @@ public final class TransitionSql {
   private static CommonTableExpression<?> recordSuspension(TransitionRowSql job) {
     return name("suspension_event")
         .as(
-            HistorySql.insert(
-                    select(
-                            job.get(NOW),
-                            job.get(DISPATCH.SCOPE_KEY),
-                            job.get(DISPATCH.LEASE_GENERATION),
-                            job.get(DISPATCH.WORK_ID),
-                            inline("suspended"),
-                            job.get(CODE),
-                            HistorySql.NONE,
-                            job.get(NEXT))
-                        .from(job.cte())
-                        .where(job.causedBy(Exit.values()))
-                        .andNot(TransitionRulesSql.becomesPending(job))
-                        .andNot(TransitionRulesSql.finishes(job))
-                        .andNot(TransitionRulesSql.becomesReady(job)))
+            new InsertSelect()
+                .set(WORK_EVENT.RECORDED_AT, job.get(NOW))
+                .set(WORK_EVENT.SCOPE_KEY, job.get(DISPATCH.SCOPE_KEY))
+                .set(WORK_EVENT.LEASE_GENERATION, job.get(DISPATCH.LEASE_GENERATION))
+                .set(WORK_EVENT.WORK_ID, job.get(DISPATCH.WORK_ID))
+                .set(WORK_EVENT.EVENT, inline("suspended"))
+                .set(WORK_EVENT.CODE, job.get(CODE))
+                .set(WORK_EVENT.REASON, job.get(NEXT))
+                .build(
+                    insertInto(WORK_EVENT),
+                    select ->
+                        select
+                            .from(job.cte())
+                            .where(job.causedBy(Exit.values()))
+                            .andNot(TransitionRulesSql.becomesPending(job))
+                            .andNot(TransitionRulesSql.finishes(job))
+                            .andNot(TransitionRulesSql.becomesReady(job)))
                 .returning(WORK_EVENT.WORK_ID));
   }
 }

@@ -29,6 +29,7 @@ import dev.handofffence.internal.dispatch.Claim;
 import dev.handofffence.internal.dispatch.ContractSql;
 import dev.handofffence.internal.dispatch.HandoffRecordSql;
 import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.InsertSelect;
 import java.time.Instant;
 import java.util.UUID;
 import org.jooq.CommonTableExpression;
@@ -78,13 +79,12 @@ final class HandoffRowsSql {
   static final CommonTableExpression<?> RECORD =
       name("recorded")
           .as(
-              insertInto(
-                      HANDOFF,
-                      HANDOFF.SCOPE_KEY,
-                      HANDOFF.WORK_ID,
-                      HANDOFF.LEASE_GENERATION,
-                      HANDOFF.HANDOFF_ID)
-                  .select(select(SCOPE_KEY, WORK_ID, LEASE_GENERATION, HANDOFF_ID))
+              new InsertSelect()
+                  .set(HANDOFF.SCOPE_KEY, SCOPE_KEY)
+                  .set(HANDOFF.WORK_ID, WORK_ID)
+                  .set(HANDOFF.LEASE_GENERATION, LEASE_GENERATION)
+                  .set(HANDOFF.HANDOFF_ID, HANDOFF_ID)
+                  .build(insertInto(HANDOFF), select -> select)
                   .returning(inline(1)));
 
   /** Whether the dispatch row is still leased to this claim in the active epoch. */

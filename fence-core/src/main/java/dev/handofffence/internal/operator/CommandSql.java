@@ -24,11 +24,11 @@ import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.internal.sql.ArrayColumn;
 import dev.handofffence.internal.sql.ArrayTable;
+import dev.handofffence.internal.sql.InsertSelect;
 import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
-import dev.handofffence.internal.store.HistorySql;
 import dev.handofffence.internal.store.ServerSql;
 import dev.handofffence.internal.store.StoreSql;
 import java.time.Instant;
@@ -146,28 +146,34 @@ final class CommandSql {
       Table<?> changed, Field<Instant> at, Field<String> code) {
     Field<Integer> generation = column(changed, DISPATCH.LEASE_GENERATION);
     Field<UUID> workId = column(changed, DISPATCH.WORK_ID);
-    var entries =
-        select(at, SCOPE_KEY, generation, workId, KIND, code, ACTOR, REASON).from(changed);
-    return name("audit").as(HistorySql.insert(entries).returning(WORK_EVENT.WORK_ID));
+    return name("audit")
+        .as(
+            new InsertSelect()
+                .set(WORK_EVENT.RECORDED_AT, at)
+                .set(WORK_EVENT.SCOPE_KEY, SCOPE_KEY)
+                .set(WORK_EVENT.LEASE_GENERATION, generation)
+                .set(WORK_EVENT.WORK_ID, workId)
+                .set(WORK_EVENT.EVENT, KIND)
+                .set(WORK_EVENT.CODE, code)
+                .set(WORK_EVENT.ACTOR, ACTOR)
+                .set(WORK_EVENT.REASON, REASON)
+                .build(insertInto(WORK_EVENT), select -> select.from(changed))
+                .returning(WORK_EVENT.WORK_ID));
   }
 
   private static Statement insertCommands() {
     Field<UUID> workId = nullif(WORK_IDS.field(), inline(NO_WORK));
-    var rows =
-        select(SCOPE_KEY, COMMAND_IDS.field(), FINGERPRINT, KIND, workId, ACTOR, REASON, AFFECTED)
-            .from(TARGETS.table());
     return Statement.of(
-        insertInto(
-                OPERATOR_COMMAND,
-                OPERATOR_COMMAND.SCOPE_KEY,
-                OPERATOR_COMMAND.COMMAND_ID,
-                OPERATOR_COMMAND.FINGERPRINT,
-                OPERATOR_COMMAND.KIND,
-                OPERATOR_COMMAND.WORK_ID,
-                OPERATOR_COMMAND.ACTOR,
-                OPERATOR_COMMAND.REASON,
-                OPERATOR_COMMAND.AFFECTED)
-            .select(rows));
+        new InsertSelect()
+            .set(OPERATOR_COMMAND.SCOPE_KEY, SCOPE_KEY)
+            .set(OPERATOR_COMMAND.COMMAND_ID, COMMAND_IDS.field())
+            .set(OPERATOR_COMMAND.FINGERPRINT, FINGERPRINT)
+            .set(OPERATOR_COMMAND.KIND, KIND)
+            .set(OPERATOR_COMMAND.WORK_ID, workId)
+            .set(OPERATOR_COMMAND.ACTOR, ACTOR)
+            .set(OPERATOR_COMMAND.REASON, REASON)
+            .set(OPERATOR_COMMAND.AFFECTED, AFFECTED)
+            .build(insertInto(OPERATOR_COMMAND), select -> select.from(TARGETS.table())));
   }
 
   /**

@@ -97,10 +97,10 @@ final class FailingCallSql {
     var reconcilers =
         name("reconcilers").as(makeDue(DISPATCH, DISPATCH.WORK_ID, DISPATCH.RECONCILE_AT));
     var jobs =
-        select(column(callbacks, DISPATCH.WORK_ID), inline(0))
+        select(column(callbacks, DISPATCH.WORK_ID), inline(0).as(DISPATCH.LEASE_GENERATION))
             .from(callbacks)
             .union(select(column(reconcilers, DISPATCH.WORK_ID), inline(0)).from(reconcilers));
-    var changed = name("changed").fields("work_id", "lease_generation").as(jobs);
+    var changed = name("changed").as(jobs);
     var history = CommandSql.insertHistory(changed, NOW, inline(null, SQLDataType.VARCHAR));
     return Statement.ofRows(
         with(callbacks, reconcilers, changed, history)

@@ -13,6 +13,7 @@ import static org.jooq.impl.DSL.update;
 
 import dev.handofffence.generated.Routines;
 import dev.handofffence.generated.routines.PrepareSwitchover;
+import dev.handofffence.internal.sql.FunctionCall;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.sql.Times;
@@ -80,7 +81,11 @@ final class FailoverSql {
       Statement.ofRows(select(ROW_COUNT).from(JOBS_AMBIGUOUS_ONLY_BY.call(ID)));
 
   static final Statement PREPARE_SWITCHOVER =
-      Statement.of(select(StoreSql.call(new PrepareSwitchover(), Times.ofMicros(PAUSE_MICROS))));
+      Statement.of(
+          select(
+              new FunctionCall(new PrepareSwitchover())
+                  .set(PrepareSwitchover.DURATION, Times.ofMicros(PAUSE_MICROS))
+                  .build()));
 
   private FailoverSql() {}
 

@@ -23,6 +23,7 @@ import dev.handofffence.Limit;
 import dev.handofffence.generated.Routines;
 import dev.handofffence.generated.routines.AddDefaultProvider;
 import dev.handofffence.internal.dispatch.LimitSql;
+import dev.handofffence.internal.sql.FunctionCall;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.Statement;
@@ -125,7 +126,10 @@ final class FlowSql {
   static final Script OVERRIDE_LIMIT =
       Script.of(
           Statement.of(
-              select(StoreSql.call(new AddDefaultProvider(), PROVIDER_NAME))
+              select(
+                      new FunctionCall(new AddDefaultProvider())
+                          .set(AddDefaultProvider.OF_CONTRACT, PROVIDER_NAME)
+                          .build())
                   .where(PROVIDER_EXISTS.not())),
           Statement.of(
               insertInto(PROVIDER_STATE)

@@ -6,6 +6,7 @@ import static dev.handofffence.generated.Tables.OUTCOME;
 import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.generated.Tables.WORK;
+import static dev.handofffence.generated.Tables.WORK_EVENT;
 import static dev.handofffence.generated.Tables.WORK_STATE;
 import static dev.handofffence.internal.operator.OperatorSql.ACTIVE_EPOCH;
 import static dev.handofffence.internal.operator.OperatorSql.NOW;
@@ -36,13 +37,13 @@ import dev.handofffence.generated.enums.SuspendReason;
 import dev.handofffence.internal.dispatch.Decision;
 import dev.handofffence.internal.dispatch.TransitionSql;
 import dev.handofffence.internal.sql.Conditions;
+import dev.handofffence.internal.sql.InsertSelect;
 import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.sql.Times;
-import dev.handofffence.internal.store.HistorySql;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -208,63 +209,49 @@ final class WorkUpdateSql {
     Field<Integer> attempt = column(last, PERMIT.ATTEMPT);
 
     return Statement.of(
-        insertInto(
-                DISPATCH,
-                DISPATCH.SCOPE_KEY,
-                DISPATCH.WORK_ID,
-                DISPATCH.CONTRACT_KEY,
-                DISPATCH.EPOCH_NO,
-                DISPATCH.REVISION,
-                DISPATCH.LEASE_GENERATION,
-                DISPATCH.LOST_GENERATION,
-                DISPATCH.ATTEMPT,
-                DISPATCH.DUE_AT,
-                DISPATCH.DEADLINE_AT,
-                DISPATCH.NOT_BEFORE,
-                DISPATCH.STATE,
-                DISPATCH.REASON,
-                DISPATCH.NOTIFY_ON_COMPLETION,
-                DISPATCH.AMBIGUOUS)
-            .select(
-                select(
-                        WORK.SCOPE_KEY,
-                        WORK.WORK_ID,
-                        WORK.CONTRACT_KEY,
-                        ACTIVE_EPOCH,
-                        WORK.REVISION,
-                        generation.plus(inline(1)),
-                        lostGeneration,
-                        coalesce(attempt, inline(0)),
-                        NOW,
-                        WORK.DEADLINE_AT,
-                        WORK.NOT_BEFORE,
-                        inline(DispatchState.suspended),
-                        inline(SuspendReason.ambiguous_outcome),
-                        CONTRACT.NOTIFY_ON_COMPLETION,
-                        field(UnrecordedEffectSql.IS_POSSIBLE))
-                    .from(TARGETS)
-                    .crossJoin(WORK)
-                    .join(CONTRACT)
-                    .on(CONTRACT.CONTRACT_KEY.eq(WORK.CONTRACT_KEY))
-                    .crossJoin(lateral(last))
-                    .where(isTarget(WORK))));
+        new InsertSelect()
+            .set(DISPATCH.SCOPE_KEY, WORK.SCOPE_KEY)
+            .set(DISPATCH.WORK_ID, WORK.WORK_ID)
+            .set(DISPATCH.CONTRACT_KEY, WORK.CONTRACT_KEY)
+            .set(DISPATCH.EPOCH_NO, ACTIVE_EPOCH)
+            .set(DISPATCH.REVISION, WORK.REVISION)
+            .set(DISPATCH.LEASE_GENERATION, generation.plus(inline(1)))
+            .set(DISPATCH.LOST_GENERATION, lostGeneration)
+            .set(DISPATCH.ATTEMPT, coalesce(attempt, inline(0)))
+            .set(DISPATCH.DUE_AT, NOW)
+            .set(DISPATCH.DEADLINE_AT, WORK.DEADLINE_AT)
+            .set(DISPATCH.NOT_BEFORE, WORK.NOT_BEFORE)
+            .set(DISPATCH.STATE, inline(DispatchState.suspended))
+            .set(DISPATCH.REASON, inline(SuspendReason.ambiguous_outcome))
+            .set(DISPATCH.NOTIFY_ON_COMPLETION, CONTRACT.NOTIFY_ON_COMPLETION)
+            .set(DISPATCH.AMBIGUOUS, field(UnrecordedEffectSql.IS_POSSIBLE))
+            .build(
+                insertInto(DISPATCH),
+                select ->
+                    select
+                        .from(TARGETS)
+                        .crossJoin(WORK)
+                        .join(CONTRACT)
+                        .on(CONTRACT.CONTRACT_KEY.eq(WORK.CONTRACT_KEY))
+                        .crossJoin(lateral(last))
+                        .where(isTarget(WORK))));
   }
 
   /** Copies each job's final state to the history. Must run before {@link #clearFinalState}. */
   private static Statement archiveFinalState() {
     return Statement.of(
-        HistorySql.insert(
-            select(
-                    WORK.FINISHED_AT,
-                    WORK.SCOPE_KEY,
-                    ofSameJob(DISPATCH, DISPATCH.LEASE_GENERATION.minus(inline(1))),
-                    WORK.WORK_ID,
-                    WORK.FINAL_STATE.cast(SQLDataType.CLOB),
-                    WORK.CODE,
-                    HistorySql.NONE,
-                    HistorySql.NONE)
-                .from(TARGETS, WORK)
-                .where(isTarget(WORK))));
+        new InsertSelect()
+            .set(WORK_EVENT.RECORDED_AT, WORK.FINISHED_AT)
+            .set(WORK_EVENT.SCOPE_KEY, WORK.SCOPE_KEY)
+            .set(
+                WORK_EVENT.LEASE_GENERATION,
+                ofSameJob(DISPATCH, DISPATCH.LEASE_GENERATION.minus(inline(1))))
+            .set(WORK_EVENT.WORK_ID, WORK.WORK_ID)
+            .set(WORK_EVENT.EVENT, WORK.FINAL_STATE.cast(SQLDataType.CLOB))
+            .set(WORK_EVENT.CODE, WORK.CODE)
+            .build(
+                insertInto(WORK_EVENT),
+                select -> select.from(TARGETS, WORK).where(isTarget(WORK))));
   }
 
   private static Statement clearFinalState() {

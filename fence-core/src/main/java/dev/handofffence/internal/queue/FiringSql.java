@@ -25,6 +25,7 @@ import dev.handofffence.WorkContract;
 import dev.handofffence.generated.Routines;
 import dev.handofffence.generated.routines.MarkRepeatedRun;
 import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.FunctionCall;
 import dev.handofffence.internal.sql.JooqCompat;
 import dev.handofffence.internal.sql.PlannerSql;
 import dev.handofffence.internal.sql.RoundTrip;
@@ -129,11 +130,13 @@ final class FiringSql {
   static final Statement MARK_IF_REPEATED =
       Statement.of(
           select(
-              StoreSql.call(
-                  new MarkRepeatedRun(),
-                  SCOPE_KEY,
-                  WORK_ID,
-                  field(select(inDatabaseTime(PLANNED_AT)).from(SCHEDULE).where(IS_TARGET)))));
+              new FunctionCall(new MarkRepeatedRun())
+                  .set(MarkRepeatedRun.SCOPE, SCOPE_KEY)
+                  .set(MarkRepeatedRun.JOB, WORK_ID)
+                  .set(
+                      MarkRepeatedRun.PLANNED,
+                      field(select(inDatabaseTime(PLANNED_AT)).from(SCHEDULE).where(IS_TARGET)))
+                  .build()));
 
   static final Statement RECORD_RUN =
       Statement.of(

@@ -12,6 +12,7 @@ import static org.jooq.impl.DSL.select;
 import dev.handofffence.internal.sql.ArrayColumn;
 import dev.handofffence.internal.sql.ArrayTable;
 import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.InsertSelect;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.Statement;
@@ -79,11 +80,15 @@ final class FirstUseSql {
 
   private static Statement insertScopes() {
     return Statement.of(
-        insertInto(SCOPE, SCOPE.SCOPE_KEY, SCOPE.SCOPE_ID)
-            .select(
-                select(SCOPE_KEY.field(), SCOPE_ID.field())
-                    .from(EXPECTED_STORE.crossJoin(SCOPES.table()))
-                    .orderBy(SCOPE_KEY.field()))
+        new InsertSelect()
+            .set(SCOPE.SCOPE_KEY, SCOPE_KEY.field())
+            .set(SCOPE.SCOPE_ID, SCOPE_ID.field())
+            .build(
+                insertInto(SCOPE),
+                select ->
+                    select
+                        .from(EXPECTED_STORE.crossJoin(SCOPES.table()))
+                        .orderBy(SCOPE_KEY.field()))
             .onConflictDoNothing());
   }
 

@@ -96,7 +96,7 @@ final class InsertJobsSql {
     Field<Integer> epoch = field(select(STORE.EPOCH_NO).from(STORE));
     return Statement.ofRows(
         dispatchRow(request, epoch, inserted)
-            .build(with(inserted).insertInto(DISPATCH), inserted, noCondition())
+            .build(with(inserted).insertInto(DISPATCH), select -> select.from(inserted))
             .returningResult(DISPATCH.WORK_ID));
   }
 
@@ -115,7 +115,7 @@ final class InsertJobsSql {
     Condition wasInserted = isTrue(request.get(RequestTable.WORK_ID).in(insertedIds));
     var insertDispatch =
         dispatchRow(request, column(eligible, STORE.EPOCH_NO), eligible)
-            .build(insertInto(DISPATCH), eligible, wasInserted);
+            .build(insertInto(DISPATCH), select -> select.from(eligible).where(wasInserted));
     var dispatched = name("dispatched").as(insertDispatch.returningResult(DISPATCH.WORK_ID));
     Field<UUID[]> ids =
         coalesce(arrayAgg(column(dispatched, DISPATCH.WORK_ID)), inline(new UUID[0]));
@@ -164,7 +164,7 @@ final class InsertJobsSql {
             .set(WORK.IDEMPOTENCY_KEY, request.get(RequestTable.IDEMPOTENCY_KEY))
             .set(WORK.PAYLOAD, request.get(RequestTable.PAYLOAD))
             .set(WORK.HEADERS, request.get(RequestTable.HEADERS).cast(WORK.HEADERS))
-            .build(insertInto(WORK), source, filter)
+            .build(insertInto(WORK), select -> select.from(source).where(filter))
             .onConflictDoNothing();
     return name("inserted").as(insert.returning(WORK.WORK_ID, WORK.ENQUEUED_AT));
   }

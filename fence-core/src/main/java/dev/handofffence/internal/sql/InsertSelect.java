@@ -2,11 +2,13 @@ package dev.handofffence.internal.sql;
 
 import java.util.LinkedHashMap;
 import java.util.Map;
-import org.jooq.Condition;
+import java.util.function.Function;
 import org.jooq.Field;
 import org.jooq.InsertOnDuplicateStep;
 import org.jooq.InsertSetStep;
-import org.jooq.Table;
+import org.jooq.Record;
+import org.jooq.Select;
+import org.jooq.SelectFromStep;
 import org.jooq.impl.DSL;
 
 /**
@@ -23,12 +25,14 @@ public final class InsertSelect {
   }
 
   /**
-   * Completes {@code insert} with one row for each row of {@code source} that matches the filter.
+   * Completes {@code insert} with a query that selects the values.
+   *
+   * @param clauses adds the query's remaining clauses, such as {@code FROM} and {@code WHERE}
    */
   public InsertOnDuplicateStep<?> build(
-      InsertSetStep<?> insert, Table<?> source, Condition filter) {
+      InsertSetStep<?> insert, Function<SelectFromStep<Record>, Select<Record>> clauses) {
     return insert
         .columns(valuesByColumn.keySet())
-        .select(DSL.select(valuesByColumn.values()).from(source).where(filter));
+        .select(clauses.apply(DSL.select(valuesByColumn.values())));
   }
 }

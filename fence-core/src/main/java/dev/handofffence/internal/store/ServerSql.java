@@ -9,6 +9,7 @@ import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.selectOne;
 
 import dev.handofffence.generated.routines.CheckServer;
+import dev.handofffence.internal.sql.FunctionCall;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
 import org.jooq.Condition;
@@ -21,7 +22,7 @@ public final class ServerSql {
    * attempts may have been lost. Select this field after {@link StoreSql#EPOCH_LOCK}. Only later
    * statements see the changes to the jobs.
    */
-  public static final Field<?> CHECK = StoreSql.call(new CheckServer());
+  public static final Field<?> CHECK = new FunctionCall(new CheckServer()).build();
 
   /** False while claims are paused for a planned switchover. */
   public static final Condition ALLOWS_CLAIMS =

@@ -11,6 +11,7 @@ import dev.handofffence.generated.routines.LockExclusively;
 import dev.handofffence.generated.routines.RequireCurrentSnapshot;
 import dev.handofffence.generated.tables.records.StoreRecord;
 import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.FunctionCall;
 import dev.handofffence.internal.sql.JooqCompat;
 import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.sql.SessionSettings;
@@ -21,7 +22,6 @@ import java.util.UUID;
 import org.jooq.Condition;
 import org.jooq.Field;
 import org.jooq.Param;
-import org.jooq.Routine;
 import org.jooq.impl.DSL;
 import org.jooq.impl.SQLDataType;
 import org.jspecify.annotations.Nullable;
@@ -127,15 +127,12 @@ public final class StoreSql {
    * Read the rows that the lock protects in a later statement.
    */
   public static Statement lockExclusively(Field<Long> key) {
-    return Statement.of(select(call(new LockExclusively(), key, Times.ofMicros(LOCK_TIMEOUT))));
-  }
-
-  /**
-   * Calls a void function in the {@code durable} schema. jOOQ generates no {@code Field} for such
-   * functions.
-   */
-  public static Field<Object> call(Routine<Void> function, Field<?>... arguments) {
-    return DSL.function(function.getQualifiedName(), SQLDataType.OTHER, arguments);
+    return Statement.of(
+        select(
+            new FunctionCall(new LockExclusively())
+                .set(LockExclusively.LOCK_KEY, key)
+                .set(LockExclusively.MAX_WAIT, Times.ofMicros(LOCK_TIMEOUT))
+                .build()));
   }
 
   /**
@@ -146,7 +143,9 @@ public final class StoreSql {
   public static Field<Object> requireCurrentSnapshot(Field<Long[]> scopeKeys) {
     return when(
         SessionSettings.setting("transaction_isolation").ne(inline("read committed")),
-        call(new RequireCurrentSnapshot(), scopeKeys));
+        new FunctionCall(new RequireCurrentSnapshot())
+            .set(RequireCurrentSnapshot.SCOPE_KEYS, scopeKeys)
+            .build());
   }
 
   /** Converts the result of {@link #READ}. Returns null if the row is missing. */

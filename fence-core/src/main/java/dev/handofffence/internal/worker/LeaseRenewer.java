@@ -77,9 +77,9 @@ final class LeaseRenewer {
 
   private void renew(List<Attempt> due) throws SQLException {
     long sentAt = System.nanoTime();
-    long shortest = due.stream().mapToLong(a -> a.leaseEndsAt() - sentAt).min().orElse(0);
+    long minRemaining = due.stream().mapToLong(a -> a.leaseEndsAt() - sentAt).min().orElse(0);
     List<Claim> claims = due.stream().map(Attempt::claim).toList();
-    Duration timeout = Duration.ofNanos(shortest / TIMEOUT_DIVISOR);
+    Duration timeout = Duration.ofNanos(minRemaining / TIMEOUT_DIVISOR);
     List<@Nullable Lease> renewed =
         engine.connections().onAny(timeout, c -> engine.context().leases().renew(c, claims));
     for (int i = 0; i < due.size(); i++) {

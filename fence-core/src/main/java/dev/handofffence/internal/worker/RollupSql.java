@@ -8,6 +8,7 @@ import dev.handofffence.generated.routines.SampleBacklog;
 import dev.handofffence.internal.sql.ArrayColumn;
 import dev.handofffence.internal.sql.ArrayTable;
 import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.FunctionCall;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
@@ -18,8 +19,6 @@ import java.util.List;
 import java.util.UUID;
 import java.util.function.Function;
 import org.jooq.DataType;
-import org.jooq.Field;
-import org.jooq.Routine;
 import org.jooq.impl.SQLDataType;
 
 /**
@@ -42,23 +41,30 @@ final class RollupSql {
     }
   }
 
+  private static final ArrayColumn<Count, String> CONTRACT =
+      column("contract", SQLDataType.CLOB, count -> count.cause.contract);
+  private static final ArrayColumn<Count, String> KIND =
+      column("kind", SQLDataType.CLOB, count -> count.cause.kind);
+  private static final ArrayColumn<Count, String> CODE =
+      column("code", SQLDataType.CLOB, count -> count.cause.code);
+  private static final ArrayColumn<Count, String> CLASS =
+      column("class", SQLDataType.CLOB, count -> count.cause.exceptionClass);
+  private static final ArrayColumn<Count, Long> ATTEMPTS =
+      column("attempts", SQLDataType.BIGINT, Count::attempts);
+  private static final ArrayColumn<Count, Long> LAST_AGE =
+      column("last_age", SQLDataType.BIGINT, count -> microsSince(count.lastAt));
+  private static final ArrayColumn<Count, Long> FIRST_AGE =
+      column("first_age", SQLDataType.BIGINT, count -> microsSince(count.firstAt));
+  private static final ArrayColumn<Count, UUID> WORK_ID =
+      column("work_id", SQLDataType.UUID, Count::latestWorkId);
+
   /**
-   * The arguments of {@code record_attempts}. {@code last_age} is the time since the last attempt,
-   * and {@code first_age} the time since the first, both in microseconds. The clock is read
-   * separately for each value. The order of these two columns therefore matters: computing {@code
-   * last_age} before {@code first_age} ensures that {@code last_age <= first_age}.
+   * The columns are evaluated in order, and each age reads the clock. {@link #LAST_AGE} comes first
+   * so that it never exceeds {@link #FIRST_AGE}.
    */
   private static final ArrayTable<Count> COUNTS =
       new ArrayTable<>(
-          List.of(
-              column("contract", SQLDataType.CLOB, count -> count.cause.contract),
-              column("kind", SQLDataType.CLOB, count -> count.cause.kind),
-              column("code", SQLDataType.CLOB, count -> count.cause.code),
-              column("class", SQLDataType.CLOB, count -> count.cause.exceptionClass),
-              column("attempts", SQLDataType.BIGINT, Count::attempts),
-              column("last_age", SQLDataType.BIGINT, count -> microsSince(count.lastAt)),
-              column("first_age", SQLDataType.BIGINT, count -> microsSince(count.firstAt)),
-              column("work_id", SQLDataType.UUID, Count::latestWorkId)));
+          List.of(CONTRACT, KIND, CODE, CLASS, ATTEMPTS, LAST_AGE, FIRST_AGE, WORK_ID));
 
   /**
    * Sets a short timeout and acquires the epoch lock. Statistics use the heartbeat's connection and
@@ -74,9 +80,16 @@ final class RollupSql {
 
   private static final Script RECORD_ATTEMPTS =
       call(
-          new RecordAttempts(),
-          COUNTS.columns().stream().map(ArrayColumn::parameter).toArray(Field<?>[]::new));
-  private static final Script SAMPLE_BACKLOG = call(new SampleBacklog());
+          new FunctionCall(new RecordAttempts())
+              .set(RecordAttempts.CONTRACTS, CONTRACT.parameter())
+              .set(RecordAttempts.KINDS, KIND.parameter())
+              .set(RecordAttempts.CODES, CODE.parameter())
+              .set(RecordAttempts.CLASSES, CLASS.parameter())
+              .set(RecordAttempts.COUNTS, ATTEMPTS.parameter())
+              .set(RecordAttempts.LAST_AGES, LAST_AGE.parameter())
+              .set(RecordAttempts.FIRST_AGES, FIRST_AGE.parameter())
+              .set(RecordAttempts.WORK_IDS, WORK_ID.parameter()));
+  private static final Script SAMPLE_BACKLOG = call(new FunctionCall(new SampleBacklog()));
 
   private RollupSql() {}
 
@@ -92,10 +105,8 @@ final class RollupSql {
         .add(SAMPLE_BACKLOG, StoreSql.bind(new Binds(), store));
   }
 
-  private static Script call(Routine<Void> function, Field<?>... arguments) {
-    return Script.of(
-        Statement.of(
-            select(StoreSql.call(function, arguments)).where(StoreSql.epochNo().isNotNull())));
+  private static Script call(FunctionCall function) {
+    return Script.of(Statement.of(select(function.build()).where(StoreSql.epochNo().isNotNull())));
   }
 
   private static long microsSince(long nanoTime) {

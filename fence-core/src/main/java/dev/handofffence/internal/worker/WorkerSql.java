@@ -14,6 +14,7 @@ import static org.jooq.impl.DSL.when;
 import dev.handofffence.WorkContract;
 import dev.handofffence.generated.tables.records.StoreRecord;
 import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.InsertSelect;
 import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Rows;
@@ -157,26 +158,15 @@ final class WorkerSql {
 
   private static Statement upsert() {
     return Statement.ofRows(
-        insertInto(WORKER)
-            .columns(
-                WORKER.WORKER_ID,
-                WORKER.DISPLAY_NAME,
-                WORKER.EPOCH,
-                WORKER.CONTRACTS,
-                WORKER.RECONCILERS,
-                WORKER.HEARTBEAT_INTERVAL,
-                WORKER.IDLE_UNTIL)
-            .select(
-                select(
-                        WORKER_ID,
-                        DISPLAY_NAME,
-                        EPOCH,
-                        CONTRACTS,
-                        RECONCILERS,
-                        Times.ofMicros(INTERVAL),
-                        when(IDLE, Times.plusMicros(NOW, TTL)).otherwise(NOT_IDLE))
-                    .from(STORE)
-                    .where(StoreSql.IS_USABLE))
+        new InsertSelect()
+            .set(WORKER.WORKER_ID, WORKER_ID)
+            .set(WORKER.DISPLAY_NAME, DISPLAY_NAME)
+            .set(WORKER.EPOCH, EPOCH)
+            .set(WORKER.CONTRACTS, CONTRACTS)
+            .set(WORKER.RECONCILERS, RECONCILERS)
+            .set(WORKER.HEARTBEAT_INTERVAL, Times.ofMicros(INTERVAL))
+            .set(WORKER.IDLE_UNTIL, when(IDLE, Times.plusMicros(NOW, TTL)).otherwise(NOT_IDLE))
+            .build(insertInto(WORKER), select -> select.from(STORE).where(StoreSql.IS_USABLE))
             .onConflict(WORKER.WORKER_ID)
             .doUpdate()
             .set(WORKER.HEARTBEAT_AT, NOW)
