@@ -64,7 +64,7 @@
     <flatten.mode>resolveCiFriendliesOnly</flatten.mode>
     <javadoc.doclint>all</javadoc.doclint>
     <!-- The compiler requires complete Javadoc in these packages. -->
-    <javadoc.packages>dev.handofffence,dev.handofffence.worker,dev.handofffence.operator,dev.handofffence.store,dev.handofffence.test,dev.handofffence.telemetry,dev.handofffence.console,dev.handofffence.codegen,dev.handofffence.cli</javadoc.packages>
+    <javadoc.packages>dev.handofffence,dev.handofffence.worker,dev.handofffence.operator,dev.handofffence.store,dev.handofffence.test,dev.handofffence.telemetry,dev.handofffence.console,dev.handofffence.codegen,dev.handofffence.cli,dev.handofffence.spring</javadoc.packages>
 
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>

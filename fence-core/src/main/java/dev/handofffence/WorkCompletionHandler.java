@@ -15,6 +15,12 @@ import org.jooq.DSLContext;
  * by default). It is then retried until it succeeds, with a delay that doubles from 1 second to 15
  * minutes.
  *
+ * <pre>{@code
+ * public void onCompletion(DSLContext tx, Work<Charge, String> work) {
+ *   tx.execute("UPDATE orders SET payment = ? WHERE id = ?", work.state().name(), work.key());
+ * }
+ * }</pre>
+ *
  * @param <P> the payload type
  * @param <R> the result type
  */

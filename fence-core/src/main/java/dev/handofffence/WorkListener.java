@@ -8,6 +8,15 @@ import java.util.UUID;
 /**
  * Receives job lifecycle events for metrics, tracing and tests. Methods are called synchronously
  * and concurrently, so they must be fast and thread-safe. Exceptions are logged and ignored.
+ *
+ * <pre>{@code
+ * WorkListener listener = new WorkListener() {
+ *   public void onAttemptFinished(Event event) {
+ *     log.info("{} took {}", event.contract(), event.duration());
+ *   }
+ * };
+ * WorkQueue queue = WorkQueue.builder(dataSource).listener(listener).build();
+ * }</pre>
  */
 public interface WorkListener {
 

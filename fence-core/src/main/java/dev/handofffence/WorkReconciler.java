@@ -7,6 +7,12 @@ package dev.handofffence;
  * <p>Workers call the reconciler for a suspended job, with backoff, until the outcome is known. A
  * reconciler must not cause the effect, and may be called concurrently for the same job.
  *
+ * <pre>{@code
+ * public Evidence<String> reconcile(Work<Charge, String> work, CancellationToken cancellation) {
+ *   return payments.find(work.providerKey()).map(Evidence::applied).orElseGet(Evidence::unknown);
+ * }
+ * }</pre>
+ *
  * @param <P> the payload type
  * @param <R> the result type
  */

@@ -19,7 +19,15 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ScopeType;
 import picocli.CommandLine.UnmatchedArgumentException;
 
-/** The entry point of the {@code fence} CLI. */
+/**
+ * The entry point of the {@code fence} CLI. It connects with the same settings as {@code psql}.
+ *
+ * <pre>{@code
+ * export PGHOST=localhost PGDATABASE=shop PGUSER=shop
+ * fence doctor
+ * fence work list --help
+ * }</pre>
+ */
 @Command(
     name = "fence",
     description = "Sets up and diagnoses a Handoff Fence store, and manages its jobs.",

@@ -29,7 +29,21 @@ import org.postgresql.ds.PGSimpleDataSource;
 
 /**
  * Generates jOOQ types from Flyway migrations by applying them to an embedded PostgreSQL server.
- * Requires neither Docker nor an existing database.
+ * Requires neither Docker nor an existing database. Add {@code fence-codegen} as a dependency of
+ * {@code jooq-codegen-maven}, and configure the generator:
+ *
+ * <pre>{@code
+ * <generator>
+ *   <name>dev.handofffence.codegen.MigratedSchemaGenerator</name>
+ *   <database>
+ *     <name>org.jooq.meta.postgres.PostgresDatabase</name>
+ *     <inputSchema>public</inputSchema>
+ *   </database>
+ *   <target>
+ *     <packageName>shop.db</packageName>
+ *   </target>
+ * </generator>
+ * }</pre>
  *
  * <p>Types are also generated for the library's {@code work_status} view and {@code read_scope}
  * function, which applications use to query jobs. These types are placed in the {@code durable}

@@ -25,6 +25,13 @@ import org.jspecify.annotations.Nullable;
  * localhost}, an IP address or one of the {@code allowedHosts} passed to {@link #start}. A client
  * is disconnected if it takes more than ten seconds to send the headers, send the body or read the
  * response.
+ *
+ * <pre>{@code
+ * ConsoleUser admin = new ConsoleUser("admin", Set.of(Permission.OPERATE));
+ * ConsoleServer server = ConsoleServer.start(
+ *     FenceConsole.of(dataSource), new InetSocketAddress("127.0.0.1", 7077), "/fence",
+ *     headers -> Optional.of(admin));
+ * }</pre>
  */
 public final class ConsoleServer implements AutoCloseable {
 

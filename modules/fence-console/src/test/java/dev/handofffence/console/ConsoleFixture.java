@@ -358,7 +358,7 @@ final class ConsoleFixture implements AutoCloseable {
     sql(
         """
         WITH sample AS (DELETE FROM durable.dispatch RETURNING *),
-        works AS (
+        inserted_work AS (
             INSERT INTO durable.work (scope_key, contract_key, work_id, fingerprint, contract_name, idempotency_key, payload)
                 SELECT scope_key, contract_key, gen_random_uuid(), fingerprint, contract_name, 'suspended-' || n,
                     payload
@@ -366,7 +366,7 @@ final class ConsoleFixture implements AutoCloseable {
             RETURNING work_id)
         INSERT INTO durable.dispatch (due_at, scope_key, contract_key, epoch_no, state, reason, work_id)
             SELECT s.due_at, s.scope_key, s.contract_key, s.epoch_no, 'suspended', 'contract_unavailable', w.work_id
-            FROM sample s, works w
+            FROM sample s, inserted_work w
         """
             .formatted(count));
   }

@@ -7,6 +7,15 @@ import java.util.Optional;
 /**
  * Determines the console user and their permissions for a request. Define a bean of this type to
  * replace the role mapping in {@code fence.console.roles}. Implementations must be thread-safe.
+ *
+ * <pre><code>
+ * &#64;Bean
+ * ConsoleUsers consoleUsers() {
+ *   return request -&gt; Optional.ofNullable(request.getRemoteUser())
+ *       .filter(onCall::contains)
+ *       .map(name -&gt; new ConsoleUser(name, Set.of(Permission.OPERATE)));
+ * }
+ * </code></pre>
  */
 @FunctionalInterface
 public interface ConsoleUsers {

@@ -6,7 +6,7 @@ import org.jooq.DSLContext;
 
 /**
  * The statements that inject faults into a running job, such as an expired lease or a failed
- * commit. They are plain SQL because the generated jOOQ types are not exported to the test kit.
+ * commit. They are plain SQL for the same reason as those of {@link StoreTimeSql}.
  */
 final class StoreFaultsSql {
 
@@ -81,7 +81,8 @@ final class StoreFaultsSql {
   /** Activates an epoch and returns the one that was active before. */
   static UUID activateEpoch(DSLContext tx, UUID epoch) {
     tx.fetch("select durable.lock_exclusively(durable.epoch_lock_key(), interval '30 seconds')");
-    UUID before = tx.fetchSingle("select active_epoch from durable.store").get(0, UUID.class);
+    UUID before =
+        tx.fetchSingle("select active_epoch from durable.store").get("active_epoch", UUID.class);
     tx.execute("update durable.store set active_epoch = ?", epoch);
     return Objects.requireNonNull(before, "active_epoch");
   }

@@ -8,8 +8,9 @@ import java.util.concurrent.TimeUnit;
 import org.jooq.DSLContext;
 
 /**
- * The statements of {@link StoreTime}, which cover all scopes. They are plain SQL because the
- * generated jOOQ types are not exported to the test kit.
+ * The statements of {@link StoreTime}, which cover all scopes. They are plain SQL because the test
+ * kit usually runs on the class path. From there, it cannot access the generated jOOQ types of a
+ * library that is on the module path.
  */
 final class StoreTimeSql {
 
@@ -64,7 +65,7 @@ final class StoreTimeSql {
   }
 
   private static String text(DSLContext tx, String query) {
-    return tx.fetchSingle(query).get(0, String.class);
+    return tx.resultQuery(query).fetchSingleInto(String.class);
   }
 
   static List<StoreTime.JobKey> enqueued(DSLContext tx, String contract) {
@@ -75,7 +76,10 @@ final class StoreTimeSql {
             where name = ? order by work_id
             """,
             contract)
-        .map(row -> new StoreTime.JobKey(row.get(0, String.class), row.get(1, String.class)));
+        .map(
+            row ->
+                new StoreTime.JobKey(
+                    row.get("scope_id", String.class), row.get("idempotency_key", String.class)));
   }
 
   static void disableJitter(DSLContext owner) {
@@ -176,10 +180,10 @@ final class StoreTimeSql {
     showAllScopes(tx);
     Long micros =
         tx.fetchSingle(
-                "select ceil(extract(epoch from min(at) - clock_timestamp()) * 1e6)::bigint from "
+                "select ceil(extract(epoch from min(at) - clock_timestamp()) * 1e6)::bigint as micros from "
                     + EVENTS
                     + " where at > clock_timestamp()")
-            .get(0, Long.class);
+            .get("micros", Long.class);
     return Optional.ofNullable(micros)
         .map(left -> Duration.of(Math.max(0, left), ChronoUnit.MICROS));
   }
@@ -187,10 +191,12 @@ final class StoreTimeSql {
   static StoreTime.Due due(DSLContext tx) {
     showAllScopes(tx);
     return tx.fetchSingle(
-            "select count(*), coalesce(sum(changes), 0)::bigint from "
+            "select count(*) as events, coalesce(sum(changes), 0)::bigint as changes from "
                 + EVENTS
                 + " where at <= clock_timestamp()")
-        .map(row -> new StoreTime.Due(row.get(0, long.class), row.get(1, long.class)));
+        .map(
+            row ->
+                new StoreTime.Due(row.get("events", long.class), row.get("changes", long.class)));
   }
 
   static void clear(DSLContext tx) {
