@@ -24,8 +24,8 @@ final class ReconciliationPoller {
   private static final int BATCH_SIZE = 50;
   private static final Duration MIN_POLL_INTERVAL = Duration.ofSeconds(1);
 
-  // These limits keep an iteration short, because a job that could not be claimed is not tried
-  // again until the next iteration.
+  // An iteration tries each job only once. These limits keep it short, so that a failed claim is
+  // retried soon.
   private static final int MAX_JOBS_PER_ITERATION = 1_000;
   private static final Duration MAX_ITERATION_TIME = Duration.ofSeconds(10);
 

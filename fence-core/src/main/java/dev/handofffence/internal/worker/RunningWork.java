@@ -23,7 +23,7 @@ final class RunningWork<P, R> implements WorkContext<P, R> {
   private final P payload;
   final Invocation invocation;
 
-  /** What a handoff needs to know about this attempt in order to call the provider. */
+  /** The data of this attempt that {@link GuardedSend} needs. */
   final GuardedSend.Attempt sending;
 
   RunningWork(Attempt attempt, P payload, Invocation invocation) {

@@ -24,15 +24,15 @@ class LoopTest {
   private static final long HOUR_NANOS = TimeUnit.HOURS.toNanos(1);
 
   private final BlockingQueue<Throwable> pendingFailures = new LinkedBlockingQueue<>();
-  private final AtomicInteger steps = new AtomicInteger();
-  private final Loop loop = new Loop("test", "Testing", this::step, () -> {});
+  private final AtomicInteger iterations = new AtomicInteger();
+  private final Loop loop = new Loop("test", "Testing", this::iterate, () -> {});
 
   /**
    * Runs one iteration. Throws the next failure that the test has queued. If there is none, returns
    * the delay in nanoseconds until the next iteration.
    */
-  private long step() throws Exception {
-    steps.incrementAndGet();
+  private long iterate() throws Exception {
+    iterations.incrementAndGet();
     Throwable failure = pendingFailures.poll();
     if (failure instanceof Error error) {
       throw error;
@@ -60,7 +60,7 @@ class LoopTest {
             new UndescribableException());
     pendingFailures.addAll(failures);
     loop.start();
-    awaitSteps(failures.size() + 1);
+    awaitIterations(failures.size() + 1);
     WorkerConditions.until(() -> loop.issue() == null);
     assertThat(loop.isHealthy()).isTrue();
   }
@@ -120,12 +120,12 @@ class LoopTest {
   @Test
   void wakeBy_shortensALongerDelay() throws Exception {
     loop.start();
-    awaitSteps(1);
+    awaitIterations(1);
     loop.wakeBy(System.nanoTime() + 2 * HOUR_NANOS);
     loop.wakeBy(System.nanoTime());
-    awaitSteps(2);
+    awaitIterations(2);
     loop.wake();
-    awaitSteps(3);
+    awaitIterations(3);
   }
 
   private static Loop failing() {
@@ -138,7 +138,7 @@ class LoopTest {
         () -> {});
   }
 
-  private void awaitSteps(int count) {
-    WorkerConditions.until(() -> steps.get() >= count);
+  private void awaitIterations(int count) {
+    WorkerConditions.until(() -> iterations.get() >= count);
   }
 }
