@@ -25,10 +25,10 @@ public enum Problem {
           + " enqueueAllAndCommit() is called inside a transaction.",
       "Pass the Configuration or Connection of an open transaction. The fence, workers and"
           + " operator commands require READ COMMITTED."),
-  /** DUR102: The request conflicts with an earlier request. */
+  /** DUR102: The key or command ID was already used with a different payload or arguments. */
   IDEMPOTENCY_CONFLICT(
       "DUR102",
-      "The request conflicts with an earlier request.",
+      "The key or command ID was already used with a different payload or arguments.",
       "A job with the same scope, contract name and key has a different payload, or an "
           + "operator command ID was reused with different arguments.",
       "Repeat the original request unchanged. Use a new key or command ID only if you intend "
@@ -85,7 +85,8 @@ public enum Problem {
       "DUR110",
       "The job has already finished.",
       "The job succeeded, failed or was canceled.",
-      "Do not call the provider."),
+      "In an executor, do not call the provider. An operator can retry a failed or canceled job."
+          + " To repeat the effect of a succeeded job, enqueue a job with a new key."),
   /** DUR111: The job does not exist in this scope. */
   WORK_NOT_FOUND(
       "DUR111",
@@ -216,7 +217,7 @@ public enum Problem {
       "DUR133",
       "The result is missing or has the wrong format.",
       "The contract requires the provider's result, or cannot store the one that was supplied.",
-      "Pass the result in the contract's result format to Evidence.applied() (--result)."),
+      "Pass the result in the contract's result format to Evidence.applied() (--result). If the result type is Void, omit the result."),
   /** DUR134: The job has no ambiguous outcome to resolve. */
   NOT_AMBIGUOUS(
       "DUR134",

@@ -379,8 +379,13 @@ public final class WorkContract<P, R> {
     change.accept(changed);
     if (idempotencyWindow().isPresent() && changed.window.compareTo(changed.timeout) <= 0) {
       throw invalid(
-          "timeout (%s) must be shorter than idempotencyWindow (%s); if you change both, swap the two calls"
-              .formatted(format(changed.timeout), format(changed.window)));
+          "timeout (%s) must be shorter than idempotencyWindow (%s); first call %s"
+              .formatted(
+                  format(changed.timeout),
+                  format(changed.window),
+                  changed.window.equals(options.window)
+                      ? "idempotencyWindow() with a longer duration"
+                      : "timeout() with a shorter duration"));
     }
     return new WorkContract<>(name, payload, result, providerSafety, changed);
   }

@@ -117,6 +117,9 @@ public interface WorkQueue {
    * a transaction but succeed or fail independently. If the call fails because the store is
    * unavailable (DUR103), the job may still have been committed; it is safe to repeat the call.
    *
+   * <p>The queue detects a Spring transaction, or one that you pass to {@code in}. Inside any other
+   * transaction, this method commits on a separate connection, even if your transaction rolls back.
+   *
    * @param request the job to enqueue
    * @return the new or existing job
    * @throws FenceException DUR101 if called inside a transaction, or a rejection as described for
@@ -126,7 +129,8 @@ public interface WorkQueue {
 
   /**
    * Enqueues jobs atomically in a new transaction and commits, in two round trips regardless of
-   * their number. If any request is rejected, none is enqueued.
+   * their number. If any request is rejected, none is enqueued. An open transaction is detected as
+   * for {@link #enqueueAndCommit}.
    *
    * @param requests up to 1,000 requests
    * @return the results in request order

@@ -4,8 +4,10 @@ package dev.handofffence;
  * Resolves an ambiguous outcome by querying the provider (protocol section 7). Implement it on the
  * executor.
  *
- * <p>Workers call the reconciler for a suspended job, with backoff, until the outcome is known. A
- * reconciler must not cause the effect, and may be called concurrently for the same job.
+ * <p>Workers call the reconciler for a suspended job, with backoff, until the outcome is known. The
+ * first call occurs after the lease duration (30 seconds by default) or the initial retry delay,
+ * whichever is longer. A reconciler must not cause the effect, and may be called concurrently for
+ * the same job.
  *
  * <pre>{@code
  * public Evidence<String> reconcile(Work<Charge, String> work, CancellationToken cancellation) {

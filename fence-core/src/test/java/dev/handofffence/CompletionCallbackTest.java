@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.fixture.Application;
 import dev.handofffence.fixture.Background;
+import dev.handofffence.fixture.CapturedLog;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.WorkFilter;
@@ -58,7 +59,11 @@ class CompletionCallbackTest {
     private volatile WorkExit<String> exit;
 
     RecordingExecutor(ProviderSafety safety, WorkExit<String> exit) {
-      this.contract = Application.contract(safety).notifyOnCompletion();
+      this(Application.contract(safety).notifyOnCompletion(), exit);
+    }
+
+    RecordingExecutor(WorkContract<String, String> contract, WorkExit<String> exit) {
+      this.contract = contract;
       this.exit = exit;
     }
 
@@ -87,6 +92,17 @@ class CompletionCallbackTest {
       if (remainingFailures.getAndDecrement() > 0) {
         throw new IllegalStateException("the application's table is locked");
       }
+    }
+  }
+
+  @Test
+  void handlerWithoutNotifyOnCompletion_isReportedAtRegistration() {
+    var contract = Application.contract(ProviderSafety.IDEMPOTENT);
+
+    try (CapturedLog log = CapturedLog.start()) {
+      application.store.builder().register(new RecordingExecutor(contract, WorkExit.succeeded("")));
+
+      assertThat(log.text()).contains(contract.name(), "Add notifyOnCompletion() to the contract");
     }
   }
 

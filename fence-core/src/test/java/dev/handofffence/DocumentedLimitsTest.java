@@ -84,10 +84,10 @@ class DocumentedLimitsTest {
         Named.of("no actor", () -> auditInfo("", "b", "c")),
         Named.of("list limit of zero", () -> list(0)),
         Named.of("list limit above the maximum", () -> list(1_001)),
-        Named.of("short job TTL", () -> RetentionPolicy.of(HOUR.minus(NANO), Duration.ofDays(7))),
+        Named.of("short work TTL", () -> RetentionPolicy.of(HOUR.minus(NANO), Duration.ofDays(7))),
         Named.of("short key TTL", () -> RetentionPolicy.of(HOUR, Duration.ofDays(7).minus(NANO))),
         Named.of(
-            "key TTL not above job TTL",
+            "key TTL not above work TTL",
             () -> RetentionPolicy.of(Duration.ofDays(30), Duration.ofDays(30))),
         Named.of("no states", () -> retention().onlyStates(Set.of())),
         Named.of("non-final states", () -> retention().onlyStates(Set.of(WorkState.SUSPENDED))),

@@ -14,6 +14,8 @@ import java.util.UUID;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.postgresql.ds.PGSimpleDataSource;
 
@@ -75,15 +77,25 @@ class RequestLimitsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"", "with space", "ümlaut", "semi;colon", "new\nline", "nul\0"})
-  void malformedIdentifiers_areRejected(String value) {
+  @MethodSource("malformedIdentifiers")
+  void malformedIdentifiers_areRejected(String value, String violation) {
     for (ThrowingCallable call :
         List.<ThrowingCallable>of(
             () -> WorkFilter.all().withScope(value),
             () -> SEND.request("k1", "x").header(value, "x"),
             () -> contract(value))) {
-      assertInvalid(call, "of " + value.length() + " characters");
+      assertInvalid(call, violation);
     }
+  }
+
+  static List<Arguments> malformedIdentifiers() {
+    return List.of(
+        Arguments.of("", "has 0 characters"),
+        Arguments.of("with space", "invalid character at index 4"),
+        Arguments.of("ümlaut", "invalid character at index 0"),
+        Arguments.of("semi;colon", "invalid character at index 4"),
+        Arguments.of("new\nline", "invalid character at index 3"),
+        Arguments.of("nul\0", "invalid character at index 3"));
   }
 
   @Test

@@ -61,7 +61,7 @@ public record Explanation(String text, Optional<Instant> until) {
       case SCHEDULED -> new Explanation("Waiting for its start time", work.dueAt());
       case QUEUED, RETRYING ->
           work.isDue()
-              ? untimed("Waiting for a free worker")
+              ? untimed("Waiting for a free worker that has an executor for this contract")
               : new Explanation("Backing off", work.dueAt());
       case RUNNING -> untimed("Claimed by a worker");
       case PENDING -> new Explanation("Waiting for the provider's outcome", work.dueAt());

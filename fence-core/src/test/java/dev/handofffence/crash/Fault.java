@@ -56,7 +56,8 @@ enum Fault {
     List<Mutation> mutations() {
       return List.of(
           new Mutation("dispatch/SettleSql", "LeaseBatchSql.isOwned(ROW)", "IS_LEASED"),
-          new Mutation("dispatch/LeaseBatchSql", ".and(row.LEASE_GENERATION.eq(generation))", ""));
+          new Mutation(
+              "dispatch/LeaseBatchSql", ".and(row.LEASE_GENERATION.eq(generation.field()))", ""));
     }
   },
 
@@ -263,9 +264,7 @@ enum Fault {
 
     @Override
     List<Mutation> mutations() {
-      return List.of(
-          new Mutation(
-              "queue/InsertJobsSql", "wasInserted);", "org.jooq.impl.DSL.noCondition());"));
+      return List.of(new Mutation("queue/InsertJobsSql", ".where(wasInserted)", ""));
     }
   },
 

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Checks that the tests cited in the documentation exist and run. */
@@ -18,7 +19,8 @@ class NamedTestsTest {
   private static final Pattern EXCLUDED_FROM_FULL =
       Pattern.compile("(?s)<id>full</id>.*?<fence.test.excludedGroups>([^<]*)");
   private static final Map<String, String> SOURCES =
-      Page.withSuffix("Test.java").stream()
+      Stream.of("Test.java", "IT.java")
+          .flatMap(suffix -> Page.withSuffix(suffix).stream())
           .collect(
               toMap(
                   file -> Path.of(file.name()).getFileName().toString(),

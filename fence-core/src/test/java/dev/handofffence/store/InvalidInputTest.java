@@ -11,6 +11,7 @@ import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkRequest;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.TestRole;
+import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.testing.PostgresServer;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
@@ -168,6 +169,23 @@ class InvalidInputTest {
           .isInstanceOf(DataAccessException.class)
           .hasMessageContaining("SQLSTATE 42501")
           .hasMessageContaining("run db/roles/grant-roles.sql");
+    }
+  }
+
+  @Test
+  void roleForAnotherTask_errorNamesTheRoleOfEachTask() {
+    assertThatThrownBy(() -> WorkOperator.of(database.runtime()).counts())
+        .hasMessageContainingAll("SQLSTATE 42501", "the operator role for WorkOperator")
+        .hasMessageNotContaining("one store per database");
+  }
+
+  @Test
+  void deployWithoutTheCreatePrivilege_errorNamesThePrivilege() {
+    try (DurableDatabase empty = DurableDatabase.create()) {
+      empty.execute("DROP SCHEMA durable CASCADE");
+
+      assertThatThrownBy(() -> WorkStore.of(empty.runtime()).deploy())
+          .hasMessageContainingAll("SQLSTATE 42501", "the CREATE privilege on the database");
     }
   }
 

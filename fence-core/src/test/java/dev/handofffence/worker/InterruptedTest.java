@@ -8,6 +8,9 @@ import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.Store;
+import dev.handofffence.operator.WorkError;
+import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkView;
 import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -64,7 +67,26 @@ class InterruptedTest {
   void executorThatReturnsNull_isAmbiguous() {
     UUID work = run(context -> null, new AtomicBoolean());
 
+    assertNullExit(work, "execute() returned null");
+  }
+
+  @Test
+  @SuppressWarnings("NullAway") // simulates an application without null checking
+  void sendThatReturnsNull_isAmbiguous() {
+    UUID work =
+        run(context -> context.handOff(tx -> true).thenSubmit(key -> null), new AtomicBoolean());
+
+    assertNullExit(work, "thenSubmit() returned null");
+  }
+
+  private void assertNullExit(UUID work, String message) {
     assertThat(store.history(work)).endsWith("suspended:no_exit");
+    WorkView job = store.operator().list(WorkFilter.byId(work), 1).get(0);
+    assertThat(store.operator().errors(job))
+        .extracting(WorkError::message)
+        .singleElement()
+        .asString()
+        .contains(message);
   }
 
   /** A codec that is interrupted while decoding. */

@@ -31,7 +31,7 @@ final class Migration {
     } catch (FlywayException e) {
       for (Throwable cause = e; cause != null; cause = cause.getCause()) {
         if (cause instanceof SQLException sql) {
-          throw SqlFailure.ofScript("Migrating the schema", sql);
+          throw SqlFailure.ofMigration(sql);
         }
       }
       // The error code is compared by name, because its enum differs between Flyway versions.

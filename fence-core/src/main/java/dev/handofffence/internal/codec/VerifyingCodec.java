@@ -59,7 +59,8 @@ final class VerifyingCodec<T> implements PayloadCodec<T> {
             + typeName
             + difference
             + ". Use a record with concrete field types, add @JsonProperty or @JsonTypeInfo, or"
-            + " supply a PayloadCodec.",
+            + " supply a PayloadCodec. With Jackson 2, java.time types need jackson-datatype-jsr310,"
+            + " and Optional needs jackson-datatype-jdk8.",
         cause);
   }
 }

@@ -219,8 +219,14 @@ public final class GuardedSend<T, R> implements Handoff<T, R> {
       if (!attempt.invocation.maySend()) {
         return WorkExit.retryBeforeEffect("canceled");
       }
-      return Objects.requireNonNullElse(
-          send.send(attempt.providerKey, value.get()), WorkExit.ambiguous("no_exit"));
+      WorkExit<R> exit = send.send(attempt.providerKey, value.get());
+      if (exit == null) {
+        attempt.errors.accept(
+            new IllegalStateException(
+                "The function passed to thenSubmit() returned null instead of a WorkExit"));
+        return WorkExit.ambiguous("no_exit");
+      }
+      return exit;
     } catch (Exception e) {
       attempt.errors.accept(e);
       return interrupted.get() ? WorkExit.ambiguous("timeout") : exitOf(e);

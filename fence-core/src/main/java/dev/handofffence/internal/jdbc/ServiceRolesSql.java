@@ -8,7 +8,6 @@ import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Statement;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import org.jooq.Field;
@@ -80,21 +79,17 @@ public final class ServiceRolesSql {
   }
 
   /**
-   * Names the runtime and operator roles, for the message of a privilege error.
+   * Lists the store's roles, for the message of a privilege error.
    *
-   * @return empty if the session already uses one of these roles, the store has none, or the query
-   *     fails
+   * @return empty if the session already uses one of these roles, the store does not exist, or the
+   *     query fails
    */
   static Optional<String> describeServiceRoles(Connection connection) {
     try {
-      List<Role> roles =
-          find(connection).stream()
-              .filter(role -> role.is("runtime") || role.is("operator"))
-              .toList();
+      List<Role> roles = find(connection);
       return roles.stream().anyMatch(Role::isCurrent)
           ? Optional.empty()
           : roles.stream()
-              .sorted(Comparator.comparing(Role::service).reversed())
               .map(role -> role.name() + " is its " + role.service() + " role")
               .reduce((first, second) -> first + ", " + second);
     } catch (SQLException e) {

@@ -23,9 +23,10 @@ public final class SqlFailure {
       "There is one store per database, in schema durable; an unrelated application needs its own database";
 
   private static final String GRANT_HINT =
-      "connect as the role configured for this service, and run"
-          + " db/roles/grant-roles.sql after every migration. "
-          + ONE_STORE;
+      "use the runtime role to enqueue and run jobs, the dispatcher role in"
+          + " Worker.Builder.dispatcher(), the operator role for WorkOperator, and the retention"
+          + " role for purge(). If the role is correct, call WorkStore.deploy() or run"
+          + " db/roles/grant-roles.sql as the schema owner";
 
   /** The explanation and remedy for each SQLSTATE. */
   private static final Map<String, String> HINTS =
@@ -88,7 +89,7 @@ public final class SqlFailure {
     return failed(
         operation,
         "42501",
-        "the role lacks privileges on schema durable. Use a service role of the store: "
+        "the role lacks privileges on schema durable. Use a role of the store: "
             + roles
             + ". "
             + ONE_STORE,
@@ -113,6 +114,20 @@ public final class SqlFailure {
             + " add options=-c%20role=<owner> to the JDBC URL. "
             + ONE_STORE,
         failure);
+  }
+
+  /** Translates a failure of a migration. */
+  public static RuntimeException ofMigration(SQLException failure) {
+    String operation = "Migrating the schema";
+    return "42501".equals(failure.getSQLState())
+        ? failed(
+            operation,
+            "42501",
+            "the role needs the CREATE privilege on the database, and must own schema durable if"
+                + " it exists. "
+                + ONE_STORE,
+            failure)
+        : ofScript(operation, failure);
   }
 
   /**

@@ -1,16 +1,16 @@
 package dev.handofffence.internal.store;
 
 import dev.handofffence.FenceException;
-import dev.handofffence.Problem;
 import dev.handofffence.internal.validation.Arguments;
 import java.util.Objects;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Validates identifiers chosen by the application (protocol section 1). */
 public final class Identifiers {
 
   private static final int MAX_LENGTH = 200;
-  private static final Pattern NAME = Pattern.compile("[A-Za-z0-9._:-]{1," + MAX_LENGTH + "}");
+  private static final Pattern INVALID_CHARACTER = Pattern.compile("[^A-Za-z0-9._:-]");
 
   private Identifiers() {}
 
@@ -18,15 +18,19 @@ public final class Identifiers {
    * Checks a name, such as a scope name, and returns it. {@code kind} describes the name in errors.
    */
   public static String check(String kind, String value) {
-    if (!NAME.matcher(Objects.requireNonNull(value, kind)).matches()) {
-      throw new FenceException(
-          Problem.INVALID_REQUEST,
-          kind
-              + " must be 1 to 200 characters from A-Z a-z 0-9 . _ : -, but was an invalid string of "
-              + value.length()
-              + " characters");
+    Matcher invalid = INVALID_CHARACTER.matcher(Objects.requireNonNull(value, kind));
+    if (value.isEmpty() || value.length() > MAX_LENGTH) {
+      throw invalidName(kind, value.length() + " characters");
+    } else if (invalid.find()) {
+      throw invalidName(kind, "an invalid character at index " + invalid.start());
     }
     return value;
+  }
+
+  /** The message omits the name, which may identify a customer. */
+  private static FenceException invalidName(String kind, String violation) {
+    return Arguments.invalid(
+        kind + " must be 1 to 200 characters from A-Z a-z 0-9 . _ : -, but has " + violation);
   }
 
   /** Checks a job key, which may be any text without control characters. */

@@ -64,9 +64,10 @@ final class Invoker {
     ApplicationError error = attempt.error().orElse(null);
     if (error != null) {
       LOG.warn(
-          "Job {} attempt {} failed: {}, {}",
-          attempt.workId(),
+          "Attempt {} of job {} ({}) failed: {}, {}",
           attempt.claim().attempt(),
+          attempt.workId(),
+          registration.contract(),
           attempt.code(),
           error.summary(),
           error.throwable());
@@ -186,6 +187,7 @@ final class Invoker {
       attempt.setPending(pending);
     } else {
       attempt.setOutcome(Exit.UNKNOWN, "no_exit");
+      attempt.failed(new IllegalStateException("execute() returned null instead of a WorkExit"));
     }
   }
 

@@ -33,7 +33,10 @@ final class FilterOptions {
   @Option(
       names = "--state",
       paramLabel = "STATE",
-      description = "Filters by state: ${COMPLETION-CANDIDATES}.")
+      description = {
+        "Filters by state: ${COMPLETION-CANDIDATES}.",
+        "Suspended jobs have the state NEEDS_ATTENTION."
+      })
   private @Nullable WorkStatus state;
 
   @Option(names = "--contract", paramLabel = "NAME", description = "Filters by contract name.")

@@ -57,7 +57,7 @@ abstract class FilteredCommand extends StoreCommand {
   private void reportProgress(CommandResult progress) {
     if (System.nanoTime() - lastProgressNanos > PROGRESS_INTERVAL_NANOS) {
       lastProgressNanos = System.nanoTime();
-      err().println(Confirmation.jobs(progress.changed()) + " processed");
+      err().println(Confirmation.jobs(progress.changed()) + " changed so far");
     }
   }
 }

@@ -178,11 +178,23 @@ final class WorkCommands {
     public Integer call() {
       WorkOperator operator = operator();
       List<WorkView> jobs = list(filters, Show.MAX_JOBS, "Pass a key or add a filter.");
-      Rows rows = Rows.of("key", "at", "source", "number", "exception", "message", "stackTrace");
+      Rows rows =
+          Rows.of(
+              "key",
+              "scope",
+              "contract",
+              "at",
+              "source",
+              "number",
+              "exception",
+              "message",
+              "stackTrace");
       for (WorkView work : jobs) {
         for (WorkError error : operator.errors(work)) {
           rows.add(
               work.key(),
+              work.scope(),
+              work.contractName(),
               error.recordedAt(),
               error.source(),
               error.number(),
@@ -209,8 +221,10 @@ final class WorkCommands {
     private void print(WorkView work, WorkError error) {
       out()
           .printf(
-              "%s  %s  %s %d%n",
+              "%s  %s  %s  %s  %s %d%n",
               Rows.escape(work.key()),
+              Rows.escape(work.scope()),
+              Rows.escape(work.contractName()),
               Times.text(error.recordedAt()),
               error.source(),
               error.number());
@@ -287,7 +301,10 @@ final class WorkCommands {
     @Option(
         names = "--result",
         paramLabel = "TEXT",
-        description = "The provider's result, in the contract's result format (text or JSON).")
+        description = {
+          "The provider's result, in the contract's result format (text or JSON).",
+          "Required with --applied for a MANUAL_RESOLUTION contract that has a result type."
+        })
     private @Nullable String result;
 
     static final class Outcome {

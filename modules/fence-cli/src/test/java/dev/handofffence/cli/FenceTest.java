@@ -160,6 +160,7 @@ class FenceTest {
         .contains("mail-1", "IllegalStateException")
         .doesNotContain("no such order");
     assertThat(SHELL.fence("work", "errors", "mail-1").out())
+        .containsPattern("mail-1  default  \\S+  \\d{4}-")
         .contains("no such order", "Receipt.onCompletion");
     assertThat(SHELL.fence("calls", "retry", "mail-1", "--reason", "fixed").out())
         .contains("1 changed");
