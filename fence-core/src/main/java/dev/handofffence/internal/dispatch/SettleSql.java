@@ -64,7 +64,7 @@ final class SettleSql {
   private static final ArrayColumn<AttemptOutcome, String> CODE =
       ArrayColumn.of(BATCH, "code", SQLDataType.CLOB, AttemptOutcome::code);
   private static final ArrayColumn<AttemptOutcome, byte[]> RESULT =
-      ArrayColumn.of(BATCH, "result", SQLDataType.BLOB, AttemptOutcome::result);
+      ArrayColumn.of(BATCH, "result", SQLDataType.BLOB, outcome -> outcome.result());
   private static final ArrayColumn<AttemptOutcome, Long> DELAY =
       ArrayColumn.of(
           BATCH, "delay", SQLDataType.BIGINT, outcome -> ArrayColumn.micros(outcome.delay()));

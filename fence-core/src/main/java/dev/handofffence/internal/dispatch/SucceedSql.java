@@ -36,7 +36,7 @@ import org.jooq.impl.SQLDataType;
 final class SucceedSql {
 
   private static final ArrayColumn<AttemptOutcome, byte[]> RESULT =
-      ArrayColumn.of("success", "result", SQLDataType.BLOB, AttemptOutcome::result);
+      ArrayColumn.of("success", "result", SQLDataType.BLOB, outcome -> outcome.result());
 
   static final LeaseBatchSql<AttemptOutcome> SUCCESSES =
       new LeaseBatchSql<>("success", AttemptOutcome::claim, List.of(RESULT));

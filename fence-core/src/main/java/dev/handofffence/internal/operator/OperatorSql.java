@@ -5,6 +5,7 @@ import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.generated.Tables.STORE;
 import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.internal.sql.Columns.column;
+import static dev.handofffence.internal.sql.Columns.sameColumn;
 import static org.jooq.impl.DSL.count;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.param;
@@ -100,11 +101,13 @@ final class OperatorSql {
 
   /** Joins two tables on their {@code scope_key} and {@code work_id} columns. */
   static Condition isSameJob(Table<?> table, Table<?> other) {
-    return isJob(table, other.field(WORK.SCOPE_KEY), other.field(WORK.WORK_ID));
+    return isJob(table, sameColumn(other, WORK.SCOPE_KEY), sameColumn(other, WORK.WORK_ID));
   }
 
   private static Condition isJob(Table<?> table, Field<Long> scopeKey, Field<UUID> workId) {
-    return table.field(WORK.SCOPE_KEY).eq(scopeKey).and(table.field(WORK.WORK_ID).eq(workId));
+    return sameColumn(table, WORK.SCOPE_KEY)
+        .eq(scopeKey)
+        .and(sameColumn(table, WORK.WORK_ID).eq(workId));
   }
 
   static Field<Duration> timeSince(Field<Instant> time) {

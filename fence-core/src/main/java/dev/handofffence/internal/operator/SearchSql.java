@@ -17,6 +17,7 @@ import static dev.handofffence.internal.operator.OperatorSql.SCOPE_ID;
 import static dev.handofffence.internal.operator.OperatorSql.WORK_ID;
 import static dev.handofffence.internal.sql.Columns.column;
 import static dev.handofffence.internal.sql.Columns.named;
+import static dev.handofffence.internal.sql.Columns.sameColumn;
 import static dev.handofffence.internal.sql.JooqCompat.exists;
 import static org.jooq.impl.DSL.any;
 import static org.jooq.impl.DSL.condition;
@@ -290,11 +291,11 @@ final class SearchSql {
 
   /** Selects the newest candidates, with one index scan per scope. */
   private static Select<Record2<Long, UUID>> newestPerScope(Table<?> table, Condition condition) {
-    Field<UUID> id = table.field(WORK.WORK_ID);
+    Field<UUID> id = sameColumn(table, WORK.WORK_ID);
     Table<?> newest =
         select(id)
             .from(table)
-            .where(table.field(WORK.SCOPE_KEY).eq(BATCH_SCOPE_KEY))
+            .where(sameColumn(table, WORK.SCOPE_KEY).eq(BATCH_SCOPE_KEY))
             .and(id.lt(BEFORE))
             .and(condition)
             .orderBy(id.desc())

@@ -14,6 +14,7 @@ import static dev.handofffence.internal.operator.OperatorSql.SCOPE_KEY;
 import static dev.handofffence.internal.operator.OperatorSql.isSameJob;
 import static dev.handofffence.internal.operator.OperatorSql.toText;
 import static dev.handofffence.internal.sql.Columns.column;
+import static dev.handofffence.internal.sql.Columns.sameColumn;
 import static dev.handofffence.internal.sql.Columns.scopeKeyEquals;
 import static dev.handofffence.internal.sql.JooqCompat.exists;
 import static org.jooq.impl.DSL.coalesce;
@@ -181,7 +182,7 @@ final class WorkUpdateSql {
   }
 
   private static SelectForUpdateStep<Record1<UUID>> lookup(Table<?> table) {
-    return select(table.field(WORK.WORK_ID)).from(table).where(isTarget(table));
+    return select(sameColumn(table, WORK.WORK_ID)).from(table).where(isTarget(table));
   }
 
   private static Select<Record> forEachTarget(Select<?> query) {
@@ -382,8 +383,8 @@ final class WorkUpdateSql {
 
   /** Joins a table to {@link #TARGETS}. */
   private static Condition isTarget(Table<?> table) {
-    return scopeKeyEquals(table.field(WORK.SCOPE_KEY), TARGET_SCOPE)
-        .and(table.field(WORK.WORK_ID).eq(TARGET_ID));
+    return scopeKeyEquals(sameColumn(table, WORK.SCOPE_KEY), TARGET_SCOPE)
+        .and(sameColumn(table, WORK.WORK_ID).eq(TARGET_ID));
   }
 
   private static Condition isDecision(Decision decision) {

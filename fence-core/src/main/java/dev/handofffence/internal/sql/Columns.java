@@ -2,6 +2,7 @@ package dev.handofffence.internal.sql;
 
 import static org.jooq.impl.DSL.name;
 
+import java.util.Objects;
 import org.jooq.Condition;
 import org.jooq.DataType;
 import org.jooq.Field;
@@ -36,6 +37,15 @@ public final class Columns {
     throw new IllegalArgumentException(
         "%s has no column %s of type %s"
             .formatted(table.getName(), column.getName(), column.getType().getSimpleName()));
+  }
+
+  /**
+   * Returns the column of a generated table that has the same name as another table's column.
+   *
+   * @throws NullPointerException if the table has no such column
+   */
+  public static <T> Field<T> sameColumn(Table<?> table, Field<T> column) {
+    return Objects.requireNonNull(table.field(column), column.getName());
   }
 
   /** Declares the name and type of a computed column, for {@code expression.as(column)}. */

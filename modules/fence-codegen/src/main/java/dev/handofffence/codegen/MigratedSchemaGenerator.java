@@ -68,6 +68,9 @@ public final class MigratedSchemaGenerator extends JavaGenerator {
   /** A regular expression for the objects in the library's schema that applications may use. */
   private static final String PUBLIC_OBJECTS = "work_status|read_scope";
 
+  /** Creates the generator. jOOQ calls this constructor. */
+  public MigratedSchemaGenerator() {}
+
   @Override
   public void generate(Database database) {
     Path base = Path.of(database.getBasedir());
