@@ -110,6 +110,33 @@ class StoppedSendTest {
     assertThat(application.sent).hasSize(1);
   }
 
+  /**
+   * Simulates a second thread that hands off and sends after the attempt's first handoff was
+   * denied, but before that handoff has returned. The executor returns the exit of the denial.
+   */
+  @Test
+  void deniedHandoff_doesNotHideAConcurrentSend() {
+    AtomicReference<WorkContext<String, String>> attempt = new AtomicReference<>();
+    AtomicBoolean isFirstHandoff = new AtomicBoolean(true);
+    UUID work = application.store.enqueue(ONE_ATTEMPT);
+
+    worker(
+            () ->
+                isFirstHandoff.getAndSet(false)
+                    ? Objects.requireNonNull(attempt.get())
+                        .handOff(tx -> true)
+                        .thenSend(application::send)
+                    : "nothing to do",
+            context -> {
+              attempt.set(context);
+              return context.handOff(tx -> false).thenSend(application::send);
+            })
+        .runOnce(1, Duration.ofMinutes(5));
+
+    assertThat(application.sent).hasSize(1);
+    assertThat(application.store.state(work)).isEqualTo("suspended/manual_resolution");
+  }
+
   /** Simulates Hibernate, which flushes modified entities on commit. */
   @Test
   void deferredWriteOfDeniedHandoff_isRolledBack() {

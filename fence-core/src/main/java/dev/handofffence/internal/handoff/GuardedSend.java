@@ -138,12 +138,18 @@ public final class GuardedSend<T, R> implements Handoff<T, R> {
       decision = decide();
       if (decision.exit == null) {
         attempt.invocation.beginSend();
+      } else {
+        // After endHandoff(), this exit could overwrite that of another thread's send.
+        attempt.invocation.observe(decision.exit);
       }
     } finally {
       attempt.invocation.endHandoff();
     }
     attempt.listener.decided(decision.code, System.nanoTime() - startedAt);
-    WorkExit<R> exit = decision.exit == null ? send(send) : decision.exit;
+    if (decision.exit != null) {
+      return decision.exit;
+    }
+    WorkExit<R> exit = send(send);
     attempt.invocation.observe(exit);
     return exit;
   }
