@@ -853,7 +853,7 @@ select
         durable.work.finished_at < durable.failover.detected_at
         or (
           durable.contract.provider_safety = cast('manual_resolution' as durable.provider_safety)
-          and durable.work.enqueued_at between durable.failover.detected_at and (durable.failover.detected_at + make_interval(secs => cast(3.6E3 as double precision)))
+          and durable.work.enqueued_at between durable.failover.lost_after and (durable.failover.detected_at + make_interval(secs => cast(3.6E3 as double precision)))
         )
       )
     ))) then (coalesce(last.lease_generation, 0) + 1000)
@@ -890,7 +890,7 @@ select
         durable.work.finished_at < durable.failover.detected_at
         or (
           durable.contract.provider_safety = cast('manual_resolution' as durable.provider_safety)
-          and durable.work.enqueued_at between durable.failover.detected_at and (durable.failover.detected_at + make_interval(secs => cast(3.6E3 as double precision)))
+          and durable.work.enqueued_at between durable.failover.lost_after and (durable.failover.detected_at + make_interval(secs => cast(3.6E3 as double precision)))
         )
       )
     )))

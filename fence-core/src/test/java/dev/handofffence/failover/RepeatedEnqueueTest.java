@@ -94,6 +94,23 @@ class RepeatedEnqueueTest {
     }
   }
 
+  /** The enqueue inserts its jobs first and detects the failover afterward. */
+  @Test
+  void repeatedJobWhoseEnqueueDetectsTheFailover_hasAnUnknownEffectIfCanceled() {
+    chargeAndLose(Duration.ofHours(2));
+    database.execute(
+        """
+        CREATE FUNCTION public.tick() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER
+          AS 'BEGIN UPDATE public.stopped_clock SET now = now + interval ''1 ms''; RETURN NULL; END';
+        CREATE TRIGGER before_detection AFTER INSERT ON durable.dispatch EXECUTE FUNCTION public.tick()
+        """);
+    merchant.enqueue("order", Duration.ofMinutes(1));
+    merchant.cancel("order");
+
+    assertThat(merchant.charges("order")).containsOnly(1);
+    assertThat(effects("order")).containsOnly(Effect.UNKNOWN);
+  }
+
   @Test
   void operatorRole_seesAnUnrecordedFailoverAndLaterItsAmbiguousJobs() {
     failOver();

@@ -68,8 +68,10 @@ final class UnrecordedEffectSql {
   static Condition mayHaveLostAttempt() {
     Field<Instant> replayEnd = Times.plusSeconds(FAILOVER.DETECTED_AT, inline(REPLAY_SECONDS));
     Condition isManual = CONTRACT.PROVIDER_SAFETY.eq(inline(ProviderSafety.manual_resolution));
+    // An enqueue inserts its job before it checks for a failover, so a repeated job can be older
+    // than the detection. It cannot be older than the loss interval.
     Condition mayRepeatLostJob =
-        isManual.and(WORK.ENQUEUED_AT.between(FAILOVER.DETECTED_AT, replayEnd));
+        isManual.and(WORK.ENQUEUED_AT.between(FAILOVER.LOST_AFTER, replayEnd));
     return exists(
         selectOne()
             .from(FAILOVER)
