@@ -103,6 +103,7 @@ BEGIN
     WITH marked AS (
         UPDATE durable.dispatch d
             SET ambiguous = true,
+                lost_attempt = true,
                 failover_id = CASE WHEN rotated IS NULL THEN first_id END,
                 repeat_until = planned + c.idempotency_window - c.attempt_timeout,
                 state = CASE WHEN c.provider_safety IN ('reconcile_before_retry', 'manual_resolution') THEN 'suspended' ELSE d.state END,

@@ -201,6 +201,7 @@ CREATE TABLE durable.dispatch
     state                durable.dispatch_state NOT NULL DEFAULT 'ready',
     reason               durable.suspend_reason,
     ambiguous            boolean     NOT NULL DEFAULT false,
+    lost_attempt         boolean     NOT NULL DEFAULT false,
     probe                boolean     NOT NULL DEFAULT false,
     has_outcome          boolean     NOT NULL DEFAULT false,
     confirmed            boolean     NOT NULL DEFAULT false,
@@ -238,6 +239,8 @@ COMMENT ON COLUMN durable.dispatch.rank IS
 COMMENT ON COLUMN durable.dispatch.failover_id IS 'The failover that made the job ambiguous, if it was not ambiguous before.';
 COMMENT ON COLUMN durable.dispatch.ambiguous IS
     'An earlier effect may have happened (unresolved permit or restore), so the job cannot finish as failed or canceled.';
+COMMENT ON COLUMN durable.dispatch.lost_attempt IS
+    'The job is ambiguous because of a possible attempt that has no unresolved permit. Rejecting an operation does not rule it out.';
 
 -- Orders each partition (epoch, contract, scope and rank) by due time.
 CREATE INDEX dispatch_ready_idx ON durable.dispatch (epoch_no, contract_key, scope_key, rank, due_at) WHERE state = 'ready';

@@ -142,6 +142,7 @@ $$
 WITH marked AS (
     UPDATE durable.dispatch d
         SET ambiguous = true,
+            lost_attempt = true,
             failover_id = CASE
                 WHEN d.ambiguous THEN d.failover_id
                 WHEN d.epoch_no = (SELECT epoch_no FROM durable.store) THEN id END,
@@ -315,6 +316,7 @@ BEGIN
             WITH marked AS (
                 UPDATE durable.dispatch d
                     SET ambiguous = true,
+                        lost_attempt = true,
                         failover_id = c.failover_id,
                         repeat_until = greatest(i.earliest_send + c.usable_window,
                                                 CASE WHEN NOT c.has_reconciler THEN d.due_at + c.usable_window / 2 END),
@@ -397,6 +399,9 @@ BEGIN
         UPDATE durable.dispatch SET failover_id = next_id WHERE failover_id = id;
         RETURN 0;
     END IF;
+    -- This includes jobs that stay ambiguous because they have an unresolved permit.
+    UPDATE durable.dispatch SET lost_attempt = false WHERE failover_id = id AND lost_attempt;
+
     WITH eligible AS (SELECT * FROM durable.jobs_ambiguous_only_by(id) WHERE NOT needs_resolution),
          cleared AS (
              UPDATE durable.dispatch d

@@ -95,6 +95,7 @@ with
       r.has_outcome,
       r.confirmed,
       r.ambiguous,
+      r.lost_attempt,
       case
         when r.state = cast('ready' as durable.dispatch_state) then 'expired'
         else 'lost'
@@ -158,7 +159,8 @@ with
           r.cancel_requested_at,
           r.has_outcome,
           r.confirmed,
-          r.ambiguous
+          r.ambiguous,
+          r.lost_attempt
         from durable.dispatch as r
         where (
           r.scope_key = batch.scope_key
@@ -224,6 +226,7 @@ with
       locked.has_outcome,
       locked.confirmed,
       locked.ambiguous,
+      locked.lost_attempt,
       case
         when (
           not (early_kind = 'applied')
@@ -584,6 +587,10 @@ with
         else 0
       end,
       ambiguous = decided.next_ambiguous,
+      lost_attempt = (
+        decided.next_ambiguous
+        and decided.lost_attempt
+      ),
       cancel_requested_at = decided.cancel_requested_at,
       not_before = decided.not_before,
       retry_until = case
@@ -1000,6 +1007,7 @@ with
       r.has_outcome,
       r.confirmed,
       r.ambiguous,
+      r.lost_attempt,
       batch.exit,
       batch.code,
       batch.result,
@@ -1039,7 +1047,8 @@ with
           r.cancel_requested_at,
           r.has_outcome,
           r.confirmed,
-          r.ambiguous
+          r.ambiguous,
+          r.lost_attempt
         from durable.dispatch as r
         where (
           r.scope_key = batch.scope_key
@@ -1091,6 +1100,7 @@ with
       locked.has_outcome,
       locked.confirmed,
       locked.ambiguous,
+      locked.lost_attempt,
       case
         when (
           not (early_kind = 'applied')
@@ -1451,6 +1461,10 @@ with
         else 0
       end,
       ambiguous = decided.next_ambiguous,
+      lost_attempt = (
+        decided.next_ambiguous
+        and decided.lost_attempt
+      ),
       cancel_requested_at = decided.cancel_requested_at,
       not_before = decided.not_before,
       retry_until = case
@@ -1867,6 +1881,7 @@ with
       r.has_outcome,
       r.confirmed,
       r.ambiguous,
+      r.lost_attempt,
       batch.exit,
       batch.code,
       batch.result,
@@ -1906,7 +1921,8 @@ with
           r.cancel_requested_at,
           r.has_outcome,
           r.confirmed,
-          r.ambiguous
+          r.ambiguous,
+          r.lost_attempt
         from durable.dispatch as r
         where (
           r.scope_key = batch.scope_key
@@ -1958,6 +1974,7 @@ with
       locked.has_outcome,
       locked.confirmed,
       locked.ambiguous,
+      locked.lost_attempt,
       case
         when (
           not (early_kind = 'applied')
@@ -2318,6 +2335,10 @@ with
         else 0
       end,
       ambiguous = decided.next_ambiguous,
+      lost_attempt = (
+        decided.next_ambiguous
+        and decided.lost_attempt
+      ),
       cancel_requested_at = decided.cancel_requested_at,
       not_before = decided.not_before,
       retry_until = case

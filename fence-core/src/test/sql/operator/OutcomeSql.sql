@@ -115,6 +115,16 @@ from
 -- OutcomeSql.LOCK_AND_READ[6]: WorkUpdateSql.READ_JOBS
 -- OutcomeSql.LOCK_AND_READ[7]: OutcomeSql.PERMITS
 -- OutcomeSql.LOCK_AND_READ[8]: OutcomeSql.OUTCOMES
+-- OutcomeSql.LOCK_AND_READ[9]: OutcomeSql.LOST_ATTEMPT
+
+-- OutcomeSql.LOST_ATTEMPT
+select durable.dispatch.work_id
+from durable.dispatch
+where (
+  durable.dispatch.scope_key = :scope_key
+  and durable.dispatch.work_id = cast(:work_id as uuid)
+  and durable.dispatch.lost_attempt
+);
 
 -- OutcomeSql.OUTCOMES
 select
@@ -160,6 +170,13 @@ set
   ambiguous = (
     durable.dispatch.ambiguous
     or not (:is_rejected)
+  ),
+  lost_attempt = (
+    durable.dispatch.lost_attempt
+    or (
+      :generation = 0
+      and not (:is_rejected)
+    )
   ),
   revision = (durable.dispatch.revision + 1)
 where (

@@ -51,6 +51,16 @@ with
           )
         )
       ) as ambiguous,
+      (
+        durable.dispatch.lost_attempt
+        or (
+          :restored
+          and durable.dispatch.epoch_no < (
+            select durable.store.epoch_no
+            from durable.store
+          )
+        )
+      ) as lost_attempt,
       :decision as exit,
       :code as code,
       cast(null as text) as reference,
@@ -380,6 +390,10 @@ with
         else 0
       end,
       ambiguous = decided.next_ambiguous,
+      lost_attempt = (
+        decided.next_ambiguous
+        and decided.lost_attempt
+      ),
       cancel_requested_at = decided.cancel_requested_at,
       not_before = decided.not_before,
       retry_until = case
@@ -832,7 +846,8 @@ insert into durable.dispatch (
   state,
   reason,
   notify_on_completion,
-  ambiguous
+  ambiguous,
+  lost_attempt
 )
 select
   durable.work.scope_key,
@@ -865,6 +880,52 @@ select
   cast('suspended' as durable.dispatch_state),
   cast('ambiguous_outcome' as durable.suspend_reason),
   durable.contract.notify_on_completion,
+  (((
+    durable.work.finished_at < (
+      select max(durable.epoch.activated_at)
+      from durable.epoch
+      where durable.epoch.epoch_no > 1
+    )
+    or (
+      select durable.store.epoch_no
+      from durable.store
+    ) > (
+      select max(durable.permit.epoch_no)
+      from durable.permit
+      where (
+        durable.permit.scope_key = durable.work.scope_key
+        and durable.permit.work_id = durable.work.work_id
+      )
+    )
+    or (exists (select 1 as one
+    from durable.failover
+    where (
+      durable.failover.lossless = false
+      and (
+        durable.work.finished_at < durable.failover.detected_at
+        or (
+          durable.contract.provider_safety = cast('manual_resolution' as durable.provider_safety)
+          and durable.work.enqueued_at between durable.failover.lost_after and (durable.failover.detected_at + make_interval(secs => cast(3.6E3 as double precision)))
+        )
+      )
+    )))
+    or (exists (select durable.outcome.reference
+    from durable.outcome
+    where (
+      durable.outcome.scope_key = durable.work.scope_key
+      and durable.outcome.work_id = durable.work.work_id
+      and durable.outcome.kind = 'pending'
+      and durable.outcome.recorded_at > durable.work.finished_at
+    )
+    except
+    select durable.outcome.reference
+    from durable.outcome
+    where (
+      durable.outcome.scope_key = durable.work.scope_key
+      and durable.outcome.work_id = durable.work.work_id
+      and durable.outcome.kind = 'rejected'
+    )))
+  )) is true),
   (((
     durable.work.finished_at < (
       select max(durable.epoch.activated_at)
@@ -1012,6 +1073,16 @@ with
       ),
       ambiguous = (
         durable.dispatch.ambiguous
+        or (
+          :restored
+          and durable.dispatch.epoch_no < (
+            select durable.store.epoch_no
+            from durable.store
+          )
+        )
+      ),
+      lost_attempt = (
+        durable.dispatch.lost_attempt
         or (
           :restored
           and durable.dispatch.epoch_no < (

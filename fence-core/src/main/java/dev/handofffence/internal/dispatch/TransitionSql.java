@@ -103,7 +103,8 @@ public final class TransitionSql {
           DISPATCH.CANCEL_REQUESTED_AT,
           DISPATCH.HAS_OUTCOME,
           DISPATCH.CONFIRMED,
-          DISPATCH.AMBIGUOUS);
+          DISPATCH.AMBIGUOUS,
+          DISPATCH.LOST_ATTEMPT);
 
   private static final List<Field<?>> CONTRACT_COLUMNS =
       List.of(
@@ -236,6 +237,9 @@ public final class TransitionSql {
                 .set(DISPATCH.LOST_LEASE_COUNT, TransitionRulesSql.lostLeaseCount(job))
                 .set(DISPATCH.DECODE_FAILURE_COUNT, TransitionRulesSql.decodeFailureCount(job))
                 .set(DISPATCH.AMBIGUOUS, job.get(AMBIGUOUS))
+                .set(
+                    DISPATCH.LOST_ATTEMPT,
+                    field(job.is(AMBIGUOUS).and(job.is(DISPATCH.LOST_ATTEMPT))))
                 .set(DISPATCH.CANCEL_REQUESTED_AT, job.get(DISPATCH.CANCEL_REQUESTED_AT))
                 .set(DISPATCH.NOT_BEFORE, job.get(DISPATCH.NOT_BEFORE))
                 .set(DISPATCH.RETRY_UNTIL, TimeLimitsSql.retryUntil(job))

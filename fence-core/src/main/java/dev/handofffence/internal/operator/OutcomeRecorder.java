@@ -146,7 +146,11 @@ public record OutcomeRecorder(StoreIdentity store, String scope, Outcome outcome
       return OutcomeStatus.NOT_FOUND;
     }
     Rows earlier = results.of(OutcomeSql.OUTCOMES);
-    OutcomeRules rules = new OutcomeRules(outcome, work, results.of(OutcomeSql.PERMITS), earlier);
+    boolean mayHaveLostAttempt =
+        work.hasOldEpoch() || !results.of(OutcomeSql.LOST_ATTEMPT).isEmpty();
+    OutcomeRules rules =
+        new OutcomeRules(
+            outcome, work, results.of(OutcomeSql.PERMITS), earlier, mayHaveLostAttempt);
     if (rules.isRepeated() || (work.view().isPurged() && rules.conflict() == null)) {
       return OutcomeStatus.DUPLICATE;
     }

@@ -35,6 +35,7 @@ final class OutcomeRules {
   private final LockedWork work;
   private final List<Row> permits;
   private final List<Row> earlier;
+  private final boolean mayHaveLostAttempt;
 
   /** The last permit that matches the outcome's claim or reference. */
   private final Optional<Row> matchingPermit;
@@ -42,12 +43,21 @@ final class OutcomeRules {
   /**
    * Creates the rules for a new outcome. The job's permits and earlier outcomes must be sorted
    * oldest first.
+   *
+   * @param mayHaveLostAttempt whether the job may have had an attempt that no unresolved permit
+   *     represents
    */
-  OutcomeRules(Outcome outcome, LockedWork work, List<Row> permits, List<Row> earlier) {
+  OutcomeRules(
+      Outcome outcome,
+      LockedWork work,
+      List<Row> permits,
+      List<Row> earlier,
+      boolean mayHaveLostAttempt) {
     this.outcome = outcome;
     this.work = work;
     this.permits = permits;
     this.earlier = earlier;
+    this.mayHaveLostAttempt = mayHaveLostAttempt;
     this.matchingPermit = permits.stream().filter(this::matches).reduce((first, last) -> last);
   }
 
@@ -188,15 +198,20 @@ final class OutcomeRules {
     boolean coversAllUnresolved =
         permits(PermitState.unresolved)
             .allMatch(permit -> matches(permit) || (isKeyed() && !isOtherOperation(permit)));
-    if (coversAllUnresolved && rejectsOperationOfLostPermit()) {
-      // A failover lost this operation's permit, and may have lost other attempts too. If the
-      // provider deduplicates, the rejection applies to all attempts, so the job fails. Otherwise
-      // a lost attempt may have had an effect, so the job must be suspended. ACCEPTED means
-      // "keep the job pending for outcome.timeout(), then suspend it". That timeout is zero for a
-      // rejection, so ACCEPTED suspends the job immediately.
-      return isKeyed() ? Decision.FAILED : Decision.ACCEPTED;
+    boolean rejectsOpenOperation =
+        matchingPermitIs(PermitState.unresolved) || rejectsOperationOfLostPermit();
+    if (!coversAllUnresolved || !rejectsOpenOperation) {
+      return null;
+    } else if (isKeyed() || (matchingPermit.isPresent() && !mayHaveLostAttempt)) {
+      return Decision
+          .FAILED; // if the provider deduplicates, the rejection covers lost attempts too
     }
-    return matchingPermitIs(PermitState.unresolved) && coversAllUnresolved ? Decision.FAILED : null;
+    // A lost attempt may have had an effect, so the job must be suspended. ACCEPTED means "keep the
+    // job pending for outcome.timeout(), then suspend it". That timeout is zero for a rejection, so
+    // ACCEPTED suspends the job immediately.
+    return outcome.kind() == Outcome.Kind.REJECTED && work.awaitsOutcome()
+        ? Decision.ACCEPTED
+        : null;
   }
 
   /**

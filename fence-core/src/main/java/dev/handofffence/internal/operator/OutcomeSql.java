@@ -86,6 +86,14 @@ final class OutcomeSql {
               .where(isBoundJob(OUTCOME))
               .orderBy(OUTCOME.ENTRY));
 
+  /** Returns a row if a failover or restore may have lost one of the job's attempts. */
+  static final Statement LOST_ATTEMPT =
+      Statement.ofRows(
+          select(DISPATCH.WORK_ID)
+              .from(DISPATCH)
+              .where(isBoundJob(DISPATCH))
+              .and(DISPATCH.LOST_ATTEMPT));
+
   /**
    * Finds a job by its provider key. Wrapping the scope condition in IS TRUE keeps the planner from
    * using that condition for an index scan of all jobs in the scope.
@@ -102,7 +110,7 @@ final class OutcomeSql {
       CommandSql.LOCK_SCOPE
           .then(WorkUpdateSql.LOCK)
           .then(WorkUpdateSql.READ)
-          .then(Script.of(PERMITS, OUTCOMES));
+          .then(Script.of(PERMITS, OUTCOMES, LOST_ATTEMPT));
 
   static final Script INSERT = Script.of(insertOutcome(), insertEvent());
 
@@ -159,6 +167,7 @@ final class OutcomeSql {
 
   private static Statement updateDispatch() {
     Condition isApplied = KIND.eq(inline(toText(Outcome.Kind.APPLIED)));
+    Condition isAcceptedWithoutPermit = GENERATION.eq(inline(0)).andNot(condition(IS_REJECTED));
     return Statement.of(
         update(DISPATCH)
             .set(DISPATCH.HAS_OUTCOME, inline(true))
@@ -166,6 +175,9 @@ final class OutcomeSql {
             .set(
                 DISPATCH.AMBIGUOUS,
                 field(condition(DISPATCH.AMBIGUOUS).orNot(condition(IS_REJECTED))))
+            .set(
+                DISPATCH.LOST_ATTEMPT,
+                field(condition(DISPATCH.LOST_ATTEMPT).or(isAcceptedWithoutPermit)))
             .set(DISPATCH.REVISION, DISPATCH.REVISION.plus(inline(1)))
             .where(isBoundJob(DISPATCH)));
   }

@@ -226,6 +226,7 @@ final class WorkUpdateSql {
             .set(DISPATCH.REASON, inline(SuspendReason.ambiguous_outcome))
             .set(DISPATCH.NOTIFY_ON_COMPLETION, CONTRACT.NOTIFY_ON_COMPLETION)
             .set(DISPATCH.AMBIGUOUS, field(UnrecordedEffectSql.IS_POSSIBLE))
+            .set(DISPATCH.LOST_ATTEMPT, field(UnrecordedEffectSql.IS_POSSIBLE))
             .build(
                 insertInto(DISPATCH),
                 select ->
@@ -288,6 +289,8 @@ final class WorkUpdateSql {
             ACTIVE_EPOCH.as(DISPATCH.EPOCH_NO),
             DISPATCH.AMBIGUOUS.getName(),
             field(isAmbiguous()).as(DISPATCH.AMBIGUOUS),
+            DISPATCH.LOST_ATTEMPT.getName(),
+            field(mayHaveLostAttempt()).as(DISPATCH.LOST_ATTEMPT),
             DISPATCH.NOT_BEFORE.getName(),
             notBefore().as(DISPATCH.NOT_BEFORE),
             DISPATCH.CANCEL_REQUESTED_AT.getName(),
@@ -317,8 +320,15 @@ final class WorkUpdateSql {
   }
 
   private static Condition isAmbiguous() {
-    return condition(DISPATCH.AMBIGUOUS)
-        .or(condition(RESTORED).and(DISPATCH.EPOCH_NO.lt(ACTIVE_EPOCH)));
+    return condition(DISPATCH.AMBIGUOUS).or(wasRestored());
+  }
+
+  private static Condition mayHaveLostAttempt() {
+    return condition(DISPATCH.LOST_ATTEMPT).or(wasRestored());
+  }
+
+  private static Condition wasRestored() {
+    return condition(RESTORED).and(DISPATCH.EPOCH_NO.lt(ACTIVE_EPOCH));
   }
 
   /**
@@ -354,6 +364,7 @@ final class WorkUpdateSql {
                 update(DISPATCH)
                     .set(DISPATCH.EPOCH_NO, ACTIVE_EPOCH)
                     .set(DISPATCH.AMBIGUOUS, field(isAmbiguous()))
+                    .set(DISPATCH.LOST_ATTEMPT, field(mayHaveLostAttempt()))
                     .set(DISPATCH.CANCEL_REQUESTED_AT, cancelRequestedAt())
                     .set(
                         DISPATCH.RECONCILE_AT,

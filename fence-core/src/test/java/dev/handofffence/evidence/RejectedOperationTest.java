@@ -1,0 +1,143 @@
+package dev.handofffence.evidence;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.Evidence;
+import dev.handofffence.OutcomeStatus;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkExit;
+import dev.handofffence.WorkState;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.operator.Effect;
+import dev.handofffence.operator.WorkFilter;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Tests jobs with several operations, of which the provider rejects one and applies another. The
+ * rejection must not hide the effect of the other operation.
+ */
+class RejectedOperationTest {
+
+  private static final Evidence<String> DECLINED = Evidence.rejected("declined");
+
+  @AutoClose private final Store store = new Store();
+
+  /** The provider's ledger: the references of the operations that it has applied. */
+  private final List<String> ledger = new CopyOnWriteArrayList<>();
+
+  @Test
+  void rejectionWebhook_doesNotRuleOutAnAttemptThatAFailoverLost() {
+    Payment payment = new Payment(store, ProviderSafety.IDEMPOTENT);
+    chargeAndLose(payment, "pi_1");
+    payment.attempt(key -> Payment.pending("pi_2"));
+
+    assertThat(payment.complete("pi_2", DECLINED)).isEqualTo(OutcomeStatus.RECORDED);
+    assertSuspended(payment);
+  }
+
+  @Test
+  void rejectionWebhook_doesNotRuleOutARetryThatAFailoverLost() {
+    Payment payment = new Payment(store, ProviderSafety.IDEMPOTENT);
+    payment.attempt(key -> WorkExit.rejected("declined"));
+    chargeAndLose(payment, "pi_1");
+    payment.retry();
+    payment.attempt(key -> Payment.pending("pi_2"));
+    payment.complete("pi_2", DECLINED);
+
+    assertSuspended(payment);
+  }
+
+  @Test
+  void rejectionWebhook_doesNotRuleOutAJobThatAFailoverLost() {
+    failOver();
+    Payment repeated = new Payment(store, ProviderSafety.IDEMPOTENT);
+    repeated.attempt(key -> Payment.pending("pi_2"));
+    repeated.complete("pi_2", DECLINED);
+
+    assertSuspended(repeated);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, SUSPENDED", "false, FAILED"})
+  void rejectionWebhook_doesNotRuleOutAnAttemptThatARestoreLost(boolean restored, WorkState state) {
+    Payment payment = new Payment(store, ProviderSafety.MANUAL_RESOLUTION);
+    payment.attempt(key -> Payment.pending("pi_1"));
+    store.rotateEpoch();
+    if (restored) {
+      payment.operator.releaseAfterRestore(WorkFilter.byId(payment.id), Payment.AUDIT);
+    } else {
+      payment.operator.releaseAfterRotation(WorkFilter.byId(payment.id), Payment.AUDIT);
+    }
+    store
+        .queue()
+        .scope(payment.work().scope())
+        .complete(payment.contract, "order", "pi_1", DECLINED);
+
+    assertThat(payment.state()).isEqualTo(state);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void rejectionWebhook_failsTheJobOnceALostAttemptIsRuledOut(boolean byResolution) {
+    Payment payment = new Payment(store, ProviderSafety.IDEMPOTENT);
+    failOver();
+    if (byResolution) {
+      payment.resolve(Evidence.notApplied());
+    }
+    payment.attempt(key -> Payment.pending("pi_1"));
+    if (!byResolution) {
+      payment.operator.confirmNoDataLoss(1, Payment.AUDIT);
+    }
+
+    assertThat(payment.complete("pi_1", DECLINED)).isEqualTo(OutcomeStatus.COMPLETED);
+    assertThat(payment.details().effect()).isEqualTo(Effect.NO);
+  }
+
+  /** Applies an operation at the provider, and returns the exit that the executor sees. */
+  private WorkExit<String> charge(String reference, WorkExit<String> exit) {
+    ledger.add(reference);
+    return exit;
+  }
+
+  /** Runs a successful attempt, retrying the job if necessary, and loses it in a failover. */
+  private void chargeAndLose(Payment payment, String reference) {
+    loseCommits(
+        () -> {
+          payment.retry();
+          payment.attempt(key -> charge(reference, WorkExit.succeeded(reference)));
+        });
+    assertThat(ledger).contains(reference);
+  }
+
+  /** Simulates a failover to a standby that has none of the commits of the given actions. */
+  private void loseCommits(Runnable actions) {
+    List<String> tables =
+        List.of(
+            "work", "dispatch", "permit", "handoff", "outcome", "work_event", "completion_event");
+    for (String table : tables) {
+      store.database.execute("CREATE TABLE public.%1$s AS TABLE durable.%1$s".formatted(table));
+    }
+    actions.run();
+    for (String table : tables) {
+      store.database.executeWithoutTriggers("DELETE FROM durable." + table);
+      store.database.executeWithoutTriggers(
+          "INSERT INTO durable.%1$s OVERRIDING SYSTEM VALUE TABLE public.%1$s".formatted(table));
+    }
+    failOver();
+  }
+
+  private void failOver() {
+    store.database.execute("UPDATE durable.server SET timeline = 0; SELECT durable.check_server()");
+  }
+
+  private static void assertSuspended(Payment payment) {
+    assertThat(payment.details().effect()).isEqualTo(Effect.UNKNOWN);
+    assertThat(payment.state()).isEqualTo(WorkState.SUSPENDED);
+  }
+}
