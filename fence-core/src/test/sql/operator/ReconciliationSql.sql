@@ -83,41 +83,53 @@ returning
   durable.work.headers,
   coalesce(
     (
-      select durable.outcome.reference
-      from durable.outcome
-      where (
-        durable.outcome.scope_key = durable.work.scope_key
-        and durable.outcome.work_id = durable.work.work_id
-        and durable.outcome.kind = 'pending'
-        and (
-          select durable.permit.reference
-          from durable.permit
-          where (
-            durable.permit.scope_key = durable.work.scope_key
-            and durable.permit.work_id = durable.work.work_id
-            and durable.permit.reference is not null
-            and (
-              durable.permit.state = cast('applied' as durable.permit_state)
-              or durable.permit.settled_at > durable.outcome.recorded_at
-              or durable.outcome.lease_generation between 1 and durable.permit.lease_generation
-            )
-          )
-          order by durable.permit.lease_generation desc
-          fetch next 1 rows only
-        ) is null
-      )
-      order by durable.outcome.entry desc
-      fetch next 1 rows only
-    ),
-    (
       select durable.permit.reference
       from durable.permit
       where (
-        durable.permit.scope_key = durable.work.scope_key
-        and durable.permit.work_id = durable.work.work_id
+        durable.permit.scope_key = :scope_key
+        and durable.permit.work_id = cast(:work_id as uuid)
+        and durable.permit.state = cast('unresolved' as durable.permit_state)
         and durable.permit.reference is not null
+        and durable.permit.reference not in (
+          select rejection.reference
+          from durable.outcome as rejection
+          where (
+            rejection.scope_key = :scope_key
+            and rejection.work_id = cast(:work_id as uuid)
+            and rejection.kind = 'rejected'
+          )
+        )
       )
       order by durable.permit.lease_generation desc
+      fetch next 1 rows only
+    ),
+    (
+      select durable.outcome.reference
+      from durable.outcome
+      where (
+        durable.outcome.scope_key = :scope_key
+        and durable.outcome.work_id = cast(:work_id as uuid)
+        and durable.outcome.kind = 'pending'
+        and durable.outcome.reference not in (
+          select durable.permit.reference
+          from durable.permit
+          where (
+            durable.permit.scope_key = :scope_key
+            and durable.permit.work_id = cast(:work_id as uuid)
+            and durable.permit.reference is not null
+          )
+        )
+        and durable.outcome.reference not in (
+          select rejection.reference
+          from durable.outcome as rejection
+          where (
+            rejection.scope_key = :scope_key
+            and rejection.work_id = cast(:work_id as uuid)
+            and rejection.kind = 'rejected'
+          )
+        )
+      )
+      order by durable.outcome.entry desc
       fetch next 1 rows only
     )
   ) as reference,

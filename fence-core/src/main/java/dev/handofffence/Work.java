@@ -75,7 +75,8 @@ public interface Work<P, R> {
 
   /**
    * {@return the reference of the last {@link WorkExit#pending} exit, if any; always empty in a
-   * {@link WorkContext}}
+   * {@link WorkContext}} A {@link WorkReconciler} gets only the reference of an operation that may
+   * still have an effect.
    */
   default Optional<String> reference() {
     return Optional.empty();

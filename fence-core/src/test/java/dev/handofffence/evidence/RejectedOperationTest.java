@@ -16,6 +16,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -97,6 +98,72 @@ class RejectedOperationTest {
 
     assertThat(payment.complete("pi_1", DECLINED)).isEqualTo(OutcomeStatus.COMPLETED);
     assertThat(payment.details().effect()).isEqualTo(Effect.NO);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"PROVIDER_KEYED", "RECONCILE_BEFORE_RETRY"})
+  void reconciler_doesNotGetTheReferenceOfARejectedOperation(ProviderSafety safety) {
+    Payment payment = reconciledPayment(safety);
+    payment.attempt(key -> Payment.pending("pi_1"));
+    payment.complete("pi_1", DECLINED);
+    payment.retry();
+    payment.attempt(key -> charge("pi_2", WorkExit.reconcile("server_error")));
+    payment.timeOut();
+
+    assertThat(payment.state()).isEqualTo(WorkState.SUCCEEDED);
+    assertThat(payment.work().result()).contains("pi_2");
+  }
+
+  @Test
+  void rejectionByAReconciler_doesNotRuleOutAnotherAttempt() {
+    Payment payment = reconciledPayment(ProviderSafety.IDEMPOTENT);
+    payment.attempt(key -> charge("pi_1", WorkExit.ambiguous("timeout")));
+    payment.attempt(key -> Payment.pending("pi_2"));
+    payment.timeOut();
+    payment.timeOut();
+
+    assertThat(payment.state()).isEqualTo(WorkState.SUCCEEDED);
+    assertThat(payment.work().result()).contains("pi_1");
+  }
+
+  @Test
+  void rejectionByAReconciler_doesNotRuleOutAnAttemptThatAFailoverLost() {
+    Payment payment = reconciledPayment(ProviderSafety.IDEMPOTENT);
+    chargeAndLose(payment, "pi_1");
+    payment.attempt(key -> Payment.pending("pi_2"));
+    payment.timeOut();
+    payment.timeOut();
+
+    assertThat(payment.state()).isEqualTo(WorkState.SUCCEEDED);
+    assertThat(payment.work().result()).contains("pi_1");
+  }
+
+  @Test
+  void rejectionByAReconcilerWithoutAReference_failsTheJob() {
+    Payment payment = reconciledPayment(ProviderSafety.IDEMPOTENT);
+    payment.attempt(key -> WorkExit.ambiguous("timeout"));
+    payment.attempt(key -> Payment.pending("pi_2"));
+    payment.timeOut();
+    payment.timeOut();
+
+    assertThat(payment.state()).isEqualTo(WorkState.FAILED);
+    assertThat(payment.details().effect()).isEqualTo(Effect.NO);
+  }
+
+  /**
+   * Returns a payment whose reconciler follows the webhook guide. It looks up the operation that
+   * the reference identifies. Without a reference, it searches all operations of the job.
+   */
+  private Payment reconciledPayment(ProviderSafety safety) {
+    Payment payment = new Payment(store, safety);
+    payment.reconciler =
+        (work, token) ->
+            ledger.stream()
+                .filter(applied -> work.reference().map(applied::equals).orElse(true))
+                .findAny()
+                .map(Evidence::applied)
+                .orElse(DECLINED);
+    return payment;
   }
 
   /** Applies an operation at the provider, and returns the exit that the executor sees. */

@@ -7,7 +7,6 @@ import static dev.handofffence.generated.Tables.WORK;
 
 import dev.handofffence.internal.sql.Headers;
 import dev.handofffence.internal.sql.Row;
-import dev.handofffence.internal.store.LookupSql;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
@@ -79,7 +78,8 @@ public final class AmbiguousWork {
     return row.get(WORK.PROVIDER_KEY);
   }
 
+  /** Returns the reference of an operation that may still have an effect. */
   public Optional<String> reference() {
-    return Optional.ofNullable(row.get(LookupSql.REFERENCE));
+    return Optional.ofNullable(row.get(ReconciliationSql.OPEN_REFERENCE));
   }
 }

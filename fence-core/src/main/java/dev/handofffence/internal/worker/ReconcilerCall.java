@@ -122,10 +122,11 @@ final class ReconcilerCall<P, R> {
 
   private void record(Evidence<R> evidence) {
     var writer = new ReconciliationWriter(config.store(), config.runtimeDataSource());
-    Set<Problem> refused = writer.record(work, contract, evidence).refused().keySet();
-    if (refused.isEmpty()) {
+    var result = writer.record(work, contract, evidence);
+    Set<Problem> refused = result.refused().keySet();
+    if (result.changed() > 0) {
       engine.stats().reconciled.incrementAndGet();
-    } else {
+    } else if (!refused.isEmpty()) {
       String code = refused.iterator().next().code();
       LOG.warn("Job {} stays suspended because reconciliation failed: {}", work.workId(), code);
     }
