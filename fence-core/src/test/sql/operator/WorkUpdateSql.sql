@@ -867,6 +867,25 @@ select
       and (
         durable.work.finished_at < durable.failover.detected_at
         or (
+          durable.failover.detected_at > (
+            select max(durable.permit.settled_at)
+            from durable.permit
+            where (
+              durable.permit.scope_key = durable.work.scope_key
+              and durable.permit.work_id = durable.work.work_id
+            )
+          )
+          and durable.failover.detected_at <= (
+            select max(durable.outcome.recorded_at)
+            from durable.outcome
+            where (
+              durable.outcome.scope_key = durable.work.scope_key
+              and durable.outcome.work_id = durable.work.work_id
+              and durable.outcome.kind = 'rejected'
+            )
+          )
+        )
+        or (
           durable.contract.provider_safety = cast('manual_resolution' as durable.provider_safety)
           and durable.work.enqueued_at between durable.failover.lost_after and (durable.failover.detected_at + make_interval(secs => cast(3.6E3 as double precision)))
         )
@@ -903,6 +922,25 @@ select
       durable.failover.lossless = false
       and (
         durable.work.finished_at < durable.failover.detected_at
+        or (
+          durable.failover.detected_at > (
+            select max(durable.permit.settled_at)
+            from durable.permit
+            where (
+              durable.permit.scope_key = durable.work.scope_key
+              and durable.permit.work_id = durable.work.work_id
+            )
+          )
+          and durable.failover.detected_at <= (
+            select max(durable.outcome.recorded_at)
+            from durable.outcome
+            where (
+              durable.outcome.scope_key = durable.work.scope_key
+              and durable.outcome.work_id = durable.work.work_id
+              and durable.outcome.kind = 'rejected'
+            )
+          )
+        )
         or (
           durable.contract.provider_safety = cast('manual_resolution' as durable.provider_safety)
           and durable.work.enqueued_at between durable.failover.lost_after and (durable.failover.detected_at + make_interval(secs => cast(3.6E3 as double precision)))
@@ -949,6 +987,25 @@ select
       durable.failover.lossless = false
       and (
         durable.work.finished_at < durable.failover.detected_at
+        or (
+          durable.failover.detected_at > (
+            select max(durable.permit.settled_at)
+            from durable.permit
+            where (
+              durable.permit.scope_key = durable.work.scope_key
+              and durable.permit.work_id = durable.work.work_id
+            )
+          )
+          and durable.failover.detected_at <= (
+            select max(durable.outcome.recorded_at)
+            from durable.outcome
+            where (
+              durable.outcome.scope_key = durable.work.scope_key
+              and durable.outcome.work_id = durable.work.work_id
+              and durable.outcome.kind = 'rejected'
+            )
+          )
+        )
         or (
           durable.contract.provider_safety = cast('manual_resolution' as durable.provider_safety)
           and durable.work.enqueued_at between durable.failover.lost_after and (durable.failover.detected_at + make_interval(secs => cast(3.6E3 as double precision)))

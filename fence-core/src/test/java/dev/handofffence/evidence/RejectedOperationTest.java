@@ -166,6 +166,32 @@ class RejectedOperationTest {
     return payment;
   }
 
+  /**
+   * The failover loses the rejection of the first operation, an operator's retry and the second
+   * operation. The provider then redelivers the rejection.
+   */
+  @ParameterizedTest
+  @EnumSource(names = {"PROVIDER_KEYED", "RECONCILE_BEFORE_RETRY", "MANUAL_RESOLUTION"})
+  void jobThatWasPendingAtAFailover_mayHaveBeenRetried(ProviderSafety safety) {
+    Payment payment = new Payment(store, safety);
+    payment.attempt(key -> Payment.pending("pi_1"));
+    loseCommits(
+        () -> {
+          payment.complete("pi_1", DECLINED);
+          payment.retry();
+          payment.attempt(key -> charge("pi_2", WorkExit.succeeded("pi_2")));
+        });
+    payment.complete("pi_1", DECLINED);
+    Effect effect = payment.details().effect();
+    // The provider has forgotten the provider key by the time the operator repeats the retry.
+    store.change("work", payment.id, "enqueued_at = enqueued_at - interval '2 days'");
+    payment.retry();
+    payment.run(work -> payment.send(work, key -> charge("pi_3", WorkExit.succeeded("pi_3"))));
+
+    assertThat(ledger).containsExactly("pi_2");
+    assertThat(effect).isEqualTo(Effect.UNKNOWN);
+  }
+
   /** Applies an operation at the provider, and returns the exit that the executor sees. */
   private WorkExit<String> charge(String reference, WorkExit<String> exit) {
     ledger.add(reference);

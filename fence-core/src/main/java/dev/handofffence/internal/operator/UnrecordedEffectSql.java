@@ -60,10 +60,17 @@ final class UnrecordedEffectSql {
 
   /**
    * Whether a failover may have lost the record of an attempt that carried out this job's effect.
-   * There are two cases. If the job finished before the failover, a later retry may have been lost.
-   * If the job was enqueued in the replay period, it may repeat a lost job. The second case matters
-   * only for {@code MANUAL_RESOLUTION} contracts. With other contracts, a job that is enqueued in
-   * the replay period is marked as ambiguous from the start.
+   * There are three cases.
+   *
+   * <ul>
+   *   <li>The job finished before the failover. A later retry may have been lost.
+   *   <li>The job was pending at the failover, and its operation was rejected afterward. The
+   *       failover may have lost an earlier delivery of that rejection, and a retry that followed
+   *       it.
+   *   <li>The job was enqueued in the replay period, so it may repeat a lost job. This case matters
+   *       only for {@code MANUAL_RESOLUTION} contracts. With other contracts, such a job is marked
+   *       as ambiguous from the start.
+   * </ul>
    */
   static Condition mayHaveLostAttempt() {
     Field<Instant> replayEnd = Times.plusSeconds(FAILOVER.DETECTED_AT, inline(REPLAY_SECONDS));
@@ -76,7 +83,24 @@ final class UnrecordedEffectSql {
         selectOne()
             .from(FAILOVER)
             .where(FAILOVER.LOSSLESS.isFalse())
-            .and(WORK.FINISHED_AT.lt(FAILOVER.DETECTED_AT).or(mayRepeatLostJob)));
+            .and(
+                WORK.FINISHED_AT
+                    .lt(FAILOVER.DETECTED_AT)
+                    .or(wasRejectedAfterFailover())
+                    .or(mayRepeatLostJob)));
+  }
+
+  /** Whether the job's last attempt ended before the failover, and a rejection arrived after it. */
+  private static Condition wasRejectedAfterFailover() {
+    return FAILOVER
+        .DETECTED_AT
+        .gt(select(max(PERMIT.SETTLED_AT)).from(PERMIT).where(isSameJob(PERMIT, WORK)))
+        .and(
+            FAILOVER.DETECTED_AT.le(
+                select(max(OUTCOME.RECORDED_AT))
+                    .from(OUTCOME)
+                    .where(isSameJob(OUTCOME, WORK))
+                    .and(OUTCOME.KIND.eq(inline("rejected")))));
   }
 
   /**
