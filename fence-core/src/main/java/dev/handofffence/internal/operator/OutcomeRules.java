@@ -203,8 +203,8 @@ final class OutcomeRules {
     if (!coversAllUnresolved || !rejectsOpenOperation) {
       return null;
     } else if (isKeyed() || (matchingPermit.isPresent() && !mayHaveLostAttempt)) {
-      return Decision
-          .FAILED; // if the provider deduplicates, the rejection covers lost attempts too
+      // If the provider deduplicates, the rejection also covers lost attempts.
+      return Decision.FAILED;
     }
     // A lost attempt may have had an effect, so the job must be suspended. ACCEPTED means "keep the
     // job pending for outcome.timeout(), then suspend it". That timeout is zero for a rejection, so
