@@ -244,14 +244,27 @@ class FeatureInteractionTest {
 
   /** Simulates a failover to a standby that has the job but not its current claim. */
   private void loseClaim() {
-    store.database.executeWithoutTriggers(
+    failOver(
         """
         WITH handoffs AS (DELETE FROM durable.handoff),
-             permits AS (DELETE FROM durable.permit WHERE state = 'admitted'),
-             promoted AS (UPDATE durable.server SET timeline = 0)
+             permits AS (DELETE FROM durable.permit WHERE state = 'admitted')
         UPDATE durable.dispatch SET state = 'ready', attempt = 0, lease_generation = 0,
             lease_owner = NULL, leased_at = NULL, lease_expires_at = NULL
         """);
-    store.database.execute("SELECT durable.check_server()");
+  }
+
+  /**
+   * Runs SQL that undoes commits, and records a failover in the same transaction. No transaction
+   * survives a real failover, so the epoch lock waits for the round trips of running workers.
+   */
+  private void failOver(String undo) {
+    store.database.executeWithoutTriggers(
+        """
+        SELECT durable.lock_exclusively(durable.epoch_lock_key(), interval '5 minutes');
+        %s;
+        UPDATE durable.server SET timeline = 0;
+        SELECT durable.check_server()
+        """
+            .formatted(undo));
   }
 }
