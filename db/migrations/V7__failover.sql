@@ -402,13 +402,15 @@ BEGIN
     -- This includes jobs that stay ambiguous because they have an unresolved permit.
     UPDATE durable.dispatch SET lost_attempt = false WHERE failover_id = id AND lost_attempt;
 
-    WITH eligible AS (SELECT * FROM durable.jobs_ambiguous_only_by(id) WHERE NOT needs_resolution),
+    WITH eligible AS (SELECT j.*, s.disabled_at IS NOT NULL AS disabled
+                      FROM durable.jobs_ambiguous_only_by(id) j JOIN durable.scope s USING (scope_key)
+                      WHERE NOT j.needs_resolution),
          cleared AS (
              UPDATE durable.dispatch d
                  SET ambiguous = false, failover_id = NULL, repeat_until = NULL, reconcile_at = NULL, revision = d.revision + 1,
-                     state = CASE WHEN e.resumes THEN 'ready' ELSE d.state END,
-                     reason = CASE WHEN e.resumes THEN NULL ELSE d.reason END,
-                     due_at = CASE WHEN e.resumes THEN greatest(d.due_at, d.not_before) ELSE d.due_at END
+                     state = CASE WHEN e.resumes AND NOT e.disabled THEN 'ready' ELSE d.state END,
+                     reason = CASE WHEN e.resumes AND e.disabled THEN 'scope_disabled' WHEN e.resumes THEN NULL ELSE d.reason END,
+                     due_at = CASE WHEN e.resumes AND NOT e.disabled THEN greatest(d.due_at, d.not_before) ELSE d.due_at END
                  FROM eligible e
                  WHERE d.scope_key = e.scope_key AND d.work_id = e.work_id
                  RETURNING d.scope_key, d.work_id, d.lease_generation, coalesce(d.reason::text, d.state::text) AS code)

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -121,6 +122,21 @@ class FeatureInteractionTest {
 
     assertThat(payment.operator.confirmNoDataLoss(1, Payment.AUDIT)).isZero();
     assertThat(payment.details().work().ambiguous()).isTrue();
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"RECONCILE_BEFORE_RETRY", "MANUAL_RESOLUTION"})
+  void confirmNoDataLoss_doesNotResumeAJobOfADisabledScope(ProviderSafety safety) {
+    Payment payment = new Payment(store, safety);
+    loseClaim();
+    payment.operator.disableScope(payment.work().scope(), Payment.AUDIT);
+    assertThat(payment.operator.confirmNoDataLoss(1, Payment.AUDIT)).isOne();
+    String state = store.state(payment.id);
+    payment.runDue();
+
+    assertThat(payment.details().permits()).isEmpty();
+    assertThat(state).isEqualTo("suspended/scope_disabled");
+    assertThat(payment.details().effect()).isEqualTo(Effect.NO);
   }
 
   @Test
