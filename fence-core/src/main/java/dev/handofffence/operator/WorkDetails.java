@@ -11,7 +11,8 @@ import java.util.Optional;
  * @param history the last 100 history entries, oldest first
  * @param effect whether the effect has happened
  * @param reference the provider's ID of the latest operation, if one was reported by a webhook or
- *     by an attempt that ended as pending
+ *     by an attempt that ended as pending. An operation without an effect is skipped if another
+ *     attempt has or may have had the effect.
  */
 public record WorkDetails(
     WorkView work,

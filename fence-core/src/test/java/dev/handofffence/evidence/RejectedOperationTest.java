@@ -192,6 +192,39 @@ class RejectedOperationTest {
     assertThat(effect).isEqualTo(Effect.UNKNOWN);
   }
 
+  /** The operator looks up the job's reference, or searches all operations if there is none. */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void operator_doesNotGetTheReferenceOfARuledOutOperation(boolean byWebhook) {
+    Payment payment = new Payment(store, ProviderSafety.MANUAL_RESOLUTION);
+    payment.attempt(key -> Payment.pending("pi_1"));
+    if (byWebhook) {
+      payment.complete("pi_1", DECLINED);
+    } else {
+      payment.resolve(DECLINED);
+    }
+    assertThat(payment.details().reference()).contains("pi_1");
+    payment.retry();
+    payment.attempt(key -> charge("pi_2", WorkExit.ambiguous("timeout")));
+    boolean isCharged = payment.details().reference().map(ledger::contains).orElse(true);
+    payment.resolve(isCharged ? Evidence.applied("pi_2") : Evidence.notApplied());
+    payment.retry();
+    payment.run(work -> payment.send(work, key -> charge("pi_3", WorkExit.succeeded("pi_3"))));
+
+    assertThat(ledger).containsExactly("pi_2");
+    assertThat(payment.details().reference()).isEmpty();
+  }
+
+  @Test
+  void reversedOperation_keepsItsReference() {
+    Payment payment = new Payment(store, ProviderSafety.PROVIDER_KEYED);
+    payment.attempt(key -> WorkExit.succeeded("pi_1"));
+    payment.complete("pi_1", Evidence.rejected("reversed"));
+
+    assertThat(payment.details().effect()).isEqualTo(Effect.UNKNOWN);
+    assertThat(payment.details().reference()).contains("pi_1");
+  }
+
   /** Applies an operation at the provider, and returns the exit that the executor sees. */
   private WorkExit<String> charge(String reference, WorkExit<String> exit) {
     ledger.add(reference);

@@ -36,9 +36,10 @@ import dev.handofffence.operator.WorkView;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jooq.Field;
@@ -128,16 +129,45 @@ final class WorkDetailsSql {
   }
 
   static WorkDetails details(WorkView work, Results results) {
+    Effect effect = effect(work, results);
     return new WorkDetails(
         work,
         oldestFirst(results.of(PERMITS), WorkDetailsSql::permit),
         oldestFirst(results.of(HISTORY), WorkDetailsSql::entry),
-        effect(work, results),
-        Stream.concat(
-                results.of(JOB).stream().map(row -> row.get(LookupSql.REFERENCE)),
-                results.of(OUTCOMES).stream().map(row -> row.get(OUTCOME.REFERENCE)))
-            .filter(Objects::nonNull)
-            .findFirst());
+        effect,
+        reference(work, effect, results));
+  }
+
+  /**
+   * Returns the reference of the latest operation. If another attempt has or may have had the
+   * effect, operations without an effect are skipped. An operator who looked up such an operation
+   * would conclude that the job had no effect.
+   */
+  private static Optional<String> reference(WorkView work, Effect effect, Results results) {
+    boolean isReversed = work.state() == WorkState.SUCCEEDED && effect == Effect.UNKNOWN;
+    return Stream.of(
+            results.of(JOB).map(row -> Optional.ofNullable(row.get(LookupSql.REFERENCE))),
+            results.of(OUTCOMES).map(row -> Optional.ofNullable(row.get(OUTCOME.REFERENCE))),
+            results.of(PERMITS).map(row -> Optional.ofNullable(row.get(PERMIT.REFERENCE))))
+        .flatMap(List::stream)
+        .flatMap(Optional::stream)
+        .filter(reference -> effect == Effect.NO || isReversed || !isRuledOut(reference, results))
+        .findFirst();
+  }
+
+  /**
+   * Whether the operation was rejected or resolved as not applied, and never reported as applied.
+   */
+  private static boolean isRuledOut(String reference, Results results) {
+    Set<String> reports = new HashSet<>();
+    results.of(PERMITS).stream()
+        .filter(row -> reference.equals(row.get(PERMIT.REFERENCE)))
+        .forEach(row -> reports.add(row.get(PERMIT.STATE).getLiteral()));
+    boolean hasNoEffect = reports.equals(Set.of("no_effect"));
+    results.of(OUTCOMES).stream()
+        .filter(row -> reference.equals(row.get(OUTCOME.REFERENCE)))
+        .forEach(row -> reports.add(row.get(OUTCOME.KIND)));
+    return (hasNoEffect || reports.contains("rejected")) && !reports.contains("applied");
   }
 
   /**
