@@ -8,8 +8,8 @@ public enum Effect {
   NO,
   /**
    * The effect may have happened, because the job is running, pending or ambiguous. This value also
-   * applies if the job's outcomes contradict each other, or if a failover may have lost the record
-   * of an attempt.
+   * applies if the job's outcomes contradict each other, if a failover may have lost the record of
+   * an attempt, or if a failed or canceled job has been purged.
    */
   UNKNOWN
 }

@@ -32,6 +32,35 @@ class RejectedOperationTest {
   /** The provider's ledger: the references of the operations that it has applied. */
   private final List<String> ledger = new CopyOnWriteArrayList<>();
 
+  @ParameterizedTest
+  @CsvSource({"true, UNKNOWN", "false, YES"})
+  void purging_doesNotHideTheEffectOfAFailedJob(boolean lostInFailover, Effect effect) {
+    Payment payment = new Payment(store, ProviderSafety.PROVIDER_KEYED);
+    payment.attempt(key -> Payment.pending("pi_1"));
+    if (lostInFailover) {
+      loseCommits(
+          () -> {
+            payment.complete("pi_1", DECLINED);
+            payment.retry();
+            payment.attempt(key -> charge("pi_2", WorkExit.succeeded("pi_2")));
+          });
+    }
+    payment.complete("pi_1", DECLINED);
+    if (!lostInFailover) {
+      ledger.add("pi_2");
+      payment.complete("pi_2", Evidence.applied("pi_2"));
+      payment.operator.acknowledge(payment.conflicts().get(0), Payment.AUDIT);
+    }
+    payment.runDue();
+    assertThat(payment.details().effect()).isEqualTo(effect);
+    String scope = payment.work().scope();
+    store.administration().eraseWork(scope, payment.contract.name(), "order", "olga", "request");
+
+    assertThat(ledger).containsExactly("pi_2");
+    assertThat(payment.work().isPurged()).isTrue();
+    assertThat(payment.details().effect()).isEqualTo(Effect.UNKNOWN);
+  }
+
   @Test
   void rejectionWebhook_doesNotRuleOutAnAttemptThatAFailoverLost() {
     Payment payment = new Payment(store, ProviderSafety.IDEMPOTENT);

@@ -180,6 +180,8 @@ final class WorkDetailsSql {
       return hasOutcome(outcomes, "rejected", work.changedAt()) ? Effect.UNKNOWN : Effect.YES;
     } else if (hasOutcome(outcomes, "applied", Instant.MIN)) {
       return Effect.YES;
+    } else if (work.isPurged()) {
+      return Effect.UNKNOWN; // the deleted permits and outcomes may have shown an effect
     }
     boolean isUnknown =
         work.state().isTerminal()

@@ -153,7 +153,7 @@ final class WorkCommands {
           work.cancelRequestedAt(),
           waiting.map(FlowCommands::reason),
           work.revision(),
-          details.effect() != Effect.NO && work.status() == WorkStatus.FAILED
+          details.effect() != Effect.NO && work.status() == WorkStatus.FAILED && !work.isPurged()
               ? "the job may have had an effect; see fence conflicts list and fence failover list"
               : Output.nextStep(work),
           asJson ? history : null);
