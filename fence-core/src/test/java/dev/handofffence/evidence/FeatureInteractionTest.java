@@ -113,6 +113,44 @@ class FeatureInteractionTest {
     assertThat(payment.conflicts()).isEmpty();
   }
 
+  /**
+   * One worker claims both the lost job and the repeated job, each with lease generation 1. The
+   * provider rejects the operation of the lost job, but may have applied that of the repeated job.
+   */
+  @Test
+  void lateOutcomeOfALostJob_doesNotMatchThePermitOfTheRepeatedJob() {
+    Payment payment = new Payment(store, ProviderSafety.MANUAL_RESOLUTION);
+    Handoff.Send<WorkExit<String>> provider =
+        key -> {
+          if (payment.sends.get() > 1) {
+            return WorkExit.ambiguous("timeout");
+          }
+          CompletableFuture.runAsync(
+                  () -> {
+                    failOver(
+                        "DELETE FROM durable.handoff; DELETE FROM durable.permit;"
+                            + " DELETE FROM durable.dispatch; DELETE FROM durable.work");
+                    payment.queue.enqueueAndCommit(payment.contract.request("order", "10 EUR"));
+                    awaitState(payment, WorkState.SUSPENDED);
+                  })
+              .join();
+          return Payment.pending("pi_1");
+        };
+    Worker worker = payment.worker(work -> payment.send(work, provider)).start();
+    try (worker) {
+      await().atMost(Payment.TIMEOUT).until(() -> payment.sends.get() == 2);
+      awaitState(payment, WorkState.PENDING);
+    }
+
+    assertThat(payment.complete("pi_1", Evidence.rejected("declined")))
+        .isEqualTo(OutcomeStatus.RECORDED);
+    assertThat(payment.state().isTerminal()).isFalse();
+  }
+
+  private static void awaitState(Payment payment, WorkState state) {
+    await().atMost(Payment.TIMEOUT).until(() -> payment.state() == state);
+  }
+
   @Test
   void confirmNoDataLoss_leavesAPendingJobAmbiguous() {
     Payment payment = new Payment(store, ProviderSafety.RECONCILE_BEFORE_RETRY);

@@ -61,11 +61,16 @@ final class OutcomeRules {
     this.matchingPermit = permits.stream().filter(this::matches).reduce((first, last) -> last);
   }
 
+  /**
+   * Whether the outcome is about the permit's attempt. The claim of a job that a failover has lost
+   * matches no permit of the repeated job, whose lease generations start again at 1.
+   */
   private boolean matches(Row permit) {
     Claim claim = outcome.claim();
     return claim == null
         ? hasReference(permit.get(PERMIT.REFERENCE))
-        : claim.leaseGeneration() == permit.get(PERMIT.LEASE_GENERATION)
+        : claim.workId().equals(work.id())
+            && claim.leaseGeneration() == permit.get(PERMIT.LEASE_GENERATION)
             && claim.leaseOwner().equals(permit.get(PERMIT.LEASE_OWNER));
   }
 
