@@ -34,14 +34,15 @@ class StripeGateway {
 
   /**
    * Finds a job's payment by the PaymentIntent ID that is stored as the job's reference. If the job
-   * has no reference, searches for the order ID instead. Stripe's search is eventually consistent,
-   * so a payment may exist even if the result is empty.
+   * has no reference, searches for a successful payment of the order instead. Stripe's search is
+   * eventually consistent, so such a payment may exist even if the result is empty. For the same
+   * reason, the search ignores failed payments: a later attempt may have succeeded.
    */
   Optional<PaymentIntent> findPayment(Work<Charge, String> work) throws StripeException {
     if (work.reference().isPresent()) {
       return Optional.of(client.v1().paymentIntents().retrieve(work.reference().get()));
     }
-    String query = "metadata['order']:'" + work.payload().orderId() + "'";
+    String query = "metadata['order']:'" + work.payload().orderId() + "' AND status:'succeeded'";
     var search = PaymentIntentSearchParams.builder().setQuery(query).build();
     return client.v1().paymentIntents().search(search).getData().stream().findFirst();
   }

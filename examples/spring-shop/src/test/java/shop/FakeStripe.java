@@ -16,8 +16,11 @@ import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.UUID;
 
 /**
  * A local server for the part of Stripe's v1 API that the shop uses. It stores and replays the
@@ -38,11 +41,12 @@ final class FakeStripe implements AutoCloseable {
 
   private final HttpServer server;
   private final Map<String, StoredResponse> responses = new HashMap<>();
-  private final Map<String, Map<String, Object>> objects = new HashMap<>();
+  private final Map<String, Map<String, Object>> objects = new LinkedHashMap<>();
   private final Deque<Response> queuedErrors = new ArrayDeque<>();
   private int calls;
   private boolean isDown;
   private boolean dropsResponse;
+  private int searchablePayments = Integer.MAX_VALUE;
   private String refundStatus = "succeeded";
 
   /** Starts the server on the given port, or on a free port if {@code port} is 0. */
@@ -67,6 +71,7 @@ final class FakeStripe implements AutoCloseable {
     queuedErrors.clear();
     calls = 0;
     dropsResponse = false;
+    searchablePayments = Integer.MAX_VALUE;
     refundStatus = "succeeded";
   }
 
@@ -78,6 +83,18 @@ final class FakeStripe implements AutoCloseable {
   /** Makes the server process the next POST but close the connection without responding. */
   synchronized void dropNextResponse() {
     dropsResponse = true;
+  }
+
+  /** Adds a declined PaymentIntent whose idempotency key has expired. */
+  synchronized void addDeclinedPayment(UUID order) {
+    Map<String, Object> payment = create("pi_", "payment_intent", "requires_payment_method");
+    payment.put("metadata", Map.of("order", order.toString()));
+    payment.put("last_payment_error", Map.of("code", "card_declined"));
+  }
+
+  /** Makes the search find only the given number of PaymentIntents, starting with the oldest. */
+  synchronized void limitSearchIndex(int payments) {
+    searchablePayments = payments;
   }
 
   synchronized void delayRefunds() {
@@ -215,14 +232,26 @@ final class FakeStripe implements AutoCloseable {
         isDown = name.equals("down");
         yield ok(Map.of("down", isDown));
       }
-      case "search" -> {
-        var metadata =
-            Map.of("order", uri.getQuery().replaceFirst("query=metadata\\['order']:'(.*)'", "$1"));
-        var found = objects.values().stream().filter(o -> metadata.equals(o.get("metadata")));
-        yield ok(Map.of("object", "search_result", "data", found.toList()));
-      }
+      case "search" -> search(parse(uri.getRawQuery()).getOrDefault("query", ""));
       default -> objects.containsKey(name) ? ok(objects.get(name)) : notFound();
     };
+  }
+
+  /** Searches PaymentIntents by order and status. Clauses can be combined with AND. */
+  private Response search(String query) {
+    List<String> clauses = List.of(query.split(" AND ", -1));
+    var found =
+        objects.values().stream()
+            .filter(o -> "payment_intent".equals(o.get("object")))
+            .limit(searchablePayments)
+            .filter(o -> clauses.stream().allMatch(clause -> matches(o, clause)));
+    return ok(Map.of("object", "search_result", "data", found.toList()));
+  }
+
+  private static boolean matches(Map<String, Object> payment, String clause) {
+    String order = clause.replaceFirst("metadata\\['order']:'(.*)'", "$1");
+    return clause.equals("status:'" + payment.get("status") + "'")
+        || Map.of("order", order).equals(payment.get("metadata"));
   }
 
   private static Map<String, String> parse(String form) {

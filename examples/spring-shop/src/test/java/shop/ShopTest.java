@@ -224,6 +224,21 @@ class ShopTest {
     assertThat(job().state()).isEqualTo(WorkState.PENDING);
   }
 
+  @ParameterizedTest
+  @CsvSource({"1, open", "2, paid"})
+  void earlierDecline_doesNotHideACharge(int indexedPayments, String payment) {
+    order = orders.create(1, "pm_500", 1999);
+    stripe.addDeclinedPayment(order);
+    stripe.limitSearchIndex(indexedPayments);
+    runJobs();
+    assertLedger(2, 1);
+    assertThat(payment()).isEqualTo(payment);
+
+    stripe.limitSearchIndex(2);
+    worker.advance(Duration.ofHours(1));
+    assertThat(payment()).isEqualTo("paid");
+  }
+
   @Test
   void missingWebhook_isReconciledWithoutResending() {
     pay("pm_processing");
