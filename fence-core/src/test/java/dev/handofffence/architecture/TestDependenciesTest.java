@@ -7,7 +7,6 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
-import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 
@@ -16,7 +15,6 @@ import com.tngtech.archunit.lang.ArchRule;
  * application would.
  */
 @AnalyzeClasses(packages = "dev.handofffence", importOptions = ImportOption.OnlyIncludeTests.class)
-@ArchTag("slow")
 class TestDependenciesTest {
 
   private static final String INTERNAL = "dev.handofffence.internal..";
@@ -33,8 +31,9 @@ class TestDependenciesTest {
           .because("tests of implementation details belong under dev.handofffence.internal");
 
   /**
-   * As an exception, shared fixtures may use the internal classes listed here. These classes are
-   * needed for test setup, such as inserting rows directly.
+   * Shared fixtures may use two internal classes. {@code Fingerprint} computes a column of job rows
+   * that are inserted directly. {@code LeaseOwners} gives the history checker the ID of the worker
+   * that called the provider.
    */
   @ArchTest
   static final ArchRule fixtures_useNoInternalOperations =
@@ -43,9 +42,5 @@ class TestDependenciesTest {
           .resideInAPackage(FIXTURE)
           .should()
           .dependOnClassesThat(
-              resideInAPackage(INTERNAL)
-                  .and(
-                      not(
-                          nameMatching(
-                              ".*[.](Claim|Fingerprint|LeaseOwners|ScopeKey|StoreIdentity|Transactions)"))));
+              resideInAPackage(INTERNAL).and(not(nameMatching(".*[.](Fingerprint|LeaseOwners)"))));
 }

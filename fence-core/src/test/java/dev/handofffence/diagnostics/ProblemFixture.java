@@ -433,8 +433,9 @@ final class ProblemFixture implements AutoCloseable {
     CountDownLatch release = new CountDownLatch(1);
     Worker.Builder worker =
         worker(
-            Body.executor(
+            Body.jdbcExecutor(
                 shortTimeout,
+                database.runtime(),
                 work -> {
                   release.await();
                   return WorkExit.succeeded("late");
@@ -465,7 +466,7 @@ final class ProblemFixture implements AutoCloseable {
   }
 
   private void runOnce(Body<String, String> body) {
-    worker(Body.executor(SEND, body)).runOnce(1, Duration.ofMinutes(5));
+    worker(Body.jdbcExecutor(SEND, database.runtime(), body)).runOnce(1, Duration.ofMinutes(5));
   }
 
   private static Body<String, String> sending() {

@@ -68,7 +68,6 @@ final class FlowFixture implements AutoCloseable {
   Worker.Builder worker(WorkContract<String, String> contract, Body<String, String> provider) {
     return Worker.builder(queue)
         .dispatcher(store.dispatcher())
-        .concurrency(8)
         .register(sending(contract, provider));
   }
 

@@ -100,12 +100,12 @@ public class OperatorFixture implements AutoCloseable {
   public UUID advanceTo(Stage stage, String scope, UUID work) {
     switch (stage) {
       case READY -> {}
-      case LEASED -> store.lease(scope, work, UUID.randomUUID());
+      case LEASED -> store.lease(work, UUID.randomUUID());
       case READY_AMBIGUOUS, SUSPENDED_AMBIGUOUS ->
           attempt(scope, work, String.class, WorkExit.ambiguous("lost"));
       case LEASED_AMBIGUOUS -> {
         attempt(scope, work, String.class, WorkExit.ambiguous("lost"));
-        store.lease(scope, work, UUID.randomUUID());
+        store.lease(work, UUID.randomUUID());
       }
       case SUSPENDED_FOR_CONTRACT -> {
         // A job is suspended after ten payload decoding failures. Record nine, and cause the tenth

@@ -48,7 +48,7 @@ class StatisticsTest {
     WorkContract<String, String> other = newContract();
     UUID failing = store.enqueue(other);
     store
-        .worker(
+        .jdbcWorker(
             other,
             work -> {
               throw new IllegalStateException("secret");

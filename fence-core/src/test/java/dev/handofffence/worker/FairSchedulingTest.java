@@ -85,7 +85,7 @@ class FairSchedulingTest {
     var contract = Store.definition(ProviderSafety.IDEMPOTENT);
     Worker.Builder worker = newWorker(1, contract);
     UUID lost = store.enqueue(Store.SCOPE, contract, r -> r.priority(0));
-    store.lease(Store.SCOPE, lost, UUID.randomUUID());
+    store.lease(lost, UUID.randomUUID());
     store.expireLease(lost);
     insertBacklog(contract, 5);
 
@@ -182,7 +182,7 @@ class FairSchedulingTest {
         IntStream.range(0, 6)
             .mapToObj(n -> store.enqueue(Store.SCOPE, contract, r -> r.priority(0)))
             .toList();
-    lost.forEach(work -> store.lease(Store.SCOPE, work, UUID.randomUUID()));
+    lost.forEach(work -> store.lease(work, UUID.randomUUID()));
     lost.forEach(store::expireLease);
 
     whileLocked(lost.subList(0, 5), () -> worker.runOnce(8, Duration.ofMinutes(5)));

@@ -129,7 +129,7 @@ class InterruptedTest {
                               interrupted.set(Thread.currentThread().isInterrupted());
                             })
                         .start())
-            .register(Body.executor(contract, body));
+            .register(Body.jdbcExecutor(contract, store.runtime(), body));
     UUID work = findOrEnqueueJob();
     worker.runOnce(1, Duration.ofMinutes(5));
     return work;

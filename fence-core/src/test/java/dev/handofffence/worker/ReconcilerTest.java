@@ -237,7 +237,7 @@ class ReconcilerTest {
     WorkContract<String, String> contract = newContract();
     Worker.Builder builder = newWorker(contract, (work, token) -> Evidence.applied("found"));
     UUID work = store.enqueue(contract);
-    store.lease(Store.SCOPE, work, UUID.randomUUID());
+    store.lease(work, UUID.randomUUID());
     store.expireLease(work);
 
     builder.runOnce(100, Duration.ofMinutes(5));

@@ -70,7 +70,7 @@ class RecoveryTest {
 
   private static UUID jobWithLostLease(WorkContract<String, String> contract) {
     UUID work = store.enqueue(contract);
-    store.lease(Store.SCOPE, work, UUID.randomUUID());
+    store.lease(work, UUID.randomUUID());
     store.expireLease(work);
     return work;
   }

@@ -110,7 +110,7 @@ class RunOnceExitTest {
   void exitAndProviderSafety_determineTheState(
       ProviderSafety safety, String exit, String state, String permit, String event) {
     WorkContract<String, String> contract = Store.definition(safety);
-    Worker.Builder worker = store.worker(contract, executor(exit));
+    Worker.Builder worker = store.jdbcWorker(contract, executor(exit));
     UUID work = store.enqueue(contract);
 
     worker.runOnce(1, Duration.ofMinutes(5));

@@ -234,7 +234,7 @@ class SecretsTest {
     enqueue(SEND);
     builder()
         .threadPool(threadPool)
-        .register(Body.executor(contract, body))
+        .register(Body.jdbcExecutor(contract, database.runtime(), body))
         .runOnce(1, Duration.ofMinutes(5));
   }
 

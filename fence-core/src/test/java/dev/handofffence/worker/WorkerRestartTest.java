@@ -9,9 +9,9 @@ import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
+import dev.handofffence.fixture.Application;
 import dev.handofffence.fixture.ApplicationSchema;
 import dev.handofffence.fixture.Background;
-import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.testing.PostgresServer;
@@ -123,7 +123,7 @@ class WorkerRestartTest {
     return Worker.builder(WorkQueue.of(database.runtime()))
         .dispatcher(database.dispatcher())
         .concurrency(4)
-        .register(Body.executor(SEND, this::execute));
+        .register(new Application.Executor<>(SEND, this::execute));
   }
 
   /** Runs one attempt: performs the handoff, commits it, and then calls the provider. */

@@ -1,9 +1,11 @@
 package dev.handofffence.internal.dispatch;
 
+import static dev.handofffence.internal.Internals.identityOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.fixture.Store;
+import dev.handofffence.internal.Internals;
 import dev.handofffence.internal.store.StoreIdentity;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -66,8 +68,8 @@ class ClaimIdentityTest {
   void workerOfAnotherStoreOrEpoch_findsAndWritesNothing(Mismatch mismatch) throws SQLException {
     UUID work = store.write(Store.definition(ProviderSafety.IDEMPOTENT));
     UUID unclaimed = store.write(Store.definition(ProviderSafety.IDEMPOTENT));
-    try (SteppedWorker worker = new SteppedWorker(store, mismatch.identity(store.identity()))) {
-      Claim claim = store.lease(Store.SCOPE, work, worker.id);
+    try (SteppedWorker worker = new SteppedWorker(store, mismatch.identity(identityOf(store)))) {
+      Claim claim = Internals.claim(store, Store.SCOPE, work, worker.id);
       String before = store.snapshotOf(work);
 
       assertThat(worker.claimPartitionOf(unclaimed)).isEmpty();

@@ -1,5 +1,6 @@
 package dev.handofffence.internal.dispatch;
 
+import static dev.handofffence.internal.Internals.identityOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.ProviderSafety;
@@ -100,7 +101,7 @@ class OverdueTest {
     Claim claim = worker.claim(work);
     store.expireLease(work);
     Binds binds =
-        SettleSql.LOST.rows.bind(PreambleSql.binds(store.identity(), claim.scopeKey()), overdue());
+        SettleSql.LOST.rows.bind(PreambleSql.binds(identityOf(store), claim.scopeKey()), overdue());
 
     try (CallerSession recovery = CallerSession.open(store.database);
         CallerSession handoff = CallerSession.open(store.database.superuser())) {
@@ -227,7 +228,7 @@ class OverdueTest {
   }
 
   private List<LostLease> overdue() throws SQLException {
-    return new DispatchPoller(store.identity(), new ContractTable(), any -> true)
+    return new DispatchPoller(identityOf(store), new ContractTable(), any -> true)
         .overdue(dispatcher, 100);
   }
 
@@ -236,7 +237,7 @@ class OverdueTest {
   }
 
   private List<@Nullable NextState> settle(List<LostLease> leases) throws SQLException {
-    return new LostLeases(store.identity()).settle(worker.connection, leases);
+    return new LostLeases(identityOf(store)).settle(worker.connection, leases);
   }
 
   private UUID insertJob() {

@@ -1,5 +1,6 @@
 package dev.handofffence.internal.dispatch;
 
+import static dev.handofffence.internal.Internals.identityOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.Limit;
@@ -248,10 +249,10 @@ class PlansTest {
       this.dispatcher = store.database.dispatcher().getConnection();
       this.poller =
           new DispatchPoller(
-              store.identity(),
+              identityOf(store),
               new ContractTable(),
               row -> row.name().equals(supportedContract.name()));
-      this.lostLeases = new LostLeases(store.identity());
+      this.lostLeases = new LostLeases(identityOf(store));
     }
 
     /** Performs each operation once and returns its page reads by operation name. */

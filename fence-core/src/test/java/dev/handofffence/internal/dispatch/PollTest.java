@@ -1,5 +1,6 @@
 package dev.handofffence.internal.dispatch;
 
+import static dev.handofffence.internal.Internals.identityOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -43,7 +44,7 @@ class PollTest {
   void open() throws SQLException {
     store = new Store();
     dispatcher = store.database.dispatcher().getConnection();
-    poller = poller(store.identity());
+    poller = poller(identityOf(store));
   }
 
   @AfterEach
@@ -145,7 +146,7 @@ class PollTest {
     WorkRows.of(store.database, supportedContract).in(Store.SCOPE).write(1);
     store.rotateEpoch();
 
-    assertThat(poller(store.identity()).poll(dispatcher).partitions()).isEmpty();
+    assertThat(poller(identityOf(store)).poll(dispatcher).partitions()).isEmpty();
     assertThatThrownBy(() -> poller.poll(dispatcher))
         .isInstanceOfSatisfying(
             UnusableStoreException.class,
@@ -154,7 +155,7 @@ class PollTest {
 
   @Test
   void differentStore_isRejected() {
-    StoreIdentity other = new StoreIdentity(UUID.randomUUID(), store.identity().epoch());
+    StoreIdentity other = new StoreIdentity(UUID.randomUUID(), store.epoch());
 
     assertThatThrownBy(() -> poller(other).poll(dispatcher))
         .isInstanceOfSatisfying(

@@ -1,5 +1,7 @@
 package dev.handofffence.internal.dispatch;
 
+import static dev.handofffence.internal.Internals.identityOf;
+
 import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.Store;
@@ -28,7 +30,7 @@ final class SteppedWorker implements AutoCloseable {
   private final Leases leases;
 
   SteppedWorker(Store store) throws SQLException {
-    this(store, store.identity());
+    this(store, identityOf(store));
   }
 
   SteppedWorker(Store store, StoreIdentity identity) throws SQLException {
@@ -87,7 +89,7 @@ final class SteppedWorker implements AutoCloseable {
    * locked or does not need recovery.
    */
   List<@Nullable NextState> recoverLeases(List<Claim> claims) throws SQLException {
-    return new LostLeases(store.identity())
+    return new LostLeases(identityOf(store))
         .settle(
             connection,
             claims.stream()

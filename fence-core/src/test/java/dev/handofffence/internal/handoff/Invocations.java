@@ -1,5 +1,7 @@
 package dev.handofffence.internal.handoff;
 
+import static dev.handofffence.internal.Internals.identityOf;
+
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.RunningJob;
 import dev.handofffence.internal.dispatch.Claim;
@@ -21,7 +23,7 @@ public final class Invocations {
     UUID owner = UUID.fromString(work.read(RunningJob.Row.PERMIT, "lease_owner"));
     Claim claim =
         new Claim(work.scopeId(), Long.parseLong(work.scopeKey()), work.id(), 1, 1, owner);
-    return prepare(claim, database.store(), database);
+    return prepare(claim, identityOf(database), database);
   }
 
   public static Invocation prepare(Claim claim, StoreIdentity store, DurableDatabase database) {

@@ -1,5 +1,6 @@
 package dev.handofffence.internal.handoff;
 
+import static dev.handofffence.internal.Internals.identityOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -32,7 +33,7 @@ class UnknownTransactionTest {
   static void createDatabase() {
     database = DurableDatabase.create();
     ApplicationSchema.create(database);
-    verifier = new CommitVerifier(database.runtime(), database.store());
+    verifier = new CommitVerifier(database.runtime(), identityOf(database));
   }
 
   @AfterAll
@@ -50,7 +51,7 @@ class UnknownTransactionTest {
 
   @Test
   void transactionOfAnotherStoreOrEpoch_isRefused() {
-    StoreIdentity store = database.store();
+    StoreIdentity store = identityOf(database);
     assertProblem(new StoreIdentity(UUID.randomUUID(), store.epoch()), Problem.STORE_MISMATCH);
     assertProblem(new StoreIdentity(store.storeId(), UUID.randomUUID()), Problem.EPOCH_MISMATCH);
   }
@@ -58,7 +59,7 @@ class UnknownTransactionTest {
   @Test
   void rotatedEpoch_isRefused() {
     try (DurableDatabase rotated = DurableDatabase.create()) {
-      CommitVerifier before = new CommitVerifier(rotated.runtime(), rotated.store());
+      CommitVerifier before = new CommitVerifier(rotated.runtime(), identityOf(rotated));
       rotated.execute("UPDATE durable.store SET active_epoch = gen_random_uuid()");
       assertThatThrownBy(() -> verifyUnknown(before))
           .isInstanceOfSatisfying(

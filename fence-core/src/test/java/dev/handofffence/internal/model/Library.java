@@ -2,6 +2,7 @@ package dev.handofffence.internal.model;
 
 import static dev.handofffence.fixture.OperatorCommands.TICKET;
 import static dev.handofffence.fixture.OperatorCommands.jobFilter;
+import static dev.handofffence.internal.Internals.identityOf;
 
 import dev.handofffence.CancellationToken;
 import dev.handofffence.Evidence;
@@ -75,7 +76,7 @@ final class Library implements AutoCloseable {
 
   Library(Contract contract) throws SQLException {
     store.rotateEpoch(); // creates an older epoch
-    StoreIdentity identity = store.identity();
+    StoreIdentity identity = identityOf(store);
     definition =
         Store.definition(
                 ProviderSafety.valueOf(contract.safety().name()),
@@ -258,7 +259,7 @@ final class Library implements AutoCloseable {
 
   /** Calls the fence and commits. */
   private String handOff(Claim claim) throws Exception {
-    Invocation invocation = Invocations.prepare(claim, store.identity(), store.database);
+    Invocation invocation = Invocations.prepare(claim, identityOf(store), store.database);
     runtime.setAutoCommit(false);
     try {
       var result =

@@ -2,6 +2,7 @@ package dev.handofffence.internal.operator;
 
 import static dev.handofffence.fixture.OperatorCommands.assertChangedOne;
 import static dev.handofffence.fixture.OperatorCommands.assertRefused;
+import static dev.handofffence.internal.Internals.identityOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
@@ -130,7 +131,7 @@ class CommandLeaseTest {
   @Test
   void otherStoreOrEpoch_isRefused() {
     UUID work = fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
-    StoreIdentity store = fixture.store.identity();
+    StoreIdentity store = identityOf(fixture.store);
 
     assertThat(refusalOf(new StoreIdentity(UUID.randomUUID(), store.epoch()), work))
         .isEqualTo(Problem.STORE_MISMATCH);

@@ -1,6 +1,7 @@
 package dev.handofffence.internal.operator;
 
 import static dev.handofffence.fixture.OperatorCommands.assertChangedOne;
+import static dev.handofffence.internal.Internals.identityOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -99,7 +100,7 @@ class DisableScopeLockTest {
       assertThat(handOff(job, application.connection()).isSuccess()).isTrue();
 
       ScopeDisabler disabler =
-          new ScopeDisabler(fixture.store.identity(), fixture.store.database.operator());
+          new ScopeDisabler(identityOf(fixture.store), fixture.store.database.operator());
       assertThatThrownBy(
               () ->
                   disabler.disable(

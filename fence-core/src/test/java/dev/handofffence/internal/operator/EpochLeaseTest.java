@@ -2,6 +2,7 @@ package dev.handofffence.internal.operator;
 
 import static dev.handofffence.fixture.OperatorCommands.TICKET;
 import static dev.handofffence.fixture.OperatorCommands.assertChangedOne;
+import static dev.handofffence.internal.Internals.identityOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.ProviderSafety;
@@ -55,7 +56,7 @@ class EpochLeaseTest {
   void claimOfTheOldEpoch_staysInvalidAfterRelease() throws Exception {
     UUID work = fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
     Claim oldClaim = fixture.lease(scope, work);
-    Leases oldLeases = new Leases(fixture.store.identity(), oldClaim.leaseOwner());
+    Leases oldLeases = new Leases(identityOf(fixture.store), oldClaim.leaseOwner());
     fixture.store.rotateEpoch();
     assertChangedOne(releaseAfterRotation());
 

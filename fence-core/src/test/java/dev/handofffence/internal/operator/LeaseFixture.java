@@ -1,7 +1,10 @@
 package dev.handofffence.internal.operator;
 
+import static dev.handofffence.internal.Internals.identityOf;
+
 import dev.handofffence.Evidence;
 import dev.handofffence.WorkContract;
+import dev.handofffence.internal.Internals;
 import dev.handofffence.internal.dispatch.AttemptOutcome;
 import dev.handofffence.internal.dispatch.Claim;
 import dev.handofffence.internal.dispatch.Exit;
@@ -38,7 +41,7 @@ final class LeaseFixture extends OperatorFixture {
     String reconcileAt = store.dispatch(work, "coalesce(quote_literal(reconcile_at), 'NULL')");
     store.change("dispatch", work, "reconcile_at = '-infinity'");
     try (Connection runtime = store.runtime().getConnection()) {
-      return new Reconciliations(store.identity(), List.of(), List.of())
+      return new Reconciliations(identityOf(store), List.of(), List.of())
           .claim(runtime, new Due(0, ScopeKey.of(scope), work))
           .orElseThrow();
     } catch (SQLException e) {
@@ -50,12 +53,12 @@ final class LeaseFixture extends OperatorFixture {
 
   CommandResult reconcile(
       AmbiguousWork claimed, WorkContract<String, String> contract, Evidence<String> outcome) {
-    return new ReconciliationWriter(store.identity(), store.runtime())
+    return new ReconciliationWriter(identityOf(store), store.runtime())
         .record(claimed, contract, outcome);
   }
 
   Claim lease(String scope, UUID work) {
-    return store.lease(scope, work, worker);
+    return Internals.claim(store, scope, work, worker);
   }
 
   /** Records the outcome of the claim's attempt and returns the job's next state. */
@@ -66,7 +69,7 @@ final class LeaseFixture extends OperatorFixture {
             : Outcomes.of(claim, exit, exit == Exit.NO_EFFECT ? "refused" : "lost");
     try (Connection connection = store.runtime().getConnection()) {
       return OutcomeRecorder.finish(
-          new Leases(store.identity(), worker), connection, outcome, UUID.randomUUID(), TIMEOUT);
+          new Leases(identityOf(store), worker), connection, outcome, UUID.randomUUID(), TIMEOUT);
     } catch (SQLException e) {
       throw new IllegalStateException(e);
     }
@@ -80,7 +83,7 @@ final class LeaseFixture extends OperatorFixture {
               Long.parseLong(store.dispatch(work, "scope_key")),
               work,
               Integer.parseInt(store.dispatch(work, "lease_generation")));
-      new LostLeases(store.identity()).settle(connection, List.of(lease));
+      new LostLeases(identityOf(store)).settle(connection, List.of(lease));
     } catch (SQLException e) {
       throw new IllegalStateException(e);
     }

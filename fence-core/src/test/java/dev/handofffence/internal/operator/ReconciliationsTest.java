@@ -1,5 +1,6 @@
 package dev.handofffence.internal.operator;
 
+import static dev.handofffence.internal.Internals.identityOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -144,7 +145,7 @@ class ReconciliationsTest {
   void jobOfAnOlderEpoch_waitsForItsRelease() throws SQLException {
     dueJob(scope);
     Due found = reconciliations().find(dispatcher, 100).get(0);
-    StoreIdentity before = fixture.store.identity();
+    StoreIdentity before = identityOf(fixture.store);
     fixture.store.rotateEpoch();
 
     assertThat(reconciliations().find(dispatcher, 100)).isEmpty();
@@ -156,7 +157,7 @@ class ReconciliationsTest {
   }
 
   private Reconciliations reconciliations() {
-    return reconciliations(fixture.store.identity());
+    return reconciliations(identityOf(fixture.store));
   }
 
   private static Reconciliations reconciliations(StoreIdentity store) {

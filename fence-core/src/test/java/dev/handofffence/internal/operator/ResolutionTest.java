@@ -1,6 +1,7 @@
 package dev.handofffence.internal.operator;
 
 import static dev.handofffence.fixture.OperatorCommands.assertChangedOne;
+import static dev.handofffence.internal.Internals.identityOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.Evidence;
@@ -109,7 +110,7 @@ class ResolutionTest {
         WorkContract.of(
             "notes.send", String.class, Integer.class, ProviderSafety.RECONCILE_BEFORE_RETRY);
     ReconciliationWriter writer =
-        new ReconciliationWriter(fixture.store.identity(), fixture.store.runtime());
+        new ReconciliationWriter(identityOf(fixture.store), fixture.store.runtime());
     OperatorCommands.assertRefused(
         writer.record(
             fixture.claimForReconciliation(scope, claimed), deployed, Evidence.applied(1)),

@@ -1,5 +1,6 @@
 package dev.handofffence.internal.queue;
 
+import static dev.handofffence.internal.Internals.identityOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.OperationResult;
@@ -55,7 +56,7 @@ class EnqueueSqlTest {
    */
   @Test
   void firstUse_writesNothingForAnotherEpoch() throws SQLException {
-    StoreIdentity rotated = new StoreIdentity(database.store().storeId(), UUID.randomUUID());
+    StoreIdentity rotated = new StoreIdentity(database.storeId(), UUID.randomUUID());
     EnqueueSql sql = EnqueueSql.LIBRARY_TRANSACTION;
     try (Connection connection = database.runtime().getConnection()) {
       sql.insert(connection, rotated, requests("c", 1), true);
@@ -172,7 +173,7 @@ class EnqueueSqlTest {
     try {
       long before = pageReads.total(connection);
       assertThat(
-              new EnqueueCall(database.store(), EnqueueSql.LIBRARY_TRANSACTION, jobs)
+              new EnqueueCall(identityOf(database), EnqueueSql.LIBRARY_TRANSACTION, jobs)
                   .run(connection))
           .hasSize(jobs.size());
       return (int) (pageReads.total(connection) - before);
@@ -206,7 +207,8 @@ class EnqueueSqlTest {
       throws SQLException {
     try (Connection connection = source.getConnection()) {
       var results =
-          new EnqueueCall(database.store(), EnqueueSql.LIBRARY_TRANSACTION, jobs).run(connection);
+          new EnqueueCall(identityOf(database), EnqueueSql.LIBRARY_TRANSACTION, jobs)
+              .run(connection);
       return jobs.stream().map(job -> Objects.requireNonNull(results.get(job.id()))).toList();
     }
   }

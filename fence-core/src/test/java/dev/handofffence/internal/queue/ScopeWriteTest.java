@@ -1,5 +1,6 @@
 package dev.handofffence.internal.queue;
 
+import static dev.handofffence.internal.Internals.identityOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -61,6 +62,7 @@ class ScopeWriteTest {
   }
 
   private void write(CallerSession caller, SqlFunction<?> change) throws SQLException {
-    new ScopeWrite<>(database.store(), ScopeKey.of(SCOPE), change).inSavepoint(caller.connection());
+    new ScopeWrite<>(identityOf(database), ScopeKey.of(SCOPE), change)
+        .inSavepoint(caller.connection());
   }
 }

@@ -1,5 +1,7 @@
 package dev.handofffence.internal.soak;
 
+import static dev.handofffence.internal.Internals.identityOf;
+
 import com.zaxxer.hikari.HikariDataSource;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkState;
@@ -45,7 +47,7 @@ final class SoakContext implements AutoCloseable {
   SoakContext(DurableDatabase database) {
     this.database = database;
     this.provider = Provider.start(observations, database);
-    this.store = database.store();
+    this.store = identityOf(database);
     this.operatorPool = SoakWorker.pool(database.operator(), 2);
     this.runtimePool = SoakWorker.pool(database.runtime(), 2);
     Ledger.create(database);

@@ -1,5 +1,6 @@
 package dev.handofffence.internal.worker;
 
+import static dev.handofffence.internal.Internals.identityOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.ProviderSafety;
@@ -80,9 +81,9 @@ class CompletionPlansTest {
   private int deliver(Connection runtime, Connection dispatcher) throws SQLException {
     Quota quota =
         new Quota(CompletionSql.find(dispatcher, List.of(contract.name() + "/1")).get(0), BATCH);
-    List<CompletionEvent> events = CompletionSql.claim(runtime, store.identity(), List.of(quota));
+    List<CompletionEvent> events = CompletionSql.claim(runtime, identityOf(store), List.of(quota));
     for (CompletionEvent event : events) {
-      assertThat(CompletionSql.delete(runtime, store.identity(), event.row())).isTrue();
+      assertThat(CompletionSql.delete(runtime, identityOf(store), event.row())).isTrue();
     }
     return events.size();
   }

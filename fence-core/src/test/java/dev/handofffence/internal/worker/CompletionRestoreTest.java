@@ -1,5 +1,6 @@
 package dev.handofffence.internal.worker;
 
+import static dev.handofffence.internal.Internals.identityOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.ProviderSafety;
@@ -39,8 +40,8 @@ class CompletionRestoreTest {
     Row current = finishJobAndClaimEvent();
 
     try (Connection runtime = database.runtime().getConnection()) {
-      assertThat(CompletionSql.delete(runtime, database.store(), stale)).isFalse();
-      assertThat(CompletionSql.delete(runtime, database.store(), current)).isTrue();
+      assertThat(CompletionSql.delete(runtime, identityOf(database), stale)).isFalse();
+      assertThat(CompletionSql.delete(runtime, identityOf(database), current)).isTrue();
     }
   }
 
@@ -54,7 +55,7 @@ class CompletionRestoreTest {
           SELECT scope_key, work_id, 1, 1, 1, now(), now(), 'applied' FROM finished
           """);
       var backlog = CompletionSql.find(connection, List.of(contract.name() + "/1")).get(0);
-      return CompletionSql.claim(connection, database.store(), List.of(new Quota(backlog, 1)))
+      return CompletionSql.claim(connection, identityOf(database), List.of(new Quota(backlog, 1)))
           .get(0)
           .row();
     }
