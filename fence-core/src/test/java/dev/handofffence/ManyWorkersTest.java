@@ -7,8 +7,6 @@ import dev.handofffence.fixture.CountingConnections;
 import dev.handofffence.worker.Worker;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.jooq.DSLContext;
@@ -33,7 +31,7 @@ class ManyWorkersTest {
   @AutoClose private final SingleRoleDatabase database = new SingleRoleDatabase();
 
   @Test
-  void twentyWorkersAtTenJobsPerSecond_needAtMostThreeClaimStatementsPerJob() throws Exception {
+  void twentyIdleWorkers_needAtMostThreeClaimStatementsPerJob() {
     DSLContext db = DSL.using(database.dataSource(), SQLDialect.POSTGRES);
     // Every claim statement contains an INSERT into durable.permit. A statement-level trigger on
     // that table counts the statements, including those that claim no job.
@@ -46,34 +44,23 @@ class ManyWorkersTest {
         """);
     WorkContract<String, String> contract = Application.contract(ProviderSafety.IDEMPOTENT);
     CountingConnections connections = new CountingConnections(database.dataSource());
-    CountDownLatch sent = new CountDownLatch(JOBS);
     Worker.Builder builder =
         Worker.builder(WorkQueue.of(connections))
-            .concurrency(4)
-            .register(
-                new Application.Executor<>(
-                    contract,
-                    work -> {
-                      sent.countDown();
-                      return WorkExit.succeeded("sent");
-                    }));
+            // How often a periodic poll competes with the notified worker depends on the machine's
+            // speed, so only notifications wake these workers.
+            .pollInterval(Duration.ofHours(1), Duration.ofHours(1))
+            .register(new Application.Executor<>(contract, work -> WorkExit.succeeded("sent")));
     int opened = connections.opened();
     List<Worker> workers = Stream.generate(builder::start).limit(WORKERS).toList();
     try {
-      Awaitility.await()
-          .atMost(Duration.ofMinutes(5))
-          .until(
-              () ->
-                  db.fetch("SELECT 1 FROM durable.worker WHERE idle_until > now()").size()
-                      == WORKERS);
+      awaitIdleWorkers(db);
       assertThat(connections.opened() - opened).isEqualTo(2 * WORKERS);
 
       WorkQueue queue = WorkQueue.of(database.dataSource());
       for (int i = 0; i < JOBS; i++) {
         queue.enqueueAndCommit(contract.request("order-" + i, "a note"));
-        LockSupport.parkNanos(100_000_000); // ten jobs per second
+        awaitIdleWorkers(db);
       }
-      sent.await();
     } finally {
       workers.forEach(worker -> worker.drain(Duration.ZERO));
       workers.forEach(Worker::close);
@@ -82,5 +69,16 @@ class ManyWorkersTest {
     int claims = db.fetchSingle("SELECT last_value FROM public.claims").get(0, int.class);
 
     assertThat(claims).isLessThanOrEqualTo(3 * JOBS);
+  }
+
+  /** Waits until all jobs have finished and every worker is waiting for a notification. */
+  private static void awaitIdleWorkers(DSLContext db) {
+    Awaitility.await()
+        .atMost(Duration.ofMinutes(5))
+        .until(
+            () ->
+                db.fetch("SELECT 1 FROM durable.dispatch").isEmpty()
+                    && db.fetch("SELECT 1 FROM durable.worker WHERE idle_until > now()").size()
+                        == WORKERS);
   }
 }

@@ -9,10 +9,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.handofffence.Limit;
 import dev.handofffence.Provider;
 import dev.handofffence.WorkExit;
+import dev.handofffence.fixture.DatabaseClock;
+import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.worker.Worker;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -20,27 +20,27 @@ import org.junit.jupiter.api.TestInstance;
 
 /**
  * Tests that a rate limit avoids almost all HTTP 429 responses when 200 invoices are sent to a
- * provider that allows ten requests per second.
+ * provider that allows ten requests per second. The test advances the clocks of the database and
+ * the provider together, so the result does not depend on the machine's speed.
  */
 @Tag("slow")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class InvoiceRunTest {
 
-  private static final double NANOS_PER_TOKEN = 1e8;
+  private static final double MILLIS_PER_TOKEN = 100;
+  private static final String ALLOWANCE = " FROM durable.provider_allowance('billing', 0, false)";
 
   @AutoClose private final FlowFixture flow = new FlowFixture();
+  private final DurableDatabase database = flow.store.database;
+  private final DatabaseClock clock = DatabaseClock.stop(database);
 
-  private final List<Long> requests = new ArrayList<>();
   private double tokens = 10;
-  private long refilledAt = System.nanoTime();
+  private int requests;
   private int invoices;
 
   /** Simulates the provider. Its token bucket holds ten tokens and gains one every 100 ms. */
   private synchronized WorkExit<String> createInvoice() {
-    long now = System.nanoTime();
-    requests.add(now);
-    tokens = Math.min(10, tokens + (now - refilledAt) / NANOS_PER_TOKEN);
-    refilledAt = now;
+    requests++;
     if (tokens < 1) {
       return WorkExit.throttled("http_429", Duration.ofSeconds(1));
     }
@@ -53,19 +53,35 @@ class InvoiceRunTest {
     return invoices;
   }
 
+  private synchronized void advance(Duration time) {
+    tokens = Math.min(10, tokens + time.toMillis() / MILLIS_PER_TOKEN);
+    clock.advance(time);
+  }
+
   @Test
   void twoHundredInvoices_causeFewerThanFive429s() {
     var contract =
         contract().provider(Provider.named("billing").limit(Limit.rate(10, Duration.ofSeconds(1))));
     flow.enqueue(contract, 200, "a");
     try (Worker worker = flow.worker(contract, work -> createInvoice()).start()) {
-      until(() -> invoices() == 200);
+      while (invoices() < 200) {
+        until(() -> invoices() == 200 || isWaitingForTheClock());
+        advance(timeUntilNextClaim());
+      }
       assertThat(worker.drain(TIMEOUT)).isTrue();
     }
 
-    System.out.printf(
-        "%d requests in %.1f s%n",
-        requests.size(), (requests.get(requests.size() - 1) - requests.get(0)) / 1e9);
-    assertThat(requests.size() - 200).isLessThan(5);
+    assertThat(requests - 200).isLessThan(5);
+  }
+
+  /** Whether flow control allows no further claim, and all claimed jobs have finished. */
+  private boolean isWaitingForTheClock() {
+    return database.queryValue("SELECT allowed" + ALLOWANCE).equals("0")
+        && database.queryValue("SELECT count(lease_owner) FROM durable.dispatch").equals("0");
+  }
+
+  private Duration timeUntilNextClaim() {
+    String millis = "greatest(1, ceil(1000 * extract(epoch FROM until - clock_timestamp())))";
+    return Duration.ofMillis(Long.parseLong(database.queryValue("SELECT " + millis + ALLOWANCE)));
   }
 }

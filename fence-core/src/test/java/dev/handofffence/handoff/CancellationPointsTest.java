@@ -223,7 +223,9 @@ class CancellationPointsTest extends HandoffFixture {
       // Ensures that some calls finish before cancellation, even on a slow machine.
       long delay = round % 10 == 0 ? TimeUnit.HOURS.toNanos(1) : random.nextInt(10_000_000);
       var canceler = Background.start(() -> cancelAfter(roundSource, delay, callFinished));
-      boolean prepared = isPrepared(operation, random.nextInt(40), roundSource);
+      // Ensures that some calls are still running at cancellation, however late it comes.
+      int callbackMillis = round % 10 == 5 ? 300_000 : random.nextInt(40);
+      boolean prepared = isPrepared(operation, callbackMillis, roundSource);
       for (int later = 0; later < 3; later++) {
         assertThat(
                 caller.queryValue(
@@ -236,7 +238,7 @@ class CancellationPointsTest extends HandoffFixture {
       caller.commit();
       canceled += prepared ? 0 : 1;
     }
-    assertThat(canceled).as("rounds that were canceled, seed %s", seed).isBetween(1, 199);
+    assertThat(canceled).as("rounds that were canceled, seed %s", seed).isBetween(20, 180);
   }
 
   /**

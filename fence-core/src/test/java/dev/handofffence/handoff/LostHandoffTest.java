@@ -31,6 +31,7 @@ class LostHandoffTest {
 
   private static final int HANDOFFS = 10;
   private static final int CRASHES = 2;
+  private static final int MAX_CRASHES = 20;
 
   private static PostgresServer server;
   private static DurableDatabase database;
@@ -63,20 +64,37 @@ class LostHandoffTest {
     for (int i = 0; i < 2 * HANDOFFS * CRASHES; i++) {
       jobs.add(RunningJob.create(database, queue));
     }
+    List<RunningJob> lostJobs = List.of();
     for (int crash = 0; crash < CRASHES; crash++) {
       List<Prepared> committed = handOff(nextBatch(jobs), true);
-      List<Prepared> lost = handOff(nextBatch(jobs), false);
-      server.restart();
-      commitUnrelated(4 * HANDOFFS);
-
+      lostJobs = nextBatch(jobs);
+      reusedIds += loseHandoffsInACrash(lostJobs);
       assertThat(committed).allSatisfy(Prepared::requireCommitted);
-      for (Prepared handoff : lost) {
-        assertThatThrownBy(handoff::requireCommitted)
-            .isInstanceOf(HandoffNotCommittedException.class);
-        reusedIds += status(handoff).equals("committed") ? 1 : 0;
-      }
+    }
+    // No ID is reused if the server happens to write its WAL just before the crash. In that case,
+    // crash again. A job whose handoff was lost can hand off again.
+    for (int crash = CRASHES; reusedIds == 0 && crash < MAX_CRASHES; crash++) {
+      reusedIds += loseHandoffsInACrash(lostJobs);
     }
     assertThat(reusedIds).as("lost transaction IDs reused by unrelated commits").isPositive();
+  }
+
+  /**
+   * Crashes the server during the jobs' handoffs, and asserts that none is reported as committed.
+   * Returns how many of their transaction IDs were reused by unrelated commits.
+   */
+  private static int loseHandoffsInACrash(List<RunningJob> jobs) throws Exception {
+    List<Prepared> lost = handOff(jobs, false);
+    server.restart();
+    commitUnrelated(4 * HANDOFFS);
+
+    int reusedIds = 0;
+    for (Prepared handoff : lost) {
+      assertThatThrownBy(handoff::requireCommitted)
+          .isInstanceOf(HandoffNotCommittedException.class);
+      reusedIds += status(handoff).equals("committed") ? 1 : 0;
+    }
+    return reusedIds;
   }
 
   private static List<RunningJob> nextBatch(List<RunningJob> jobs) {

@@ -37,6 +37,7 @@ import org.junit.jupiter.api.Timeout;
 @Tag("slow")
 class ReconcilerLimitsTest {
 
+  /** A reconciler times out after the lease duration. Only tests of that timeout use this value. */
   private static final Duration SHORT_LEASE = Duration.ofSeconds(1);
 
   private static final Body<String, String> RETURNS_AMBIGUOUS = work -> WorkExit.ambiguous("lost");
@@ -53,7 +54,7 @@ class ReconcilerLimitsTest {
 
   @Test
   void unresponsiveProvider_doesNotBlockOtherJobs() throws Exception {
-    WorkContract<String, String> unresponsive = newContract();
+    WorkContract<String, String> unresponsive = newContract().leaseDuration(SHORT_LEASE);
     WorkContract<String, String> other = Store.definition(ProviderSafety.IDEMPOTENT);
     Worker.Builder builder =
         store
@@ -79,12 +80,12 @@ class ReconcilerLimitsTest {
 
   @Test
   void runningReconciler_isNotCalledAgainForTheSameJob() {
-    WorkContract<String, String> contract = newContract();
+    WorkContract<String, String> contract = newContract().leaseDuration(SHORT_LEASE);
     Worker.Builder builder = newWorker(contract, hangingReconciler());
     UUID work = ambiguousJob(contract);
     CompletableFuture<RunResult> first =
         Background.supply(() -> builder.runOnce(100, Duration.ofMinutes(5)));
-    Waits.until(store.database, "SELECT reconcile_count = 1 FROM durable.dispatch");
+    WorkerFixture.until(() -> reconcileCount.get() == 1);
 
     makeReconciliationDue(work);
     assertThat(builder.runOnce(100, Duration.ofMinutes(5)).reconcilerCalls()).isZero();
@@ -98,7 +99,7 @@ class ReconcilerLimitsTest {
 
   @Test
   void reconciler_isCanceledAfterTheLeaseDuration() {
-    WorkContract<String, String> contract = newContract();
+    WorkContract<String, String> contract = newContract().leaseDuration(SHORT_LEASE);
     CountDownLatch canceled = new CountDownLatch(1);
     Worker.Builder builder =
         newWorker(
@@ -236,6 +237,7 @@ class ReconcilerLimitsTest {
     AtomicInteger submissions = new AtomicInteger();
     Worker.Builder builder =
         newWorker(contract, returning(Evidence.applied(null)))
+            .concurrency(8)
             .threadPool(
                 task -> {
                   if (submissions.incrementAndGet() <= rejections) {
@@ -258,11 +260,11 @@ class ReconcilerLimitsTest {
 
   @Test
   void close_abandonsAStuckReconciler() {
-    WorkContract<String, String> contract = newContract();
+    WorkContract<String, String> contract = newContract().leaseDuration(SHORT_LEASE);
     Worker.Builder builder = newWorker(contract, hangingReconciler());
     ambiguousJob(contract);
     Worker worker = builder.drainTimeout(Duration.ZERO).stopTimeout(Duration.ofMillis(300)).start();
-    Waits.until(store.database, "SELECT reconcile_count = 1 FROM durable.dispatch");
+    WorkerFixture.until(() -> reconcileCount.get() == 1);
 
     assertThat(WorkerFixture.closesCleanly(worker)).isFalse();
   }
@@ -301,9 +303,7 @@ class ReconcilerLimitsTest {
   }
 
   private WorkContract<String, String> newContract() {
-    return Store.definition(ProviderSafety.RECONCILE_BEFORE_RETRY, Store.SHORT_BACKOFF)
-        .timeout(Duration.ofMinutes(1))
-        .leaseDuration(SHORT_LEASE);
+    return Store.definition(ProviderSafety.RECONCILE_BEFORE_RETRY);
   }
 
   private WorkReconciler<String, String> hangingReconciler() {

@@ -34,8 +34,6 @@ import org.junit.jupiter.api.Timeout;
 @Tag("slow")
 class RunOnceTokenTest {
 
-  private static final Duration SHORT_LEASE = Duration.ofSeconds(6);
-
   /**
    * The point at which the test's database proxy intercepts a lease renewal, before the statement
    * reaches the server.
@@ -49,8 +47,7 @@ class RunOnceTokenTest {
   private final CountDownLatch mayFinish = new CountDownLatch(1);
   private final WorkContract<String, String> contract =
       Store.definition(ProviderSafety.PROVIDER_KEYED, Store.SHORT_BACKOFF)
-          .timeout(Duration.ofMinutes(10))
-          .leaseDuration(SHORT_LEASE);
+          .timeout(Duration.ofMinutes(10));
   private final Body<String, String> body =
       context -> {
         running.countDown();
@@ -71,8 +68,9 @@ class RunOnceTokenTest {
 
   @BeforeEach
   void enqueue() {
-    worker = store.worker(contract, body);
+    worker = store.jdbcWorker(contract, body);
     work = store.enqueue(contract);
+    WorkerFixture.renewEarly(store, work);
   }
 
   @Test
@@ -86,8 +84,8 @@ class RunOnceTokenTest {
         .until(
             () ->
                 store.database.queryValue(
-                    "SELECT lease_expires_at > '%s'::timestamptz + interval '6 s' FROM durable.dispatch WHERE work_id = '%s'"
-                        .formatted(initialExpiry, work)),
+                    "SELECT lease_expires_at > '%s'::timestamptz + interval '%s' FROM durable.dispatch WHERE work_id = '%s'"
+                        .formatted(initialExpiry, WorkerFixture.EARLY_RENEWAL_LEASE, work)),
             "t"::equals);
     mayFinish.countDown();
 
@@ -110,8 +108,8 @@ class RunOnceTokenTest {
     try (WireProxy proxy = store.database.proxy()) {
       GatedConnections gated = connectWorkerThrough(proxy);
       WireFault renewal = proxy.hold(BEFORE_RENEWAL);
-      CompletableFuture<RunResult> run = start(CancellationToken.none());
       gated.hold();
+      CompletableFuture<RunResult> run = start(CancellationToken.none());
 
       renewal.awaitReached();
 
@@ -149,15 +147,15 @@ class RunOnceTokenTest {
     GatedConnections gated =
         new GatedConnections(
             store.database.through(proxy, DurableDatabase.RUNTIME), "handoff-fence-leases"::equals);
-    worker = store.builder(gated).register(Body.executor(contract, body));
+    worker = store.builder(gated).register(Body.jdbcExecutor(contract, gated, body));
     return gated;
   }
 
   @Test
   void token_isCanceledWhenTheEpochWasRotated() throws Exception {
     try (Store rotated = new Store()) {
-      worker = rotated.worker(contract, body);
-      rotated.enqueue(contract);
+      worker = rotated.jdbcWorker(contract, body);
+      WorkerFixture.renewEarly(rotated, rotated.enqueue(contract));
       CompletableFuture<RunResult> run = start(CancellationToken.none());
 
       rotated.rotateEpoch();

@@ -185,6 +185,7 @@ class StoppedRunTest {
   void failedRun_keepsTheSlotsOfRunningAttempts() throws Exception {
     AtomicInteger running = new AtomicInteger();
     AtomicInteger maxRunning = new AtomicInteger();
+    CountDownLatch handedOff = new CountDownLatch(2);
     CountDownLatch killed = new CountDownLatch(1);
     CountDownLatch mayFinish = new CountDownLatch(1);
     Worker.Builder worker =
@@ -196,7 +197,9 @@ class StoppedRunTest {
                     contract,
                     context -> {
                       maxRunning.accumulateAndGet(running.incrementAndGet(), Math::max);
+                      handedOff.countDown();
                       if (context.id().equals(work)) {
+                        handedOff.await(); // do not terminate the other attempt's handoff
                         killSessions();
                         killed.countDown();
                         mayFinish.await();

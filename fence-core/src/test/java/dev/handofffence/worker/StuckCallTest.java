@@ -29,6 +29,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import org.awaitility.Awaitility;
 import org.jooq.DSLContext;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -73,8 +74,9 @@ class StuckCallTest {
 
   @Test
   void stuckCall_isNotRepeatedInTheSameProcess() {
-    WorkContract<String, String> contract = WorkerFixture.shortLease(ProviderSafety.IDEMPOTENT);
+    WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
     UUID work = store.enqueue(contract);
+    WorkerFixture.renewEarly(store, work);
     Worker.Builder builder =
         store.builder().concurrency(2).register(Body.executor(contract, hangingExecutor()));
     try (Worker worker = WorkerFixture.fastPolling(builder).start()) {
@@ -84,8 +86,18 @@ class StuckCallTest {
       WorkerFixture.until(() -> store.history(work).contains("no_effect:earlier_attempt_running"));
 
       assertThat(calls).hasValue(1);
-      assertThat(store.dispatch(work, "attempt")).as("attempts consumed").isEqualTo("0");
-      WorkerHealth health = worker.health();
+      // The worker claims the postponed job again later, so read the count while the job is ready.
+      String attempts =
+          Awaitility.await()
+              .atMost(WorkerFixture.TIMEOUT)
+              .until(
+                  () -> store.dispatch(work, "CASE state WHEN 'ready' THEN attempt END"),
+                  value -> !value.equals("null"));
+      assertThat(attempts).as("attempts consumed").isEqualTo("0");
+      WorkerHealth health =
+          Awaitility.await()
+              .atMost(WorkerFixture.TIMEOUT)
+              .until(worker::health, each -> each.isHealthy() && each.problem().isPresent());
       assertThat(health.state()).isEqualTo(WorkerHealth.State.HEALTHY);
       assertThat(health.problem()).contains(Problem.EXECUTORS_STUCK);
       assertThat(health.detail().orElseThrow())
@@ -97,8 +109,9 @@ class StuckCallTest {
 
   @Test
   void workerWithAllSlotsStuck_isStalled() {
-    WorkContract<String, String> contract = WorkerFixture.shortLease(ProviderSafety.IDEMPOTENT);
+    WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
     UUID work = store.enqueue(contract);
+    WorkerFixture.renewEarly(store, work);
     Worker.Builder builder =
         store.builder().concurrency(1).register(Body.executor(contract, hangingExecutor()));
     try (Worker worker =
@@ -256,7 +269,9 @@ class StuckCallTest {
                       }
                       return Evidence.applied("found");
                     }));
-    List<UUID> jobs = IntStream.range(0, 3).mapToObj(n -> store.enqueue(contract)).toList();
+    // The short lease is only needed as the reconciler's timeout. The attempts get a long one.
+    WorkContract<String, String> longLease = contract.leaseDuration(Duration.ofHours(1));
+    List<UUID> jobs = IntStream.range(0, 3).mapToObj(n -> store.enqueue(longLease)).toList();
     store.worker(contract, RETURNS_AMBIGUOUS).runOnce(3, Duration.ofMinutes(5));
     jobs.forEach(
         work ->
@@ -334,8 +349,9 @@ class StuckCallTest {
    */
   @Test
   void stuckSlots_doNotStallTheWorkerBeforeTheThreshold() {
-    WorkContract<String, String> contract = WorkerFixture.shortLease(ProviderSafety.IDEMPOTENT);
+    WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
     UUID work = store.enqueue(contract);
+    WorkerFixture.renewEarly(store, work);
     Worker.Builder builder =
         store.builder().concurrency(1).register(Body.executor(contract, hangingExecutor()));
     try (Worker worker =

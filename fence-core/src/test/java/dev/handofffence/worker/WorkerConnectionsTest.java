@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
-import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.fixture.Body;
@@ -16,7 +15,6 @@ import dev.handofffence.fixture.Store;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLTransientConnectionException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -52,16 +50,13 @@ class WorkerConnectionsTest {
   void missingConnection_preventsClaiming() throws Exception {
     UUID work = store.enqueue(contract);
     try (HikariDataSource pool = pool(5)) {
-      List<Connection> borrowed =
-          List.of(connect(pool), connect(pool), connect(pool), connect(pool));
+      List<Connection> borrowed = borrow(pool, 4);
       try (Worker worker = newWorker(pool, 1).start()) {
         WorkerFixture.untilState(worker, WorkerHealth.State.UNAVAILABLE);
         assertThat(worker.health().problem()).contains(Problem.STORE_UNAVAILABLE);
         assertThat(store.state(work)).isEqualTo("ready");
 
-        for (Connection connection : borrowed) {
-          connection.close();
-        }
+        closeAll(borrowed);
         WorkerFixture.untilSucceeded(store, work);
       }
     }
@@ -71,24 +66,23 @@ class WorkerConnectionsTest {
   @Tag("slow")
   void exhaustedPool_losesNoLeaseOrOutcome() throws Exception {
     WorkerFixture.BlockingExecutors blocking = new WorkerFixture.BlockingExecutors();
-    WorkContract<String, String> shortLease =
-        WorkerFixture.shortLease(ProviderSafety.PROVIDER_KEYED)
-            .leaseDuration(Duration.ofSeconds(10));
-    UUID work = store.enqueue(shortLease);
+    UUID work = store.enqueue(contract);
+    WorkerFixture.renewEarly(store, work);
     try (HikariDataSource pool = pool(5)) {
+      // Open all connections in advance, so that the handoff cannot time out while connecting.
+      closeAll(borrow(pool, 5));
       Worker.Builder builder =
-          store.builder(pool).register(Body.executor(shortLease, blocking.cancelable()));
+          store.builder(pool).register(Body.executor(contract, blocking.cancelable()));
       try (Worker worker = builder.start()) {
         WorkerFixture.until(() -> blocking.running.getCount() == 0);
+        List<Connection> borrowed = borrow(pool, 3); // the worker holds the other two
+        assertThatThrownBy(pool::getConnection).isInstanceOf(SQLTransientConnectionException.class);
         String initialExpiry = store.dispatch(work, "lease_expires_at");
-        List<Connection> borrowed = borrowAll(pool);
         WorkerFixture.until(() -> !store.dispatch(work, "lease_expires_at").equals(initialExpiry));
         blocking.mayFinish.countDown();
         WorkerFixture.untilSucceeded(store, work);
 
-        for (Connection connection : borrowed) {
-          connection.close();
-        }
+        closeAll(borrowed);
         WorkerFixture.untilHealthy(worker);
       }
     }
@@ -188,14 +182,17 @@ class WorkerConnectionsTest {
     }
   }
 
-  private static List<Connection> borrowAll(HikariDataSource pool) throws SQLException {
+  private static List<Connection> borrow(HikariDataSource pool, int count) throws SQLException {
     List<Connection> borrowed = new ArrayList<>();
-    while (true) {
-      try {
-        borrowed.add(pool.getConnection());
-      } catch (SQLTransientConnectionException e) { // the pool is exhausted
-        return borrowed;
-      }
+    while (borrowed.size() < count) {
+      borrowed.add(connect(pool));
+    }
+    return borrowed;
+  }
+
+  private static void closeAll(List<Connection> connections) throws SQLException {
+    for (Connection connection : connections) {
+      connection.close();
     }
   }
 

@@ -22,6 +22,9 @@ final class WorkerFixture {
   /** A poll interval longer than any test. */
   static final Duration NEVER = Duration.ofHours(1);
 
+  /** The lease duration of a job after {@link #renewEarly}. */
+  static final Duration EARLY_RENEWAL_LEASE = Duration.ofMillis(19_500);
+
   /** The built-in codec for strings. */
   static final PayloadCodec<String> TEXT = keyed().payloadCodec();
 
@@ -61,6 +64,24 @@ final class WorkerFixture {
     return Store.definition(safety, Store.SHORT_BACKOFF)
         .timeout(Duration.ofHours(1))
         .leaseDuration(Duration.ofSeconds(1));
+  }
+
+  /**
+   * Makes a worker renew a job's default lease every 1.5 seconds instead of every 12 seconds. A
+   * trigger cuts each 30-second lease to {@link #EARLY_RENEWAL_LEASE}. The renewal still starts 18
+   * seconds before the lease expires, so unlike a short lease, this leaves a slow machine as much
+   * time as any other job has.
+   */
+  static void renewEarly(Store store, UUID work) {
+    store.database.execute(
+        """
+        CREATE OR REPLACE FUNCTION public.shorten_lease() RETURNS trigger LANGUAGE plpgsql AS $$
+        BEGIN NEW.lease_expires_at := NEW.lease_expires_at - interval '%2$s'; RETURN NEW; END $$;
+        CREATE TRIGGER "shorten_lease_%1$s" BEFORE UPDATE ON durable.dispatch FOR EACH ROW
+            WHEN (NEW.work_id = '%1$s' AND NEW.lease_expires_at IS DISTINCT FROM OLD.lease_expires_at)
+            EXECUTE FUNCTION public.shorten_lease()
+        """
+            .formatted(work, keyed().leaseDuration().minus(EARLY_RENEWAL_LEASE)));
   }
 
   static Body<String, String> succeeding() {

@@ -57,8 +57,11 @@ class WorkerHealthTest {
             .register(Body.executor(contract, WorkerFixture.succeeding()));
     try (Worker worker =
         WorkerFixture.fastPolling(builder).stallThreshold(Duration.ofMillis(300)).start()) {
-      WorkerFixture.untilState(worker, WorkerHealth.State.STALLED);
-      assertThat(worker.health().problem()).contains(Problem.WORKER_STALLED);
+      WorkerFixture.untilHealth(
+          worker,
+          health ->
+              health.state() == WorkerHealth.State.STALLED
+                  && health.problem().equals(Optional.of(Problem.WORKER_STALLED)));
 
       dispatcher.open();
       WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
@@ -114,14 +117,15 @@ class WorkerHealthTest {
             .stallThreshold(Duration.ofMillis(100))
             .start()) {
       WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
-      String heartbeat = lastHeartbeatTime();
-      // Let time pass without a poll by waiting for the next heartbeat. Heartbeats are 200 ms
-      // apart, which is longer than the stall threshold of 100 ms. Even so, the worker must not
-      // report that the thread that claims jobs is blocked.
-      WorkerFixture.until(() -> !lastHeartbeatTime().equals(heartbeat));
+      // Let a full heartbeat interval pass without a poll. At 200 ms, it is longer than the stall
+      // threshold. If waiting for the next poll counted as being blocked, the worker would stay
+      // stalled from then on, whereas a slow statement stalls it only until the statement ends.
+      for (int i = 0; i < 2; i++) {
+        String heartbeat = lastHeartbeatTime();
+        WorkerFixture.until(() -> !lastHeartbeatTime().equals(heartbeat));
+      }
 
-      assertThat(worker.health().detail().orElse("")).doesNotContain("claims");
-      WorkerFixture.untilHealthy(worker);
+      WorkerFixture.untilHealth(worker, health -> health.isHealthy() && health.detail().isEmpty());
     }
   }
 
