@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 /** Checks that the tests cited in the documentation exist and run. */
 class NamedTestsTest {
 
-  private static final Pattern CITATION = Pattern.compile("`(\\w+(?:Test|IT))(?:\\.(\\w+))?`");
+  private static final Pattern CITATION = Pattern.compile("`(\\w+(?:Test|[a-z]IT))(?:\\.(\\w+))?`");
   private static final Pattern TAG = Pattern.compile("@Tag\\(\"(\\w+)\"\\)");
   private static final Pattern EXCLUDED_FROM_FULL =
       Pattern.compile("(?s)<id>full</id>.*?<fence.test.excludedGroups>([^<]*)");

@@ -63,8 +63,10 @@ final class SettleSql {
           BATCH, "exit", SQLDataType.CLOB, outcome -> TransitionSql.text(outcome.exit()));
   private static final ArrayColumn<AttemptOutcome, String> CODE =
       ArrayColumn.of(BATCH, "code", SQLDataType.CLOB, AttemptOutcome::code);
+
+  @SuppressWarnings("NullAway") // NullAway ignores @Nullable on a wildcard whose bound is an array
   private static final ArrayColumn<AttemptOutcome, byte[]> RESULT =
-      ArrayColumn.of(BATCH, "result", SQLDataType.BLOB, outcome -> outcome.result());
+      ArrayColumn.of(BATCH, "result", SQLDataType.BLOB, AttemptOutcome::result);
   private static final ArrayColumn<AttemptOutcome, Long> DELAY =
       ArrayColumn.of(
           BATCH, "delay", SQLDataType.BIGINT, outcome -> ArrayColumn.micros(outcome.delay()));

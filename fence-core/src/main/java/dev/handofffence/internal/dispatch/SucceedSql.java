@@ -35,8 +35,10 @@ import org.jooq.impl.SQLDataType;
  */
 final class SucceedSql {
 
+
+  @SuppressWarnings("NullAway") // NullAway ignores @Nullable on a wildcard whose bound is an array
   private static final ArrayColumn<AttemptOutcome, byte[]> RESULT =
-      ArrayColumn.of("success", "result", SQLDataType.BLOB, outcome -> outcome.result());
+      ArrayColumn.of("success", "result", SQLDataType.BLOB, AttemptOutcome::result);
 
   static final LeaseBatchSql<AttemptOutcome> SUCCESSES =
       new LeaseBatchSql<>("success", AttemptOutcome::claim, List.of(RESULT));

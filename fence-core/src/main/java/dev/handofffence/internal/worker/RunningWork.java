@@ -23,8 +23,7 @@ final class RunningWork<P, R> implements WorkContext<P, R> {
   private final P payload;
   final Invocation invocation;
 
-  /** The data of this attempt that {@link GuardedSend} needs. */
-  final GuardedSend.Attempt sending;
+  private final GuardedSend.Attempt sending;
 
   RunningWork(Attempt attempt, P payload, Invocation invocation) {
     QueueContext queue = attempt.engine().context().config().queue();

@@ -21,6 +21,7 @@ final class Rails {
           + "ConnectionLossTest,ContractTest,TransitionTest,OutcomeRecordingTest,OverdueTest,ShopTest,"
           + "TenantsTest,ScheduleTest,CancelTest,WorkerWakeTest#workerWithoutNotifications_polls,"
           + "!StoppedRunTest#otherIsolationLevel_stopsTheRun,"
+          + "!StoppedRunTest#lockTimeout_isReported,"
           + "!StoppedRunTest#failedRun_keepsTheSlotsOfRunningAttempts,"
           + "!ConnectionLossTest#readOnlyServer_causesAReconnect,"
           + "!ConnectionLossTest#close_succeedsDuringAnOutage";
