@@ -152,7 +152,7 @@ class IdempotencyWindowTest {
     assertThatThrownBy(() -> keyed(Store.SHORT_BACKOFF).timeout(ofDays(2)))
         .hasMessageContaining("idempotencyWindow (1 day)");
     assertThatThrownBy(
-            () -> Store.definition(ProviderSafety.IDEMPOTENT).idempotencyWindow(ofDays(1)))
+            () -> Store.testContract(ProviderSafety.IDEMPOTENT).idempotencyWindow(ofDays(1)))
         .hasMessageContaining("requires PROVIDER_KEYED");
   }
 
@@ -175,6 +175,6 @@ class IdempotencyWindowTest {
   }
 
   private static WorkContract<String, String> keyed(RetryPolicy policy) {
-    return Store.definition(ProviderSafety.PROVIDER_KEYED, policy);
+    return Store.testContract(ProviderSafety.PROVIDER_KEYED, policy);
   }
 }

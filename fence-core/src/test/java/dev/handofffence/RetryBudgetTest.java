@@ -36,7 +36,7 @@ class RetryBudgetTest {
   private final Billing billing = new Billing(store);
 
   private final WorkContract<String, String> contract =
-      Store.definition(ProviderSafety.MANUAL_RESOLUTION, ONE_DAY);
+      Store.testContract(ProviderSafety.MANUAL_RESOLUTION, ONE_DAY);
 
   @Test
   void jobThatWaitedAWeek_hasItsWholeBudget() {

@@ -19,7 +19,7 @@ class ScopeCollisionTest {
 
   @Test
   void collidingName_cannotAccessTheOtherScope() {
-    WorkContract<String, String> charge = Store.definition(ProviderSafety.PROVIDER_KEYED);
+    WorkContract<String, String> charge = Store.testContract(ProviderSafety.PROVIDER_KEYED);
     WorkQueue queue = store.queue().scope("intruder");
     UUID job = queue.enqueueAndCommit(charge.request("order-1", "a note")).workId();
     // Rename the stored scope to "victim" but keep its hash. The job now belongs to "victim",

@@ -28,12 +28,12 @@ class StartTimeTest {
   private final Billing billing = new Billing(store);
 
   private final WorkContract<String, String> contract =
-      Store.definition(ProviderSafety.MANUAL_RESOLUTION, Store.LONG_BACKOFF);
+      Store.testContract(ProviderSafety.MANUAL_RESOLUTION, Store.LONG_BACKOFF);
 
   @ParameterizedTest
   @EnumSource
   void restoreAndResolution_keepTheStartTime(ProviderSafety safety) {
-    WorkContract<String, String> renewal = Store.definition(safety);
+    WorkContract<String, String> renewal = Store.testContract(safety);
     billing.queue().enqueueAndCommit(renewal.request("order", "x").delay(ofDays(30)));
     store.rotateEpoch();
 

@@ -55,7 +55,7 @@ class SynchronousReplicationTest {
   private static final DSLContext SQL = DSL.using(DATABASE, SQLDialect.POSTGRES);
 
   private final WorkContract<String, String> contract =
-      Store.definition(ProviderSafety.MANUAL_RESOLUTION);
+      Store.testContract(ProviderSafety.MANUAL_RESOLUTION);
   private final String scope = Store.newScope();
   private final WorkQueue queue = WorkQueue.of(DATABASE).scope(scope);
   private final List<UUID> sent = new CopyOnWriteArrayList<>();

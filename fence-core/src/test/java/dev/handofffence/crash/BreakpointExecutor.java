@@ -32,7 +32,7 @@ record BreakpointExecutor(
    * Returns the contract for the given provider safety. The contract's name is the same in every
    * JVM.
    */
-  static WorkContract<String, String> definition(ProviderSafety safety) {
+  static WorkContract<String, String> testContract(ProviderSafety safety) {
     return WorkContract.of(
             "emails." + safety.name().toLowerCase(Locale.ROOT), String.class, String.class, safety)
         .retryPolicy(

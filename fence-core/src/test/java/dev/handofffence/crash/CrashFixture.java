@@ -66,7 +66,7 @@ final class CrashFixture implements AutoCloseable {
   }
 
   void enqueue(ProviderSafety safety, Duration delay) {
-    requests.put(safety, Store.request(BreakpointExecutor.definition(safety)).delay(delay));
+    requests.put(safety, Store.request(BreakpointExecutor.testContract(safety)).delay(delay));
     jobs.put(safety, enqueueRequest(safety));
   }
 
@@ -79,7 +79,7 @@ final class CrashFixture implements AutoCloseable {
         .enqueueAllAndCommit(
             List.of(
                 Objects.requireNonNull(requests.get(safety)),
-                Store.request(BreakpointExecutor.definition(safety))));
+                Store.request(BreakpointExecutor.testContract(safety))));
   }
 
   private UUID enqueueRequest(ProviderSafety safety) {
@@ -106,7 +106,10 @@ final class CrashFixture implements AutoCloseable {
                 .map(
                     safety ->
                         new BreakpointExecutor(
-                            BreakpointExecutor.definition(safety), runtime, provider, breakpoints))
+                            BreakpointExecutor.testContract(safety),
+                            runtime,
+                            provider,
+                            breakpoints))
                 .toArray(BreakpointExecutor[]::new));
   }
 
@@ -149,7 +152,7 @@ final class CrashFixture implements AutoCloseable {
    */
   void recoverLeases() {
     store
-        .worker(Store.definition(ProviderSafety.IDEMPOTENT), work -> WorkExit.succeeded(""))
+        .worker(Store.testContract(ProviderSafety.IDEMPOTENT), work -> WorkExit.succeeded(""))
         .runOnce(1, Duration.ofMinutes(5));
   }
 

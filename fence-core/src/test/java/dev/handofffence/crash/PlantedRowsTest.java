@@ -57,7 +57,7 @@ class PlantedRowsTest {
   @Test
   void missingRun_isDetected() throws Exception {
     try (Store store = new Store()) {
-      var contract = Store.definition(ProviderSafety.IDEMPOTENT);
+      var contract = Store.testContract(ProviderSafety.IDEMPOTENT);
       store.queue().schedule(Schedule.every("report", Duration.ofDays(1), contract, "x"));
       store.database.execute(
           "UPDATE durable.schedule SET clock_offset = '24 hours', due_at = now()");

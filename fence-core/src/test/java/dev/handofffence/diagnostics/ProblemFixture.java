@@ -62,7 +62,7 @@ final class ProblemFixture implements AutoCloseable {
 
   private static final String SCOPE = "shop-1";
   private static final WorkContract<String, String> SEND =
-      Store.definition(ProviderSafety.MANUAL_RESOLUTION);
+      Store.testContract(ProviderSafety.MANUAL_RESOLUTION);
 
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
@@ -204,7 +204,7 @@ final class ProblemFixture implements AutoCloseable {
   }
 
   Problem payloadOfAnErasedJob() {
-    var charge = Store.definition(ProviderSafety.IDEMPOTENT);
+    var charge = Store.testContract(ProviderSafety.IDEMPOTENT);
     var scoped = WorkQueue.of(database.runtime()).scope(SCOPE);
     scoped.enqueueAndCommit(charge.request("order-1", "a note"));
     scoped.cancel(charge, "order-1");
@@ -291,7 +291,7 @@ final class ProblemFixture implements AutoCloseable {
   }
 
   Problem successWithoutAHandoff() {
-    WorkContract<String, String> keyed = Store.definition(ProviderSafety.PROVIDER_KEYED);
+    WorkContract<String, String> keyed = Store.testContract(ProviderSafety.PROVIDER_KEYED);
     queue().enqueueAndCommit(keyed.request("c", "a note"));
     worker(new WithoutHandoff(keyed)).runOnce(1, Duration.ofMinutes(5));
     return byCode(queue().find(keyed, "c").orElseThrow().code().orElseThrow());
@@ -426,7 +426,7 @@ final class ProblemFixture implements AutoCloseable {
 
   Problem workerWithAStuckExecutor() {
     WorkContract<String, String> shortTimeout =
-        Store.definition(ProviderSafety.MANUAL_RESOLUTION, Store.SHORT_BACKOFF)
+        Store.testContract(ProviderSafety.MANUAL_RESOLUTION, Store.SHORT_BACKOFF)
             .timeout(Duration.ofSeconds(1))
             .leaseDuration(Duration.ofSeconds(1));
     queue().enqueueAndCommit(shortTimeout.request("c", "a note"));

@@ -85,7 +85,7 @@ class LateEvidenceTest {
     assertThat(conflict.result()).contains("ch_1");
     assertThat(conflict.toString()).doesNotContain("ch_1");
     assertThat(payment.retry().refused()).containsOnlyKeys(Problem.EFFECT_CONFIRMED);
-    assertThat(STORE.administration().diagnose(Duration.ofHours(1)).toString())
+    assertThat(STORE.workStore().diagnose(Duration.ofHours(1)).toString())
         .contains("unacknowledged conflicts");
     assertThat(payment.operator.dryRun().acknowledge(conflict, Payment.AUDIT)).isTrue();
     assertThat(payment.operator.acknowledge(conflict, Payment.AUDIT)).isTrue();

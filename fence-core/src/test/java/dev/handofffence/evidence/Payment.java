@@ -66,7 +66,7 @@ final class Payment {
     this.runtime = runtime;
     this.dispatcher = dispatcher;
     this.store = store;
-    contract = Store.definition(safety, Store.LONG_BACKOFF).notifyOnCompletion();
+    contract = Store.testContract(safety, Store.LONG_BACKOFF).notifyOnCompletion();
     queue = store.queue(runtime).scope(Store.newScope());
     operator = store.operator();
     id = queue.enqueueAndCommit(contract.request("order", "10 EUR")).workId();

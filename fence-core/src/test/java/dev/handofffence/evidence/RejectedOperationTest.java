@@ -54,7 +54,7 @@ class RejectedOperationTest {
     payment.runDue();
     assertThat(payment.details().effect()).isEqualTo(effect);
     String scope = payment.work().scope();
-    store.administration().eraseWork(scope, payment.contract.name(), "order", "olga", "request");
+    store.workStore().eraseWork(scope, payment.contract.name(), "order", "olga", "request");
 
     assertThat(ledger).containsExactly("pi_2");
     assertThat(payment.work().isPurged()).isTrue();

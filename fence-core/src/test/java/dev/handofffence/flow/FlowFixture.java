@@ -49,7 +49,7 @@ final class FlowFixture implements AutoCloseable {
   }
 
   static WorkContract<String, String> contract() {
-    return Store.definition(ProviderSafety.PROVIDER_KEYED, Store.LONG_BACKOFF);
+    return Store.testContract(ProviderSafety.PROVIDER_KEYED, Store.LONG_BACKOFF);
   }
 
   /** Returns an executor that performs a real handoff and then calls the provider. */

@@ -30,7 +30,7 @@ class ApprovedCommandTest {
   private final Billing billing = new Billing(store);
 
   private final WorkContract<String, String> contract =
-      Store.definition(ProviderSafety.MANUAL_RESOLUTION, Store.LONG_BACKOFF);
+      Store.testContract(ProviderSafety.MANUAL_RESOLUTION, Store.LONG_BACKOFF);
 
   @Test
   void bulkRetry_skipsScheduledJobs() {

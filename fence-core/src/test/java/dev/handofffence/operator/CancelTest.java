@@ -38,7 +38,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class CancelTest {
 
   private static final WorkContract<String, String> KEYED =
-      OperatorFixture.definition(ProviderSafety.PROVIDER_KEYED, Store.LONG_BACKOFF);
+      OperatorFixture.testContract(ProviderSafety.PROVIDER_KEYED, Store.LONG_BACKOFF);
 
   private static OperatorFixture fixture;
 
@@ -167,7 +167,8 @@ class CancelTest {
       DSLContext transaction = DSL.using(application.connection(), SQLDialect.POSTGRES);
 
       WorkQueue queue = fixture.store.queue().scope(scope).in(transaction.configuration());
-      var contract = OperatorFixture.definition(ProviderSafety.PROVIDER_KEYED, Store.LONG_BACKOFF);
+      var contract =
+          OperatorFixture.testContract(ProviderSafety.PROVIDER_KEYED, Store.LONG_BACKOFF);
 
       assertThat(queue.cancel(contract, work.toString()).orElseThrow().state())
           .isEqualTo(WorkState.CANCELED);

@@ -80,7 +80,7 @@ class DisableScopeTest {
             () ->
                 fixture.store.enqueue(
                     scope,
-                    OperatorFixture.definition(ProviderSafety.IDEMPOTENT, Store.LONG_BACKOFF),
+                    OperatorFixture.testContract(ProviderSafety.IDEMPOTENT, Store.LONG_BACKOFF),
                     UnaryOperator.identity()))
         .isInstanceOf(FenceException.class)
         .hasMessageContaining("DUR107");
@@ -117,7 +117,7 @@ class DisableScopeTest {
   void tenThousandJobs_areSuspendedInOneTransaction() {
     WorkRows.of(
             fixture.store.database,
-            OperatorFixture.definition(ProviderSafety.IDEMPOTENT, Store.LONG_BACKOFF))
+            OperatorFixture.testContract(ProviderSafety.IDEMPOTENT, Store.LONG_BACKOFF))
         .in(scope)
         .write(10_000);
 

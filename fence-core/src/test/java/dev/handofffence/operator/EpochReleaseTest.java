@@ -185,7 +185,7 @@ class EpochReleaseTest {
   void release_runsInResumableBatches() {
     WorkRows.of(
             fixture.store.database,
-            OperatorFixture.definition(ProviderSafety.IDEMPOTENT, Store.SHORT_BACKOFF))
+            OperatorFixture.testContract(ProviderSafety.IDEMPOTENT, Store.SHORT_BACKOFF))
         .in(scope)
         .write(1_100);
     UUID other = fixture.ready(Store.newScope(), ProviderSafety.IDEMPOTENT);

@@ -45,7 +45,8 @@ public class OperatorFixture implements AutoCloseable {
    * Returns a contract named {@code notes.send}. Each combination of provider safety and maximum
    * attempts gets its own version number, so that the combinations can coexist in one store.
    */
-  public static WorkContract<String, String> definition(ProviderSafety safety, RetryPolicy retry) {
+  public static WorkContract<String, String> testContract(
+      ProviderSafety safety, RetryPolicy retry) {
     return WorkContract.of("notes.send", String.class, String.class, safety)
         .version(10 * retry.maxAttempts() + List.of(ProviderSafety.values()).indexOf(safety))
         .retryPolicy(retry);
@@ -88,7 +89,7 @@ public class OperatorFixture implements AutoCloseable {
 
   /** Inserts a ready job with a one-hour retry delay. */
   public UUID ready(String scope, ProviderSafety safety) {
-    return store.write(scope, definition(safety, Store.LONG_BACKOFF));
+    return store.write(scope, testContract(safety, Store.LONG_BACKOFF));
   }
 
   /** Creates a job at the given stage and returns its ID. */

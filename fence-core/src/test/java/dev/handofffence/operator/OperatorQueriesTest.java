@@ -102,7 +102,7 @@ class OperatorQueriesTest {
     fixture.jobAt(Stage.SUCCEEDED, Store.newScope(), ProviderSafety.IDEMPOTENT);
     UUID first = fixture.jobAt(Stage.CANCELED, scope, ProviderSafety.IDEMPOTENT);
     WorkContract<String, String> contract =
-        OperatorFixture.definition(ProviderSafety.IDEMPOTENT, Store.LONG_BACKOFF);
+        OperatorFixture.testContract(ProviderSafety.IDEMPOTENT, Store.LONG_BACKOFF);
     WorkRows.of(fixture.store.database, contract).in(scope).write(2_500);
     fixture.store.database.executeWithoutTriggers(
         "UPDATE durable.work w SET final_state = 'failed', finished_at = now(), revision = 2"
@@ -141,7 +141,7 @@ class OperatorQueriesTest {
   void scopes_areListedAcrossPages() {
     WorkRows.of(
             fixture.store.database,
-            OperatorFixture.definition(ProviderSafety.IDEMPOTENT, Store.LONG_BACKOFF))
+            OperatorFixture.testContract(ProviderSafety.IDEMPOTENT, Store.LONG_BACKOFF))
         .inScopes("'tenant-' || (1000 + n)")
         .write(1_001);
 

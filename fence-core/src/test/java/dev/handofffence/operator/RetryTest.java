@@ -93,7 +93,7 @@ class RetryTest {
     UUID work =
         fixture.store.write(
             scope,
-            OperatorFixture.definition(
+            OperatorFixture.testContract(
                 ProviderSafety.PROVIDER_KEYED,
                 RetryPolicy.maxAttempts(1).backoff(Duration.ofHours(1), Duration.ofHours(1))));
     fixture.advanceTo(Stage.SUSPENDED_AMBIGUOUS, scope, work);

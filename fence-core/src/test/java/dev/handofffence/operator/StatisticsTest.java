@@ -171,7 +171,7 @@ class StatisticsTest {
   }
 
   private static WorkContract<String, String> newContract() {
-    return Store.definition(ProviderSafety.PROVIDER_KEYED, Store.LONG_BACKOFF);
+    return Store.testContract(ProviderSafety.PROVIDER_KEYED, Store.LONG_BACKOFF);
   }
 
   /**

@@ -382,7 +382,7 @@ class WorkOperatorTest {
   }
 
   private static WorkContract<String, String> contract(ProviderSafety safety) {
-    return Store.definition(safety, Store.LONG_BACKOFF);
+    return Store.testContract(safety, Store.LONG_BACKOFF);
   }
 
   private UUID enqueue(WorkContract<String, String> contract, String tenant, String key) {

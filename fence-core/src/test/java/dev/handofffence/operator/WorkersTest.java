@@ -27,7 +27,7 @@ class WorkersTest {
   void worker_isListedDrainedAndResumed() {
     Worker.Builder worker =
         fixture.store.worker(
-            OperatorFixture.definition(ProviderSafety.PROVIDER_KEYED, Store.LONG_BACKOFF),
+            OperatorFixture.testContract(ProviderSafety.PROVIDER_KEYED, Store.LONG_BACKOFF),
             work -> WorkExit.succeeded("sent"));
     try (Worker running = worker.heartbeatInterval(Duration.ofSeconds(1)).start()) {
       await(running, State.HEALTHY);

@@ -65,7 +65,7 @@ class ScheduleRestoreTest {
   private record Billing(WorkContract<String, String> contract, List<String> ledger, Set<UUID> keys)
       implements WorkExecutor<String, String>, WorkReconciler<String, String> {
     Billing(ProviderSafety safety) {
-      this(Store.definition(safety), new CopyOnWriteArrayList<>(), ConcurrentHashMap.newKeySet());
+      this(Store.testContract(safety), new CopyOnWriteArrayList<>(), ConcurrentHashMap.newKeySet());
     }
 
     @Override

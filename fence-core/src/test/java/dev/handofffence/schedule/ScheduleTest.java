@@ -54,7 +54,7 @@ class ScheduleTest {
   private final Instant firstRunAt =
       Instant.now().plus(Duration.ofHours(12)).truncatedTo(ChronoUnit.SECONDS);
   private final List<Call> calls = new CopyOnWriteArrayList<>();
-  private WorkContract<String, String> contract = Store.definition(ProviderSafety.PROVIDER_KEYED);
+  private WorkContract<String, String> contract = Store.testContract(ProviderSafety.PROVIDER_KEYED);
 
   /** A provider call. {@code day} is the run's planned time, in days since the first run. */
   private record Call(long day, String payload, UUID providerKey) {}
@@ -334,7 +334,7 @@ class ScheduleTest {
   void invalidDeclarations_areRejected() {
     assertThatThrownBy(() -> run(daily("a"), daily("b"))).hasMessageContaining("declared twice");
     assertThatThrownBy(
-            () -> run(Schedule.every("a", DAY, Store.definition(ProviderSafety.IDEMPOTENT), "a")))
+            () -> run(Schedule.every("a", DAY, Store.testContract(ProviderSafety.IDEMPOTENT), "a")))
         .hasMessageContaining("needs an executor");
     assertThatThrownBy(() -> daily("a").catchUp(CatchUp.ALL).overlap(Overlap.SKIP))
         .hasMessageContaining("Limit.concurrency(1)");
@@ -354,7 +354,7 @@ class ScheduleTest {
   void lostRuns_areRepeatedOnlyWhileTheProviderKnowsTheirKey(
       ProviderSafety safety, boolean rotate) {
     boolean keyed = safety == ProviderSafety.PROVIDER_KEYED;
-    contract = keyed ? contract.idempotencyWindow(DAY) : Store.definition(safety);
+    contract = keyed ? contract.idempotencyWindow(DAY) : Store.testContract(safety);
     queue.schedule(daily("old").catchUp(CatchUp.ALL));
     advanceDays(2);
     backUp();
@@ -375,7 +375,7 @@ class ScheduleTest {
 
   @Test
   void failoverWithoutDataLoss_releasesTheMissedRun() {
-    contract = Store.definition(ProviderSafety.MANUAL_RESOLUTION);
+    contract = Store.testContract(ProviderSafety.MANUAL_RESOLUTION);
     queue.schedule(daily("a"));
     failOver();
     runNextDay();
@@ -393,7 +393,7 @@ class ScheduleTest {
     "MANUAL_RESOLUTION, false"
   })
   void lostTimingChange_isRepeatedWithoutFiringTheOldTiming(ProviderSafety safety, boolean rotate) {
-    contract = Store.definition(safety);
+    contract = Store.testContract(safety);
     queue.schedule(daily("old").catchUp(CatchUp.ALL));
     backUp();
     queue.schedule(dailyAnHourLater("new"));

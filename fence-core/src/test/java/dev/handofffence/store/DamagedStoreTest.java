@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 class DamagedStoreTest {
   private static final WorkContract<String, String> CHARGE =
-      Store.definition(ProviderSafety.PROVIDER_KEYED);
+      Store.testContract(ProviderSafety.PROVIDER_KEYED);
 
   @AutoClose private final DurableDatabase database = DurableDatabase.create();
   private final WorkStore store = WorkStore.of(database.owner());

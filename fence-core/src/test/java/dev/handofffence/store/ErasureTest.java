@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
  */
 class ErasureTest {
   private static final WorkContract<String, String> CHARGE =
-      Store.definition(ProviderSafety.PROVIDER_KEYED);
+      Store.testContract(ProviderSafety.PROVIDER_KEYED);
   private static final AuditInfo AUDIT = AuditInfo.reason("anna@example.com asked");
 
   @AutoClose private final DurableDatabase database = DurableDatabase.create();

@@ -52,7 +52,7 @@ class RetentionTest {
   private static final RetentionPolicy POLICY =
       RetentionPolicy.of(Duration.ofDays(30), Duration.ofDays(365));
   private static final WorkContract<String, String> CONTRACT =
-      OperatorFixture.definition(ProviderSafety.PROVIDER_KEYED, Store.LONG_BACKOFF);
+      OperatorFixture.testContract(ProviderSafety.PROVIDER_KEYED, Store.LONG_BACKOFF);
 
   @AutoClose private final OperatorFixture fixture = new OperatorFixture();
   private final String scope = Store.newScope();

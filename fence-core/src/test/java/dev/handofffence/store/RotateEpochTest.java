@@ -95,7 +95,7 @@ class RotateEpochTest {
       enqueueing.setAutoCommit(false);
       WorkQueue.of(database.runtime())
           .in(enqueueing)
-          .enqueue(Store.request(Store.definition(ProviderSafety.IDEMPOTENT)));
+          .enqueue(Store.request(Store.testContract(ProviderSafety.IDEMPOTENT)));
       other.execute(LOCK_EPOCH_SHARED);
       List<Integer> pids =
           Stream.of(enqueueing.unwrap(PGConnection.class).getBackendPID(), other.backend())

@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 class TombstoneTest {
   private static final WorkContract<String, String> CHARGE =
-      OperatorFixture.definition(ProviderSafety.PROVIDER_KEYED, Store.LONG_BACKOFF);
+      OperatorFixture.testContract(ProviderSafety.PROVIDER_KEYED, Store.LONG_BACKOFF);
 
   @AutoClose private final OperatorFixture fixture = new OperatorFixture();
   private final DatabaseClock clock = DatabaseClock.stop(fixture.store.database);
@@ -105,7 +105,7 @@ class TombstoneTest {
     clock.advance(time);
     fixture
         .store
-        .administration()
+        .workStore()
         .purge(RetentionPolicy.of(Duration.ofDays(1), Duration.ofDays(7)), Duration.ofHours(1));
   }
 }

@@ -76,7 +76,7 @@ class AllowedEndpointTest {
    */
   private static @Nullable Throwable handOff(DataSource application, String... allowed) {
     AtomicReference<@Nullable Throwable> thrown = new AtomicReference<>();
-    WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
+    WorkContract<String, String> contract = Store.testContract(ProviderSafety.IDEMPOTENT);
     WorkQueue.Builder queue = WorkQueue.builder(store.database.runtime());
     for (String url : allowed) {
       queue.allowEndpoint(url);

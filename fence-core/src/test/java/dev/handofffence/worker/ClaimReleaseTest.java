@@ -33,7 +33,8 @@ class ClaimReleaseTest {
    * An idempotent contract. Its attempts skip the handoff, so they are fast enough to trigger
    * prefetching.
    */
-  private final WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
+  private final WorkContract<String, String> contract =
+      Store.testContract(ProviderSafety.IDEMPOTENT);
 
   private final CountDownLatch mayFinish = new CountDownLatch(1);
   private final AtomicInteger started = new AtomicInteger();

@@ -38,8 +38,8 @@ class ContractTest {
 
   @Test
   void unregisteredContract_isNotClaimed() {
-    WorkContract<String, String> known = Store.definition(ProviderSafety.IDEMPOTENT);
-    WorkContract<String, String> unknown = Store.definition(ProviderSafety.IDEMPOTENT);
+    WorkContract<String, String> known = Store.testContract(ProviderSafety.IDEMPOTENT);
+    WorkContract<String, String> unknown = Store.testContract(ProviderSafety.IDEMPOTENT);
     Worker.Builder worker = store.worker(known, SUCCEEDING_EXECUTOR);
     UUID work = store.enqueue(unknown);
 
@@ -57,8 +57,8 @@ class ContractTest {
 
   @Test
   void executorRegisteredBetweenRunOnceCalls_isUsedByTheNextCall() {
-    WorkContract<String, String> first = Store.definition(ProviderSafety.IDEMPOTENT);
-    WorkContract<String, String> second = Store.definition(ProviderSafety.IDEMPOTENT);
+    WorkContract<String, String> first = Store.testContract(ProviderSafety.IDEMPOTENT);
+    WorkContract<String, String> second = Store.testContract(ProviderSafety.IDEMPOTENT);
     Worker.Builder worker = store.worker(first, SUCCEEDING_EXECUTOR);
     worker.runOnce(8, Duration.ofMinutes(5));
     UUID work = store.enqueue(second);
@@ -70,7 +70,7 @@ class ContractTest {
 
   @Test
   void otherVersion_isLeftToOtherWorkers() {
-    WorkContract<String, String> older = Store.definition(ProviderSafety.IDEMPOTENT);
+    WorkContract<String, String> older = Store.testContract(ProviderSafety.IDEMPOTENT);
     WorkContract<String, String> newer = older.version(2);
     Worker.Builder oldWorker = store.worker(older, SUCCEEDING_EXECUTOR);
     UUID newWork = store.enqueue(newer);
@@ -84,7 +84,7 @@ class ContractTest {
 
   @Test
   void undecodablePayload_isLeftToOtherWorkers() {
-    WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
+    WorkContract<String, String> contract = Store.testContract(ProviderSafety.IDEMPOTENT);
     UUID work = store.enqueue(contract);
 
     runWithPayloadCodec(contract, new FailingCodec("text"));
@@ -94,7 +94,7 @@ class ContractTest {
 
   @Test
   void payloadOfAnotherFormat_isLeftToOtherWorkers() {
-    WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
+    WorkContract<String, String> contract = Store.testContract(ProviderSafety.IDEMPOTENT);
     UUID work = store.enqueue(contract);
 
     runWithPayloadCodec(contract, new FailingCodec("other"));
@@ -104,7 +104,7 @@ class ContractTest {
 
   @Test
   void tamperedPayload_isNotRun() {
-    WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
+    WorkContract<String, String> contract = Store.testContract(ProviderSafety.IDEMPOTENT);
     UUID work = store.enqueue(contract);
     store.database.execute("UPDATE durable.work SET payload = 'forged'::bytea");
 

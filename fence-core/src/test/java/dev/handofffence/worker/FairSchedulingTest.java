@@ -45,7 +45,7 @@ class FairSchedulingTest {
 
   @Test
   void scopeWithALargeBacklog_doesNotStarveAnother() {
-    var contract = Store.definition(ProviderSafety.IDEMPOTENT);
+    var contract = Store.testContract(ProviderSafety.IDEMPOTENT);
     Worker.Builder worker = newWorker(1, contract);
     insertBacklog(contract, 5);
     List<UUID> quiet = enqueue(contract, QUIET_SCOPE, 3);
@@ -57,7 +57,7 @@ class FairSchedulingTest {
 
   @Test
   void highPriorityBacklog_doesNotStarveAnotherScope() {
-    var contract = Store.definition(ProviderSafety.IDEMPOTENT);
+    var contract = Store.testContract(ProviderSafety.IDEMPOTENT);
     Worker.Builder worker = newWorker(4, contract);
     insertBacklog(contract, 9);
     UUID quiet = store.enqueue(QUIET_SCOPE, contract, r -> r.priority(0));
@@ -69,8 +69,8 @@ class FairSchedulingTest {
 
   @Test
   void contractWithALargeBacklog_doesNotStarveAnother() {
-    var backlogged = Store.definition(ProviderSafety.IDEMPOTENT);
-    var other = Store.definition(ProviderSafety.IDEMPOTENT);
+    var backlogged = Store.testContract(ProviderSafety.IDEMPOTENT);
+    var other = Store.testContract(ProviderSafety.IDEMPOTENT);
     Worker.Builder worker = newWorker(1, backlogged, other);
     insertBacklog(backlogged, 5);
     List<UUID> quiet = enqueue(other, "flood", 3);
@@ -82,7 +82,7 @@ class FairSchedulingTest {
 
   @Test
   void expiredLease_isRecoveredDespiteALargeBacklog() throws SQLException {
-    var contract = Store.definition(ProviderSafety.IDEMPOTENT);
+    var contract = Store.testContract(ProviderSafety.IDEMPOTENT);
     Worker.Builder worker = newWorker(1, contract);
     UUID lost = store.enqueue(Store.SCOPE, contract, r -> r.priority(0));
     store.lease(lost, UUID.randomUUID());
@@ -100,7 +100,7 @@ class FairSchedulingTest {
    */
   @Test
   void everyScope_isServedAcrossRunOnceCalls() {
-    var contract = Store.definition(ProviderSafety.IDEMPOTENT);
+    var contract = Store.testContract(ProviderSafety.IDEMPOTENT);
     Worker.Builder worker = newWorker(4, contract);
     insertBacklog(contract, 5);
     List<UUID> quiet =
@@ -113,7 +113,7 @@ class FairSchedulingTest {
 
   @Test
   void scopesWithOnlyFutureJobs_doNotDelayOthers() {
-    var contract = Store.definition(ProviderSafety.IDEMPOTENT);
+    var contract = Store.testContract(ProviderSafety.IDEMPOTENT);
     Worker.Builder worker = newWorker(1, contract);
     insertBacklog(contract, 5);
     WorkRows.of(store.database, contract)
@@ -130,7 +130,7 @@ class FairSchedulingTest {
 
   @Test
   void futureHighPriorityJobs_doNotHideDueJobs() {
-    var contract = Store.definition(ProviderSafety.IDEMPOTENT);
+    var contract = Store.testContract(ProviderSafety.IDEMPOTENT);
     Worker.Builder worker = newWorker(1, contract);
     insertBacklog(contract, 5);
     for (int priority : List.of(9, 7, 6)) {
@@ -149,7 +149,7 @@ class FairSchedulingTest {
 
   @Test
   void highPriorityJob_isClaimedFirstAcrossScopes() {
-    var contract = Store.definition(ProviderSafety.IDEMPOTENT);
+    var contract = Store.testContract(ProviderSafety.IDEMPOTENT);
     Worker.Builder worker = newWorker(2, contract);
     insertBacklog(contract, 5, "'flood-' || n % 20");
     UUID urgent = store.enqueue("urgent", contract, r -> r.priority(9));
@@ -162,7 +162,7 @@ class FairSchedulingTest {
   @ParameterizedTest
   @ValueSource(ints = {4, 12})
   void lockedJobs_doNotHideTheRestOfTheirScope(int lockedJobs) throws SQLException {
-    var contract = Store.definition(ProviderSafety.IDEMPOTENT);
+    var contract = Store.testContract(ProviderSafety.IDEMPOTENT);
     Worker.Builder worker = newWorker(1, contract);
     insertBacklog(contract, 5);
     List<UUID> locked = enqueue(contract, QUIET_SCOPE, lockedJobs);
@@ -175,7 +175,7 @@ class FairSchedulingTest {
 
   @Test
   void lockedExpiredLeases_doNotBlockRecoveryOfOthers() throws SQLException {
-    var contract = Store.definition(ProviderSafety.IDEMPOTENT);
+    var contract = Store.testContract(ProviderSafety.IDEMPOTENT);
     Worker.Builder worker = newWorker(1, contract);
     insertBacklog(contract, 5);
     List<UUID> lost =

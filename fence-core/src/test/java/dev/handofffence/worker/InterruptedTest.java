@@ -26,7 +26,7 @@ class InterruptedTest {
 
   @AutoClose private final Store store = new Store();
   private final WorkContract<String, String> defaultContract =
-      Store.definition(ProviderSafety.RECONCILE_BEFORE_RETRY);
+      Store.testContract(ProviderSafety.RECONCILE_BEFORE_RETRY);
 
   @Test
   void interruptedExecutor_isAmbiguousAndTheThreadStaysInterrupted() {

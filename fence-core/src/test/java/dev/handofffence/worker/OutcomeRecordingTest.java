@@ -50,7 +50,7 @@ class OutcomeRecordingTest {
 
   @Test
   void malformedExceptionFromTheExecutor_isRecorded() {
-    var contract = Store.definition(ProviderSafety.IDEMPOTENT);
+    var contract = Store.testContract(ProviderSafety.IDEMPOTENT);
     Worker.Builder builder =
         store.worker(
             contract,
@@ -66,7 +66,7 @@ class OutcomeRecordingTest {
 
   @Test
   void malformedExceptionFromTheThreadPool_isRecordedAndFreesTheSlot() {
-    var contract = Store.definition(ProviderSafety.IDEMPOTENT);
+    var contract = Store.testContract(ProviderSafety.IDEMPOTENT);
     AtomicBoolean rejected = new AtomicBoolean();
     Worker.Builder builder =
         store
@@ -92,7 +92,7 @@ class OutcomeRecordingTest {
   @ParameterizedTest
   @ValueSource(strings = {INSUFFICIENT_PRIVILEGE, RAISE_EXCEPTION})
   void failedOutcomeWrite_doesNotBlockOtherOutcomes(String sqlState) throws Exception {
-    var contract = Store.definition(ProviderSafety.IDEMPOTENT);
+    var contract = Store.testContract(ProviderSafety.IDEMPOTENT);
     Worker.Builder builder =
         store.builder().concurrency(8).register(Body.executor(contract, finishingTogether(8)));
     List<UUID> jobs = IntStream.range(0, 8).mapToObj(n -> store.enqueue(contract)).toList();
@@ -116,7 +116,7 @@ class OutcomeRecordingTest {
 
   @Test
   void failedOutcomeWrite_doesNotStopClaiming() {
-    var contract = Store.definition(ProviderSafety.IDEMPOTENT);
+    var contract = Store.testContract(ProviderSafety.IDEMPOTENT);
     UUID failingJob = store.enqueue(contract);
     failOutcomeWrites("NEW.work_id = '" + failingJob + "'", RAISE_EXCEPTION);
     Worker.Builder builder = store.worker(contract, WorkerFixture.succeeding());
@@ -138,7 +138,7 @@ class OutcomeRecordingTest {
    */
   @Test
   void unwrittenOutcomes_surviveAnOutage() throws Exception {
-    var contract = Store.definition(ProviderSafety.IDEMPOTENT);
+    var contract = Store.testContract(ProviderSafety.IDEMPOTENT);
     Worker.Builder builder =
         store.builder().concurrency(210).register(Body.executor(contract, finishingTogether(210)));
     IntStream.range(0, 210).forEach(n -> store.enqueue(contract));

@@ -34,7 +34,7 @@ class PoolWithoutAutocommitTest {
   private final HikariDataSource dispatcherPool = pool(DurableDatabase.DISPATCHER);
   private final HikariDataSource operatorPool = pool(DurableDatabase.OPERATOR);
   private final WorkContract<String, String> contract =
-      Store.definition(ProviderSafety.PROVIDER_KEYED);
+      Store.testContract(ProviderSafety.PROVIDER_KEYED);
   private final Worker.Builder worker =
       store
           .builder(runtimePool)

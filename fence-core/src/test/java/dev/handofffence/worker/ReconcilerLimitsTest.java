@@ -55,7 +55,7 @@ class ReconcilerLimitsTest {
   @Test
   void unresponsiveProvider_doesNotBlockOtherJobs() throws Exception {
     WorkContract<String, String> unresponsive = newContract().leaseDuration(SHORT_LEASE);
-    WorkContract<String, String> other = Store.definition(ProviderSafety.IDEMPOTENT);
+    WorkContract<String, String> other = Store.testContract(ProviderSafety.IDEMPOTENT);
     Worker.Builder builder =
         store
             .builder()
@@ -122,7 +122,8 @@ class ReconcilerLimitsTest {
    */
   @Test
   void runningExecutor_defersReconciliationInItsWorker() throws Exception {
-    WorkContract<String, String> contract = Store.definition(ProviderSafety.RECONCILE_BEFORE_RETRY);
+    WorkContract<String, String> contract =
+        Store.testContract(ProviderSafety.RECONCILE_BEFORE_RETRY);
     UUID[] work = new UUID[1];
     CountDownLatch maySend = new CountDownLatch(1);
     Worker.Builder builder =
@@ -303,7 +304,7 @@ class ReconcilerLimitsTest {
   }
 
   private WorkContract<String, String> newContract() {
-    return Store.definition(ProviderSafety.RECONCILE_BEFORE_RETRY);
+    return Store.testContract(ProviderSafety.RECONCILE_BEFORE_RETRY);
   }
 
   private WorkReconciler<String, String> hangingReconciler() {

@@ -98,7 +98,7 @@ class ReconcilerTest {
   @Test
   void notAppliedWithoutAttemptsLeft_fails() {
     WorkContract<String, String> contract =
-        Store.definition(
+        Store.testContract(
             ProviderSafety.RECONCILE_BEFORE_RETRY,
             RetryPolicy.maxAttempts(1).backoff(Duration.ofMillis(1), Duration.ofMillis(1)));
     Worker.Builder builder = newWorker(contract, (work, token) -> Evidence.notApplied());
@@ -266,7 +266,7 @@ class ReconcilerTest {
       names = {"IDEMPOTENT", "PROVIDER_KEYED"})
   void ambiguousLastAttempt_isReconciled(ProviderSafety safety) {
     WorkContract<String, String> contract =
-        Store.definition(
+        Store.testContract(
             safety, RetryPolicy.maxAttempts(1).backoff(Duration.ofMillis(1), Duration.ofMillis(1)));
     Worker.Builder builder = newWorker(contract, (work, token) -> Evidence.applied("found"));
     UUID work = store.enqueue(contract);
@@ -281,7 +281,7 @@ class ReconcilerTest {
 
   @Test
   void manualResolution_isNeverReconciled() {
-    WorkContract<String, String> contract = Store.definition(ProviderSafety.MANUAL_RESOLUTION);
+    WorkContract<String, String> contract = Store.testContract(ProviderSafety.MANUAL_RESOLUTION);
     Worker.Builder builder = store.worker(contract, RETURNS_AMBIGUOUS);
     UUID work = store.enqueue(contract);
     builder.runOnce(100, Duration.ofMinutes(5));
@@ -353,7 +353,7 @@ class ReconcilerTest {
   @Test
   void backgroundWorker_reconcilesAutomatically() {
     WorkContract<String, String> contract =
-        Store.definition(ProviderSafety.RECONCILE_BEFORE_RETRY, Store.SHORT_BACKOFF)
+        Store.testContract(ProviderSafety.RECONCILE_BEFORE_RETRY, Store.SHORT_BACKOFF)
             .timeout(Duration.ofMinutes(1))
             .leaseDuration(Duration.ofSeconds(1));
     Worker.Builder builder = newWorker(contract, (work, token) -> Evidence.applied(null));
@@ -369,7 +369,7 @@ class ReconcilerTest {
   }
 
   private static WorkContract<String, String> newContract() {
-    return Store.definition(ProviderSafety.RECONCILE_BEFORE_RETRY);
+    return Store.testContract(ProviderSafety.RECONCILE_BEFORE_RETRY);
   }
 
   private static Worker.Builder newWorker(

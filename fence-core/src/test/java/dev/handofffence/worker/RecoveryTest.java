@@ -41,7 +41,7 @@ class RecoveryTest {
   @ParameterizedTest
   @CsvSource({"IDEMPOTENT", "PROVIDER_KEYED"})
   void repeatableJob_isSentAgainWithTheSameKey(ProviderSafety safety) {
-    WorkContract<String, String> contract = Store.definition(safety);
+    WorkContract<String, String> contract = Store.testContract(safety);
     Worker.Builder worker = newWorker(contract);
     UUID work = jobWithLostLease(contract);
     UUID key = store.operator().list(WorkFilter.byId(work), 1).get(0).providerKey();
@@ -58,7 +58,7 @@ class RecoveryTest {
     "MANUAL_RESOLUTION, suspended/manual_resolution",
   })
   void unrepeatableJob_isSuspended(ProviderSafety safety, String state) {
-    WorkContract<String, String> contract = Store.definition(safety);
+    WorkContract<String, String> contract = Store.testContract(safety);
     UUID work = jobWithLostLease(contract);
 
     assertThat(newWorker(contract).runOnce(8, Duration.ofMinutes(5)).suspended()).isEqualTo(1);

@@ -50,7 +50,7 @@ class RollingDeploymentTest {
 
   @BeforeEach
   void deploy() {
-    version1 = Store.definition(ProviderSafety.PROVIDER_KEYED);
+    version1 = Store.testContract(ProviderSafety.PROVIDER_KEYED);
     version2 = version1.version(2).upgrade(1, String.class, old -> "upgraded");
     oldWorker = store.worker(version1, recordingExecutor("old worker"));
     newWorker = store.worker(version2, recordingExecutor("new worker"));

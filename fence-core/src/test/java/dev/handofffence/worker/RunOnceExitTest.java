@@ -39,7 +39,7 @@ class RunOnceExitTest {
 
   @Test
   void runResult_printsItsTypeAndCounts() {
-    WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
+    WorkContract<String, String> contract = Store.testContract(ProviderSafety.IDEMPOTENT);
     Worker.Builder worker = store.worker(contract, work -> WorkExit.succeeded("sent"));
     store.enqueue(contract);
 
@@ -51,7 +51,7 @@ class RunOnceExitTest {
 
   @Test
   void job_succeedsWithItsResultAndHistory() {
-    WorkContract<String, String> contract = Store.definition(ProviderSafety.PROVIDER_KEYED);
+    WorkContract<String, String> contract = Store.testContract(ProviderSafety.PROVIDER_KEYED);
     List<WorkContext<String, String>> seen = new CopyOnWriteArrayList<>();
     Worker.Builder worker =
         store.worker(
@@ -109,7 +109,7 @@ class RunOnceExitTest {
   })
   void exitAndProviderSafety_determineTheState(
       ProviderSafety safety, String exit, String state, String permit, String event) {
-    WorkContract<String, String> contract = Store.definition(safety);
+    WorkContract<String, String> contract = Store.testContract(safety);
     Worker.Builder worker = store.jdbcWorker(contract, executor(exit));
     UUID work = store.enqueue(contract);
 

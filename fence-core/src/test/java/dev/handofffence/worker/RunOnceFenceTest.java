@@ -87,7 +87,7 @@ class RunOnceFenceTest {
    * job's ID.
    */
   private UUID run(FenceCall call, String result) {
-    WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
+    WorkContract<String, String> contract = Store.testContract(ProviderSafety.IDEMPOTENT);
     Worker.Builder worker =
         store.worker(
             contract,

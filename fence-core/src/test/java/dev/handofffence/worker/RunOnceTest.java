@@ -57,7 +57,7 @@ class RunOnceTest {
 
   @Test
   void runOnce_stopsAtMaxJobs() {
-    WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
+    WorkContract<String, String> contract = Store.testContract(ProviderSafety.IDEMPOTENT);
     Worker.Builder worker = store.worker(contract, SUCCEEDING_EXECUTOR);
     enqueue(contract, 25);
 
@@ -73,7 +73,7 @@ class RunOnceTest {
    */
   @Test
   void jobThatWasDueBeforeTheLastRun_isFound() {
-    WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
+    WorkContract<String, String> contract = Store.testContract(ProviderSafety.IDEMPOTENT);
     Worker.Builder worker = store.worker(contract, SUCCEEDING_EXECUTOR);
     WorkRows rows = WorkRows.of(store.database, contract).in(Store.SCOPE);
     rows.write();
@@ -86,7 +86,7 @@ class RunOnceTest {
 
   @Test
   void runOnce_servesManyScopes() {
-    WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
+    WorkContract<String, String> contract = Store.testContract(ProviderSafety.IDEMPOTENT);
     Set<String> seen = ConcurrentHashMap.newKeySet();
     Worker.Builder worker =
         store.worker(
@@ -117,7 +117,7 @@ class RunOnceTest {
 
   @Test
   void higherPriority_goesFirst() {
-    WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
+    WorkContract<String, String> contract = Store.testContract(ProviderSafety.IDEMPOTENT);
     List<UUID> order = new CopyOnWriteArrayList<>();
     Worker.Builder worker =
         store
@@ -146,7 +146,8 @@ class RunOnceTest {
    */
   @Test
   void permits_neverExceedFreeSlots() throws Exception {
-    WorkContract<String, String> contract = Store.definition(ProviderSafety.RECONCILE_BEFORE_RETRY);
+    WorkContract<String, String> contract =
+        Store.testContract(ProviderSafety.RECONCILE_BEFORE_RETRY);
     CountDownLatch running = new CountDownLatch(2);
     CountDownLatch mayFinish = new CountDownLatch(1);
     Worker.Builder worker =
@@ -185,7 +186,7 @@ class RunOnceTest {
    */
   @Test
   void lockedJob_doesNotBlockTheOthers() throws Exception {
-    WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
+    WorkContract<String, String> contract = Store.testContract(ProviderSafety.IDEMPOTENT);
     List<CallerSession> leftOpen = new CopyOnWriteArrayList<>();
     Worker.Builder worker =
         store.worker(
@@ -211,7 +212,7 @@ class RunOnceTest {
 
   @Test
   void attemptThatTheThreadPoolFailsToStart_isRetried() {
-    WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
+    WorkContract<String, String> contract = Store.testContract(ProviderSafety.IDEMPOTENT);
     Worker.Builder worker =
         workerWithThreadPool(
             contract,
@@ -228,7 +229,7 @@ class RunOnceTest {
 
   @Test
   void threadPoolError_consumesNoAttempt() {
-    WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
+    WorkContract<String, String> contract = Store.testContract(ProviderSafety.IDEMPOTENT);
     Worker.Builder worker =
         workerWithThreadPool(
             contract,
@@ -249,7 +250,7 @@ class RunOnceTest {
 
   @Test
   void threadPoolThatRunsThenThrows_recordsOneOutcome() {
-    WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
+    WorkContract<String, String> contract = Store.testContract(ProviderSafety.IDEMPOTENT);
     Worker.Builder worker =
         workerWithThreadPool(
             contract,
@@ -274,7 +275,7 @@ class RunOnceTest {
 
   @Test
   void rejectedExecution_isRetriedWithoutEffect() {
-    WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
+    WorkContract<String, String> contract = Store.testContract(ProviderSafety.IDEMPOTENT);
     Worker.Builder worker =
         store
             .builder()
@@ -295,7 +296,7 @@ class RunOnceTest {
 
   @Test
   void jobOfAnotherEpoch_isNotClaimedUntilReleased() {
-    WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
+    WorkContract<String, String> contract = Store.testContract(ProviderSafety.IDEMPOTENT);
     Worker.Builder worker = store.worker(contract, SUCCEEDING_EXECUTOR);
     UUID work = enqueue(contract, 1).get(0);
     store.change("dispatch", work, "epoch_no = 0");
@@ -307,7 +308,7 @@ class RunOnceTest {
   @Test
   void jobWithoutAttemptsLeft_fails() {
     WorkContract<String, String> contract =
-        Store.definition(ProviderSafety.IDEMPOTENT, RetryPolicy.maxAttempts(1))
+        Store.testContract(ProviderSafety.IDEMPOTENT, RetryPolicy.maxAttempts(1))
             .timeout(Duration.ofHours(1))
             .leaseDuration(Duration.ofSeconds(30));
     Worker.Builder worker = store.worker(contract, work -> WorkExit.retryBeforeEffect("refused"));
@@ -320,7 +321,7 @@ class RunOnceTest {
 
   @Test
   void builder_rejectsDuplicateAndInvalidSettings() {
-    WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
+    WorkContract<String, String> contract = Store.testContract(ProviderSafety.IDEMPOTENT);
 
     assertThatThrownBy(
             () ->

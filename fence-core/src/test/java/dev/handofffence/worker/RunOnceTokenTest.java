@@ -46,7 +46,7 @@ class RunOnceTokenTest {
   private final CountDownLatch running = new CountDownLatch(1);
   private final CountDownLatch mayFinish = new CountDownLatch(1);
   private final WorkContract<String, String> contract =
-      Store.definition(ProviderSafety.PROVIDER_KEYED, Store.SHORT_BACKOFF)
+      Store.testContract(ProviderSafety.PROVIDER_KEYED, Store.SHORT_BACKOFF)
           .timeout(Duration.ofMinutes(10));
   private final Body<String, String> body =
       context -> {

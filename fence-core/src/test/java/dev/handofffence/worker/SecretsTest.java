@@ -198,7 +198,7 @@ class SecretsTest {
     assertNoSecretInError(() -> WorkFilter.all().withScope(tooLong));
     assertNoSecretInError(() -> AuditInfo.reason("test").commandId("hush hush"));
     assertNoSecretInError(
-        () -> Store.definition(ProviderSafety.IDEMPOTENT).request("hush\nhush", "x"));
+        () -> Store.testContract(ProviderSafety.IDEMPOTENT).request("hush\nhush", "x"));
     assertNoSecretInError(() -> AuditInfo.reason("hush").actor(tooLong));
     assertNoSecretInError(() -> AuditInfo.reason("hush").commandId("hush hush"));
     assertNoSecretInError(() -> WorkFilter.byKey("hush\nhush"));

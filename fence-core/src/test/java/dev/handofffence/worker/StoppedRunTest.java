@@ -40,7 +40,7 @@ class StoppedRunTest {
 
   private final AtomicInteger sent = new AtomicInteger();
   private final WorkContract<String, String> contract =
-      Store.definition(ProviderSafety.PROVIDER_KEYED);
+      Store.testContract(ProviderSafety.PROVIDER_KEYED);
   private final Body<String, String> countingExecutor =
       work -> {
         sent.incrementAndGet();

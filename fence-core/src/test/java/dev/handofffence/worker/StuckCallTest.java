@@ -74,7 +74,7 @@ class StuckCallTest {
 
   @Test
   void stuckCall_isNotRepeatedInTheSameProcess() {
-    WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
+    WorkContract<String, String> contract = Store.testContract(ProviderSafety.IDEMPOTENT);
     UUID work = store.enqueue(contract);
     WorkerFixture.renewEarly(store, work);
     Worker.Builder builder =
@@ -109,7 +109,7 @@ class StuckCallTest {
 
   @Test
   void workerWithAllSlotsStuck_isStalled() {
-    WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
+    WorkContract<String, String> contract = Store.testContract(ProviderSafety.IDEMPOTENT);
     UUID work = store.enqueue(contract);
     WorkerFixture.renewEarly(store, work);
     Worker.Builder builder =
@@ -349,7 +349,7 @@ class StuckCallTest {
    */
   @Test
   void stuckSlots_doNotStallTheWorkerBeforeTheThreshold() {
-    WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
+    WorkContract<String, String> contract = Store.testContract(ProviderSafety.IDEMPOTENT);
     UUID work = store.enqueue(contract);
     WorkerFixture.renewEarly(store, work);
     Worker.Builder builder =

@@ -56,12 +56,12 @@ final class WorkerFixture {
   }
 
   static WorkContract<String, String> keyed() {
-    return Store.definition(ProviderSafety.PROVIDER_KEYED);
+    return Store.testContract(ProviderSafety.PROVIDER_KEYED);
   }
 
   /** Returns a contract with a one-second lease. */
   static WorkContract<String, String> shortLease(ProviderSafety safety) {
-    return Store.definition(safety, Store.SHORT_BACKOFF)
+    return Store.testContract(safety, Store.SHORT_BACKOFF)
         .timeout(Duration.ofHours(1))
         .leaseDuration(Duration.ofSeconds(1));
   }

@@ -45,7 +45,7 @@ class WorkerRestartTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
   private static final WorkContract<String, String> SEND =
-      Store.definition(
+      Store.testContract(
               ProviderSafety.PROVIDER_KEYED,
               RetryPolicy.maxAttempts(1_000).backoff(Duration.ofMillis(10), Duration.ofMillis(200)))
           .timeout(Duration.ofMinutes(5))

@@ -67,6 +67,7 @@ final class SettleSql {
   @SuppressWarnings("NullAway") // NullAway ignores @Nullable on a wildcard whose bound is an array
   private static final ArrayColumn<AttemptOutcome, byte[]> RESULT =
       ArrayColumn.of(BATCH, "result", SQLDataType.BLOB, AttemptOutcome::result);
+
   private static final ArrayColumn<AttemptOutcome, Long> DELAY =
       ArrayColumn.of(
           BATCH, "delay", SQLDataType.BIGINT, outcome -> ArrayColumn.micros(outcome.delay()));

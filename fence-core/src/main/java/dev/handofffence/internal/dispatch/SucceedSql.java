@@ -35,7 +35,6 @@ import org.jooq.impl.SQLDataType;
  */
 final class SucceedSql {
 
-
   @SuppressWarnings("NullAway") // NullAway ignores @Nullable on a wildcard whose bound is an array
   private static final ArrayColumn<AttemptOutcome, byte[]> RESULT =
       ArrayColumn.of("success", "result", SQLDataType.BLOB, AttemptOutcome::result);

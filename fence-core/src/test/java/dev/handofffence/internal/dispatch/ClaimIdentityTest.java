@@ -45,7 +45,8 @@ class ClaimIdentityTest {
   })
   void mismatchedClaim_writesNothing(String change, String undo) throws SQLException {
     UUID work =
-        store.write(Store.definition(ProviderSafety.IDEMPOTENT).leaseDuration(Duration.ofHours(1)));
+        store.write(
+            Store.testContract(ProviderSafety.IDEMPOTENT).leaseDuration(Duration.ofHours(1)));
     try (SteppedWorker worker = new SteppedWorker(store)) {
       Claim claim = worker.claim(work);
       store.change("dispatch", work, change);
@@ -66,8 +67,8 @@ class ClaimIdentityTest {
   @ParameterizedTest
   @EnumSource
   void workerOfAnotherStoreOrEpoch_findsAndWritesNothing(Mismatch mismatch) throws SQLException {
-    UUID work = store.write(Store.definition(ProviderSafety.IDEMPOTENT));
-    UUID unclaimed = store.write(Store.definition(ProviderSafety.IDEMPOTENT));
+    UUID work = store.write(Store.testContract(ProviderSafety.IDEMPOTENT));
+    UUID unclaimed = store.write(Store.testContract(ProviderSafety.IDEMPOTENT));
     try (SteppedWorker worker = new SteppedWorker(store, mismatch.identity(identityOf(store)))) {
       Claim claim = Internals.claim(store, Store.SCOPE, work, worker.id);
       String before = store.snapshotOf(work);
@@ -93,7 +94,7 @@ class ClaimIdentityTest {
 
   @Test
   void permit_matchesClaim() throws SQLException {
-    UUID work = store.write(Store.definition(ProviderSafety.IDEMPOTENT));
+    UUID work = store.write(Store.testContract(ProviderSafety.IDEMPOTENT));
     try (SteppedWorker worker = new SteppedWorker(store)) {
       Claim claim = worker.claim(work);
 

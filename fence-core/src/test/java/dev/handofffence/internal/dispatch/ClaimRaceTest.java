@@ -26,7 +26,7 @@ class ClaimRaceTest {
   @Test
   void everyJob_isClaimedExactlyOnce() throws Exception {
     try (Store store = new Store()) {
-      WorkContract<String, String> definition = Store.definition(ProviderSafety.IDEMPOTENT);
+      WorkContract<String, String> definition = Store.testContract(ProviderSafety.IDEMPOTENT);
       WorkRows.of(store.database, definition).inScopes("'tenant-' || n % 3").write(JOBS);
 
       List<Claim> claims = race(store, Partitions.of(store.database));

@@ -56,7 +56,7 @@ class CommitTest {
 
   @Test
   void claim_skipsLockedRow() throws SQLException {
-    var definition = Store.definition(ProviderSafety.IDEMPOTENT);
+    var definition = Store.testContract(ProviderSafety.IDEMPOTENT);
     UUID locked = store.write(definition);
     UUID unlocked = store.write(definition);
 
@@ -299,12 +299,12 @@ class CommitTest {
         CREATE TRIGGER log_settlement AFTER UPDATE ON durable.permit EXECUTE FUNCTION public.log_commit('settle');
         """
             .formatted(store.database.name()));
-    UUID work = store.enqueue(definition());
+    UUID work = store.enqueue(testContract());
     store
         .queue()
         .scope(Store.SCOPE)
         .enqueueAllAndCommit(
-            List.of(definition().request("one", "note"), definition().request("two", "note")));
+            List.of(testContract().request("one", "note"), testContract().request("two", "note")));
 
     try (SteppedWorker fresh = new SteppedWorker(store)) {
       Claim claim = fresh.claim(work);
@@ -314,7 +314,7 @@ class CommitTest {
       fresh.finish(List.of(SteppedWorker.outcome(claim, Exit.SUCCEEDED)));
     }
     assertChangedOne(
-        store.operator().cancel(jobFilter(Store.SCOPE, store.enqueue(definition())), TICKET));
+        store.operator().cancel(jobFilter(Store.SCOPE, store.enqueue(testContract())), TICKET));
     store.rotateEpoch();
 
     assertThat(
@@ -329,11 +329,11 @@ class CommitTest {
   }
 
   private UUID insertJob() {
-    return store.write(definition());
+    return store.write(testContract());
   }
 
-  private static WorkContract<String, String> definition() {
-    return Store.definition(ProviderSafety.IDEMPOTENT, Store.SHORT_BACKOFF)
+  private static WorkContract<String, String> testContract() {
+    return Store.testContract(ProviderSafety.IDEMPOTENT, Store.SHORT_BACKOFF)
         .timeout(Duration.ofHours(10))
         .leaseDuration(Duration.ofHours(1));
   }

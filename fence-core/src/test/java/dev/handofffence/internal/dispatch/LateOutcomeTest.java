@@ -65,7 +65,7 @@ class LateOutcomeTest {
   })
   void duplicateOutcome_returnsOriginalStateAndChangesNothing(
       ProviderSafety safety, Exit exit, NextState next) throws SQLException {
-    UUID work = store.write(Store.definition(safety));
+    UUID work = store.write(Store.testContract(safety));
     Claim claim = worker.claim(work);
     assertThat(worker.finish(claim, exit)).isEqualTo(next);
     String before = store.snapshotOf(work);
@@ -154,7 +154,7 @@ class LateOutcomeTest {
    */
   @Test
   void lateAmbiguousOutcome_isRecordedInHistory() throws SQLException {
-    UUID work = store.write(Store.definition(ProviderSafety.RECONCILE_BEFORE_RETRY));
+    UUID work = store.write(Store.testContract(ProviderSafety.RECONCILE_BEFORE_RETRY));
     Claim claim = worker.claim(work);
     loseLease(claim);
     assertThat(store.state(work)).isEqualTo("suspended/reconciliation_required");
@@ -220,7 +220,7 @@ class LateOutcomeTest {
   void outcomeWithoutEffectAfterRotation_failsWithEpochMismatch() throws SQLException {
     try (Store rotated = new Store();
         SteppedWorker old = new SteppedWorker(rotated)) {
-      UUID work = rotated.write(Store.definition(ProviderSafety.IDEMPOTENT));
+      UUID work = rotated.write(Store.testContract(ProviderSafety.IDEMPOTENT));
       Claim claim = old.claim(work);
       rotated.rotateEpoch();
       String before = rotated.snapshotOf(work);
@@ -260,6 +260,6 @@ class LateOutcomeTest {
   }
 
   private static UUID insertJob() {
-    return store.write(Store.definition(ProviderSafety.PROVIDER_KEYED));
+    return store.write(Store.testContract(ProviderSafety.PROVIDER_KEYED));
   }
 }

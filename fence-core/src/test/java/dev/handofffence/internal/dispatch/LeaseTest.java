@@ -275,7 +275,7 @@ class LeaseTest {
 
   private static UUID insertJob() {
     return store.write(
-        Store.definition(ProviderSafety.IDEMPOTENT, Store.SHORT_BACKOFF)
+        Store.testContract(ProviderSafety.IDEMPOTENT, Store.SHORT_BACKOFF)
             .timeout(LEASE_DURATION.multipliedBy(10))
             .leaseDuration(LEASE_DURATION));
   }

@@ -54,7 +54,7 @@ class OverdueTest {
   })
   void leaseOfDeadWorker_isRecoveredByAnotherWorker(ProviderSafety safety, String state)
       throws SQLException {
-    UUID work = store.write(Store.definition(safety).leaseDuration(Duration.ofHours(1)));
+    UUID work = store.write(Store.testContract(safety).leaseDuration(Duration.ofHours(1)));
     try (SteppedWorker killed = new SteppedWorker(store)) {
       killed.claim(work);
       store.recordHandoff(work);
@@ -212,7 +212,7 @@ class OverdueTest {
   @CsvSource({"RECONCILE_BEFORE_RETRY, 00:00:30", "MANUAL_RESOLUTION, null"})
   void ambiguousJob_isReconciledAfterOneLeaseDuration(ProviderSafety safety, String delay)
       throws SQLException {
-    UUID work = store.write(Store.definition(safety));
+    UUID work = store.write(Store.testContract(safety));
 
     worker.finish(worker.claim(work), Exit.UNKNOWN);
 
@@ -241,6 +241,6 @@ class OverdueTest {
   }
 
   private UUID insertJob() {
-    return store.write(Store.definition(ProviderSafety.PROVIDER_KEYED));
+    return store.write(Store.testContract(ProviderSafety.PROVIDER_KEYED));
   }
 }

@@ -53,11 +53,11 @@ class PlansTest {
   private static final String DEAD_ROWS_DUE_AT = "timestamptz '2026-01-01 00:00:00Z'";
 
   private final WorkContract<String, String> supportedContract =
-      Store.definition(ProviderSafety.IDEMPOTENT);
+      Store.testContract(ProviderSafety.IDEMPOTENT);
   private final WorkContract<String, String> otherContract =
-      Store.definition(ProviderSafety.IDEMPOTENT);
+      Store.testContract(ProviderSafety.IDEMPOTENT);
   private final WorkContract<String, String> enqueueContract =
-      Store.definition(ProviderSafety.IDEMPOTENT);
+      Store.testContract(ProviderSafety.IDEMPOTENT);
 
   /**
    * Measures each database operation in a small store, and again after adding many jobs. An
@@ -152,7 +152,7 @@ class PlansTest {
     try (Store store = Store.unpooled();
         PageCounter counter = new PageCounter(store)) {
       for (int i = 0; i < partitions; i++) {
-        WorkRows.of(store.database, Store.definition(ProviderSafety.IDEMPOTENT))
+        WorkRows.of(store.database, Store.testContract(ProviderSafety.IDEMPOTENT))
             .in("tenant-" + i)
             .write(2_000 / partitions);
       }

@@ -30,9 +30,9 @@ import org.junit.jupiter.api.Test;
 class PollTest {
 
   private final WorkContract<String, String> supportedContract =
-      Store.definition(ProviderSafety.IDEMPOTENT);
+      Store.testContract(ProviderSafety.IDEMPOTENT);
   private final WorkContract<String, String> otherContract =
-      Store.definition(ProviderSafety.IDEMPOTENT);
+      Store.testContract(ProviderSafety.IDEMPOTENT);
   private final ContractTable contracts = new ContractTable();
   private final List<ContractRow> checked = new ArrayList<>();
 

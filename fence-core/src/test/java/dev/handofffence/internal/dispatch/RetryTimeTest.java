@@ -233,7 +233,7 @@ class RetryTimeTest {
   }
 
   private static UUID insertJob(RetryPolicy retry) {
-    return store.write(definition(retry));
+    return store.write(testContract(retry));
   }
 
   /**
@@ -241,7 +241,7 @@ class RetryTimeTest {
    * the job was enqueued.
    */
   private static UUID insertWithRetrySchedule(long... minutes) {
-    WorkContract<String, String> definition = definition(ONE_MINUTE_BACKOFF);
+    WorkContract<String, String> definition = testContract(ONE_MINUTE_BACKOFF);
     UUID work = store.write(definition);
     String offsets =
         Arrays.stream(minutes)
@@ -253,8 +253,8 @@ class RetryTimeTest {
     return work;
   }
 
-  private static WorkContract<String, String> definition(RetryPolicy retry) {
-    return Store.definition(ProviderSafety.IDEMPOTENT, retry);
+  private static WorkContract<String, String> testContract(RetryPolicy retry) {
+    return Store.testContract(ProviderSafety.IDEMPOTENT, retry);
   }
 
   private static void backdateEnqueue(UUID work, String interval) {

@@ -132,7 +132,7 @@ class TransitionTest {
 
   private static List<Claim> claimBatch(SteppedWorker worker, ProviderSafety safety, int jobs)
       throws SQLException {
-    WorkContract<String, String> definition = Store.definition(safety);
+    WorkContract<String, String> definition = Store.testContract(safety);
     WorkRows.of(store.database, definition).in(Store.SCOPE).write(jobs - 1);
     List<ClaimedWork> claimed = worker.claimPartitionOf(store.write(definition));
     assertThat(claimed).hasSize(jobs);

@@ -78,7 +78,7 @@ final class Library implements AutoCloseable {
     store.rotateEpoch(); // creates an older epoch
     StoreIdentity identity = identityOf(store);
     definition =
-        Store.definition(
+        Store.testContract(
                 ProviderSafety.valueOf(contract.safety().name()),
                 RetryPolicy.maxAttempts(contract.attempts()))
             .timeout(LEASE_DURATION.multipliedBy(2))

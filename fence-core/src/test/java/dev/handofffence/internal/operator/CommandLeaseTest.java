@@ -114,7 +114,7 @@ class CommandLeaseTest {
     UUID work =
         fixture.jobAt(Stage.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
     var contract =
-        OperatorFixture.definition(ProviderSafety.RECONCILE_BEFORE_RETRY, Store.LONG_BACKOFF);
+        OperatorFixture.testContract(ProviderSafety.RECONCILE_BEFORE_RETRY, Store.LONG_BACKOFF);
     AmbiguousWork claimed = fixture.claimForReconciliation(scope, work);
     assertChangedOne(fixture.reconcile(claimed, contract, Evidence.notApplied()));
     String before = fixture.store.snapshotOf(work);
@@ -174,7 +174,7 @@ class CommandLeaseTest {
     return queue
         .scope(scope)
         .cancel(
-            OperatorFixture.definition(ProviderSafety.PROVIDER_KEYED, Store.LONG_BACKOFF),
+            OperatorFixture.testContract(ProviderSafety.PROVIDER_KEYED, Store.LONG_BACKOFF),
             work.toString());
   }
 

@@ -44,7 +44,7 @@ class DisableScopeLockTest {
 
   private static final AuditInfo AUDIT = AuditInfo.reason("bankrupt").actor("olga");
   private static final WorkContract<String, String> CONTRACT =
-      OperatorFixture.definition(ProviderSafety.RECONCILE_BEFORE_RETRY, Store.LONG_BACKOFF);
+      OperatorFixture.testContract(ProviderSafety.RECONCILE_BEFORE_RETRY, Store.LONG_BACKOFF);
 
   private static LeaseFixture fixture;
 

@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class ReconciliationsTest {
 
   private static final WorkContract<String, String> CONTRACT =
-      OperatorFixture.definition(ProviderSafety.RECONCILE_BEFORE_RETRY, Store.LONG_BACKOFF);
+      OperatorFixture.testContract(ProviderSafety.RECONCILE_BEFORE_RETRY, Store.LONG_BACKOFF);
 
   private final LeaseFixture fixture = new LeaseFixture();
   private final String scope = Store.newScope();

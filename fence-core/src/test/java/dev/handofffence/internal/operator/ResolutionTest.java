@@ -36,7 +36,7 @@ class ResolutionTest {
       RetryPolicy.maxAttempts(1).backoff(Duration.ofHours(1), Duration.ofHours(1));
 
   private static final WorkContract<String, String> CONTRACT =
-      OperatorFixture.definition(ProviderSafety.RECONCILE_BEFORE_RETRY, Store.LONG_BACKOFF);
+      OperatorFixture.testContract(ProviderSafety.RECONCILE_BEFORE_RETRY, Store.LONG_BACKOFF);
 
   private static LeaseFixture fixture;
 
@@ -256,7 +256,7 @@ class ResolutionTest {
     UUID work =
         fixture.store.write(
             scope,
-            OperatorFixture.definition(
+            OperatorFixture.testContract(
                 safety, mayBeRepeated ? SINGLE_ATTEMPT : Store.LONG_BACKOFF));
     return fixture.advanceTo(Stage.SUSPENDED_AMBIGUOUS, scope, work);
   }

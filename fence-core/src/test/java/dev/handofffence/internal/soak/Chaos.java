@@ -222,7 +222,7 @@ final class Chaos {
 
   /** Tries to rotate the epoch. Returns false if the wait for the epoch lock times out. */
   private boolean rotate(String reason) {
-    WorkStore store = context.administration();
+    WorkStore store = context.workStore();
     UUID active = Retries.retry(store::epoch).orElseThrow();
     try {
       // A call whose response was lost may have rotated the epoch, so check before retrying.

@@ -110,7 +110,7 @@ final class SoakContext implements AutoCloseable {
     return isCanceled;
   }
 
-  WorkStore administration() {
+  WorkStore workStore() {
     return WorkStore.of(database.owner());
   }
 

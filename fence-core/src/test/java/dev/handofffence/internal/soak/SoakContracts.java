@@ -25,7 +25,7 @@ final class SoakContracts {
 
   private SoakContracts() {}
 
-  static WorkContract<String, String> definition(ProviderSafety safety, int deployment) {
+  static WorkContract<String, String> testContract(ProviderSafety safety, int deployment) {
     WorkContract<String, String> contract =
         WorkContract.of(
                 "soak." + safety.name().toLowerCase(Locale.ROOT),

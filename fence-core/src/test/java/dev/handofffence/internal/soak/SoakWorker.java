@@ -85,7 +85,7 @@ final class SoakWorker {
         .concurrency(CONCURRENCY)
         .register(
             Arrays.stream(ProviderSafety.values())
-                .map(safety -> SoakContracts.definition(safety, deployment))
+                .map(safety -> SoakContracts.testContract(safety, deployment))
                 .map(contract -> new ErraticExecutor(contract, application, provider, faults, seed))
                 .toArray(ErraticExecutor[]::new));
   }

@@ -69,7 +69,7 @@ final class Traffic {
     String name = "job-" + ++requestCount;
     ProviderSafety safety = SAFETIES.get(random.nextInt(SAFETIES.size()));
     WorkRequest<String, String> request =
-        SoakContracts.definition(safety, context.deployment())
+        SoakContracts.testContract(safety, context.deployment())
             .request(name, name)
             .priority(random.nextInt(10));
     return switch (random.nextInt(10)) {

@@ -102,7 +102,7 @@ final class PlanWorkload {
     scheduleTimingChange();
     backgroundWorker();
     retention();
-    administration();
+    workStore();
   }
 
   private void applicationCalls() throws SQLException {
@@ -363,7 +363,7 @@ final class PlanWorkload {
     store.purge(RetentionPolicy.of(DAY, Duration.ofDays(7)), TIMEOUT);
   }
 
-  private void administration() {
+  private void workStore() {
     store.useSentinel(false);
     store.declareSynchronousReplication(false);
     store.diagnose(DAY);

@@ -51,7 +51,7 @@ class AttemptTest {
     try (Store store = new Store()) {
       WorkExecutor<String, String> executor =
           Body.executor(
-              Store.definition(ProviderSafety.IDEMPOTENT), work -> WorkExit.succeeded("sent"));
+              Store.testContract(ProviderSafety.IDEMPOTENT), work -> WorkExit.succeeded("sent"));
       return new Attempt(
           ClaimedWorkFixture.of(new Partition(1, 1, (short) 4), 1, remainingLease),
           contractRow,

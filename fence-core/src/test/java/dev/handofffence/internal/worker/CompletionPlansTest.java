@@ -28,7 +28,7 @@ class CompletionPlansTest {
 
   @AutoClose private final Store store = new Store();
   private final WorkContract<String, String> contract =
-      Store.definition(ProviderSafety.IDEMPOTENT).notifyOnCompletion();
+      Store.testContract(ProviderSafety.IDEMPOTENT).notifyOnCompletion();
 
   @ParameterizedTest
   @ValueSource(strings = {"missing", "stale", "fresh"})

@@ -29,7 +29,7 @@ class CompletionRestoreTest {
   @AutoClose private final PostgresServer server = PostgresServer.startDurable();
   private final DurableDatabase database = DurableDatabase.create(server);
   private final WorkContract<String, String> contract =
-      Store.definition(ProviderSafety.IDEMPOTENT).notifyOnCompletion();
+      Store.testContract(ProviderSafety.IDEMPOTENT).notifyOnCompletion();
 
   @Test
   void eventClaimedBeforeRestore_isNotDelivered() throws SQLException {

@@ -67,7 +67,7 @@ class MissingThreadTest {
     CountDownLatch running = new CountDownLatch(1);
     CountDownLatch notified = new CountDownLatch(1);
     WorkContract<String, String> contract =
-        Store.definition(ProviderSafety.IDEMPOTENT).leaseDuration(Duration.ofSeconds(1));
+        Store.testContract(ProviderSafety.IDEMPOTENT).leaseDuration(Duration.ofSeconds(1));
     Body<String, String> awaitsCancellation =
         work -> {
           running.countDown();
@@ -108,7 +108,7 @@ class MissingThreadTest {
 
     private final List<UUID> notified = new CopyOnWriteArrayList<>();
     private final WorkContract<String, String> contract =
-        Store.definition(ProviderSafety.IDEMPOTENT).notifyOnCompletion();
+        Store.testContract(ProviderSafety.IDEMPOTENT).notifyOnCompletion();
 
     @Override
     public WorkContract<String, String> contract() {

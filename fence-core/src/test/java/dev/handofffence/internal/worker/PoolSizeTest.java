@@ -30,7 +30,7 @@ class PoolSizeTest {
               .concurrency(16)
               .register(
                   Body.executor(
-                      Store.definition(ProviderSafety.IDEMPOTENT),
+                      Store.testContract(ProviderSafety.IDEMPOTENT),
                       work -> WorkExit.succeeded("sent")));
 
       assertThat(PoolSize.forCallbacks(((WorkerBuilder) worker).context().config()))
