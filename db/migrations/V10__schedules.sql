@@ -46,7 +46,7 @@ COMMENT ON COLUMN durable.schedule.due_at IS 'When a worker next evaluates the r
 COMMENT ON COLUMN durable.schedule.clock_offset IS
     'How far the test kit has advanced the clock of this schedule. Zero in production.';
 COMMENT ON COLUMN durable.schedule.saved_at IS
-    'When the definition was first stored. A worker compares it with its own declaration to detect that a failover lost an update.';
+    'When the application or a starting worker last stored the definition. Workers use it to detect that a failover lost an update.';
 
 ALTER TABLE durable.schedule ENABLE ROW LEVEL SECURITY;
 CREATE POLICY scope_isolation ON durable.schedule

@@ -399,8 +399,13 @@ BEGIN
         UPDATE durable.dispatch SET failover_id = next_id WHERE failover_id = id;
         RETURN 0;
     END IF;
-    -- This includes jobs that stay ambiguous because they have an unresolved permit.
-    UPDATE durable.dispatch SET lost_attempt = false WHERE failover_id = id AND lost_attempt;
+    -- This includes jobs that stay ambiguous because they have an unresolved permit. It excludes jobs for which the provider has
+    -- accepted a request without a permit, because that request shows that an attempt was lost.
+    UPDATE durable.dispatch d
+    SET lost_attempt = false
+    WHERE d.failover_id = id AND d.lost_attempt
+      AND NOT EXISTS (SELECT FROM durable.outcome o
+                      WHERE o.scope_key = d.scope_key AND o.work_id = d.work_id AND o.kind <> 'rejected' AND o.lease_generation = 0);
 
     WITH eligible AS (SELECT j.*, s.disabled_at IS NOT NULL AS disabled
                       FROM durable.jobs_ambiguous_only_by(id) j JOIN durable.scope s USING (scope_key)

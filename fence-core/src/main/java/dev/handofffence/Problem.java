@@ -260,7 +260,7 @@ public enum Problem {
       "A schedule cannot enqueue its job.",
       "The worker cannot decode the payload, does not know the time zone, or lacks the cron-utils library."
           + " This code is also logged when a schedule is replaced with a new timing and the due runs of the old definition cannot be enqueued, for example because the contract has changed."
-          + " After a failover or restore, those runs are skipped on purpose, because they may already have run with the new timing.",
+          + " After a failover, restore or epoch rotation, those runs are skipped on purpose, because they may already have run with the new timing.",
       "Fix the error that the worker logged, or store the schedule again. The schedule is retried every minute."
           + " If the schedule was replaced, check which runs were skipped, and enqueue jobs for those that you still need."),
   /** DUR155: The database is not PostgreSQL. */

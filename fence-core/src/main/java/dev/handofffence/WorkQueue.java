@@ -117,8 +117,10 @@ public interface WorkQueue {
    * a transaction but succeed or fail independently. If the call fails because the store is
    * unavailable (DUR103), the job may still have been committed; it is safe to repeat the call.
    *
-   * <p>The queue detects a Spring transaction, or one that you pass to {@code in}. Inside any other
-   * transaction, this method commits on a separate connection, even if your transaction rolls back.
+   * <p>This method throws DUR101 on a view that is bound to a transaction, or if the queue's {@link
+   * TransactionRunner} has a current transaction, as with the Spring Boot starter. It cannot detect
+   * other transactions. It then commits on a separate connection, even if your transaction rolls
+   * back.
    *
    * @param request the job to enqueue
    * @return the new or existing job
@@ -129,8 +131,8 @@ public interface WorkQueue {
 
   /**
    * Enqueues jobs atomically in a new transaction and commits, in two round trips regardless of
-   * their number. If any request is rejected, none is enqueued. An open transaction is detected as
-   * for {@link #enqueueAndCommit}.
+   * their number. If any request is rejected, none is enqueued. Inside a transaction, this method
+   * behaves like {@link #enqueueAndCommit}.
    *
    * @param requests up to 1,000 requests
    * @return the results in request order
@@ -169,8 +171,8 @@ public interface WorkQueue {
    * Creates or replaces a schedule in this scope, by name. Joins the current transaction, or
    * commits its own if there is none. A replaced schedule keeps its paused state. If its timing
    * changes, this call first enqueues the runs that are due under the old definition, according to
-   * the old catch-up policy. If a failover or restore was detected since the schedule's last run,
-   * those runs are skipped instead and DUR151 is logged.
+   * the old catch-up policy. If a failover, restore or epoch rotation has occurred since the
+   * schedule's last run, those runs are skipped instead and DUR151 is logged.
    *
    * <p>The schedule fires <b>until it is deleted</b>, on any worker that has an executor for its
    * contract. Use this method for schedules that are application data, such as a customer's

@@ -4,10 +4,10 @@ package dev.handofffence;
  * Resolves an ambiguous outcome by querying the provider (protocol section 7). Implement it on the
  * executor.
  *
- * <p>Workers call the reconciler for a suspended job, with backoff, until the outcome is known. The
- * first call occurs after the lease duration (30 seconds by default) or the initial retry delay,
- * whichever is longer. A reconciler must not cause the effect, and may be called concurrently for
- * the same job.
+ * <p>Workers call the reconciler for a suspended job, with backoff, until the outcome is known.
+ * After an ambiguous attempt, the first call waits for the lease duration (30 seconds by default)
+ * or the initial retry delay, whichever is longer. A reconciler must not cause the effect, and may
+ * be called concurrently for the same job.
  *
  * <pre>{@code
  * public Evidence<String> reconcile(Work<Charge, String> work, CancellationToken cancellation) {
@@ -22,7 +22,8 @@ public interface WorkReconciler<P, R> {
 
   /**
    * Determines whether the effect occurred, usually by looking up {@link Work#providerKey} at the
-   * provider.
+   * provider. If {@link Work#reference} is present, a rejection applies only to that operation. Any
+   * other evidence applies to the whole job.
    *
    * @param work the suspended job
    * @param cancellation canceled when the worker stops or the call exceeds the contract's lease

@@ -17,7 +17,10 @@ import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.worker.Worker;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -149,6 +152,43 @@ class FeatureInteractionTest {
 
   private static void awaitState(Payment payment, WorkState state) {
     await().atMost(Payment.TIMEOUT).until(() -> payment.state() == state);
+  }
+
+  @Test
+  void referenceOfALostPermit_isNotShownAfterAnotherAttempt() {
+    Payment payment = new Payment(store, ProviderSafety.RECONCILE_BEFORE_RETRY);
+    Runnable respond = payment.blockInSend(Payment.pending("pi_1"));
+    loseClaim();
+    respond.run();
+    List<Optional<String>> references = new CopyOnWriteArrayList<>();
+    payment.reconciler =
+        (work, token) -> {
+          references.add(work.reference());
+          return Evidence.unknown();
+        };
+    payment.timeOut();
+    assertThat(payment.details().reference()).contains("pi_1");
+    payment.resolve(Evidence.notApplied());
+
+    payment.attempt(key -> WorkExit.ambiguous("timeout"));
+    payment.timeOut();
+
+    assertThat(references).containsExactly(Optional.of("pi_1"), Optional.empty());
+    assertThat(payment.details().reference()).isEmpty();
+  }
+
+  @Test
+  void confirmNoDataLoss_doesNotRuleOutAnAcceptedRequest() {
+    Payment payment = new Payment(store, ProviderSafety.IDEMPOTENT);
+    Runnable respond = payment.blockInSend(Payment.pending("pi_1"));
+    loseClaim();
+    payment.attempt(key -> Payment.pending("pi_2"));
+    respond.run();
+
+    payment.operator.confirmNoDataLoss(1, Payment.AUDIT);
+    payment.complete("pi_2", Evidence.rejected("declined"));
+
+    assertThat(payment.state()).isEqualTo(WorkState.SUSPENDED);
   }
 
   @Test

@@ -410,7 +410,7 @@ class ScheduleTest {
       WorkQueue.of(store.database.runtime()).schedule(dailyAnHourLater("new"));
       run();
       assertThat(calls).extracting(call -> call.payload + call.day).containsExactly("new0", "new1");
-      assertThat(log.text()).contains("DUR151", "a failover or restore");
+      assertThat(log.text()).contains("DUR151", "after a failover, restore or epoch rotation");
     }
     assertThat(view().skippedRuns()).isEqualTo(2);
     assertThat(view().lastSkippedAt()).contains(firstRunAt.plus(DAY));

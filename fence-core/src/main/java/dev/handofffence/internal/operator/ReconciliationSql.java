@@ -263,7 +263,16 @@ final class ReconciliationSql {
             .limit(inline(1)));
   }
 
+  /**
+   * Selects the reference of a late pending outcome, unless another attempt has started since. The
+   * outcome's operation may have been resolved as not applied before that attempt.
+   */
   private static Field<String> referenceWithoutPermit() {
+    var laterPermits =
+        select(PERMIT.WORK_ID)
+            .from(PERMIT)
+            .where(isBoundJob(PERMIT))
+            .and(PERMIT.GRANTED_AT.gt(OUTCOME.RECORDED_AT));
     var permitReferences =
         select(PERMIT.REFERENCE)
             .from(PERMIT)
@@ -275,6 +284,7 @@ final class ReconciliationSql {
             .where(isBoundJob(OUTCOME))
             .and(OUTCOME.KIND.eq(inline("pending")))
             .and(OUTCOME.REFERENCE.notIn(permitReferences))
+            .andNotExists(laterPermits)
             .and(OUTCOME.REFERENCE.notIn(rejectedReferences()))
             .orderBy(OUTCOME.ENTRY.desc())
             .limit(inline(1)));

@@ -37,7 +37,7 @@ final class UnrecordedEffectSql {
    * must join {@code work} and {@code contract}.
    */
   static final Condition IS_POSSIBLE =
-      Conditions.isTrue(finishedInEarlierEpoch().or(mayHaveLostAttempt()).or(hasOpenOperation()));
+      Conditions.isTrue(finishedInEarlierEpoch().or(isAffectedByFailover()).or(hasOpenOperation()));
 
   private UnrecordedEffectSql() {}
 
@@ -72,7 +72,7 @@ final class UnrecordedEffectSql {
    *       as ambiguous from the start.
    * </ul>
    */
-  static Condition mayHaveLostAttempt() {
+  static Condition isAffectedByFailover() {
     Field<Instant> replayEnd = Times.plusSeconds(FAILOVER.DETECTED_AT, inline(REPLAY_SECONDS));
     Condition isManual = CONTRACT.PROVIDER_SAFETY.eq(inline(ProviderSafety.manual_resolution));
     // An enqueue inserts its job before it checks for a failover, so a repeated job can be older

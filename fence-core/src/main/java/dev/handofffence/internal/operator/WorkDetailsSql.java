@@ -36,10 +36,8 @@ import dev.handofffence.operator.WorkView;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jooq.Field;
@@ -157,17 +155,29 @@ final class WorkDetailsSql {
 
   /**
    * Whether the operation was rejected or resolved as not applied, and never reported as applied.
+   * Without a permit, a resolution leaves no record on the operation. Such an operation counts as
+   * resolved once another attempt has started.
    */
   private static boolean isRuledOut(String reference, Results results) {
-    Set<String> reports = new HashSet<>();
-    results.of(PERMITS).stream()
-        .filter(row -> reference.equals(row.get(PERMIT.REFERENCE)))
-        .forEach(row -> reports.add(row.get(PERMIT.STATE).getLiteral()));
-    boolean hasNoEffect = reports.equals(Set.of("no_effect"));
-    results.of(OUTCOMES).stream()
-        .filter(row -> reference.equals(row.get(OUTCOME.REFERENCE)))
-        .forEach(row -> reports.add(row.get(OUTCOME.KIND)));
-    return (hasNoEffect || reports.contains("rejected")) && !reports.contains("applied");
+    List<Row> permits = withReference(results.of(PERMITS), PERMIT.REFERENCE, reference);
+    List<Row> outcomes = withReference(results.of(OUTCOMES), OUTCOME.REFERENCE, reference);
+    List<String> kinds = outcomes.stream().map(row -> row.get(OUTCOME.KIND)).toList();
+    List<PermitState> states = permits.stream().map(row -> permit(row).state()).toList();
+    if (kinds.contains("applied") || states.contains(PermitState.APPLIED)) {
+      return false;
+    } else if (kinds.contains("rejected")) {
+      return true;
+    } else if (!permits.isEmpty()) {
+      return states.stream().allMatch(PermitState.NO_EFFECT::equals);
+    }
+    return results.of(PERMITS).stream()
+        .map(permit -> permit.get(PERMIT.GRANTED_AT))
+        .anyMatch(
+            at -> outcomes.stream().allMatch(row -> at.isAfter(row.get(OUTCOME.RECORDED_AT))));
+  }
+
+  private static List<Row> withReference(Rows rows, Field<String> column, String reference) {
+    return rows.stream().filter(row -> reference.equals(row.get(column))).toList();
   }
 
   /**

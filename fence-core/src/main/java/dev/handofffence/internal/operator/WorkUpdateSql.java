@@ -205,7 +205,7 @@ final class WorkUpdateSql {
     Field<Integer> generation = coalesce(column(last, PERMIT.LEASE_GENERATION), inline(0));
     Field<Integer> lostGeneration =
         when(
-            UnrecordedEffectSql.mayHaveLostAttempt(),
+            UnrecordedEffectSql.isAffectedByFailover(),
             generation.plus(inline(LOST_GENERATION_MARGIN)));
     Field<Integer> attempt = column(last, PERMIT.ATTEMPT);
 

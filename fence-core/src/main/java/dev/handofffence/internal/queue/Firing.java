@@ -55,7 +55,7 @@ record Firing(
           error,
           ApplicationError.of(e, context.redactor()).throwable());
       String message = Problem.SCHEDULE_FAILED.code() + ": " + error;
-      execute(target().set(FiringSql.ERROR, message), FiringSql.POSTPONE);
+      execute(FiringSql.target(schedule).set(FiringSql.ERROR, message), FiringSql.POSTPONE);
       return List.of();
     }
   }
@@ -81,7 +81,7 @@ record Firing(
     FiringPlan plan = plan();
     List<NewWork> jobs = new ArrayList<>();
     String scope = schedule.get(FiringSql.SCOPE_ID);
-    Binds binds = target();
+    Binds binds = FiringSql.target(schedule);
     for (PlannedRun run : plan.enqueued()) {
       Optional<NewWork> job =
           context.enqueuer().enqueueRun(transaction, scope, request(contract, run));
@@ -97,7 +97,9 @@ record Firing(
 
   private void advance(PlannedRun next, List<PlannedRun> skipped) throws SQLException {
     Binds binds =
-        target().set(ScheduleSql.NEXT_AT, next.at()).set(ScheduleSql.NEXT_LABEL, next.label());
+        FiringSql.target(schedule)
+            .set(ScheduleSql.NEXT_AT, next.at())
+            .set(ScheduleSql.NEXT_LABEL, next.label());
     if (skipped.isEmpty()) {
       execute(binds, FiringSql.ADVANCE);
     } else {
@@ -105,11 +107,6 @@ record Firing(
       binds.set(FiringSql.SKIPPED, skipped.size()).set(FiringSql.PLANNED_AT, lastSkippedAt);
       execute(binds, FiringSql.ADVANCE, FiringSql.RECORD_SKIPPED);
     }
-  }
-
-  /** Returns the parameter values that identify this schedule. */
-  private Binds target() {
-    return ScheduleSql.target(schedule.get(FiringSql.SCOPE_ID), schedule.get(SCHEDULE.NAME));
   }
 
   private void execute(Binds binds, Statement... statements) throws SQLException {
@@ -120,7 +117,7 @@ record Firing(
   private FiringPlan plan() throws SQLException {
     boolean overlaps =
         Schedule.Overlap.valueOf(schedule.get(SCHEDULE.OVERLAP)) == Schedule.Overlap.SKIP
-            && RoundTrip.query(transaction, FiringSql.CHECK_LAST_JOB, target())
+            && RoundTrip.query(transaction, FiringSql.CHECK_LAST_JOB, FiringSql.target(schedule))
                 .single()
                 .get(FiringSql.HAS_UNFINISHED_JOB);
     return FiringPlan.of(

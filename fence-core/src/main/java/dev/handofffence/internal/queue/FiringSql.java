@@ -218,6 +218,11 @@ final class FiringSql {
         .filter(row -> scope.equals(row.get(SCOPE_ID)));
   }
 
+  /** Returns the parameter values that identify a locked schedule. */
+  static Binds target(Row schedule) {
+    return ScheduleSql.target(schedule.get(SCOPE_ID), schedule.get(SCHEDULE.NAME));
+  }
+
   /** Returns the scope's name, or SQL NULL if the scope is disabled. */
   private static Field<String> enabledScope() {
     return field(

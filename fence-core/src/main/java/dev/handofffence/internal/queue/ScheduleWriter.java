@@ -129,8 +129,8 @@ record ScheduleWriter(
    */
   private void skipAfterFailover(Row old, Schedule replacement) throws SQLException {
     LOG.warn(
-        "{}: the timing of a schedule of contract {} changed after a failover or restore. Its runs"
-            + " since {} are skipped, because they may already have run with the new timing."
+        "{}: the timing of a schedule of contract {} changed after a failover, restore or epoch"
+            + " rotation. Its runs since {} are skipped, because they may already have run with the new timing."
             + " Check with the provider whether any are missing.",
         Problem.SCHEDULE_FAILED.code(),
         old.get(SCHEDULE.CONTRACT_NAME),
@@ -140,7 +140,9 @@ record ScheduleWriter(
     RoundTrip.execute(
         transaction,
         Script.of(FiringSql.ADVANCE),
-        target(old).set(ScheduleSql.NEXT_AT, next.at()).set(ScheduleSql.NEXT_LABEL, next.label()));
+        FiringSql.target(old)
+            .set(ScheduleSql.NEXT_AT, next.at())
+            .set(ScheduleSql.NEXT_LABEL, next.label()));
   }
 
   private void countSkippedRuns(Row old, boolean includesOldest) throws SQLException {
@@ -150,7 +152,7 @@ record ScheduleWriter(
     } catch (RuntimeException e) {
       return; // The old expression cannot be parsed, so the number of runs is unknown.
     }
-    Binds binds = target(old);
+    Binds binds = FiringSql.target(old);
     Instant now = old.get(FiringSql.NOW);
     Instant oldest = old.get(SCHEDULE.NEXT_AT);
     Instant runAt = includesOldest ? oldest : nextRunAfter.apply(oldest).at();
@@ -164,9 +166,5 @@ record ScheduleWriter(
       RoundTrip.execute(
           transaction, Script.of(FiringSql.RECORD_SKIPPED), binds.set(FiringSql.SKIPPED, skipped));
     }
-  }
-
-  private static Binds target(Row schedule) {
-    return ScheduleSql.target(schedule.get(FiringSql.SCOPE_ID), schedule.get(SCHEDULE.NAME));
   }
 }

@@ -41,6 +41,7 @@ public final class Columns {
 
   /**
    * Returns the column of a generated table that has the same name as another table's column.
+   * Unlike {@link #column}, the result is qualified with the table's schema.
    *
    * @throws NullPointerException if the table has no such column
    */

@@ -30,7 +30,7 @@ public final class FunctionCall {
   /**
    * Returns the call, with the arguments in the order of the function's declaration.
    *
-   * @throws IllegalStateException unless exactly the function's parameters have been set
+   * @throws IllegalStateException if a parameter is missing or does not belong to the function
    */
   public Field<Object> build() {
     if (!arguments.keySet().equals(Set.copyOf(function.getInParameters()))) {

@@ -123,8 +123,8 @@ public final class SqlFailure {
         ? failed(
             operation,
             "42501",
-            "the role needs the CREATE privilege on the database, and must own schema durable if"
-                + " it exists. "
+            "the role must own schema durable or, if the schema does not exist, have the CREATE"
+                + " privilege on the database. "
                 + ONE_STORE,
             failure)
         : ofScript(operation, failure);

@@ -26,8 +26,8 @@ class ClaimRaceTest {
   @Test
   void everyJob_isClaimedExactlyOnce() throws Exception {
     try (Store store = new Store()) {
-      WorkContract<String, String> definition = Store.testContract(ProviderSafety.IDEMPOTENT);
-      WorkRows.of(store.database, definition).inScopes("'tenant-' || n % 3").write(JOBS);
+      WorkContract<String, String> contract = Store.testContract(ProviderSafety.IDEMPOTENT);
+      WorkRows.of(store.database, contract).inScopes("'tenant-' || n % 3").write(JOBS);
 
       List<Claim> claims = race(store, Partitions.of(store.database));
 

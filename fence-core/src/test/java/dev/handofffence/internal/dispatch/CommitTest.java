@@ -56,9 +56,9 @@ class CommitTest {
 
   @Test
   void claim_skipsLockedRow() throws SQLException {
-    var definition = Store.testContract(ProviderSafety.IDEMPOTENT);
-    UUID locked = store.write(definition);
-    UUID unlocked = store.write(definition);
+    var contract = Store.testContract(ProviderSafety.IDEMPOTENT);
+    UUID locked = store.write(contract);
+    UUID unlocked = store.write(contract);
 
     try (CallerSession other = CallerSession.open(store.database)) {
       lockDispatch(other, locked);

@@ -241,15 +241,15 @@ class RetryTimeTest {
    * the job was enqueued.
    */
   private static UUID insertWithRetrySchedule(long... minutes) {
-    WorkContract<String, String> definition = testContract(ONE_MINUTE_BACKOFF);
-    UUID work = store.write(definition);
+    WorkContract<String, String> contract = testContract(ONE_MINUTE_BACKOFF);
+    UUID work = store.write(contract);
     String offsets =
         Arrays.stream(minutes)
             .mapToObj(offset -> String.valueOf(offset * 60_000_000))
             .collect(Collectors.joining(","));
     store.database.executeWithoutTriggers(
         "UPDATE durable.contract SET attempt_offsets = '{%s}', max_attempts = %d WHERE name = '%s'"
-            .formatted(offsets, minutes.length, definition.name()));
+            .formatted(offsets, minutes.length, contract.name()));
     return work;
   }
 

@@ -132,9 +132,9 @@ class TransitionTest {
 
   private static List<Claim> claimBatch(SteppedWorker worker, ProviderSafety safety, int jobs)
       throws SQLException {
-    WorkContract<String, String> definition = Store.testContract(safety);
-    WorkRows.of(store.database, definition).in(Store.SCOPE).write(jobs - 1);
-    List<ClaimedWork> claimed = worker.claimPartitionOf(store.write(definition));
+    WorkContract<String, String> contract = Store.testContract(safety);
+    WorkRows.of(store.database, contract).in(Store.SCOPE).write(jobs - 1);
+    List<ClaimedWork> claimed = worker.claimPartitionOf(store.write(contract));
     assertThat(claimed).hasSize(jobs);
     return claimed.stream().map(ClaimedWork::claim).toList();
   }

@@ -13,7 +13,7 @@ final class Processes {
 
   private Processes() {}
 
-  /** Returns a program's output, or null if it is missing or fails. */
+  /** Returns a program's standard output, or null if the program cannot be started or fails. */
   static @Nullable String output(Path folder, String program, String... arguments) {
     List<String> command = new ArrayList<>(List.of(program));
     command.addAll(List.of(arguments));

@@ -31,7 +31,7 @@ enum Mutation {
   NO_REPLAY_PERIOD("DROP FUNCTION durable.mark_repeated_jobs CASCADE"),
   NO_LOSS_INTERVAL(
       "CREATE OR REPLACE FUNCTION durable.loss_interval_start() RETURNS timestamptz RETURN clock_timestamp()"),
-  LOST_EFFECT_REPORTED_AS_NONE("operator/UnrecordedEffectSql", ".or(mayHaveLostAttempt())", "");
+  LOST_EFFECT_REPORTED_AS_NONE("operator/UnrecordedEffectSql", ".or(isAffectedByFailover())", "");
 
   private static final Path SOURCES =
       Path.of("../../fence-core/src/main/java/dev/handofffence/internal");
