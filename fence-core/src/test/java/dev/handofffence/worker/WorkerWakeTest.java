@@ -147,6 +147,42 @@ class WorkerWakeTest {
     }
   }
 
+  /** An enqueue can choose a worker that is no longer idle when the enqueue commits. */
+  @Test
+  void notificationForABusyWorker_isForwarded() {
+    CountDownLatch running = new CountDownLatch(2);
+    Worker.Builder builder =
+        WorkerFixture.hourlyPolling(
+                store.worker(
+                    contract,
+                    work -> {
+                      running.countDown();
+                      running.await();
+                      return WorkExit.succeeded("sent");
+                    }))
+            .concurrency(1);
+    store.enqueue(contract);
+    Worker busy = builder.start();
+    try (busy) {
+      WorkerFixture.until(
+          () ->
+              running.getCount() == 1
+                  && WorkerFixture.isTrue(
+                      store, "SELECT count(idle_until) = 0 FROM durable.worker"));
+      String busyId = store.database.queryValue("SELECT worker_id FROM durable.worker");
+      Worker idle = builder.start();
+      try (idle) {
+        WorkerFixture.until(
+            () -> WorkerFixture.isTrue(store, "SELECT count(idle_until) = 1 FROM durable.worker"));
+        WorkerFixture.untilHealthy(idle);
+        UUID work = store.write(contract);
+        store.database.execute("NOTIFY durable_work, '%s'".formatted(busyId));
+
+        WorkerFixture.untilSucceeded(store, work);
+      }
+    }
+  }
+
   @Test
   void lostListenConnection_pausesClaiming() {
     GatedConnections connections =

@@ -118,8 +118,13 @@ final class Heartbeat {
     }
     List<String> received = connection.execute(c -> WakeSql.await(c, LISTEN_TIMEOUT));
     notificationLimit.received(received.size());
-    if (received.contains(WakeSql.ALL_WORKERS) || received.contains(config.workerId().toString())) {
+    boolean isChosen = received.contains(config.workerId().toString());
+    if (isChosen || received.contains(WakeSql.ALL_WORKERS)) {
       onWake.run();
+    }
+    if (isChosen
+        && !notificationsRequested) { // the sender did not yet see that this worker is busy
+      connection.execute(c -> WorkerSql.wakeOthers(c, config));
     }
     return 0;
   }

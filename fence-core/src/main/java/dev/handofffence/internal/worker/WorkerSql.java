@@ -122,6 +122,11 @@ final class WorkerSql {
         !rows.isEmpty() && rows.single().get(DRAIN_REQUESTED));
   }
 
+  /** Forwards a notification to an idle worker. Requires autocommit mode. */
+  static Results wakeOthers(Connection connection, WorkerConfig config) throws SQLException {
+    return RoundTrip.execute(connection, WAKE_OTHERS, binds(config));
+  }
+
   /** Detects a failover and marks the affected jobs as ambiguous. Requires autocommit mode. */
   static Results checkServer(Connection connection, ServerMonitor server) throws SQLException {
     Results results = beginServerCheck().send(connection, null);
