@@ -48,7 +48,6 @@ FROM (VALUES
           ('runtime', 'has_time_left', 'EXECUTE', NULL),
           ('runtime', 'integrity_problems', 'EXECUTE', NULL),
           ('runtime', 'mark_repeated_run', 'EXECUTE', NULL),
-          ('runtime', 'may_have_lost_commits', 'EXECUTE', NULL),
           ('runtime', 'operator_command', 'INSERT', NULL),
           ('runtime', 'operator_command', 'SELECT', NULL),
           ('runtime', 'outcome', 'INSERT', NULL),

@@ -157,7 +157,7 @@ WITH marked AS (
             due_at = CASE WHEN d.state = 'ready' AND c.unsafe_reason IS NOT NULL THEN detected ELSE d.due_at END,
             reconcile_at = CASE
                 WHEN d.state = 'ready' AND c.provider_safety = 'reconcile_before_retry'
-                    OR d.state = 'suspended' AND c.provider_safety <> 'manual_resolution'
+                    OR d.state = 'suspended' AND c.provider_safety <> 'manual_resolution' AND d.reason <> 'manual_resolution'
                     THEN greatest(d.reconcile_at, detected + c.lease_duration)
                 ELSE d.reconcile_at END
         FROM (SELECT *,

@@ -1169,6 +1169,7 @@ with
             )
           )
           and durable.contract.provider_safety <> cast('manual_resolution' as durable.provider_safety)
+          and durable.dispatch.reason <> cast('manual_resolution' as durable.suspend_reason)
         ) then coalesce(
           durable.dispatch.reconcile_at,
           (pg_catalog.clock_timestamp() + greatest(durable.contract.retry_initial, durable.contract.lease_duration))

@@ -70,7 +70,7 @@ select
     )
   ) as scope_id,
   (pg_catalog.clock_timestamp() + durable.schedule.clock_offset) as now,
-  durable.may_have_lost_commits(since := (greatest(durable.schedule.changed_at, durable.schedule.last_run_at, durable.schedule.last_skipped_at) - durable.schedule.clock_offset)) as may_be_restored
+  greatest(durable.schedule.changed_at, durable.schedule.last_run_at, durable.schedule.last_skipped_at) as last_active_at
 from durable.schedule
 where (
   durable.schedule.scope_key = :scope_key
@@ -159,13 +159,14 @@ select durable.mark_repeated_run(
   :scope_key,
   cast(:work_id as uuid),
   (
-    select (cast(:planned_at as timestamp with time zone) - durable.schedule.clock_offset)
+    select (cast(:since as timestamp with time zone) - durable.schedule.clock_offset)
     from durable.schedule
     where (
       durable.schedule.scope_key = :scope_key
       and durable.schedule.name = :name
     )
-  )
+  ),
+  :timing_changes
 );
 
 -- FiringSql.POLL

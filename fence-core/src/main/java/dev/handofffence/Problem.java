@@ -259,10 +259,9 @@ public enum Problem {
       "DUR151",
       "A schedule cannot enqueue its job.",
       "The worker cannot decode the payload, does not know the time zone, or lacks the cron-utils library."
-          + " This code is also logged when a schedule is replaced with a new timing and the due runs of the old definition cannot be enqueued, for example because the contract has changed."
-          + " After a failover, restore or epoch rotation, those runs are skipped on purpose, because they may already have run with the new timing.",
+          + " This code is also logged when a schedule is replaced with a new timing and the due runs of the old definition cannot be enqueued, for example because the contract has changed.",
       "Fix the error that the worker logged, or store the schedule again. The schedule is retried every minute."
-          + " If the schedule was replaced, check which runs were skipped, and enqueue jobs for those that you still need."),
+          + " If the schedule was replaced, only its oldest due run is kept. Enqueue jobs for the other runs if you need them."),
   /** DUR155: The database is not PostgreSQL. */
   UNSUPPORTED_DATABASE(
       "DUR155",

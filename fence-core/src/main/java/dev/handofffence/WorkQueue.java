@@ -172,7 +172,7 @@ public interface WorkQueue {
    * commits its own if there is none. A replaced schedule keeps its paused state. If its timing
    * changes, this call first enqueues the runs that are due under the old definition, according to
    * the old catch-up policy. If a failover, restore or epoch rotation has occurred since the
-   * schedule's last run, those runs are skipped instead and DUR151 is logged.
+   * schedule's last run, their jobs are suspended until an operator resolves them.
    *
    * <p>The schedule fires <b>until it is deleted</b>, on any worker that has an executor for its
    * contract. Use this method for schedules that are application data, such as a customer's

@@ -87,13 +87,12 @@ class TimingChangeAfterRestoreTest {
   }
 
   /**
-   * Shows a documented limit and its remedy. If the restore also loses the timing change, the old
-   * timing produces a run with a provider key that the provider has never seen.
+   * If the restore also loses the timing change, the old timing produces a run with a provider key
+   * that the provider has never seen.
    */
   @ParameterizedTest
-  @CsvSource({"true, 1", "false, 2"})
-  void repeatingALostChange_addsAKeyedChargeUnlessTheScheduleIsDeletedFirst(
-      boolean deleteFirst, long keyedCharges) {
+  @CsvSource({"true, 0", "false, 2"})
+  void repeatingALostChange_repeatsNoCharge(boolean deleteFirst, int suspendedJobs) {
     changed.forEach(merchant.queue::schedule);
     advanceDays(1);
     merchant.run();
@@ -105,7 +104,9 @@ class TimingChangeAfterRestoreTest {
     changed.forEach(merchant.queue::schedule);
     merchant.run();
     assertThat(merchant.totalCharges(MANUAL_RESOLUTION)).isOne();
-    assertThat(merchant.totalCharges(PROVIDER_KEYED)).isEqualTo(keyedCharges);
+    assertThat(merchant.totalCharges(PROVIDER_KEYED)).isOne();
+    assertThat(merchant.operator.list(WorkFilter.byState(WorkState.SUSPENDED), 10))
+        .hasSize(suspendedJobs);
   }
 
   /** Charges runs that are 10 and 3 days old, so their idempotency windows have passed. */

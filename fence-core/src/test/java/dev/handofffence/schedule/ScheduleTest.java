@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.handofffence.Evidence;
 import dev.handofffence.Problem;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.Schedule;
@@ -20,6 +21,7 @@ import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.FlowTarget;
 import dev.handofffence.operator.ScheduleView;
 import dev.handofffence.operator.ScheduleView.Status;
+import dev.handofffence.operator.SuspendReason;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.testing.history.HistoryChecker;
@@ -390,9 +392,10 @@ class ScheduleTest {
     "IDEMPOTENT, false",
     "PROVIDER_KEYED, false",
     "PROVIDER_KEYED, true",
+    "RECONCILE_BEFORE_RETRY, false",
     "MANUAL_RESOLUTION, false"
   })
-  void lostTimingChange_isRepeatedWithoutFiringTheOldTiming(ProviderSafety safety, boolean rotate) {
+  void lostTimingChange_suspendsTheRunsOfTheOldTiming(ProviderSafety safety, boolean rotate) {
     contract = Store.testContract(safety);
     queue.schedule(daily("old").catchUp(CatchUp.ALL));
     backUp();
@@ -406,15 +409,50 @@ class ScheduleTest {
       failOver();
     }
 
-    try (CapturedLog log = CapturedLog.start()) {
-      WorkQueue.of(store.database.runtime()).schedule(dailyAnHourLater("new"));
-      run();
-      assertThat(calls).extracting(call -> call.payload + call.day).containsExactly("new0", "new1");
-      assertThat(log.text()).contains("DUR151", "after a failover, restore or epoch rotation");
+    WorkQueue.of(store.database.runtime()).schedule(dailyAnHourLater("new"));
+    run();
+    // Neither a retry, another failover nor an epoch rotation lets the jobs run or be reconciled.
+    assertThat(store.operator().retry(WorkFilter.all(), AUDIT).changed()).isZero();
+    failOver();
+    run();
+    store.rotateEpoch();
+    store.operator().releaseAfterRestore(WorkFilter.all(), AUDIT);
+    run();
+
+    assertThat(calls).extracting(call -> call.payload + call.day).containsExactly("new0", "new1");
+    assertThat(store.database.queryValue("SELECT count(reconcile_at) FROM durable.dispatch"))
+        .isEqualTo("0");
+    assertThat(store.operator().list(WorkFilter.all(), 10))
+        .hasSize(2)
+        .allSatisfy(
+            job -> {
+              assertThat(job.suspendReason()).contains(SuspendReason.MANUAL_RESOLUTION);
+              assertThat(store.operator().details(job).history())
+                  .anyMatch(entry -> entry.reason().orElse("").contains("timing"));
+            });
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void runsSuspendedByATimingChange_runOnceAnOperatorRulesOutAnEffect(boolean byResolution) {
+    queue.schedule(daily("old").catchUp(CatchUp.ALL));
+    advanceDays(2);
+    failOver();
+    queue.schedule(weekly("new"));
+    run();
+    assertThat(calls).isEmpty();
+
+    if (byResolution) {
+      operator.resolve(WorkFilter.all(), Evidence.notApplied(), AUDIT);
+      store.database.execute("UPDATE durable.dispatch SET due_at = now()");
+    } else {
+      operator.confirmNoDataLoss(1, AUDIT);
     }
-    assertThat(view().skippedRuns()).isEqualTo(2);
-    assertThat(view().lastSkippedAt()).contains(firstRunAt.plus(DAY));
-    assertThat(view().nextRunAt()).isEqualTo(firstRunAt.plus(Duration.ofHours(49)));
+    run();
+
+    assertThat(calls)
+        .extracting(call -> call.payload + call.day)
+        .containsExactlyInAnyOrder("old0", "old1");
   }
 
   @ParameterizedTest

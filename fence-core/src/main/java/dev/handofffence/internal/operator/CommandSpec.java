@@ -12,6 +12,7 @@ import dev.handofffence.internal.operator.SearchSql.Candidates;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.SuspendReason;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkStatus;
 import java.time.Instant;
@@ -176,7 +177,8 @@ record CommandSpec(
       return Problem.CANCELLATION_REQUESTED;
     }
     boolean isSafeToRepeat =
-        work.is(ProviderSafety.IDEMPOTENT) || work.is(ProviderSafety.PROVIDER_KEYED);
+        (work.is(ProviderSafety.IDEMPOTENT) || work.is(ProviderSafety.PROVIDER_KEYED))
+            && work.view().suspendReason().orElse(null) != SuspendReason.MANUAL_RESOLUTION;
     return work.view().ambiguous() && !isSafeToRepeat ? Problem.EVIDENCE_REQUIRED : null;
   }
 

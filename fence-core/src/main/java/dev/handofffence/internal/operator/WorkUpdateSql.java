@@ -355,7 +355,8 @@ final class WorkUpdateSql {
             .STATE
             .eq(inline(DispatchState.suspended))
             .and(isAmbiguous())
-            .and(CONTRACT.PROVIDER_SAFETY.ne(inline(ProviderSafety.manual_resolution)));
+            .and(CONTRACT.PROVIDER_SAFETY.ne(inline(ProviderSafety.manual_resolution)))
+            .and(DISPATCH.REASON.ne(inline(SuspendReason.manual_resolution)));
     Field<String> next =
         coalesce(DISPATCH.REASON.cast(SQLDataType.CLOB), DISPATCH.STATE.cast(SQLDataType.CLOB));
     CommonTableExpression<?> updated =

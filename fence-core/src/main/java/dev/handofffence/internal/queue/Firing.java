@@ -25,6 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -32,9 +33,15 @@ import org.slf4j.LoggerFactory;
  * Fires one schedule: enqueues a job for each due run and stores the time of the next run.
  *
  * @param schedule the schedule's row, which this transaction has locked
+ * @param lastActiveAt null unless a timing change fires the schedule. In that case, the {@link
+ *     FiringSql#LAST_ACTIVE_AT} before the change.
  */
 record Firing(
-    QueueContext context, Connection transaction, Row schedule, WorkContract<?, ?> contract) {
+    QueueContext context,
+    Connection transaction,
+    Row schedule,
+    WorkContract<?, ?> contract,
+    @Nullable Instant lastActiveAt) {
   private static final Logger LOG = LoggerFactory.getLogger(Firing.class);
   private static final NamedSavepoint SAVEPOINT = NamedSavepoint.of("durable_firing");
 
@@ -86,7 +93,11 @@ record Firing(
       Optional<NewWork> job =
           context.enqueuer().enqueueRun(transaction, scope, request(contract, run));
       if (job.isPresent()) {
-        binds.set(FiringSql.WORK_ID, job.get().id()).set(FiringSql.PLANNED_AT, run.at());
+        binds
+            .set(FiringSql.WORK_ID, job.get().id())
+            .set(FiringSql.PLANNED_AT, run.at())
+            .set(FiringSql.SINCE, lastActiveAt == null ? run.at() : lastActiveAt)
+            .set(FiringSql.TIMING_CHANGES, lastActiveAt != null);
         execute(binds, FiringSql.MARK_IF_REPEATED, FiringSql.RECORD_RUN);
         jobs.add(job.get());
       }

@@ -22,7 +22,6 @@ import static org.jooq.impl.DSL.when;
 
 import dev.handofffence.Schedule;
 import dev.handofffence.WorkContract;
-import dev.handofffence.generated.Routines;
 import dev.handofffence.generated.routines.MarkRepeatedRun;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.FunctionCall;
@@ -70,6 +69,8 @@ final class FiringSql {
   private static final Param<String[]> DECLARED_NAMES = param("declared", SQLDataType.CLOB.array());
   static final Param<UUID> WORK_ID = param("work_id", SQLDataType.UUID);
   static final Param<Instant> PLANNED_AT = param("planned_at", SQLDataType.INSTANT);
+  static final Param<Instant> SINCE = param("since", SQLDataType.INSTANT);
+  static final Param<Boolean> TIMING_CHANGES = param("timing_changes", SQLDataType.BOOLEAN);
   static final Param<Integer> SKIPPED = param("skipped", SQLDataType.INTEGER);
   static final Param<String> ERROR = param("error", SQLDataType.CLOB);
 
@@ -124,8 +125,9 @@ final class FiringSql {
       Script.of(Statement.of(select(StoreSql.LIMIT_IDLE_TIME, PlannerSql.NO_SORT)), LOCK_NEXT_DUE);
 
   /**
-   * Marks a run's new job as ambiguous if a failover or an epoch rotation has occurred since the
-   * run's planned time. An earlier job for the same run may have been executed and then lost.
+   * Marks a run's new job as ambiguous if a failover or an epoch rotation has occurred after {@link
+   * #SINCE}. An earlier job for the same run may have been executed and then lost. If {@link
+   * #TIMING_CHANGES} is true, the job waits for an operator.
    */
   static final Statement MARK_IF_REPEATED =
       Statement.of(
@@ -135,7 +137,8 @@ final class FiringSql {
                   .set(MarkRepeatedRun.JOB, WORK_ID)
                   .set(
                       MarkRepeatedRun.PLANNED,
-                      field(select(inDatabaseTime(PLANNED_AT)).from(SCHEDULE).where(IS_TARGET)))
+                      field(select(inDatabaseTime(SINCE)).from(SCHEDULE).where(IS_TARGET)))
+                  .set(MarkRepeatedRun.TIMING_CHANGES, TIMING_CHANGES)
                   .build()));
 
   static final Statement RECORD_RUN =
@@ -178,20 +181,15 @@ final class FiringSql {
   private static final Param<String> ZONE = param("zone", SQLDataType.CLOB);
   private static final Param<Instant> STARTS_AT = param("starts_at", SQLDataType.INSTANT);
 
-  /**
-   * Whether a failover or an epoch rotation has occurred since the schedule's last run. If the
-   * schedule has not run with its current timing, the time of the timing change is used instead.
-   */
-  static final Field<Boolean> MAY_BE_RESTORED =
-      Routines.mayHaveLostCommits(
-              inDatabaseTime(
-                  greatest(SCHEDULE.CHANGED_AT, SCHEDULE.LAST_RUN_AT, SCHEDULE.LAST_SKIPPED_AT)))
-          .as("may_be_restored");
+  /** The time of the schedule's last run or last timing change, whichever is later. */
+  static final Field<Instant> LAST_ACTIVE_AT =
+      greatest(SCHEDULE.CHANGED_AT, SCHEDULE.LAST_RUN_AT, SCHEDULE.LAST_SKIPPED_AT)
+          .as("last_active_at");
 
   private static final Statement LOCK_BEFORE_TIMING_CHANGE =
       Statement.ofRows(
           select(SCHEDULE.fields())
-              .select(SCOPE_ID, NOW, MAY_BE_RESTORED)
+              .select(SCOPE_ID, NOW, LAST_ACTIVE_AT)
               .from(SCHEDULE)
               .where(IS_TARGET)
               .and(SCHEDULE.NEXT_AT.le(ScheduleSql.NOW))

@@ -156,7 +156,7 @@ final class ScheduleSql {
     return definitionTime;
   }
 
-  static PlannedRun nextRun(Schedule schedule, Instant after) {
+  private static PlannedRun nextRun(Schedule schedule, Instant after) {
     return Recurrence.of(schedule.expression(), schedule.zone().orElse(""), schedule.start())
         .next(after);
   }

@@ -73,6 +73,7 @@ record ScheduleWriter(
   private List<NewWork> fireOldDefinition(String scope, Schedule replacement) throws SQLException {
     List<NewWork> jobs = new ArrayList<>();
     Instant startedAt = null;
+    Instant lastActiveAt = null;
     Duration previousLag = Duration.ZERO;
     while (true) {
       Optional<Row> due = FiringSql.lockBeforeTimingChange(transaction, scope, replacement);
@@ -80,14 +81,11 @@ record ScheduleWriter(
         return jobs;
       }
       Row old = due.get();
-      if (old.get(FiringSql.MAY_BE_RESTORED)) {
-        skipAfterFailover(old, replacement);
-        return jobs;
-      }
       Instant runAt = old.get(SCHEDULE.NEXT_AT);
       Duration lag = Duration.between(runAt, old.get(FiringSql.NOW));
       if (startedAt == null) {
         startedAt = old.get(FiringSql.NOW);
+        lastActiveAt = old.get(FiringSql.LAST_ACTIVE_AT);
       } else if (runAt.isAfter(startedAt) && lag.compareTo(previousLag) >= 0) {
         reportSkippedRuns(old, "runs become due faster than they are fired");
         return jobs;
@@ -99,7 +97,7 @@ record ScheduleWriter(
         return jobs;
       }
       try {
-        jobs.addAll(new Firing(context, transaction, old, contract).runOrThrow());
+        jobs.addAll(new Firing(context, transaction, old, contract, lastActiveAt).runOrThrow());
       } catch (RuntimeException | LinkageError e) {
         reportSkippedRuns(old, Failures.describe(e));
         return jobs;
@@ -119,33 +117,6 @@ record ScheduleWriter(
         old.get(SCHEDULE.CONTRACT_NAME),
         old.get(SCHEDULE.NEXT_AT),
         cause);
-    countSkippedRuns(old, false);
-  }
-
-  /**
-   * Skips all due runs after a failover. The failover may have lost this same timing change,
-   * together with jobs that ran with the new timing. The runs of the old timing have different
-   * provider keys, so they would repeat the effects of those jobs.
-   */
-  private void skipAfterFailover(Row old, Schedule replacement) throws SQLException {
-    LOG.warn(
-        "{}: the timing of a schedule of contract {} changed after a failover, restore or epoch"
-            + " rotation. Its runs since {} are skipped, because they may already have run with the new timing."
-            + " Check with the provider whether any are missing.",
-        Problem.SCHEDULE_FAILED.code(),
-        old.get(SCHEDULE.CONTRACT_NAME),
-        old.get(SCHEDULE.NEXT_AT));
-    countSkippedRuns(old, true);
-    PlannedRun next = ScheduleSql.nextRun(replacement, old.get(FiringSql.NOW));
-    RoundTrip.execute(
-        transaction,
-        Script.of(FiringSql.ADVANCE),
-        FiringSql.target(old)
-            .set(ScheduleSql.NEXT_AT, next.at())
-            .set(ScheduleSql.NEXT_LABEL, next.label()));
-  }
-
-  private void countSkippedRuns(Row old, boolean includesOldest) throws SQLException {
     Function<Instant, PlannedRun> nextRunAfter;
     try {
       nextRunAfter = Firing.nextRunAfter(old);
@@ -154,8 +125,7 @@ record ScheduleWriter(
     }
     Binds binds = FiringSql.target(old);
     Instant now = old.get(FiringSql.NOW);
-    Instant oldest = old.get(SCHEDULE.NEXT_AT);
-    Instant runAt = includesOldest ? oldest : nextRunAfter.apply(oldest).at();
+    Instant runAt = nextRunAfter.apply(old.get(SCHEDULE.NEXT_AT)).at();
     int skipped = 0;
     while (!runAt.isAfter(now)) {
       skipped++;

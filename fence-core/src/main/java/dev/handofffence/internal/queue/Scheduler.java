@@ -176,7 +176,7 @@ public final class Scheduler {
     }
     WorkContract<?, ?> contract =
         Objects.requireNonNull(contracts.get(schedule.get(SCHEDULE.CONTRACT_NAME)));
-    return new Firing(context, transaction, schedule, contract).run();
+    return new Firing(context, transaction, schedule, contract, null).run();
   }
 
   private <T> T write(StoreConnection runtime, long scopeKey, SqlFunction<T> change)

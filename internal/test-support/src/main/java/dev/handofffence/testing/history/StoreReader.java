@@ -117,18 +117,19 @@ final class StoreReader {
    * <p>The column {@code expected_next_at} is the first planned time plus one interval for each
    * enqueued or skipped run. If the schedule's {@code next_at} is later than that, a run is
    * missing. The expected time can be calculated only for interval schedules, which the query
-   * recognizes by their empty time zone.
+   * recognizes by their empty time zone. The calculation omits the runs of earlier timings.
    */
   private static final String RUNS =
       """
       SELECT w.work_id, w.enqueued_at + s.clock_offset AS at, planned, s.next_at,
              count(*) OVER (PARTITION BY s.scope_key, s.name, planned) AS copies,
-             CASE WHEN s.zone = '' THEN min(planned) OVER runs + (count(*) OVER runs + s.skipped_runs) * s.expression::interval
+             CASE WHEN s.zone = '' AND planned > s.changed_at
+                    THEN min(planned) OVER runs + (count(*) OVER runs + s.skipped_runs) * s.expression::interval
                   ELSE s.next_at END AS expected_next_at
       FROM durable.schedule s
       JOIN durable.work w ON w.scope_key = s.scope_key AND starts_with(w.idempotency_key, s.name || '@'),
       CAST(w.headers[array_position(w.headers, 'fence.planned-time') + 1] AS timestamptz) planned
-      WINDOW runs AS (PARTITION BY s.scope_key, s.name)
+      WINDOW runs AS (PARTITION BY s.scope_key, s.name, planned > s.changed_at)
       """;
 
   private final Connection superuser;
