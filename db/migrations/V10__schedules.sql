@@ -72,23 +72,25 @@ COMMENT ON VIEW durable.all_schedules IS 'The schedules of all enabled scopes, w
 -- Marks the new job of a scheduled run as ambiguous if the run was planned before a failover, restore or epoch rotation. A job
 -- for the same run may already have been executed and then lost.
 --
--- If the run is fired by a timing change, the caller sets timing_changes and passes the time of the schedule's last run as
--- planned. The failover may have lost the same change, together with jobs that ran with the new timing. Those jobs had other
--- provider keys, so neither the provider nor a reconciler would find them. The job therefore waits for an operator.
-CREATE FUNCTION durable.mark_repeated_run(scope bigint, job uuid, planned timestamptz, timing_changes boolean) RETURNS void
+-- If a timing change fires the run, failovers since last_active_at also count. A failover may have lost the same change,
+-- together with jobs that ran with the new timing. Those jobs had other provider keys, so neither the provider nor a reconciler
+-- would find them. The job therefore waits for an operator.
+CREATE FUNCTION durable.mark_repeated_run(scope bigint, job uuid, planned timestamptz, timing_changes boolean, last_active_at timestamptz)
+    RETURNS void
     LANGUAGE plpgsql
     SECURITY DEFINER
     SET search_path = pg_catalog, pg_temp
 AS
 $$
 DECLARE
-    rotated  timestamptz := (SELECT max(activated_at) FROM durable.epoch WHERE epoch_no > 1 AND activated_at >= planned);
+    since    timestamptz := least(planned, last_active_at);
+    rotated  timestamptz := (SELECT max(activated_at) FROM durable.epoch WHERE epoch_no > 1 AND activated_at >= since);
     first_id integer;
     detected timestamptz;
 BEGIN
     SELECT min(failover_id), greatest(max(detected_at), rotated) INTO first_id, detected
     FROM durable.failover
-    WHERE NOT lossless AND detected_at >= planned;
+    WHERE NOT lossless AND detected_at >= since;
     IF detected IS NULL THEN
         RETURN;
     END IF;

@@ -159,14 +159,22 @@ select durable.mark_repeated_run(
   :scope_key,
   cast(:work_id as uuid),
   (
-    select (cast(:since as timestamp with time zone) - durable.schedule.clock_offset)
+    select (cast(:planned_at as timestamp with time zone) - durable.schedule.clock_offset)
     from durable.schedule
     where (
       durable.schedule.scope_key = :scope_key
       and durable.schedule.name = :name
     )
   ),
-  :timing_changes
+  :timing_changes,
+  (
+    select (cast(:since as timestamp with time zone) - durable.schedule.clock_offset)
+    from durable.schedule
+    where (
+      durable.schedule.scope_key = :scope_key
+      and durable.schedule.name = :name
+    )
+  )
 );
 
 -- FiringSql.POLL

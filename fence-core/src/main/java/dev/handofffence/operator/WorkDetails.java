@@ -12,7 +12,8 @@ import java.util.Optional;
  * @param effect whether the effect has happened
  * @param reference the provider's ID of the latest operation, if one was reported by a webhook or
  *     by an attempt that ended as pending. An operation without an effect is skipped if another
- *     attempt has or may have had the effect.
+ *     attempt has or may have had the effect. An operation whose permit was lost in a failover is
+ *     skipped once another attempt has started.
  */
 public record WorkDetails(
     WorkView work,

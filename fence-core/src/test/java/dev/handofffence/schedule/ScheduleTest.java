@@ -512,6 +512,22 @@ class ScheduleTest {
         .containsExactlyInAnyOrder("old0", "old1", "old2");
   }
 
+  @Test
+  void runLeftDueByAFailedTimingChange_isSuspendedByTheNextChange() {
+    contract = Store.testContract(ProviderSafety.MANUAL_RESOLUTION);
+    queue.schedule(daily("old"));
+    advanceDays(1);
+    failOver();
+    store.database.execute("UPDATE durable.schedule SET payload_format = 'unknown'");
+
+    queue.schedule(weekly("new"));
+    queue.schedule(daily("old"));
+    run();
+
+    assertThat(calls).isEmpty();
+    assertThat(operator.list(WorkFilter.byState(WorkState.SUSPENDED), 10)).hasSize(1);
+  }
+
   private void backUp() {
     store.database.execute("CREATE TABLE public.backup AS TABLE durable.schedule");
   }

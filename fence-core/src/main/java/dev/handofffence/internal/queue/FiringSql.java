@@ -126,8 +126,8 @@ final class FiringSql {
 
   /**
    * Marks a run's new job as ambiguous if a failover or an epoch rotation has occurred after {@link
-   * #SINCE}. An earlier job for the same run may have been executed and then lost. If {@link
-   * #TIMING_CHANGES} is true, the job waits for an operator.
+   * #PLANNED_AT} or {@link #SINCE}. An earlier job for the same run may have been executed and then
+   * lost. If {@link #TIMING_CHANGES} is true, the job waits for an operator.
    */
   static final Statement MARK_IF_REPEATED =
       Statement.of(
@@ -135,10 +135,9 @@ final class FiringSql {
               new FunctionCall(new MarkRepeatedRun())
                   .set(MarkRepeatedRun.SCOPE, SCOPE_KEY)
                   .set(MarkRepeatedRun.JOB, WORK_ID)
-                  .set(
-                      MarkRepeatedRun.PLANNED,
-                      field(select(inDatabaseTime(SINCE)).from(SCHEDULE).where(IS_TARGET)))
+                  .set(MarkRepeatedRun.PLANNED, withoutClockOffset(PLANNED_AT))
                   .set(MarkRepeatedRun.TIMING_CHANGES, TIMING_CHANGES)
+                  .set(MarkRepeatedRun.LAST_ACTIVE_AT, withoutClockOffset(SINCE))
                   .build()));
 
   static final Statement RECORD_RUN =
@@ -181,7 +180,10 @@ final class FiringSql {
   private static final Param<String> ZONE = param("zone", SQLDataType.CLOB);
   private static final Param<Instant> STARTS_AT = param("starts_at", SQLDataType.INSTANT);
 
-  /** The time of the schedule's last run or last timing change, whichever is later. */
+  /**
+   * The time of the schedule's last enqueued run, skipped run or timing change, whichever is
+   * latest.
+   */
   static final Field<Instant> LAST_ACTIVE_AT =
       greatest(SCHEDULE.CHANGED_AT, SCHEDULE.LAST_RUN_AT, SCHEDULE.LAST_SKIPPED_AT)
           .as("last_active_at");
@@ -214,6 +216,10 @@ final class FiringSql {
     return RoundTrip.query(transaction, LOCK_BEFORE_TIMING_CHANGE, binds)
         .optional()
         .filter(row -> scope.equals(row.get(SCOPE_ID)));
+  }
+
+  private static Field<Instant> withoutClockOffset(Field<Instant> time) {
+    return field(select(inDatabaseTime(time)).from(SCHEDULE).where(IS_TARGET));
   }
 
   /** Returns the parameter values that identify a locked schedule. */

@@ -15,9 +15,9 @@
  * }</pre>
  *
  * <ul>
- *   <li>CTEs and derived tables: keep the jOOQ object and use {@code Columns.column(cte, FIELD)},
- *       which checks name and type when the statement is built. {@code Columns.named} declares a
- *       computed column.
+ *   <li>CTEs and derived tables: assign the table to a variable and refer to its columns with
+ *       {@code Columns.column(cte, FIELD)}, which checks the name and type when the statement is
+ *       built. {@code Columns.named} declares a computed column.
  *   <li>Batches: declare an {@code ArrayColumn} per column and combine them in an {@code
  *       ArrayTable}.
  *   <li>Savepoints: {@code NamedSavepoint}.

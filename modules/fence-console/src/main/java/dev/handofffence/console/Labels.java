@@ -128,8 +128,12 @@ final class Labels {
   /** Tells the operator what to do with a suspended job. */
   static String nextStep(SuspendReason reason, boolean isAmbiguous) {
     return switch (reason) {
-      case AMBIGUOUS_OUTCOME, RECONCILIATION_REQUIRED, MANUAL_RESOLUTION, AWAITING_OUTCOME ->
+      case AMBIGUOUS_OUTCOME, RECONCILIATION_REQUIRED, AWAITING_OUTCOME ->
           isAmbiguous ? "Look up the provider key at the provider, then record the outcome." : "";
+      case MANUAL_RESOLUTION ->
+          isAmbiguous
+              ? "Check the job's history and the provider's records, then record the outcome."
+              : "";
       case CONTRACT_UNAVAILABLE -> "Deploy a compatible version, then retry.";
       case SCOPE_DISABLED ->
           isAmbiguous ? "Record the outcome, then cancel the job." : "Cancel the job.";
