@@ -34,14 +34,12 @@ limit 10
 -- DoctorSql.OLD_WORK
 select durable.store.epoch_no
 from durable.store
-where exists (
-  select 1 as one
-  from durable.dispatch_queue
-  where (
-    durable.dispatch_queue.state = cast('ready' as durable.dispatch_state)
-    and durable.dispatch_queue.epoch_no < durable.store.epoch_no
-  )
-);
+where (exists (select 1 as one
+from durable.dispatch_queue
+where (
+  durable.dispatch_queue.state = cast('ready' as durable.dispatch_state)
+  and durable.dispatch_queue.epoch_no < durable.store.epoch_no
+)));
 
 -- DoctorSql.OLD_WORKERS
 select durable.worker.display_name

@@ -68,16 +68,14 @@ with
     where (
       not (own_permit.is_duplicate)
       and not (:was_accepted)
-      and not exists (
-        select 1 as one
-        from durable.work_event
-        where (
-          durable.work_event.scope_key = :scope_key
-          and durable.work_event.work_id = cast(:work_id as uuid)
-          and durable.work_event.lease_generation = :generation
-          and durable.work_event.event = 'late_outcome'
-        )
-      )
+      and (not exists (select 1 as one
+      from durable.work_event
+      where (
+        durable.work_event.scope_key = :scope_key
+        and durable.work_event.work_id = cast(:work_id as uuid)
+        and durable.work_event.lease_generation = :generation
+        and durable.work_event.event = 'late_outcome'
+      )))
     )
     returning durable.work_event.work_id
   )

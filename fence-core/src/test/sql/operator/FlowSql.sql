@@ -38,15 +38,13 @@ where (
   from durable.provider_contract
   where durable.provider_contract.contract_name = :contract))
   or (:provider || :contract) = ''
-  or exists (
-    select 1 as one
-    from durable.pause
-    where (
-      durable.pause.scope_key = :scope_key
-      and durable.pause.provider = :provider
-      and durable.pause.contract_name = :contract
-    )
-  )
+  or (exists (select 1 as one
+  from durable.pause
+  where (
+    durable.pause.scope_key = :scope_key
+    and durable.pause.provider = :provider
+    and durable.pause.contract_name = :contract
+  )))
 );
 
 -- FlowSql.LOCK[0]

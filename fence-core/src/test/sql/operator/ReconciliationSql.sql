@@ -119,15 +119,13 @@ returning
             and durable.permit.reference is not null
           )
         )
-        and not exists (
-          select durable.permit.work_id
-          from durable.permit
-          where (
-            durable.permit.scope_key = :scope_key
-            and durable.permit.work_id = cast(:work_id as uuid)
-            and durable.permit.granted_at > durable.outcome.recorded_at
-          )
-        )
+        and (not exists (select durable.permit.work_id
+        from durable.permit
+        where (
+          durable.permit.scope_key = :scope_key
+          and durable.permit.work_id = cast(:work_id as uuid)
+          and durable.permit.granted_at > durable.outcome.recorded_at
+        )))
         and durable.outcome.reference not in (
           select rejection.reference
           from durable.outcome as rejection

@@ -241,11 +241,9 @@ with
         and durable.scope.scope_id = :single_scope_id
         and durable.scope.disabled_at is null
       )))
-      and exists (
-        select 1 as one
-        from durable.contract
-        where durable.contract.contract_key = :single_contract_key
-      )
+      and (exists (select 1 as one
+      from durable.contract
+      where durable.contract.contract_key = :single_contract_key))
       and ((cast(:single_deadline_at as timestamp with time zone) <= pg_catalog.clock_timestamp()) is not true)
       and durable.store.store_id = cast(:store_id as uuid)
       and durable.store.active_epoch = cast(:epoch as uuid)

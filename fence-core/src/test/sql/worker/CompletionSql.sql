@@ -245,26 +245,24 @@ where (
     and durable.store.min_reader_version <= durable.store.min_writer_version
     and durable.store.min_writer_version <= durable.store.schema_version
   )))
-  and exists (
-    select 1 as one
-    from durable.work
-    where (
-      durable.work.scope_key = :scope_key
-      and durable.work.work_id = cast(:work_id as uuid)
-      and pg_catalog.concat(
-        durable.work.final_state,
-        durable.work.revision,
-        cast(
-          pg_catalog.date_part(
-            'epoch',
-            pg_catalog.pg_postmaster_start_time()
-          )
-          as numeric
+  and (exists (select 1 as one
+  from durable.work
+  where (
+    durable.work.scope_key = :scope_key
+    and durable.work.work_id = cast(:work_id as uuid)
+    and pg_catalog.concat(
+      durable.work.final_state,
+      durable.work.revision,
+      cast(
+        pg_catalog.date_part(
+          'epoch',
+          pg_catalog.pg_postmaster_start_time()
         )
-      ) = :work_version
-    )
-    for no key update skip locked
+        as numeric
+      )
+    ) = :work_version
   )
+  for no key update skip locked))
 )
 returning pg_catalog.set_config(
   'enable_seqscan',

@@ -168,8 +168,8 @@ class ArchitectureTest {
           .haveFullyQualifiedName("java.sql.Statement");
 
   /**
-   * {@code DSL.exists} and {@code DSL.notExists} are not binary compatible across jOOQ versions.
-   * Use {@code JooqCompat} instead.
+   * {@code DSL.exists}, {@code andExists}, {@code whereNotExists} and similar methods are not
+   * binary compatible across jOOQ versions. Use {@code JooqCompat} instead.
    */
   @ArchTest
   static final ArchRule incompatibleJooqMethods_areNotCalled =
@@ -177,10 +177,13 @@ class ArchitectureTest {
           .should()
           .accessTargetWhere(
               DescribedPredicate.describe(
-                  "the target is DSL.exists or DSL.notExists",
+                  "the target is a jOOQ method that builds an EXISTS condition",
                   access ->
-                      access.getTargetOwner().getFullName().equals("org.jooq.impl.DSL")
-                          && isOneOf(access, "exists", "notExists")));
+                      access.getName().matches("(?i)(and|or|where|having|on|qualify)?(not)?exists")
+                          && access
+                              .getTargetOwner()
+                              .getPackageName()
+                              .matches("org[.]jooq.*|.*[.]generated.*")));
 
   @ArchTest
   static final ArchRule transactions_beginAndEndInOnePackage =

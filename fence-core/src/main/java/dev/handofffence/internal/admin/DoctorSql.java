@@ -13,6 +13,7 @@ import static org.jooq.impl.DSL.resultQuery;
 import static org.jooq.impl.DSL.select;
 
 import dev.handofffence.generated.enums.DispatchState;
+import dev.handofffence.internal.sql.JooqCompat;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.StoreSql;
 import org.jooq.Field;
@@ -164,11 +165,12 @@ final class DoctorSql {
       Statement.ofRows(
           DSL.select(STORE.EPOCH_NO)
               .from(STORE)
-              .whereExists(
-                  DSL.selectOne()
-                      .from(DISPATCH_QUEUE)
-                      .where(DISPATCH_QUEUE.STATE.eq(DSL.inline(DispatchState.ready)))
-                      .and(DISPATCH_QUEUE.EPOCH_NO.lt(STORE.EPOCH_NO))));
+              .where(
+                  JooqCompat.exists(
+                      DSL.selectOne()
+                          .from(DISPATCH_QUEUE)
+                          .where(DISPATCH_QUEUE.STATE.eq(DSL.inline(DispatchState.ready)))
+                          .and(DISPATCH_QUEUE.EPOCH_NO.lt(STORE.EPOCH_NO)))));
 
   /** Reads the ID of the server process that handles this session. */
   static final Statement BACKEND =

@@ -20,6 +20,7 @@ import static org.jooq.impl.SQLDataType.VARCHAR;
 
 import dev.handofffence.generated.enums.PermitState;
 import dev.handofffence.internal.sql.InsertSelect;
+import dev.handofffence.internal.sql.JooqCompat;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.StoreSql;
@@ -155,7 +156,7 @@ final class LateSql {
                             .from(OWN_PERMIT)
                             .where(condition(column(OWN_PERMIT, IS_DUPLICATE)).not())
                             .andNot(condition(WAS_ACCEPTED))
-                            .andNotExists(earlier))
+                            .and(JooqCompat.notExists(earlier)))
                 .returning(WORK_EVENT.WORK_ID));
   }
 }

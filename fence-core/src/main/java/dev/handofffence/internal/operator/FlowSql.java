@@ -82,7 +82,7 @@ final class FlowSql {
                       .or(contractExists(CONTRACT_NAME))
                       .or(hasProvider(CONTRACT_NAME))
                       .or(PROVIDER_NAME.concat(CONTRACT_NAME).eq(inline("")))
-                      .orExists(selectOne().from(PAUSE).where(IS_PAUSE_OF_TARGET))));
+                      .or(exists(selectOne().from(PAUSE).where(IS_PAUSE_OF_TARGET)))));
 
   /**
    * Blocks new claims, waits for the transactions that are currently claiming jobs, and runs {@link

@@ -33,6 +33,7 @@ import dev.handofffence.generated.tables.Dispatch;
 import dev.handofffence.internal.sql.ArrayColumn;
 import dev.handofffence.internal.sql.ArrayTable;
 import dev.handofffence.internal.sql.Conditions;
+import dev.handofffence.internal.sql.JooqCompat;
 import dev.handofffence.internal.sql.PlannerSql;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
@@ -284,7 +285,7 @@ final class ReconciliationSql {
             .where(isBoundJob(OUTCOME))
             .and(OUTCOME.KIND.eq(inline("pending")))
             .and(OUTCOME.REFERENCE.notIn(permitReferences))
-            .andNotExists(laterPermits)
+            .and(JooqCompat.notExists(laterPermits))
             .and(OUTCOME.REFERENCE.notIn(rejectedReferences()))
             .orderBy(OUTCOME.ENTRY.desc())
             .limit(inline(1)));

@@ -86,10 +86,11 @@ final class InsertJobsSql {
                     .where(SCOPE.SCOPE_KEY.eq(RequestTable.SCOPE_KEY.scalar()))
                     .and(SCOPE.SCOPE_ID.eq(RequestTable.SCOPE_ID.scalar()))
                     .and(SCOPE.DISABLED_AT.isNull()))
-            .andExists(
-                selectOne()
-                    .from(CONTRACT)
-                    .where(CONTRACT.CONTRACT_KEY.eq(RequestTable.CONTRACT_KEY.scalar())))
+            .and(
+                JooqCompat.exists(
+                    selectOne()
+                        .from(CONTRACT)
+                        .where(CONTRACT.CONTRACT_KEY.eq(RequestTable.CONTRACT_KEY.scalar()))))
             .and(isBeforeDeadline(request))
             .and(StoreSql.IS_USABLE);
     var inserted = insertWork(request, clock(), STORE, isEligible);

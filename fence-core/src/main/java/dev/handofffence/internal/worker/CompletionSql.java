@@ -21,6 +21,7 @@ import static org.jooq.impl.DSL.withRecursive;
 import dev.handofffence.internal.sql.ArrayColumn;
 import dev.handofffence.internal.sql.ArrayTable;
 import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.JooqCompat;
 import dev.handofffence.internal.sql.PlannerSql;
 import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.RoundTrip;
@@ -288,14 +289,15 @@ final class CompletionSql {
             .and(COMPLETION_EVENT.WORK_ID.eq(WORK_ID))
             .and(COMPLETION_EVENT.REVISION.le(REVISION))
             .and(StoreSql.IS_USABLE_BY_KEY)
-            .andExists(
-                selectOne()
-                    .from(WORK)
-                    .where(WORK.SCOPE_KEY.eq(SCOPE_KEY))
-                    .and(WORK.WORK_ID.eq(WORK_ID))
-                    .and(CURRENT_VERSION.eq(VERSION))
-                    .forNoKeyUpdate()
-                    .skipLocked())
+            .and(
+                JooqCompat.exists(
+                    selectOne()
+                        .from(WORK)
+                        .where(WORK.SCOPE_KEY.eq(SCOPE_KEY))
+                        .and(WORK.WORK_ID.eq(WORK_ID))
+                        .and(CURRENT_VERSION.eq(VERSION))
+                        .forNoKeyUpdate()
+                        .skipLocked()))
             .returningResult(PlannerSql.RESTORE_SEQSCAN));
   }
 
