@@ -213,6 +213,12 @@ public final class PostgresServer implements AutoCloseable {
       } catch (SQLException e) {
         throw new IllegalStateException("Cannot initialize the template '" + template + "'", e);
       }
+      if (pooler != null) { // PgBouncer keeps idle sessions open, which prevents copying
+        execute(
+            "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = '"
+                + source
+                + "'");
+      }
       templates.put(template, source);
     }
     return create(source);
