@@ -21,7 +21,11 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 class MutationSoak {
 
-  private static final long SEED = Simulation.configuredSeed();
+  /**
+   * The default seed is fixed, because many rounds never reach the cases that {@code
+   * NO_REPLAY_PERIOD} and {@code NO_LOSS_INTERVAL} break. This seed's round reaches them.
+   */
+  private static final long SEED = Long.getLong("soak.seed", 2);
 
   @Test
   void unchangedLibrary_passesTheRound() {
