@@ -27,29 +27,138 @@ select
     when pg_catalog.current_setting('transaction_isolation') <> 'read committed' then durable.require_current_snapshot(array[:single_scope_key])
   end;
 
--- EnqueueSql.CALLER_TRANSACTION.insertSingle[2]: InsertJobsSql.SINGLE
--- EnqueueSql.CALLER_TRANSACTION.insertSingle[3]
-select
-  case
-    when :is_due then (
-      select pg_catalog.pg_notify(
-        'durable_work',
-        cast(chosen.worker_id as varchar)
-      )
-      from (
-        select durable.worker.worker_id
-        from durable.worker
-        where (
-          durable.worker.idle_until > pg_catalog.statement_timestamp()
-          and :single_name = any (
-            durable.worker.contracts
-          )
-        )
-        order by pg_catalog.random()
-        fetch next 1 rows only
-      ) as chosen
+-- EnqueueSql.CALLER_TRANSACTION.insertSingle[2]
+with
+  inserted as (
+    insert into durable.work (
+      enqueued_at,
+      scope_key,
+      contract_key,
+      work_id,
+      provider_key,
+      fingerprint,
+      contract_name,
+      idempotency_key,
+      payload,
+      headers
     )
-  end,
+    select
+      pg_catalog.clock_timestamp(),
+      :single_scope_key,
+      :single_contract_key,
+      cast(:single_work_id as uuid),
+      cast(:single_provider_key as uuid),
+      :single_fingerprint,
+      :single_name,
+      :single_idempotency_key,
+      :single_payload,
+      cast(:single_headers as text[])
+    from durable.store
+    where (
+      (exists (select 1 as one
+      from durable.scope
+      where (
+        durable.scope.scope_key = :single_scope_key
+        and durable.scope.scope_id = :single_scope_id
+        and durable.scope.disabled_at is null
+      )))
+      and (exists (select 1 as one
+      from durable.contract
+      where durable.contract.contract_key = :single_contract_key))
+      and ((cast(:single_deadline_at as timestamp with time zone) <= pg_catalog.clock_timestamp()) is not true)
+      and durable.store.store_id = cast(:store_id as uuid)
+      and durable.store.active_epoch = cast(:epoch as uuid)
+      and durable.store.schema_version >= 1
+      and durable.store.min_writer_version <= 1
+      and durable.store.min_reader_version <= durable.store.min_writer_version
+      and durable.store.min_writer_version <= durable.store.schema_version
+    )
+    on conflict
+    do nothing
+    returning durable.work.work_id, durable.work.enqueued_at
+  ),
+  dispatched as (
+    insert into durable.dispatch (
+      due_at,
+      deadline_at,
+      not_before,
+      scope_key,
+      contract_key,
+      epoch_no,
+      rank,
+      notify_on_completion,
+      work_id
+    )
+    select
+      greatest(
+        inserted.enqueued_at,
+        coalesce(
+          cast(:single_not_before as timestamp with time zone),
+          (inserted.enqueued_at + (:single_delay * interval '1 microsecond'))
+        )
+      ),
+      cast(:single_deadline_at as timestamp with time zone),
+      coalesce(
+        cast(:single_not_before as timestamp with time zone),
+        (inserted.enqueued_at + (:single_delay * interval '1 microsecond'))
+      ),
+      :single_scope_key,
+      :single_contract_key,
+      (
+        select durable.store.epoch_no
+        from durable.store
+      ),
+      cast(
+        coalesce(:single_rank, 4)
+        as smallint
+      ),
+      coalesce(:single_notify_on_completion, false),
+      inserted.work_id
+    from inserted
+    returning durable.dispatch.work_id
+  )
+select
+  pg_catalog.set_config(
+    'durable.no_replay_period',
+    cast(
+      (exists (select 1 as one
+      from durable.server
+      where (pg_catalog.concat(tableoid, '/', xmin) = coalesce(
+        pg_catalog.current_setting('durable.checked_server', true),
+        ''
+      ))))
+      as varchar
+    ),
+    true
+  ),
+  (
+    select dispatched.work_id
+    from dispatched
+  ) as inserted_id,
+  pg_catalog.set_config('durable.no_replay_period', '', true),
+  cast(
+    case
+      when :is_due then (
+        select pg_catalog.pg_notify(
+          'durable_work',
+          cast(chosen.worker_id as varchar)
+        )
+        from (
+          select durable.worker.worker_id
+          from durable.worker
+          where (
+            durable.worker.idle_until > pg_catalog.statement_timestamp()
+            and :single_name = any (
+              durable.worker.contracts
+            )
+          )
+          order by pg_catalog.random()
+          fetch next 1 rows only
+        ) as chosen
+      )
+    end
+    as varchar
+  ),
   pg_catalog.set_config(
     'durable.scopes',
     coalesce(
@@ -59,7 +168,7 @@ select
     true
   );
 
--- EnqueueSql.CALLER_TRANSACTION.insertSingle[4]
+-- EnqueueSql.CALLER_TRANSACTION.insertSingle[3]
 RELEASE SAVEPOINT durable_enqueue;
 
 -- EnqueueSql.CALLER_TRANSACTION.lockScopes[0]: EnqueueSql.CALLER_TRANSACTION.insertSingle[0]
@@ -96,6 +205,7 @@ select
     ))
   end;
 
+-- EnqueueSql.CALLER_TRANSACTION.single: EnqueueSql.CALLER_TRANSACTION.insertSingle[2]
 -- EnqueueSql.GROUP_COMMIT.diagnose[0]: StoreSql.READ
 -- EnqueueSql.GROUP_COMMIT.diagnose[1]: DiagnosisSql.QUERY
 
@@ -128,28 +238,7 @@ select
     when pg_catalog.current_setting('transaction_isolation') <> 'read committed' then durable.require_current_snapshot(array[:single_scope_key])
   end;
 
--- EnqueueSql.GROUP_COMMIT.insertSingle[1]: InsertJobsSql.SINGLE
--- EnqueueSql.GROUP_COMMIT.insertSingle[2]
-select case
-  when :is_due then (
-    select pg_catalog.pg_notify(
-      'durable_work',
-      cast(chosen.worker_id as varchar)
-    )
-    from (
-      select durable.worker.worker_id
-      from durable.worker
-      where (
-        durable.worker.idle_until > pg_catalog.statement_timestamp()
-        and :single_name = any (
-          durable.worker.contracts
-        )
-      )
-      order by pg_catalog.random()
-      fetch next 1 rows only
-    ) as chosen
-  )
-end;
+-- EnqueueSql.GROUP_COMMIT.insertSingle[1]: EnqueueSql.SINGLE
 
 -- EnqueueSql.GROUP_COMMIT.lockScopes[0]
 select
@@ -192,6 +281,7 @@ select
     ))
   end;
 
+-- EnqueueSql.GROUP_COMMIT.single: EnqueueSql.SINGLE
 -- EnqueueSql.INSERT_BATCH[0]: InsertJobsSql.BATCH
 
 -- EnqueueSql.LIBRARY_TRANSACTION.diagnose[0]: StoreSql.READ
@@ -225,28 +315,7 @@ select
     when pg_catalog.current_setting('transaction_isolation') <> 'read committed' then durable.require_current_snapshot(array[:single_scope_key])
   end;
 
--- EnqueueSql.LIBRARY_TRANSACTION.insertSingle[1]: InsertJobsSql.SINGLE
--- EnqueueSql.LIBRARY_TRANSACTION.insertSingle[2]
-select case
-  when :is_due then (
-    select pg_catalog.pg_notify(
-      'durable_work',
-      cast(chosen.worker_id as varchar)
-    )
-    from (
-      select durable.worker.worker_id
-      from durable.worker
-      where (
-        durable.worker.idle_until > pg_catalog.statement_timestamp()
-        and :single_name = any (
-          durable.worker.contracts
-        )
-      )
-      order by pg_catalog.random()
-      fetch next 1 rows only
-    ) as chosen
-  )
-end;
+-- EnqueueSql.LIBRARY_TRANSACTION.insertSingle[1]: EnqueueSql.SINGLE
 
 -- EnqueueSql.LIBRARY_TRANSACTION.lockScopes[0]
 select
@@ -288,6 +357,7 @@ select
     ))
   end;
 
+-- EnqueueSql.LIBRARY_TRANSACTION.single: EnqueueSql.SINGLE
 -- EnqueueSql.RELEASE_SAVEPOINT[0]
 select pg_catalog.set_config(
   'durable.scopes',
@@ -298,9 +368,9 @@ select pg_catalog.set_config(
   true
 );
 
--- EnqueueSql.RELEASE_SAVEPOINT[1]: EnqueueSql.CALLER_TRANSACTION.insertSingle[4]
+-- EnqueueSql.RELEASE_SAVEPOINT[1]: EnqueueSql.CALLER_TRANSACTION.insertSingle[3]
 
--- EnqueueSql.SAVEPOINT.release: EnqueueSql.CALLER_TRANSACTION.insertSingle[4]
+-- EnqueueSql.SAVEPOINT.release: EnqueueSql.CALLER_TRANSACTION.insertSingle[3]
 -- EnqueueSql.SAVEPOINT.rollback
 ROLLBACK TO SAVEPOINT durable_enqueue;
 
@@ -321,28 +391,7 @@ select
     when pg_catalog.current_setting('transaction_isolation') <> 'read committed' then durable.require_current_snapshot(array[:single_scope_key])
   end;
 
--- EnqueueSql.SCOPE_WRITE.insertSingle[1]: InsertJobsSql.SINGLE
--- EnqueueSql.SCOPE_WRITE.insertSingle[2]
-select case
-  when :is_due then (
-    select pg_catalog.pg_notify(
-      'durable_work',
-      cast(chosen.worker_id as varchar)
-    )
-    from (
-      select durable.worker.worker_id
-      from durable.worker
-      where (
-        durable.worker.idle_until > pg_catalog.statement_timestamp()
-        and :single_name = any (
-          durable.worker.contracts
-        )
-      )
-      order by pg_catalog.random()
-      fetch next 1 rows only
-    ) as chosen
-  )
-end;
+-- EnqueueSql.SCOPE_WRITE.insertSingle[1]: EnqueueSql.SINGLE
 
 -- EnqueueSql.SCOPE_WRITE.lockScopes[0]
 select
@@ -368,6 +417,140 @@ select
       as bigint[]
     ))
   end;
+
+-- EnqueueSql.SCOPE_WRITE.single: EnqueueSql.SINGLE
+-- EnqueueSql.SINGLE
+with
+  inserted as (
+    insert into durable.work (
+      enqueued_at,
+      scope_key,
+      contract_key,
+      work_id,
+      provider_key,
+      fingerprint,
+      contract_name,
+      idempotency_key,
+      payload,
+      headers
+    )
+    select
+      pg_catalog.clock_timestamp(),
+      :single_scope_key,
+      :single_contract_key,
+      cast(:single_work_id as uuid),
+      cast(:single_provider_key as uuid),
+      :single_fingerprint,
+      :single_name,
+      :single_idempotency_key,
+      :single_payload,
+      cast(:single_headers as text[])
+    from durable.store
+    where (
+      (exists (select 1 as one
+      from durable.scope
+      where (
+        durable.scope.scope_key = :single_scope_key
+        and durable.scope.scope_id = :single_scope_id
+        and durable.scope.disabled_at is null
+      )))
+      and (exists (select 1 as one
+      from durable.contract
+      where durable.contract.contract_key = :single_contract_key))
+      and ((cast(:single_deadline_at as timestamp with time zone) <= pg_catalog.clock_timestamp()) is not true)
+      and durable.store.store_id = cast(:store_id as uuid)
+      and durable.store.active_epoch = cast(:epoch as uuid)
+      and durable.store.schema_version >= 1
+      and durable.store.min_writer_version <= 1
+      and durable.store.min_reader_version <= durable.store.min_writer_version
+      and durable.store.min_writer_version <= durable.store.schema_version
+    )
+    on conflict
+    do nothing
+    returning durable.work.work_id, durable.work.enqueued_at
+  ),
+  dispatched as (
+    insert into durable.dispatch (
+      due_at,
+      deadline_at,
+      not_before,
+      scope_key,
+      contract_key,
+      epoch_no,
+      rank,
+      notify_on_completion,
+      work_id
+    )
+    select
+      greatest(
+        inserted.enqueued_at,
+        coalesce(
+          cast(:single_not_before as timestamp with time zone),
+          (inserted.enqueued_at + (:single_delay * interval '1 microsecond'))
+        )
+      ),
+      cast(:single_deadline_at as timestamp with time zone),
+      coalesce(
+        cast(:single_not_before as timestamp with time zone),
+        (inserted.enqueued_at + (:single_delay * interval '1 microsecond'))
+      ),
+      :single_scope_key,
+      :single_contract_key,
+      (
+        select durable.store.epoch_no
+        from durable.store
+      ),
+      cast(
+        coalesce(:single_rank, 4)
+        as smallint
+      ),
+      coalesce(:single_notify_on_completion, false),
+      inserted.work_id
+    from inserted
+    returning durable.dispatch.work_id
+  )
+select
+  pg_catalog.set_config(
+    'durable.no_replay_period',
+    cast(
+      (exists (select 1 as one
+      from durable.server
+      where (pg_catalog.concat(tableoid, '/', xmin) = coalesce(
+        pg_catalog.current_setting('durable.checked_server', true),
+        ''
+      ))))
+      as varchar
+    ),
+    true
+  ),
+  (
+    select dispatched.work_id
+    from dispatched
+  ) as inserted_id,
+  pg_catalog.set_config('durable.no_replay_period', '', true),
+  cast(
+    case
+      when :is_due then (
+        select pg_catalog.pg_notify(
+          'durable_work',
+          cast(chosen.worker_id as varchar)
+        )
+        from (
+          select durable.worker.worker_id
+          from durable.worker
+          where (
+            durable.worker.idle_until > pg_catalog.statement_timestamp()
+            and :single_name = any (
+              durable.worker.contracts
+            )
+          )
+          order by pg_catalog.random()
+          fetch next 1 rows only
+        ) as chosen
+      )
+    end
+    as varchar
+  );
 
 -- EnqueueSql.WAKE_WORKERS[0]
 select pg_catalog.pg_notify(

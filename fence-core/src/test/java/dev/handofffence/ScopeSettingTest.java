@@ -41,6 +41,16 @@ class ScopeSettingTest {
   }
 
   @Test
+  void scopeSetting_isRestoredIfNothingIsInserted() throws SQLException {
+    try (CallerSession caller = CallerSession.open(fixture.database())) {
+      caller.execute("SELECT set_config('durable.scopes', '{1}', true)");
+      enqueue(caller, "duplicate");
+      enqueue(caller, "duplicate");
+      assertThat(caller.scopes()).isEqualTo("{1}");
+    }
+  }
+
+  @Test
   void scopesOfABatch_areNotVisibleAfterwards() throws SQLException {
     try (CallerSession caller = CallerSession.open(fixture.database())) {
       fixture.queue().in(caller.connection()).enqueueAll(EnqueueFixture.requests(3, "c1"));

@@ -9,6 +9,8 @@ import static dev.handofffence.failover.Merchant.AUDIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.handofffence.WorkQueue;
+import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.DatabaseClock;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.operator.Effect;
@@ -16,8 +18,10 @@ import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkView;
 import dev.handofffence.worker.Worker;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -109,6 +113,44 @@ class RepeatedEnqueueTest {
 
     assertThat(merchant.charges("order")).containsOnly(1);
     assertThat(effects("order")).containsOnly(Effect.UNKNOWN);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void failoverAfterAnEarlierEnqueueOfTheTransaction_isDetected(int batchSize) throws SQLException {
+    var contract = Merchant.contract(PROVIDER_KEYED);
+    enqueueKeyed("first use", Duration.ZERO);
+    try (CallerSession caller = CallerSession.open(database)) {
+      WorkQueue queue = merchant.queue.in(caller.connection());
+      queue.enqueue(contract.request("checks the server", "10 EUR"));
+      queue.enqueue(contract.request("skips the check", "10 EUR"));
+      failOver();
+      queue.enqueueAll(
+          IntStream.range(0, batchSize)
+              .mapToObj(i -> contract.request("order-" + i, "10 EUR"))
+              .toList());
+      caller.commit();
+    }
+
+    assertThat(operator.failovers()).hasSize(1);
+    assertThat(keyedJob("order-0").ambiguous()).isTrue();
+  }
+
+  @Test
+  void sessionThatHasCheckedTheServer_skipsTheTrigger() throws SQLException {
+    var contract = Merchant.contract(PROVIDER_KEYED);
+    enqueueKeyed("first use", Duration.ZERO);
+    try (CallerSession caller = CallerSession.open(database.superuser())) {
+      caller.execute("SET LOCAL track_functions = pl");
+      for (String order : List.of("a", "b", "c")) {
+        merchant.queue.in(caller.connection()).enqueue(contract.request(order, "10 EUR"));
+      }
+
+      assertThat(
+              caller.queryValue(
+                  "SELECT calls FROM pg_stat_xact_user_functions WHERE funcname = 'mark_repeated_jobs'"))
+          .isEqualTo("1");
+    }
   }
 
   @Test
