@@ -55,6 +55,14 @@
       </exclusions>
     </dependency>
     <dependency>
+      <groupId>org.springframework</groupId>
+      <artifactId>spring-orm</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.hibernate.orm</groupId>
+      <artifactId>hibernate-core</artifactId>
+    </dependency>
+    <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>
     </dependency>
@@ -133,6 +141,7 @@
                     <argument>-Dbench.rounds=${bench.rounds}</argument>
                     <argument>-Dbench.scale=${bench.scale}</argument>
                     <argument>-Dbench.page=${bench.page}</argument>
+                    <argument>-Dorg.jboss.logging.provider=slf4j</argument>
                     <argument>-Dorg.jooq.no-logo=true</argument>
                     <argument>-Dorg.jooq.no-tips=true</argument>
                     <argument>-classpath</argument>

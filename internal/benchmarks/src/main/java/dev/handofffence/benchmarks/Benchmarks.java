@@ -12,7 +12,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Stream;
-import javax.sql.DataSource;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 
@@ -23,7 +22,7 @@ public final class Benchmarks {
   private static final Path OUTPUT = Path.of("target", "benchmarks");
 
   private final boolean shortMode = Boolean.getBoolean("bench.short");
-  private final int rounds = Integer.parseInt(option("rounds", shortMode ? "1" : "3"));
+  private final int rounds = Integer.parseInt(option("rounds", shortMode ? "1" : "9"));
   private final double scale = Double.parseDouble(option("scale", shortMode ? "0.02" : "1"));
   private final String page = option("page", "");
   private final List<String> selection;
@@ -80,8 +79,8 @@ public final class Benchmarks {
               database.describe()));
       report.addNote(
           Report.format(
-              "`mvn -q -T1 -Pbenchmarks -Dbench=%s -Dbench.scale=%s%s`",
-              String.join(",", selection), scale, shortMode ? " -Dbench.short" : ""));
+              "`mvn -q -T1 -Pbenchmarks -Dbench=%s -Dbench.rounds=%d -Dbench.scale=%s%s`",
+              String.join(",", selection), rounds, scale, shortMode ? " -Dbench.short" : ""));
       runRounds(database);
       if (isSelected("workers")) {
         report.addNote(ManyWorkers.run(database, scaled(200)));
@@ -96,11 +95,16 @@ public final class Benchmarks {
   }
 
   private void runRounds(Database database) throws Exception {
-    try (var pool = Database.pool(database.url(), Database.POOL_SIZE)) {
+    try (var pool = Database.pool(database.url(), Database.POOL_SIZE);
+        var runtime = Database.pool(database.url(database.roles.runtime()), Database.POOL_SIZE);
+        var dispatcher = Database.pool(database.url(database.roles.dispatcher()), 4)) {
+      Pools restricted = new Pools(pool, runtime, dispatcher);
       for (int round = shortMode ? 1 : 0; round <= rounds; round++) {
         for (Workload workload : Workload.values()) {
-          if (isSelected(workload.key()) || isSelected("throughput")) {
-            compare(database, pool, workload, round);
+          if (isSelected(workload.key())
+              || (isSelected("throughput") && workload.measuresThroughput())) {
+            Pools pools = workload == Workload.RESTRICTED_ROLE ? restricted : Pools.of(pool);
+            compare(database, pools, workload, round);
           }
         }
       }
@@ -112,19 +116,19 @@ public final class Benchmarks {
    * The order of the libraries changes from round to round. Round 0 is the warm-up and is left out
    * of the report.
    */
-  private void compare(Database database, DataSource pool, Workload workload, int round)
+  private void compare(Database database, Pools pools, Workload workload, int round)
       throws Exception {
     List<Library> order = new ArrayList<>(workload.libraries());
     Collections.rotate(order, round);
     Map<Library, Sample> samples = new EnumMap<>(Library.class);
     for (Library library : order) {
-      Sample sample = Trial.run(database, pool, workload, library, scaled(workload.jobs));
+      Sample sample = Trial.run(database, pools, workload, library, scaled(workload.jobs));
       samples.put(library, sample);
       Files.writeString(
           OUTPUT.resolve(workload.key() + "-" + library.name().toLowerCase(Locale.ROOT) + ".csv"),
           sample.profile());
       System.out.printf(
-          "%-8s %-15s %-15s %,7.0f jobs/s%n",
+          "%-8s %-17s %-15s %,7.0f jobs/s%n",
           round == 0 ? "warm-up" : "round " + round,
           workload.key(),
           library.title,

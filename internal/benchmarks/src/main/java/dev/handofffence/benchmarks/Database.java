@@ -1,6 +1,7 @@
 package dev.handofffence.benchmarks;
 
 import com.zaxxer.hikari.HikariDataSource;
+import dev.handofffence.store.DatabaseRoles;
 import dev.handofffence.store.WorkStore;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -12,7 +13,7 @@ import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 import org.postgresql.ds.PGSimpleDataSource;
 
-/** A temporary role and database on the server under measurement. */
+/** A temporary database and its roles on the server under measurement. */
 final class Database implements AutoCloseable {
 
   static final int POOL_SIZE = 40;
@@ -35,6 +36,10 @@ final class Database implements AutoCloseable {
 
   private final String name =
       "fence_bench_" + Long.toHexString(UUID.randomUUID().getLeastSignificantBits());
+  final DatabaseRoles roles =
+      DatabaseRoles.of(name + "_runtime", name + "_dispatcher", name + "_operator");
+  private final List<String> roleNames =
+      List.of(name, roles.runtime(), roles.dispatcher(), roles.operator());
   private final String password = UUID.randomUUID().toString();
   private final String serverUrl;
   private final DSLContext admin;
@@ -45,16 +50,22 @@ final class Database implements AutoCloseable {
   }
 
   void create() {
-    admin.execute("CREATE ROLE %s LOGIN PASSWORD '%s'".formatted(name, password));
+    for (String role : roleNames) {
+      admin.execute("CREATE ROLE %s LOGIN PASSWORD '%s'".formatted(role, password));
+    }
     admin.execute("CREATE DATABASE %1$s OWNER %1$s".formatted(name));
     DSL.using(superuser(name), SQLDialect.POSTGRES).execute("CREATE EXTENSION pg_stat_statements");
-    WorkStore.of(owner()).deploy();
-    DSL.using(owner(), SQLDialect.POSTGRES).execute(SCHEMA);
+    WorkStore.of(login(name)).roles(roles).deploy();
+    DSLContext owner = DSL.using(login(name), SQLDialect.POSTGRES);
+    owner.execute(SCHEMA);
+    owner.execute(
+        "GRANT SELECT, INSERT, UPDATE, DELETE ON customer, orders, ledger, scheduled_tasks TO "
+            + roles.runtime());
   }
 
   /**
-   * Removes the jobs and customer orders of the previous measurement. Reusing the database lets
-   * pooled connections stay open between measurements.
+   * Removes the jobs, scopes and customer orders of the previous measurement. Reusing the database
+   * lets pooled connections stay open between measurements.
    */
   void reset() {
     DSL.using(superuser(name), SQLDialect.POSTGRES)
@@ -66,7 +77,8 @@ final class Database implements AutoCloseable {
           SELECT 'TRUNCATE ' || string_agg(c.oid::regclass::text, ', ')
           FROM pg_class c JOIN pg_attribute a ON a.attrelid = c.oid
           WHERE c.relkind = 'r' AND a.attname = 'work_id');
-        END $$
+        END $$;
+        DELETE FROM durable.scope WHERE scope_id <> 'default'
         """);
   }
 
@@ -85,9 +97,13 @@ final class Database implements AutoCloseable {
     return superuser(name).getConnection();
   }
 
-  /** The JDBC URL of the temporary database, including the temporary role's credentials. */
+  /** The JDBC URL of the temporary database, including its owner's credentials. */
   String url() {
-    return owner().getUrl() + "&user=" + name + "&password=" + password;
+    return url(name);
+  }
+
+  String url(String role) {
+    return login(role).getUrl() + "&user=" + role + "&password=" + password;
   }
 
   /** Returns a pool whose connections are already open. */
@@ -113,9 +129,9 @@ final class Database implements AutoCloseable {
     return source;
   }
 
-  private PGSimpleDataSource owner() {
+  private PGSimpleDataSource login(String role) {
     PGSimpleDataSource source = superuser(name);
-    source.setUser(name);
+    source.setUser(role);
     source.setPassword(password);
     return source;
   }
@@ -123,6 +139,6 @@ final class Database implements AutoCloseable {
   @Override
   public void close() {
     admin.execute("DROP DATABASE IF EXISTS " + name + " WITH (FORCE)");
-    admin.execute("DROP ROLE IF EXISTS " + name);
+    admin.execute("DROP ROLE IF EXISTS " + String.join(", ", roleNames));
   }
 }

@@ -68,7 +68,7 @@ final class DbSchedulerQueue implements JobQueue {
 
   @Override
   public AutoCloseable startWorker() {
-    DSL.using(shop.pool, SQLDialect.POSTGRES).execute("ANALYZE scheduled_tasks");
+    DSL.using(shop.pools.owner(), SQLDialect.POSTGRES).execute("ANALYZE scheduled_tasks");
     Scheduler scheduler =
         Scheduler.create(shop.pool, task)
             .threads(shop.workload.concurrency())

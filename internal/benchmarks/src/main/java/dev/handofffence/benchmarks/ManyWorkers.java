@@ -22,7 +22,7 @@ final class ManyWorkers {
     database.reset();
     try (var pool = Database.pool(database.url(), 3 * WORKERS);
         var monitor = new Monitor(database)) {
-      Shop shop = new Shop(pool, Workload.PAYMENT, jobs);
+      Shop shop = new Shop(Pools.of(pool), Workload.PAYMENT, jobs);
       shop.createOrders(jobs);
       shop.startMeasurement();
       List<Worker> workers =

@@ -1,5 +1,8 @@
 package dev.handofffence.benchmarks;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -15,12 +18,13 @@ import org.jooq.impl.DSL;
 final class Monitor implements AutoCloseable {
 
   /**
-   * The FROM and WHERE clauses that select the statements of the benchmarked application. Its role
-   * has the same name as the database. Utility statements such as COMMIT are excluded, because
-   * pg_stat_statements undercounts them when they run as prepared statements.
+   * The FROM and WHERE clauses that select the statements of the benchmarked application. The names
+   * of its roles start with that of the database. Utility statements such as COMMIT are excluded,
+   * because pg_stat_statements undercounts them when they run as prepared statements.
    */
   private static final String FROM_APPLICATION_STATEMENTS =
-      " FROM pg_stat_statements WHERE toplevel AND userid = current_database()::text::regrole"
+      " FROM pg_stat_statements WHERE toplevel"
+          + " AND starts_with(userid::regrole::text, current_database())"
           + " AND query !~* '^ *(begin|commit|rollback|savepoint|release|set|show)'";
 
   private final Connection connection;
@@ -32,7 +36,35 @@ final class Monitor implements AutoCloseable {
   }
 
   void resetStatements() {
-    db.execute("SELECT pg_stat_statements_reset(current_database()::text::regrole::oid)");
+    db.execute(
+        "SELECT pg_stat_statements_reset(oid) FROM pg_roles WHERE starts_with(rolname, current_database())");
+  }
+
+  /** Postpones the next checkpoint, which would use CPU time and could remove WAL. */
+  void checkpoint() {
+    db.execute("CHECKPOINT");
+  }
+
+  String walPosition() {
+    return db.fetchSingle("SELECT pg_current_wal_flush_lsn()::text").get(0, String.class);
+  }
+
+  /**
+   * Counts the commit records in the WAL, or returns NaN if the server lacks pg_walinspect. The
+   * counters in pg_stat_database are unsuitable, because they lag by up to ten seconds.
+   */
+  double countCommitsSince(String walPosition) {
+    if (db.fetch("SELECT 1 FROM pg_available_extensions WHERE name = 'pg_walinspect'").isEmpty()) {
+      return Double.NaN;
+    }
+    db.execute("CREATE EXTENSION IF NOT EXISTS pg_walinspect");
+    return db.fetchSingle(
+            """
+            SELECT count(*) FROM pg_get_wal_records_info(?::pg_lsn, pg_current_wal_flush_lsn())
+            WHERE resource_manager = 'Transaction' AND record_type = 'COMMIT'
+            """,
+            walPosition)
+        .get(0, double.class);
   }
 
   /** Counts the executions of statements that match an ILIKE pattern. */
@@ -67,8 +99,21 @@ final class Monitor implements AutoCloseable {
     return ProcessHandle.of(db.fetchSingle("SELECT pg_backend_pid()").get(0, long.class))
         .filter(backend -> backend.info().command().orElse("").contains("postgres"))
         .flatMap(ProcessHandle::parent)
-        .map(postmaster -> postmaster.children().mapToDouble(Monitor::cpuMillis).sum())
+        .map(postmaster -> postmaster.children().mapToDouble(Monitor::backendCpuMillis).sum())
         .orElse(Double.NaN);
+  }
+
+  /**
+   * Returns the CPU time of a single-threaded process, from Linux's scheduler if possible. The
+   * portable figure has a resolution of 10 ms for each process, which is too coarse at low load.
+   */
+  private static double backendCpuMillis(ProcessHandle process) {
+    try {
+      String times = Files.readString(Path.of("/proc/" + process.pid() + "/schedstat"));
+      return Long.parseLong(times.substring(0, times.indexOf(' '))) / 1e6;
+    } catch (IOException e) {
+      return cpuMillis(process);
+    }
   }
 
   static double cpuMillis(ProcessHandle process) {

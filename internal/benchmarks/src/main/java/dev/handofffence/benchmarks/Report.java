@@ -31,8 +31,9 @@ final class Report {
     notes.add(sentence);
   }
 
+  /** Returns the workloads whose throughput has been measured. */
   List<Workload> workloads() {
-    return List.copyOf(rounds.keySet());
+    return rounds.keySet().stream().filter(Workload::measuresThroughput).toList();
   }
 
   double median(Workload workload, Library library, ToDoubleFunction<Sample> metric) {
@@ -41,7 +42,7 @@ final class Report {
 
   String markdown() {
     String tables =
-        rounds.isEmpty()
+        workloads().isEmpty()
             ? ""
             : "![Jobs per second by workload and library]("
                 + CHART
@@ -50,7 +51,7 @@ final class Report {
                 + "\n"
                 + details()
                 + "\n";
-    return tables + String.join("\n\n", notes) + "\n";
+    return tables + steadyCosts() + String.join("\n\n", notes) + "\n";
   }
 
   /**
@@ -114,6 +115,29 @@ final class Report {
       }
     }
     return table.toString().replace("NaN", "n/a");
+  }
+
+  private String steadyCosts() {
+    Workload workload = Workload.STEADY;
+    if (!rounds.containsKey(workload)) {
+      return "";
+    }
+    var table = new StringBuilder("| " + workload.title);
+    table.append(
+        " | Statements/job | Commits/job | JVM CPU (ms/job) | Server CPU (ms/job) | Rounds |\n");
+    table.append("| --- | ---: | ---: | ---: | ---: | ---: |\n");
+    for (Library library : workload.libraries()) {
+      table.append(
+          format(
+              "| %s | %.1f | %.1f | %.2f | %.2f | %d |\n",
+              library.title,
+              median(workload, library, Sample::statements),
+              median(workload, library, Sample::commits),
+              median(workload, library, Sample::jvmCpuMillis),
+              median(workload, library, Sample::serverCpuMillis),
+              values(workload, library, Sample::statements).length));
+    }
+    return table.toString().replace("NaN", "n/a") + "\n";
   }
 
   private double[] values(Workload workload, Library library, ToDoubleFunction<Sample> metric) {

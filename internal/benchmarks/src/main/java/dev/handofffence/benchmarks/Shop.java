@@ -13,19 +13,27 @@ import org.jooq.ConnectionRunnable;
 import org.jooq.DSLContext;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
+import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DataSourceUtils;
+import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /**
  * The application that the benchmarks run on each job queue library. This class executes the SQL of
  * a payment, simulates the provider and records each job's latency. Thread-safe.
  */
-final class Shop {
+final class Shop implements AutoCloseable {
 
+  private static final int STEADY_JOBS_PER_SECOND = 5;
+
+  final Pools pools;
   final DataSource pool;
   final Workload workload;
+  final PlatformTransactionManager transactionManager;
   private final DSLContext db;
+  private final DSLContext owner;
+  private final @Nullable JpaPayments jpa;
   private final TransactionTemplate springTransactions;
   private final CountDownLatch firstJob = new CountDownLatch(1);
   private final CountDownLatch measurementStarted = new CountDownLatch(1);
@@ -33,28 +41,47 @@ final class Shop {
   private final Map<Integer, Long> startNanos = new ConcurrentHashMap<>();
   private final Queue<Long> latencyNanos = new ConcurrentLinkedQueue<>();
   private final Queue<Integer> charges = new ConcurrentLinkedQueue<>();
+  private volatile long measurementStartNanos;
 
-  Shop(DataSource pool, Workload workload, int jobs) {
-    this.pool = pool;
+  Shop(Pools pools, Workload workload, int jobs) {
+    this.pools = pools;
+    this.pool = pools.application();
     this.workload = workload;
     this.db = DSL.using(pool, SQLDialect.POSTGRES);
-    this.springTransactions = new TransactionTemplate(new DataSourceTransactionManager(pool));
+    this.owner = DSL.using(pools.owner(), SQLDialect.POSTGRES);
+    this.jpa = workload == Workload.JPA_PAYMENT ? new JpaPayments(pool) : null;
+    this.transactionManager =
+        jpa == null ? new DataSourceTransactionManager(pool) : jpa.transactionManager;
+    this.springTransactions = new TransactionTemplate(transactionManager);
     this.remaining = new CountDownLatch(jobs);
   }
 
   void createOrders(int count) {
-    db.execute("INSERT INTO orders SELECT generate_series(0, ? - 1)", count);
-    db.execute("ANALYZE orders");
+    owner.execute("INSERT INTO orders SELECT generate_series(0, ? - 1)", count);
+    owner.execute("ANALYZE orders");
   }
 
-  void createOrderAndEnqueue(JobQueue queue, int order) {
+  /** Places an order and measures the duration of its transaction. */
+  void placeOrderNow(JobQueue queue, int order) {
     startTimer(order);
+    placeOrder(queue, order);
+    stopTimer(order);
+  }
+
+  /** Places an order at its time in a steady sequence of arrivals. */
+  void placeOrderOnSchedule(JobQueue queue, int order) {
+    awaitMeasurement();
+    long offset = TimeUnit.SECONDS.toNanos(order + 1L) / STEADY_JOBS_PER_SECOND;
+    sleep(measurementStartNanos + offset - System.nanoTime());
+    placeOrder(queue, order);
+  }
+
+  private void placeOrder(JobQueue queue, int order) {
     inTransaction(
         connection -> {
           execute(connection, "INSERT INTO orders VALUES (?)", order);
           queue.enqueue(connection, order);
         });
-    stopTimer(order);
   }
 
   /**
@@ -69,23 +96,24 @@ final class Shop {
     }
     inTransaction(connection -> authorize(connection, order));
     charge(order);
-    if (workload.marksPaid()) {
+    if (jpa != null) {
+      inTransaction(connection -> markPaid(connection, order));
+    } else if (workload.marksPaid()) {
       db.connection(connection -> markPaid(connection, order));
     }
   }
 
   void authorize(Connection connection, int order) throws SQLException {
+    if (jpa != null) {
+      jpa.authorize(order);
+      return;
+    }
     execute(connection, "SELECT active FROM customer WHERE id = ? % 1000 FOR UPDATE", order);
     execute(connection, "INSERT INTO ledger VALUES (?) ON CONFLICT DO NOTHING", order);
   }
 
   String charge(int order) {
-    try {
-      TimeUnit.MILLISECONDS.sleep(workload.providerMillis());
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IllegalStateException(e);
-    }
+    sleep(TimeUnit.MILLISECONDS.toNanos(workload.providerMillis()));
     charges.add(order);
     if (!workload.marksPaid()) {
       stopTimer(order);
@@ -97,7 +125,11 @@ final class Shop {
     // The latency excludes this update. Handoff Fence commits it after this method returns, while
     // the other libraries commit it immediately, so the times would not be comparable.
     stopTimer(order);
-    execute(connection, "UPDATE orders SET paid = true WHERE id = ?", order);
+    if (jpa != null) {
+      jpa.markPaid(order);
+    } else {
+      execute(connection, "UPDATE orders SET paid = true WHERE id = ?", order);
+    }
   }
 
   /**
@@ -105,9 +137,13 @@ final class Shop {
    * that the worker's startup time is not measured.
    */
   void startTimer(int order) {
+    awaitMeasurement();
+    startNanos.putIfAbsent(order, System.nanoTime());
+  }
+
+  private void awaitMeasurement() {
     firstJob.countDown();
     await(measurementStarted);
-    startNanos.putIfAbsent(order, System.nanoTime());
   }
 
   void stopTimer(int order) {
@@ -123,6 +159,7 @@ final class Shop {
   }
 
   void startMeasurement() {
+    measurementStartNanos = System.nanoTime();
     measurementStarted.countDown();
   }
 
@@ -146,6 +183,13 @@ final class Shop {
         "paid orders",
         workload.marksPaid() ? jobs : 0,
         db.fetchCount(DSL.table("orders"), DSL.condition("paid")));
+  }
+
+  @Override
+  public void close() {
+    if (jpa != null) {
+      jpa.close();
+    }
   }
 
   static void require(String name, long expected, long actual) {
@@ -174,6 +218,15 @@ final class Shop {
     try (var statement = connection.prepareStatement(sql)) {
       statement.setInt(1, order);
       statement.execute();
+    }
+  }
+
+  private static void sleep(long nanos) {
+    try {
+      TimeUnit.NANOSECONDS.sleep(nanos);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IllegalStateException(e);
     }
   }
 

@@ -15,7 +15,7 @@ final class SmallHeap {
     int jobs = Math.max(1, backlog / 100);
     database.reset();
     try (var pool = Database.pool(database.url(), 2)) {
-      Shop shop = new Shop(pool, Workload.PAYMENT, jobs);
+      Shop shop = new Shop(Pools.of(pool), Workload.PAYMENT, jobs);
       Trial.createBacklog(shop, new FenceQueue(shop), backlog);
     }
     var worker =
@@ -45,7 +45,7 @@ final class SmallHeap {
     try (var pool =
         Database.pool(
             Objects.requireNonNull(System.getenv(Benchmarks.URL_VARIABLE)), Database.POOL_SIZE)) {
-      Shop shop = new Shop(pool, Workload.PAYMENT, Integer.parseInt(arguments[0]));
+      Shop shop = new Shop(Pools.of(pool), Workload.PAYMENT, Integer.parseInt(arguments[0]));
       shop.startMeasurement();
       AutoCloseable worker = new FenceQueue(shop).startWorker();
       try (worker) {

@@ -9,7 +9,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
-import javax.sql.DataSource;
 
 /** Measures one workload on one library, starting from empty tables. */
 final class Trial {
@@ -28,24 +27,23 @@ final class Trial {
 
   private Trial() {}
 
-  static Sample run(
-      Database database, DataSource pool, Workload workload, Library library, int jobs)
+  static Sample run(Database database, Pools pools, Workload workload, Library library, int jobs)
       throws Exception {
     database.reset();
-    try (var monitor = new Monitor(database)) {
-      Shop shop = new Shop(pool, workload, jobs);
+    try (var monitor = new Monitor(database);
+        var shop = new Shop(pools, workload, jobs)) {
       JobQueue queue = library.open(shop);
-      if (workload != Workload.ENQUEUE) {
+      if (workload == Workload.STEADY) {
+        monitor.checkpoint();
+      } else if (workload != Workload.ENQUEUE) {
         createBacklog(shop, queue, jobs);
       }
       System.gc();
-      AutoCloseable threads =
-          workload == Workload.ENQUEUE
-              ? inParallel(
-                  PRODUCERS, orders(0, jobs), order -> shop.createOrderAndEnqueue(queue, order))
-              : queue.startWorker();
+      AutoCloseable worker = workload == Workload.ENQUEUE ? () -> {} : queue.startWorker();
+      AutoCloseable producers = startProducers(shop, queue, jobs);
       Sample sample;
-      try (threads) {
+      try (worker;
+          producers) {
         sample = measure(shop, monitor, jobs);
       }
       shop.verify(jobs);
@@ -56,11 +54,23 @@ final class Trial {
     }
   }
 
+  /** Starts the threads that place orders during the measurement, if the workload has any. */
+  private static AutoCloseable startProducers(Shop shop, JobQueue queue, int jobs) {
+    return switch (shop.workload) {
+      case ENQUEUE ->
+          inParallel(PRODUCERS, orders(0, jobs), order -> shop.placeOrderNow(queue, order));
+      case STEADY ->
+          inParallel(1, orders(0, jobs), order -> shop.placeOrderOnSchedule(queue, order));
+      default -> () -> {};
+    };
+  }
+
   private static Sample measure(Shop shop, Monitor monitor, int jobs) throws InterruptedException {
     shop.awaitFirstJob();
     awaitIdleJvm();
     HEAP_POOLS.forEach(MemoryPoolMXBean::resetPeakUsage);
     monitor.resetStatements();
+    String walStart = monitor.walPosition();
     double serverCpu = monitor.serverCpuMillis();
     double jvmCpu = Monitor.cpuMillis(ProcessHandle.current());
     long start = System.nanoTime();
@@ -78,6 +88,9 @@ final class Trial {
         jvmCpu / jobs,
         serverCpu / jobs,
         monitor.countStatements("%") / jobs,
+        shop.workload.measuresThroughput()
+            ? Double.NaN
+            : monitor.countCommitsSince(walStart) / jobs,
         HEAP_POOLS.stream().mapToLong(pool -> pool.getPeakUsage().getUsed()).sum() / 1e6,
         monitor.profile(jobs));
   }

@@ -11,11 +11,16 @@ import java.util.Locale;
 enum Workload {
   PAYMENT("Whole payment", 6_000),
   SPRING_PAYMENT("Whole payment, Spring", 6_000),
+  JPA_PAYMENT("Whole payment, JPA", 6_000),
   SLOW_PROVIDER("Whole payment, 200 ms provider", 8_000),
+  DECLARED_PROVIDER("Whole payment, with a Provider", 6_000),
+  MANY_SCOPES("Whole payment, 1,000 scopes", 6_000),
+  RESTRICTED_ROLE("Whole payment, restricted role", 6_000),
   HANDOFF("Handoff and send", 6_000),
   SPRING_HANDOFF("Handoff and send, Spring", 6_000),
   ENQUEUE("Enqueue in a transaction", 8_000),
-  EMPTY("Empty jobs", 40_000);
+  EMPTY("Empty jobs", 40_000),
+  STEADY("Five payments per second", 50);
 
   final String title;
   final int jobs;
@@ -35,11 +40,20 @@ enum Workload {
   }
 
   boolean marksPaid() {
-    return this == PAYMENT || this == SPRING_PAYMENT || this == SLOW_PROVIDER;
+    return callsProvider() && this != HANDOFF && this != SPRING_HANDOFF;
   }
 
   boolean usesSpring() {
-    return this == SPRING_PAYMENT || this == SPRING_HANDOFF;
+    return this == SPRING_PAYMENT || this == JPA_PAYMENT || this == SPRING_HANDOFF;
+  }
+
+  /** Whether jobs are processed as fast as possible. Otherwise, only their cost is measured. */
+  boolean measuresThroughput() {
+    return this != STEADY;
+  }
+
+  int scopes() {
+    return this == MANY_SCOPES ? 1000 : 1;
   }
 
   int concurrency() {
@@ -51,7 +65,7 @@ enum Workload {
   }
 
   List<Library> libraries() {
-    return marksPaid() && !usesSpring()
+    return this == PAYMENT || this == SLOW_PROVIDER
         ? List.of(Library.values())
         : List.of(Library.FENCE, Library.DB_SCHEDULER);
   }

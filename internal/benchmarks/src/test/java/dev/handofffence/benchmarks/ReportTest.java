@@ -27,6 +27,21 @@ class ReportTest {
   }
 
   @Test
+  void steadyWorkload_reportsCostsInsteadOfThroughput() {
+    report.addRound(
+        Workload.STEADY,
+        Map.of(
+            Library.FENCE, new Sample(5, 1, 2, 3, 14, 5, 1, ""),
+            Library.DB_SCHEDULER, new Sample(5, 1, 1, 2, 8, Double.NaN, 1, "")));
+
+    assertThat(report.markdown())
+        .contains(
+            "| Handoff Fence | 14.0 | 5.0 | 2.00 | 3.00 | 1 |",
+            "| db-scheduler | 8.0 | n/a | 1.00 | 2.00 | 1 |")
+        .doesNotContain("Throughput", "Jobs/s");
+  }
+
+  @Test
   void write_replacesOnlyTheMarkedSection(@TempDir Path directory) throws IOException {
     Path page =
         Files.writeString(
@@ -62,6 +77,6 @@ class ReportTest {
   }
 
   private static Sample sample(double rate) {
-    return new Sample(rate, 1, 1, Double.NaN, 1, 1, "");
+    return new Sample(rate, 1, 1, Double.NaN, 1, 1, 1, "");
   }
 }
