@@ -202,11 +202,12 @@ $$;
 
 -- Decides how many jobs a worker may claim from each partition (the partition's quota). It distributes max_jobs round-robin,
 -- within all limits. Returns a row per partition, and stores the quotas in the setting durable.quotas for the claim statement.
--- Returns no rows if flow control applies to none of the partitions.
+-- Returns no rows if flow control applies to none of the partitions. A partition is restricted if a limit or a hold applies
+-- to it, or if its circuit is not closed.
 --
 -- Sequential scans are enabled because the tables are often empty, and scanning an empty table reads no page.
 CREATE FUNCTION durable.allot_claims(contracts text[], scopes bigint[], max_jobs integer, max_per_partition integer)
-    RETURNS TABLE (provider text, quota integer, reason text, all_scopes boolean, wait_seconds float8)
+    RETURNS TABLE (provider text, quota integer, reason text, all_scopes boolean, wait_seconds float8, restricted boolean)
     LANGUAGE plpgsql SECURITY DEFINER
     SET search_path = pg_catalog, pg_temp
     SET enable_seqscan = on
@@ -224,7 +225,7 @@ BEGIN
     -- worker may need to renew leases.
     IF NOT pg_try_advisory_xact_lock_shared(durable.claim_lock_key()) THEN
         PERFORM set_config('durable.quotas', array_fill(0, ARRAY [cardinality(contracts)])::text, true);
-        RETURN QUERY SELECT NULL::text, 0, 'paused', true, 0.02::float8 FROM unnest(contracts);
+        RETURN QUERY SELECT NULL::text, 0, 'paused', true, 0.02::float8, false FROM unnest(contracts);
         RETURN;
     END IF;
     pauses := ARRAY(SELECT x FROM durable.pause x LIMIT max_read);
@@ -248,7 +249,7 @@ BEGIN
     END IF;
     -- The CTEs whole and part compute the allowance of each provider and of each scope. by_scope generates a row for each job
     -- that could be claimed. by_provider drops the rows above a scope's allowance, and allotted drops those above a provider's.
-    FOR provider, quota, reason, all_scopes, wait_seconds IN
+    FOR provider, quota, reason, all_scopes, wait_seconds, restricted IN
         WITH given AS (SELECT * FROM unnest(providers, scopes, paused) WITH ORDINALITY AS g (name, scope, pause, n)),
              whole AS MATERIALIZED (
                  SELECT g.name, a.*
@@ -270,7 +271,8 @@ BEGIN
              allotted AS MATERIALIZED (
                  SELECT n FROM by_provider WHERE (in_provider > for_provider) IS NOT TRUE ORDER BY turn, n LIMIT max_jobs)
         SELECT p.name, (SELECT count(*) FROM allotted a WHERE a.n = p.n), CASE WHEN p.pause IS NULL THEN p.cause ELSE 'paused' END,
-               coalesce(p.pause, p.for_provider = 0, false), date_part('epoch', p.until - clock_timestamp())
+               coalesce(p.pause, p.for_provider = 0, false), date_part('epoch', p.until - clock_timestamp()),
+               num_nonnulls(p.for_provider, p.for_scope) > 0
         FROM part p
         ORDER BY p.n
         LOOP

@@ -4,7 +4,8 @@ select
   allot_claims.quota,
   allot_claims.reason,
   allot_claims.all_scopes,
-  allot_claims.wait_seconds
+  allot_claims.wait_seconds,
+  allot_claims.restricted
 from durable.allot_claims(cast(
   :contract_names
   as text[]

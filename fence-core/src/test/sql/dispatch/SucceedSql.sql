@@ -60,6 +60,10 @@ with
       durable.dispatch.scope_key,
       durable.dispatch.work_id,
       durable.dispatch.lease_generation,
+      durable.dispatch.contract_key,
+      durable.dispatch.revision,
+      durable.dispatch.ambiguous,
+      durable.dispatch.notify_on_completion,
       locked.result,
       locked.ordinality
   ),
@@ -76,6 +80,60 @@ with
       and durable.permit.lease_generation = deleted.lease_generation
     )
     returning durable.permit.work_id
+  ),
+  events as (
+    insert into durable.completion_event (
+      due_at,
+      attempts,
+      scope_key,
+      work_id,
+      contract_key,
+      revision
+    )
+    select
+      pg_catalog.clock_timestamp() + interval '1 second',
+      1,
+      deleted.scope_key,
+      deleted.work_id,
+      deleted.contract_key,
+      deleted.revision
+    from deleted
+    where (
+      deleted.notify_on_completion
+      and not (deleted.ambiguous)
+      and deleted.work_id = any (
+        cast(
+          :events_to_claim
+          as uuid[]
+        )
+      )
+    )
+    returning durable.completion_event.work_id
   )
-select deleted.ordinality
+select
+  deleted.ordinality,
+  case
+    when (
+      deleted.notify_on_completion
+      and not (deleted.ambiguous)
+      and deleted.work_id = any (
+        cast(
+          :events_to_claim
+          as uuid[]
+        )
+      )
+    ) then deleted.revision
+  end as event_revision,
+  (
+    select cast(
+      cast(
+        pg_catalog.date_part(
+          'epoch',
+          pg_catalog.pg_postmaster_start_time()
+        )
+        as numeric
+      )
+      as varchar
+    )
+  ) as server_start
 from deleted;

@@ -1,3 +1,9 @@
+-- CompletionSql.BEGIN_SHARING[0]
+select pg_catalog.set_config('lock_timeout', '100ms', true);
+
+-- CompletionSql.BEGIN_SHARING[1]
+declare durable_shared cursor with hold for select pg_catalog.current_setting('durable.a_callback_must_not_commit');
+
 -- CompletionSql.CLAIM[0]
 select
   pg_catalog.pg_advisory_xact_lock_shared(7521414230330205697),
@@ -187,11 +193,14 @@ from
         durable.work.final_state,
         durable.work.revision,
         cast(
-          pg_catalog.date_part(
-            'epoch',
-            pg_catalog.pg_postmaster_start_time()
+          cast(
+            pg_catalog.date_part(
+              'epoch',
+              pg_catalog.pg_postmaster_start_time()
+            )
+            as numeric
           )
-          as numeric
+          as varchar
         )
       ) as work_version
     from durable.work
@@ -226,52 +235,25 @@ select
   ),
   pg_catalog.set_config('enable_seqscan', 'off', true);
 
--- CompletionSql.DELETE[2]: CompletionSql.DELETED
+-- CompletionSql.DELETE[2]: CompletionSql.LOCK_EVENTS
+-- CompletionSql.DELETE[3]: CompletionSql.DELETED
 
 -- CompletionSql.DELETED
 delete from durable.completion_event
-where (
-  durable.completion_event.scope_key = :scope_key
-  and durable.completion_event.work_id = cast(:work_id as uuid)
-  and durable.completion_event.revision <= :revision
-  and (exists (select 1 as one
-  from durable.store
-  where (
-    durable.store.singleton
-    and durable.store.store_id = cast(:store_id as uuid)
-    and durable.store.active_epoch = cast(:epoch as uuid)
-    and durable.store.schema_version >= 1
-    and durable.store.min_writer_version <= 1
-    and durable.store.min_reader_version <= durable.store.min_writer_version
-    and durable.store.min_writer_version <= durable.store.schema_version
-  )))
-  and (exists (select 1 as one
-  from durable.work
-  where (
-    durable.work.scope_key = :scope_key
-    and durable.work.work_id = cast(:work_id as uuid)
-    and pg_catalog.concat(
-      durable.work.final_state,
-      durable.work.revision,
-      cast(
-        pg_catalog.date_part(
-          'epoch',
-          pg_catalog.pg_postmaster_start_time()
-        )
-        as numeric
-      )
-    ) = :work_version
-  )
-  for no key update skip locked))
-)
-returning pg_catalog.set_config(
-  'enable_seqscan',
-  coalesce(
-    pg_catalog.current_setting('durable.callers_seqscan', true),
-    ''
-  ),
-  true
-) as seqscan;
+where (ctid = any ((select coalesce(
+  pg_catalog.current_setting('durable.locked_events', true),
+  ''
+))::tid[]))
+returning
+  durable.completion_event.work_id,
+  pg_catalog.set_config(
+    'enable_seqscan',
+    coalesce(
+      pg_catalog.current_setting('durable.callers_seqscan', true),
+      ''
+    ),
+    true
+  ) as seqscan;
 
 -- CompletionSql.DUE
 with recursive
@@ -312,6 +294,9 @@ from backlog
     on durable.contract.contract_key = backlog.event_contract
 where backlog.is_due;
 
+-- CompletionSql.END_SHARING[0]
+close durable_shared;
+
 -- CompletionSql.FIND[0]
 select
   pg_catalog.set_config('enable_sort', 'off', true),
@@ -326,6 +311,68 @@ select
   pg_catalog.set_config('jit', 'off', true);
 
 -- CompletionSql.FIND[1]: CompletionSql.DUE
+
+-- CompletionSql.LOCK_EVENTS
+select pg_catalog.set_config(
+  'durable.locked_events',
+  array(select locked.location
+  from
+    unnest((select cast(
+      :work_ids
+      as uuid[]
+    )), (select cast(
+      :revisions
+      as int[]
+    )), (select cast(
+      :versions
+      as varchar[]
+    ))) as given (event_work, event_revision, work_version),
+    lateral (
+      select durable.work.work_id
+      from durable.work
+      where (
+        durable.work.scope_key = :scope_key
+        and durable.work.work_id = event_work
+        and pg_catalog.concat(
+          durable.work.final_state,
+          durable.work.revision,
+          cast(
+            cast(
+              pg_catalog.date_part(
+                'epoch',
+                pg_catalog.pg_postmaster_start_time()
+              )
+              as numeric
+            )
+            as varchar
+          )
+        ) = work_version
+      )
+      for no key update skip locked
+    ) as job,
+    lateral (
+      select ctid as location
+      from durable.completion_event
+      where (
+        durable.completion_event.scope_key = :scope_key
+        and durable.completion_event.work_id = job.work_id
+        and durable.completion_event.revision <= event_revision
+      )
+      for update
+    ) as locked
+  where (exists (select 1 as one
+  from durable.store
+  where (
+    durable.store.singleton
+    and durable.store.store_id = cast(:store_id as uuid)
+    and durable.store.active_epoch = cast(:epoch as uuid)
+    and durable.store.schema_version >= 1
+    and durable.store.min_writer_version <= 1
+    and durable.store.min_reader_version <= durable.store.min_writer_version
+    and durable.store.min_writer_version <= durable.store.schema_version
+  ))))::text,
+  true
+);
 
 -- CompletionSql.POSTPONE[0]
 update durable.completion_event

@@ -15,6 +15,14 @@ import org.jooq.DSLContext;
  * by default). It is then retried until it succeeds, with a delay that doubles from 1 second to 15
  * minutes.
  *
+ * <p>When there is a backlog, up to 64 fast callbacks of one contract and scope run in turn in one
+ * transaction (protocol section 4). They share its row locks, its {@code SET LOCAL} settings, the
+ * value of {@code now()} and its commit listeners. A JPA persistence context is {@linkplain
+ * TransactionRunner#clear cleared} between them. If the transaction fails, waits 100 ms for a lock
+ * or lasts a second, it is rolled back and each callback runs alone. <b>A callback can therefore be
+ * called again because another one failed.</b> Only a failure in a transaction of its own is
+ * reported. To opt out, use {@link WorkContract#isolateCompletionCallbacks}.
+ *
  * <pre>{@code
  * public void onCompletion(DSLContext tx, Work<Charge, String> work) {
  *   tx.execute("UPDATE orders SET payment = ? WHERE id = ?", work.state().name(), work.key());

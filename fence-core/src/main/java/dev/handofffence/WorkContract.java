@@ -29,7 +29,7 @@ import java.util.regex.Pattern;
  *
  * <p>The name is part of each job's identity and must remain stable, so do not derive it from a
  * class name. Changing a contract's settings does not affect jobs that are already enqueued, except
- * for the {@link #provider(Provider) provider} setting.
+ * for {@link #provider(Provider) provider} and {@link #isolateCompletionCallbacks}.
  *
  * @param <P> the payload type
  * @param <R> the result type
@@ -55,6 +55,7 @@ public final class WorkContract<P, R> {
     Duration timeout = Duration.ofHours(1);
     Duration lease = Duration.ofSeconds(30);
     boolean notifyOnCompletion;
+    boolean isolateCompletionCallbacks;
     Optional<Provider> provider = Optional.empty();
 
     Options<P> copy() {
@@ -66,6 +67,7 @@ public final class WorkContract<P, R> {
       copy.timeout = timeout;
       copy.lease = lease;
       copy.notifyOnCompletion = notifyOnCompletion;
+      copy.isolateCompletionCallbacks = isolateCompletionCallbacks;
       copy.provider = provider;
       return copy;
     }
@@ -220,7 +222,19 @@ public final class WorkContract<P, R> {
   }
 
   /**
-   * Assigns this contract to a provider. Unlike other settings, this also affects jobs that are
+   * Gives each completion callback a transaction of its own, which lowers throughput. Use it if a
+   * callback depends on transaction-local state or must release its locks promptly. The worker's
+   * declaration decides, so this also affects jobs that are already enqueued. Default: callbacks
+   * {@linkplain WorkCompletionHandler share a transaction} when there is a backlog.
+   *
+   * @return a copy with this setting
+   */
+  public WorkContract<P, R> isolateCompletionCallbacks() {
+    return with(copy -> copy.isolateCompletionCallbacks = true);
+  }
+
+  /**
+   * Assigns this contract to a provider. Unlike most settings, this also affects jobs that are
    * already enqueued. Default: a provider that has the contract's name and no limits.
    *
    * @param provider the provider whose limits and circuit breaker apply
@@ -333,6 +347,11 @@ public final class WorkContract<P, R> {
   /** {@return whether completion callbacks are enabled} */
   public boolean notifiesOnCompletion() {
     return options.notifyOnCompletion;
+  }
+
+  /** {@return whether each completion callback has a transaction of its own} */
+  public boolean isolatesCompletionCallbacks() {
+    return options.isolateCompletionCallbacks;
   }
 
   /** {@return the payload codec of the current version} */

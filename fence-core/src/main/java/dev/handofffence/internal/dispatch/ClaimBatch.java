@@ -19,13 +19,15 @@ public record ClaimBatch(List<ClaimedWork> jobs, List<Allotment> allotments) {
    * @param reason why further claims are delayed, such as "paused", or null if they are not
    * @param allScopes whether the delay applies to all scopes
    * @param waitSeconds the length of the delay, or null if it is unknown
+   * @param isRestricted whether a limit or a hold applies, or the circuit is not closed
    */
   public record Allotment(
       @Nullable String provider,
       int quota,
       @Nullable String reason,
       boolean allScopes,
-      @Nullable Double waitSeconds) {
+      @Nullable Double waitSeconds,
+      boolean isRestricted) {
 
     public boolean isPaused() {
       return "paused".equals(reason);

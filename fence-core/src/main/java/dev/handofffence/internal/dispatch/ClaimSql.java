@@ -143,7 +143,8 @@ final class ClaimSql {
         row.get(ALLOT_CLAIMS.QUOTA),
         row.get(ALLOT_CLAIMS.REASON),
         row.get(ALLOT_CLAIMS.ALL_SCOPES),
-        row.get(ALLOT_CLAIMS.WAIT_SECONDS));
+        row.get(ALLOT_CLAIMS.WAIT_SECONDS),
+        row.get(ALLOT_CLAIMS.RESTRICTED));
   }
 
   /** Returns the maximum number of jobs to claim from the current partition. */

@@ -43,7 +43,7 @@ final class CallReporter {
   }
 
   void withMdc(Runnable task) {
-    call.runWithMdc(task);
+    call.runWithMdc(task::run);
   }
 
   void failed(Throwable thrown) {

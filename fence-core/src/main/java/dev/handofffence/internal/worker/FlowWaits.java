@@ -11,7 +11,7 @@ import java.util.concurrent.TimeUnit;
 /**
  * Remembers which partitions must wait because of flow control, so that a worker does not keep
  * trying to claim their jobs. This is only a cache: the database enforces every limit and pause.
- * Only {@link #hasProvider} and {@link #release} are thread-safe.
+ * Only {@link #hasProvider}, {@link #release} and the methods about restrictions are thread-safe.
  */
 final class FlowWaits {
 
@@ -29,6 +29,12 @@ final class FlowWaits {
 
   /** The provider names by contract key. */
   private final Map<Long, String> providers = new ConcurrentHashMap<>();
+
+  /**
+   * The restricted providers by name, each with the time of the latest sign of a restriction. Their
+   * jobs are not prefetched, and their outcomes are not buffered.
+   */
+  private final Map<String, Long> restrictedAt = new ConcurrentHashMap<>();
 
   /** The partitions in which a lease has ended since the last {@link #refresh}. */
   private final Set<Partition> released = ConcurrentHashMap.newKeySet();
@@ -53,6 +59,47 @@ final class FlowWaits {
     return providers.containsKey(contractKey);
   }
 
+  /** Whether the contract's provider has a limit, or has recently failed or been blocked. */
+  boolean isRestricted(long contractKey) {
+    return restrictedAt.containsKey(providerOf(contractKey));
+  }
+
+  boolean wasRestrictedAfter(long contractKey, long time) {
+    return restrictedAt.getOrDefault(providerOf(contractKey), time) - time > 0;
+  }
+
+  /** Marks the contract's provider as restricted, if it has one. */
+  void restrict(long contractKey, long now) {
+    if (hasProvider(contractKey)) {
+      restrictedAt.merge(providerOf(contractKey), now, (old, next) -> next - old > 0 ? next : old);
+    }
+  }
+
+  /**
+   * Remembers a partition's provider, and whether it is restricted. A restriction may concern only
+   * some scopes, so it ends only when a claim finds none a second after the latest sign of one.
+   *
+   * @param sentAt {@link System#nanoTime()} before the claim query was sent
+   */
+  void recordProvider(long contractKey, ClaimBatch.Allotment allotment, long sentAt) {
+    String provider = allotment.provider();
+    if (provider == null) {
+      return;
+    }
+    boolean isNew = providers.put(contractKey, provider) == null;
+    // The limits of a paused partition are not evaluated.
+    if (allotment.isRestricted() || (allotment.isPaused() && isNew)) {
+      restrict(contractKey, sentAt);
+    } else if (!allotment.isPaused()) {
+      restrictedAt.computeIfPresent(
+          provider, (name, at) -> sentAt - at > RECHECK_NANOS ? null : at);
+    }
+  }
+
+  private String providerOf(long contractKey) {
+    return providers.getOrDefault(contractKey, "");
+  }
+
   /**
    * Records that an attempt in the partition has ended, and with it the attempt's lease. Returns
    * whether that may allow another claim.
@@ -73,10 +120,6 @@ final class FlowWaits {
 
   /** Remembers the flow control decision that a claim returned for a partition. */
   void record(Partition partition, ClaimBatch.Allotment allotment, long now) {
-    String provider = allotment.provider();
-    if (provider != null) {
-      providers.put(partition.contractKey(), provider);
-    }
     if (allotment.reason() != null) {
       long scope = allotment.allScopes() ? ALL_SCOPES : partition.scopeKey();
       long recheck =
@@ -116,7 +159,7 @@ final class FlowWaits {
   }
 
   private Limited limited(Partition partition, long scope) {
-    return new Limited(providers.getOrDefault(partition.contractKey(), ""), scope);
+    return new Limited(providerOf(partition.contractKey()), scope);
   }
 
   /** Returns the time until the first wait ends, or {@link Long#MAX_VALUE} if there is none. */

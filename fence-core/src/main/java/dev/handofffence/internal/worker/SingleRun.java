@@ -49,7 +49,7 @@ final class SingleRun {
   SingleRun(Shared shared, Duration maxTime, CancellationToken cancellation) {
     this.shared = shared;
     this.config = shared.context.config();
-    this.engine = new Engine(shared.context, false, partition -> {}, () -> {});
+    this.engine = new Engine(shared.context, false, () -> CompletionSink.NONE, () -> {});
     this.stats = engine.stats();
     this.maxTime = maxTime;
     this.cancellation = cancellation;

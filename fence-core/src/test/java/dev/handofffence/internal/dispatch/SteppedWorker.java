@@ -81,7 +81,7 @@ final class SteppedWorker implements AutoCloseable {
   }
 
   List<@Nullable NextState> finish(List<AttemptOutcome> outcomes) throws SQLException {
-    return leases.finish(connection, outcomes, List.of(), List.of());
+    return leases.finish(connection, outcomes, List.of(), List.of(), List.of()).states();
   }
 
   /**

@@ -295,7 +295,8 @@ final class Library implements AutoCloseable {
    * not handle the outcome.
    */
   private String recordOutcome(AttemptOutcome outcome) throws SQLException {
-    NextState next = leases.finish(runtime, List.of(outcome), List.of(), List.of()).get(0);
+    NextState next =
+        leases.finish(runtime, List.of(outcome), List.of(), List.of(), List.of()).states().get(0);
     return text(
         next == null
             ? OutcomeRecorder.finish(leases, runtime, outcome, UUID.randomUUID(), TIMEOUT)

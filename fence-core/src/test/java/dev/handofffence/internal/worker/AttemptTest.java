@@ -59,7 +59,7 @@ class AttemptTest {
           new Engine(
               ((WorkerBuilder) store.builder().register(executor)).context(),
               true,
-              partition -> {},
+              () -> CompletionSink.NONE,
               () -> {}),
           CLAIMED_AT);
     }

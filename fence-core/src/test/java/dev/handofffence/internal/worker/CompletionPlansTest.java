@@ -82,9 +82,13 @@ class CompletionPlansTest {
     Quota quota =
         new Quota(CompletionSql.find(dispatcher, List.of(contract.name() + "/1")).get(0), BATCH);
     List<CompletionEvent> events = CompletionSql.claim(runtime, identityOf(store), List.of(quota));
-    for (CompletionEvent event : events) {
-      assertThat(CompletionSql.delete(runtime, identityOf(store), event.row())).isTrue();
+    boolean autoCommit = runtime.getAutoCommit();
+    runtime.setAutoCommit(false);
+    assertThat(CompletionSql.delete(runtime, identityOf(store), events)).hasSameSizeAs(events);
+    if (events.size() > 1) {
+      CompletionSql.endSharing(runtime);
     }
+    runtime.setAutoCommit(autoCommit);
     return events.size();
   }
 

@@ -8,7 +8,6 @@ import dev.handofffence.WorkContract;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.worker.CompletionEvent.Quota;
 import dev.handofffence.testing.PostgresServer;
 import java.sql.Connection;
@@ -35,17 +34,17 @@ class CompletionRestoreTest {
   void eventClaimedBeforeRestore_isNotDelivered() throws SQLException {
     WorkQueue.of(database.runtime()).enqueueAndCommit(Store.request(contract));
     server.backUp();
-    Row stale = finishJobAndClaimEvent();
+    CompletionEvent stale = finishJobAndClaimEvent();
     server.restore();
-    Row current = finishJobAndClaimEvent();
+    CompletionEvent current = finishJobAndClaimEvent();
 
     try (Connection runtime = database.runtime().getConnection()) {
-      assertThat(CompletionSql.delete(runtime, identityOf(database), stale)).isFalse();
-      assertThat(CompletionSql.delete(runtime, identityOf(database), current)).isTrue();
+      assertThat(CompletionSql.delete(runtime, identityOf(database), List.of(stale))).isEmpty();
+      assertThat(CompletionSql.delete(runtime, identityOf(database), List.of(current))).hasSize(1);
     }
   }
 
-  private Row finishJobAndClaimEvent() throws SQLException {
+  private CompletionEvent finishJobAndClaimEvent() throws SQLException {
     try (Connection connection = database.superuser().getConnection();
         var statement = connection.createStatement()) {
       statement.execute(
@@ -56,8 +55,7 @@ class CompletionRestoreTest {
           """);
       var backlog = CompletionSql.find(connection, List.of(contract.name() + "/1")).get(0);
       return CompletionSql.claim(connection, identityOf(database), List.of(new Quota(backlog, 1)))
-          .get(0)
-          .row();
+          .get(0);
     }
   }
 }

@@ -6,6 +6,8 @@ import dev.handofffence.internal.worker.CompletionEvent.Backlog;
 import dev.handofffence.internal.worker.CompletionEvent.Quota;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -18,7 +20,7 @@ class CompletionSchedulerTest {
 
   private static final Backlog BACKLOG = new Backlog("charge-card", 1, 1);
 
-  private final CompletionScheduler scheduler = new CompletionScheduler(1, false);
+  private final CompletionScheduler scheduler = new CompletionScheduler(1, false, contract -> true);
 
   @Test
   void eventThatWaitedLong_resumesWithoutAnotherClaim() {
@@ -37,7 +39,7 @@ class CompletionSchedulerTest {
     addEventClaimedAMinuteAgo();
     scheduler.markDue(otherScope);
 
-    assertThat(scheduler.start()).isNull();
+    assertThat(scheduler.start()).isEmpty();
     assertThat(scheduler.nextClaim()).extracting(Quota::backlog).containsExactly(otherScope);
   }
 
@@ -53,14 +55,17 @@ class CompletionSchedulerTest {
   void eventThatWaitedLong_doesNotDelayShutdown() {
     addEventClaimedAMinuteAgo();
 
-    assertThat(scheduler.start()).isNull();
+    assertThat(scheduler.start()).isEmpty();
     assertThat(scheduler.hasClaims()).isFalse();
   }
 
-  @SuppressWarnings("NullAway") // the scheduler never reads the event's row
   private void addEventClaimedAMinuteAgo() {
     long claimedAt = System.nanoTime() - Duration.ofMinutes(1).toNanos();
-    CompletionEvent event = new CompletionEvent(BACKLOG, null, claimedAt);
-    scheduler.claimed(List.of(), List.of(event));
+    scheduler.add(List.of(event(BACKLOG, UUID.randomUUID(), claimedAt)));
+  }
+
+  private static CompletionEvent event(Backlog backlog, UUID job, long claimedAt) {
+    JobEvent call = JobEvent.of(backlog.contract(), "shop", job, 1, Map.of());
+    return new CompletionEvent(backlog, call, 1, "", null, true, claimedAt);
   }
 }

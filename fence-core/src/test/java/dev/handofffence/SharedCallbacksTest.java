@@ -1,0 +1,323 @@
+package dev.handofffence;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.fixture.Store;
+import dev.handofffence.worker.Worker;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.IntStream;
+import org.awaitility.Awaitility;
+import org.jooq.DSLContext;
+import org.jooq.impl.DSL;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Tests completion callbacks that share a transaction. Each callback adds a row to a ledger. */
+@Timeout(300)
+class SharedCallbacksTest {
+
+  private static final int JOBS = 150;
+
+  @AutoClose private final Store store = new Store();
+
+  private final WorkContract<String, String> contract =
+      Store.testContract(ProviderSafety.IDEMPOTENT).notifyOnCompletion();
+
+  private final Map<String, Integer> calls = new ConcurrentHashMap<>();
+
+  /** The key of the job whose callback misbehaves. */
+  private final AtomicReference<String> culprit = new AtomicReference<>("");
+
+  private interface Step {
+    void run(DSLContext tx, Work<String, String> work) throws Exception;
+  }
+
+  private enum Fault {
+    THROWS(
+        (tx, work) -> {
+          throw new IllegalStateException("no such order");
+        }),
+    SWALLOWS_AN_ERROR((tx, work) -> tx.connection(SharedCallbacksTest::divideByZeroQuietly)),
+    LOSES_ITS_CONNECTION((tx, work) -> tx.execute("SELECT pg_terminate_backend(pg_backend_pid())")),
+    VIOLATES_A_DEFERRED_CONSTRAINT(
+        (tx, work) -> tx.execute("INSERT INTO app.once VALUES (1), (1)")),
+    HANGS((tx, work) -> new CountDownLatch(1).await()),
+    COMMITS((tx, work) -> tx.execute("COMMIT")),
+    ROLLS_BACK_AND_CONTINUES(
+        (tx, work) -> {
+          tx.execute("ROLLBACK");
+          tx.execute("SELECT 1");
+        });
+
+    @SuppressWarnings("ImmutableEnumChecker") // the steps have no state
+    final Step step;
+
+    Fault(Step step) {
+      this.step = step;
+    }
+  }
+
+  @BeforeEach
+  void createTables() {
+    store.database.execute(
+        """
+        CREATE SCHEMA app;
+        CREATE TABLE app.ledger (key text, scope text, contract text, tx bigint DEFAULT txid_current());
+        CREATE TABLE app.once (id integer UNIQUE INITIALLY DEFERRED);
+        CREATE TABLE app.account AS SELECT 1 AS id;
+        GRANT USAGE ON SCHEMA app TO PUBLIC;
+        GRANT ALL ON ALL TABLES IN SCHEMA app TO PUBLIC
+        """);
+  }
+
+  @Test
+  void backlog_sharesTransactionsWithinOneContractAndScope() {
+    var other = Store.testContract(ProviderSafety.IDEMPOTENT).notifyOnCompletion();
+    for (var each : List.of(contract, other)) {
+      enqueue(each, "a");
+      enqueue(each, "b");
+    }
+
+    run(executor(contract, (tx, work) -> {}), executor(other, (tx, work) -> {}));
+
+    assertRecordedOnce(4 * JOBS);
+    assertThat(maxPerTransaction("count(*)")).isBetween(2, 64);
+    assertThat(maxPerTransaction("count(DISTINCT (scope, contract))")).isOne();
+  }
+
+  @Test
+  void eventsOfOtherProcesses_shareTransactionsToo() {
+    enqueue(contract, "a");
+    IntStream.range(0, JOBS).forEach(n -> store.queue().scope("a").cancel(contract, "job-" + n));
+
+    run(executor(contract, (tx, work) -> {}));
+
+    assertRecordedOnce(JOBS);
+    assertThat(maxPerTransaction("count(*)")).isGreaterThan(1);
+  }
+
+  @Test
+  void workerThatOptsOut_isolatesJobsThatWereEnqueuedBefore() {
+    enqueue(contract, "a");
+
+    run(executor(contract.isolateCompletionCallbacks(), (tx, work) -> {}));
+
+    assertRecordedOnce(JOBS);
+    assertThat(maxPerTransaction("count(*)")).isOne();
+  }
+
+  @Test
+  void callback_seesTheStoredJob() {
+    Map<String, List<?>> seen = new ConcurrentHashMap<>();
+    enqueue(contract, "a");
+
+    run(
+        executor(
+            contract,
+            (tx, work) -> {
+              seen.put(work.key(), values(work));
+            }));
+
+    assertThat(seen)
+        .hasSize(JOBS)
+        .allSatisfy(
+            (key, values) ->
+                assertThat(values)
+                    .isEqualTo(values(store.queue().scope("a").find(contract, key).orElseThrow())));
+  }
+
+  /** The fault occurs once, in a transaction in which another callback has already run. */
+  @ParameterizedTest
+  @EnumSource
+  void faultInASharedTransaction_losesAndRepeatsNoWrite(Fault fault) {
+    enqueue(contract, "a");
+
+    run(executor(contract, onceAfterANeighbor(fault.step)));
+
+    assertThat(culprit.get()).isNotEmpty();
+    assertRecordedOnce(JOBS);
+    assertThat(calls.values()).filteredOn(count -> count > 1).hasSizeGreaterThan(1);
+    assertThat(keysWithErrors()).isEmpty();
+  }
+
+  @Test
+  void callbackThatAlsoFailsAlone_isTheOnlyOneReported() {
+    enqueue(contract, "a");
+    Step choose = onceAfterANeighbor((tx, work) -> {});
+
+    run(
+        executor(
+            contract,
+            (tx, work) -> {
+              choose.run(tx, work);
+              if (work.key().equals(culprit.get()) && calls.getOrDefault(work.key(), 0) <= 2) {
+                Fault.THROWS.step.run(tx, work);
+              }
+            }));
+
+    assertRecordedOnce(JOBS);
+    assertThat(keysWithErrors()).isEqualTo(culprit.get());
+  }
+
+  /**
+   * A shared transaction holds the locks of several callbacks, so it could deadlock where none of
+   * them would alone. It must give up its wait before PostgreSQL chooses a victim.
+   */
+  @Test
+  void sharedTransaction_yieldsToTheApplication() throws Exception {
+    enqueue(contract, "a");
+    List<Object> lockTimeouts = new CopyOnWriteArrayList<>();
+    try (Connection application = store.database.runtime().getConnection()) {
+      application.setAutoCommit(false);
+      DSL.using(application).execute("SELECT FROM app.account FOR UPDATE");
+      Step waitsForTheApplication =
+          (tx, work) -> {
+            lockTimeouts.add(tx.fetchSingle("SHOW lock_timeout").get(0));
+            tx.execute("SELECT FROM app.account FOR UPDATE");
+          };
+
+      run(executor(contract, onceAfterANeighbor(waitsForTheApplication)));
+
+      application.commit();
+    }
+    assertThat(lockTimeouts).containsExactly("100ms");
+    assertRecordedOnce(JOBS);
+    assertThat(keysWithErrors()).isEmpty();
+  }
+
+  @Test
+  void workerThatDrains_leavesEachCallbackDoneOrPending() {
+    enqueue(contract, "a");
+    try (Worker worker = store.builder().register(executor(contract, (tx, work) -> {})).start()) {
+      until(() -> !calls.isEmpty());
+      assertThat(worker.drain(Duration.ofMinutes(2))).isTrue();
+    }
+
+    run(executor(contract, (tx, work) -> {}));
+
+    assertRecordedOnce(JOBS);
+  }
+
+  private Step onceAfterANeighbor(Step step) {
+    return (tx, work) -> {
+      boolean hasNeighbor =
+          tx.fetchCount(DSL.table("app.ledger"), DSL.condition("tx = txid_current()")) > 1;
+      synchronized (culprit) {
+        if (!hasNeighbor || !culprit.get().isEmpty()) {
+          return;
+        }
+        culprit.set(work.key());
+      }
+      step.run(tx, work);
+    };
+  }
+
+  private static void divideByZeroQuietly(Connection connection) {
+    try (var statement = connection.createStatement()) {
+      statement.execute("SELECT 1 / 0");
+    } catch (SQLException swallowed) {
+      // This is the mistake under test.
+    }
+  }
+
+  private static List<?> values(Work<String, String> work) {
+    return List.of(
+        work.id(),
+        work.providerKey(),
+        work.scope(),
+        work.key(),
+        work.payload(),
+        work.isPurged(),
+        work.state(),
+        work.result(),
+        work.code(),
+        work.attempt(),
+        work.dueAt(),
+        work.headers(),
+        work.reference());
+  }
+
+  private void enqueue(WorkContract<String, String> type, String scope) {
+    store
+        .queue()
+        .scope(scope)
+        .enqueueAllAndCommit(
+            IntStream.range(0, JOBS)
+                .mapToObj(n -> type.request("job-" + n, "payload " + n).header("order", "o" + n))
+                .toList());
+  }
+
+  private WorkExecutor<String, String> executor(WorkContract<String, String> type, Step step) {
+    class Recording implements WorkExecutor<String, String>, WorkCompletionHandler<String, String> {
+      @Override
+      public WorkContract<String, String> contract() {
+        return type;
+      }
+
+      @Override
+      public WorkExit<String> execute(WorkContext<String, String> work) {
+        return WorkExit.succeeded("result of " + work.key());
+      }
+
+      @Override
+      public void onCompletion(DSLContext tx, Work<String, String> work) throws Exception {
+        calls.merge(work.key(), 1, Integer::sum);
+        tx.execute(
+            "INSERT INTO app.ledger VALUES (?, ?, ?)", work.key(), work.scope(), type.name());
+        step.run(tx, work);
+      }
+    }
+    return new Recording();
+  }
+
+  /** Runs a background worker until no job and no callback is left. */
+  private void run(WorkExecutor<?, ?>... executors) {
+    Worker.Builder builder = store.builder();
+    List.of(executors).forEach(builder::register);
+    try (Worker worker = builder.start()) {
+      until(
+          () ->
+              count(
+                      "SELECT (SELECT count(*) FROM durable.dispatch) + (SELECT count(*) FROM durable.completion_event)")
+                  == 0);
+      assertThat(worker.drain(Duration.ofMinutes(2))).isTrue();
+    }
+  }
+
+  private static void until(Callable<Boolean> condition) {
+    Awaitility.await().atMost(Duration.ofMinutes(4)).until(condition);
+  }
+
+  private void assertRecordedOnce(int jobs) {
+    assertThat(count("SELECT count(DISTINCT (key, scope, contract)) FROM app.ledger"))
+        .isEqualTo(jobs);
+    assertThat(count("SELECT count(*) FROM app.ledger")).isEqualTo(jobs);
+  }
+
+  private int maxPerTransaction(String aggregate) {
+    return count(
+        "SELECT max(n) FROM (SELECT %s FROM app.ledger GROUP BY tx) t (n)".formatted(aggregate));
+  }
+
+  private String keysWithErrors() {
+    return store.database.queryValue(
+        "SELECT coalesce(string_agg(DISTINCT idempotency_key, ','), '') FROM durable.attempt_error JOIN durable.work USING (work_id)");
+  }
+
+  private int count(String query) {
+    return Integer.parseInt(store.database.queryValue(query));
+  }
+}
