@@ -40,7 +40,40 @@ select pg_catalog.set_config(
   ),
   true
 )
-from batch;
+from
+  batch,
+  lateral (
+    select r.work_id
+    from durable.dispatch as r
+    where (
+      r.scope_key = batch.scope_key
+      and r.work_id = batch.work_id
+      and r.lease_generation = batch.generation
+      and r.epoch_no = (
+        select durable.store.epoch_no
+        from durable.store
+        where (
+          durable.store.store_id = cast(:store_id as uuid)
+          and durable.store.active_epoch = cast(:epoch as uuid)
+          and durable.store.schema_version >= 1
+          and durable.store.min_writer_version <= 1
+          and durable.store.min_reader_version <= durable.store.min_writer_version
+          and durable.store.min_writer_version <= durable.store.schema_version
+        )
+      )
+      and (((
+        (
+          r.state = cast('leased' as durable.dispatch_state)
+          and r.lease_expires_at <= pg_catalog.clock_timestamp()
+        )
+        or (
+          r.state = cast('ready' as durable.dispatch_state)
+          and least(r.deadline_at, r.repeat_until) <= pg_catalog.clock_timestamp()
+        )
+      )) is true)
+    )
+    for update skip locked
+  ) as r;
 
 -- SettleSql.OVERDUE
 with

@@ -41,49 +41,9 @@ select
   end;
 
 -- HandoffExitSql.CHECK_AND_COMMIT[0]: HandoffExitSql.SET_CHECK_SAVEPOINT
--- HandoffExitSql.CHECK_AND_COMMIT[1]
-select
-  (1 / case
-    when (
-      durable.has_time_left(
-        job_scope := :scope_key,
-        job := cast(:work_id as uuid)
-      )
-      and coalesce(
-        pg_catalog.current_setting('durable.scopes', true),
-        ''
-      ) = :scopes
-      and coalesce(
-        pg_catalog.current_setting('durable.handoff', true),
-        ''
-      ) = :mark
-      and current_user = :user
-      and pg_catalog.current_setting('search_path') = :search_path
-      and pg_catalog.current_setting('transaction_read_only') = 'off'
-      and cast(
-        cast(
-          pg_catalog.pg_current_xact_id()
-          as varchar
-        )
-        as bigint
-      ) = :transaction_id
-    ) then 1
-    else 0
-  end),
-  pg_catalog.set_config(
-    'durable.scopes',
-    :prior_scopes,
-    (:prior_scopes <> '')
-  ),
-  pg_catalog.set_config('durable.handoff', :prior_marker, true),
-  (case
-    when pg_catalog.current_setting('synchronous_commit') in (
-      'on', 'remote_apply'
-    ) then pg_catalog.current_setting('synchronous_commit')
-    else pg_catalog.set_config('synchronous_commit', 'on', true)
-  end || pg_catalog.set_config('client_min_messages', 'warning', true));
-
--- HandoffExitSql.CHECK_AND_COMMIT[2]
+-- HandoffExitSql.CHECK_AND_COMMIT[1]: PlannerSql.DISABLE_SEQSCAN_AGAIN
+-- HandoffExitSql.CHECK_AND_COMMIT[2]: HandoffExitSql.SHORT_CHECK
+-- HandoffExitSql.CHECK_AND_COMMIT[3]
 COMMIT;
 
 -- HandoffExitSql.CHECK_AND_KEEP[0]: HandoffExitSql.SET_CHECK_SAVEPOINT
@@ -99,7 +59,8 @@ COMMIT;
 -- HandoffExitSql.CHECK_AND_UNDO[5]: HandoffExitSql.RELEASE_OPERATION
 
 -- HandoffExitSql.CHECK_ONLY[0]: HandoffExitSql.SET_CHECK_SAVEPOINT
--- HandoffExitSql.CHECK_ONLY[1]: HandoffExitSql.CHECK
+-- HandoffExitSql.CHECK_ONLY[1]: PlannerSql.DISABLE_SEQSCAN_AGAIN
+-- HandoffExitSql.CHECK_ONLY[2]: HandoffExitSql.SHORT_CHECK
 
 -- HandoffExitSql.READ_ACCESS_MODE
 select (pg_catalog.current_setting('transaction_read_only') = 'on') as is_read_only;
@@ -256,3 +217,62 @@ ROLLBACK TO SAVEPOINT durable_op;
 
 -- HandoffExitSql.SET_CHECK_SAVEPOINT
 SAVEPOINT durable_check;
+
+-- HandoffExitSql.SHORT_CHECK
+select
+  (1 / case
+    when (
+      (
+        select (
+          durable.dispatch.lease_expires_at > pg_catalog.clock_timestamp()
+          and (
+            durable.dispatch.deadline_at is null
+            or durable.dispatch.deadline_at > pg_catalog.clock_timestamp()
+          )
+        )
+        from durable.dispatch
+        where (
+          durable.dispatch.scope_key = :scope_key
+          and durable.dispatch.work_id = cast(:work_id as uuid)
+        )
+      )
+      and coalesce(
+        pg_catalog.current_setting('durable.scopes', true),
+        ''
+      ) = :scopes
+      and coalesce(
+        pg_catalog.current_setting('durable.handoff', true),
+        ''
+      ) = :mark
+      and current_user = :user
+      and pg_catalog.current_setting('search_path') = :search_path
+      and pg_catalog.current_setting('transaction_read_only') = 'off'
+      and cast(
+        cast(
+          pg_catalog.pg_current_xact_id()
+          as varchar
+        )
+        as bigint
+      ) = :transaction_id
+    ) then 1
+    else 0
+  end),
+  pg_catalog.set_config(
+    'durable.scopes',
+    :prior_scopes,
+    (:prior_scopes <> '')
+  ),
+  pg_catalog.set_config(
+    'enable_seqscan',
+    coalesce(
+      pg_catalog.current_setting('durable.callers_seqscan', true),
+      ''
+    ),
+    true
+  ) as seqscan,
+  (case
+    when pg_catalog.current_setting('synchronous_commit') in (
+      'on', 'remote_apply'
+    ) then pg_catalog.current_setting('synchronous_commit')
+    else pg_catalog.set_config('synchronous_commit', 'on', true)
+  end || pg_catalog.set_config('client_min_messages', 'warning', true));

@@ -53,7 +53,7 @@ select pg_catalog.set_config(
 
 -- ScopeWriteSql.BLOCKED_HANDOFFS
 select l.pid from pg_catalog.pg_locks l
-where l.relation = 'durable.permit'::pg_catalog.regclass and l.mode = 'RowShareLock'
+where l.relation = 'durable.handoff'::pg_catalog.regclass and l.mode = 'RowExclusiveLock'
   and l.database = (select oid from pg_catalog.pg_database where datname = pg_catalog.current_database())
   and l.pid in (select pid from pg_catalog.pg_locks where not granted)
 ;

@@ -1,3 +1,6 @@
+-- PlannerSql.DISABLE_SEQSCAN_AGAIN
+SET LOCAL enable_seqscan = off;
+
 -- PlannerSql.OVERRIDE
 select
   pg_catalog.set_config(

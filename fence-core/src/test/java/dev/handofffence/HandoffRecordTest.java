@@ -84,6 +84,26 @@ class HandoffRecordTest {
     assertThat(states).containsExactly("leased", expected);
   }
 
+  @Test
+  void recovery_skipsTheOpenHandoffOfThenSend() {
+    List<String> states = new ArrayList<>();
+    Application.Attempted attempted =
+        APPLICATION.attempt(
+            MANUAL_RESOLUTION,
+            work ->
+                work.handOff(
+                        tx -> {
+                          loseLease(work);
+                          return states.add(STORE.state(work.id()));
+                        })
+                    .thenSend(APPLICATION::send));
+
+    assertThat(states).containsExactly("leased");
+    assertThat(attempted.exit())
+        .isEqualTo(WorkExit.retryBeforeEffect(Problem.LEASE_EXPIRED.code()));
+    assertThat(APPLICATION.sent).isEmpty();
+  }
+
   @ParameterizedTest
   @CsvSource({"COMMIT, succeeded", "ROLLBACK, suspended/manual_resolution"})
   void successWithoutRequireCommitted_isAcceptedOnlyIfTheHandoffCommitted(
@@ -148,8 +168,14 @@ class HandoffRecordTest {
     assertThat(seen).containsExactly(configured, raised, configured);
   }
 
+  /** A refusal before the callback takes two transactions: the short entry and the full one. */
   @ParameterizedTest
-  @CsvSource({"prepared, commit", "denied, rollback", "refused, rollback", "expired, rollback"})
+  @CsvSource({
+    "prepared, commit",
+    "denied, rollback",
+    "refused, rollback rollback",
+    "expired, rollback"
+  })
   void frameworkTransaction_commitsOnlyAPreparedHandoff(String decision, String expected) {
     List<String> events = new ArrayList<>();
     var jooq =
@@ -175,7 +201,7 @@ class HandoffRecordTest {
               .thenSend(APPLICATION::send);
         });
 
-    assertThat(events).containsExactly(expected);
+    assertThat(events).containsExactly(expected.split(" ", -1));
   }
 
   @Test

@@ -33,8 +33,8 @@ public final class HandoffRecordSql {
 
   /**
    * Matches if the lack of a handoff record proves that the job's current attempt sent nothing. An
-   * <em>earlier statement</em> must have locked the job or its scope; otherwise a handoff could
-   * commit after this statement took its snapshot.
+   * <em>earlier statement</em> must have locked the dispatch row or the scope; otherwise a handoff
+   * could commit after this statement took its snapshot.
    *
    * <p>Three kinds of jobs never match, even without a record. Idempotent jobs may send without a
    * handoff. Ambiguous jobs and jobs of an older epoch may have lost their handoff record in a

@@ -19,13 +19,13 @@ import java.sql.SQLException;
 final class Cleanup {
 
   private final SqlSession session;
-  private final TransactionOwner owner;
+  private final Entry entry;
   private final Binds binds;
   private final NetworkTimeout timeout = new NetworkTimeout();
 
-  Cleanup(SqlSession session, TransactionOwner owner, Binds binds) {
+  Cleanup(SqlSession session, Entry entry, Binds binds) {
     this.session = session;
-    this.owner = owner;
+    this.entry = entry;
     this.binds = binds;
   }
 
@@ -51,12 +51,11 @@ final class Cleanup {
   }
 
   /**
-   * Executes a script that rolls back to a savepoint. Does nothing if the transaction was begun
-   * only for this handoff, because the library or framework that began such a transaction rolls
-   * back all of it.
+   * Executes a script that rolls back to a savepoint. Does nothing after the short entry, whose
+   * transaction is rolled back as a whole.
    */
   void rollBack(Script rollback) {
-    if (owner.needsSavepoints()) {
+    if (entry == Entry.FULL) {
       execute(rollback);
     }
   }

@@ -2,6 +2,7 @@ package dev.handofffence.internal.jdbc;
 
 import dev.handofffence.TransactionRunner;
 import javax.sql.DataSource;
+import org.jooq.Configuration;
 import org.jooq.DSLContext;
 import org.jooq.SQLDialect;
 import org.jooq.TransactionalCallable;
@@ -24,5 +25,10 @@ public final class DefaultTransactionRunner implements TransactionRunner {
   @Override
   public <T> T inNewTransaction(TransactionalCallable<T> body) {
     return database.transactionResult(body);
+  }
+
+  @Override
+  public boolean allowsEarlyCommit(Configuration transaction) {
+    return true;
   }
 }

@@ -5,6 +5,7 @@ import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.name;
 
 import java.time.Instant;
+import org.jooq.Condition;
 import org.jooq.DataType;
 import org.jooq.Field;
 import org.jooq.impl.DSL;
@@ -52,6 +53,11 @@ public final class SessionSettings {
   /** Acquires a shared advisory lock until the transaction ends. */
   public static Field<Object> lockShared(Field<Long> key) {
     return function("pg_advisory_xact_lock_shared", SQLDataType.OTHER, key);
+  }
+
+  /** Like {@link #lockShared}, but is false instead of waiting. */
+  public static Condition tryLockShared(Field<Long> key) {
+    return DSL.condition(function("pg_try_advisory_xact_lock_shared", SQLDataType.BOOLEAN, key));
   }
 
   public static <T> Field<T> function(String function, DataType<T> type, Field<?>... arguments) {

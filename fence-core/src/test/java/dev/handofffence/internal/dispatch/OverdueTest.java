@@ -20,6 +20,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests the recovery of overdue jobs. A job is overdue if its lease has expired. A job that is
@@ -93,10 +94,12 @@ class OverdueTest {
    * Recovery uses two statements. The first locks the jobs and skips any with an open handoff. The
    * second settles the locked jobs and must ignore the skipped ones. Otherwise, a handoff could
    * commit just after the second statement has taken its snapshot. That statement would miss the
-   * handoff record and conclude that the provider was not called.
+   * handoff record and conclude that the provider was not called. The short entry locks only the
+   * dispatch row.
    */
-  @Test
-  void jobThatTheFirstStatementSkipped_isNotRecoveredByTheSecond() throws SQLException {
+  @ParameterizedTest
+  @ValueSource(strings = {"work FOR NO KEY UPDATE", "dispatch FOR KEY SHARE"})
+  void jobThatTheFirstStatementSkipped_isNotRecoveredByTheSecond(String lock) throws SQLException {
     UUID work = insertJob();
     Claim claim = worker.claim(work);
     store.expireLease(work);
@@ -105,7 +108,7 @@ class OverdueTest {
 
     try (CallerSession recovery = CallerSession.open(store.database);
         CallerSession handoff = CallerSession.open(store.database.superuser())) {
-      handoff.execute("SELECT FROM durable.work FOR NO KEY UPDATE");
+      handoff.execute("SELECT FROM durable." + lock);
       new RoundTrip()
           .add(Script.of(PreambleSql.ENTER, SettleSql.LOCK_OVERDUE), binds)
           .send(recovery.connection(), null);

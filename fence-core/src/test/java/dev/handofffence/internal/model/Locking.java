@@ -56,8 +56,8 @@ final class Locking {
 
   /**
    * Returns the locks that an open handoff holds in the model. A real handoff also locks the scope,
-   * job and permit. The model omits those locks, because no invariant depends on them. The omitted
-   * locks affect only which diagnostic code a refused handoff reports.
+   * and the full entry locks the job and permit. The model omits those locks, because no invariant
+   * depends on them. They affect only which diagnostic code a refused handoff reports.
    */
   private List<Lock> heldByHandoff() {
     List<Lock> locks = new ArrayList<>();
@@ -68,6 +68,15 @@ final class Locking {
       locks.add(Lock.DISPATCH_KEY_SHARE);
     }
     return locks;
+  }
+
+  /** Returns whether the locks of recovery's first statement exclude an open handoff. */
+  boolean recoveryExcludesHandoff() {
+    return conflicts(
+        rules.contains(Rule.RECOVERY_LOCKS_DISPATCH_ROW_FIRST)
+            ? List.of(Lock.WORK, Lock.DISPATCH)
+            : List.of(Lock.WORK),
+        heldByHandoff());
   }
 
   private static boolean conflicts(List<Lock> requested, List<Lock> held) {

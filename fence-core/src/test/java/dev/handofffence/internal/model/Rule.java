@@ -105,6 +105,8 @@ enum Rule {
   RECORDED_HANDOFF_IS_AMBIGUOUS("A lost claim with a handoff record may have had an effect."),
   MISSING_RECORD_IS_NO_EFFECT("A lost claim without a handoff record is settled as no_effect."),
   RECORD_IS_READ_AFTER_LOCK("Recovery reads the handoff record after it has locked the job."),
+  RECOVERY_LOCKS_DISPATCH_ROW_FIRST(
+      "Recovery locks the dispatch row, and not only the job, before it reads the handoff record."),
   RECORD_CAN_BE_LOST(
       "A missing handoff record proves nothing after a failover or restore.", FAILOVER),
   SUCCESS_REFUSES_HANDOFF("The fence refuses handoffs after a late success.", MISTAKES),

@@ -56,6 +56,11 @@ abstract class Steps {
     return rules.contains(rule);
   }
 
+  /** Returns whether a handoff can commit after lease recovery has looked for its record. */
+  final boolean recoveryCanMissHandoff() {
+    return !has(Rule.RECORD_IS_READ_AFTER_LOCK) || !locking.recoveryExcludesHandoff();
+  }
+
   final void step(int actor, String description, Change change) {
     listener.onStep(actor, description, "", change);
   }

@@ -81,7 +81,7 @@ final class WorkerSteps extends Steps {
   }
 
   private void recoverOverdue(int workerId) {
-    if (!has(Rule.RECORD_IS_READ_AFTER_LOCK)
+    if (recoveryCanMissHandoff()
         && current.tables.dispatch == Dispatch.LEASED
         && !current.tables.hasHandoff()) {
       step(workerId, "finds no handoff record", (next, self) -> self.sawNoHandoffRecord = true);

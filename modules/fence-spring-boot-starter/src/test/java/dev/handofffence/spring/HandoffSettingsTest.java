@@ -73,7 +73,7 @@ class HandoffSettingsTest {
 
       RecordingExecutor executor = context.getBean(RecordingExecutor.class);
       Eventually.that(() -> assertThat(executor.timeouts).containsExactly("2min", "3min", "4min"));
-      assertThat(executor.sql.get(0)).contains("for no key update");
+      assertThat(executor.sql.get(0)).contains("for key share");
     }
   }
 }

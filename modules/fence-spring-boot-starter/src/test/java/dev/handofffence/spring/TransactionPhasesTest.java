@@ -15,6 +15,7 @@ import dev.handofffence.WorkState;
 import dev.handofffence.spring.SmallContext.OneDatabase;
 import dev.handofffence.worker.Worker;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -23,6 +24,7 @@ import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import javax.sql.DataSource;
 import org.jooq.Configuration;
+import org.jooq.ExecuteListener;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AfterAll;
@@ -40,6 +42,8 @@ import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.TransactionExecution;
+import org.springframework.transaction.TransactionExecutionListener;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
@@ -279,6 +283,109 @@ class TransactionPhasesTest {
             "approved sent",
             "denied rolled back",
             "refused rolled back");
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void handoff_commitsWithItsFinalChecksOnlyWithAJdbcManager(Setup setup) {
+    this.setup = setup;
+    List<String> sql = new CopyOnWriteArrayList<>();
+
+    assertThat(send(tx -> true, sql)).contains(WorkState.SUCCEEDED);
+
+    assertThat(sql).hasSize(2);
+    assertThat(sql.get(1).endsWith("COMMIT")).isEqualTo(setup.name().startsWith("JDBC"));
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void rollbackOnlyHandoff_isNotCommitted(Setup setup) {
+    this.setup = setup;
+
+    assertHandoffRollsBack(
+        () -> transaction("manager").executeWithoutResult(inner -> inner.setRollbackOnly()));
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void synchronizationThatFailsBeforeTheCommit_rollsBackTheHandoff(Setup setup) {
+    this.setup = setup;
+
+    assertHandoffRollsBack(
+        () ->
+            TransactionSynchronizationManager.registerSynchronization(
+                new TransactionSynchronization() {
+                  @Override
+                  public void beforeCommit(boolean readOnly) {
+                    throw new IllegalStateException("veto");
+                  }
+                }));
+  }
+
+  @Test
+  void managersListenerThatFailsBeforeTheCommit_rollsBackTheHandoff() {
+    var manager = context().getBean("manager", JdbcTransactionManager.class);
+    var original = List.copyOf(manager.getTransactionExecutionListeners());
+    try {
+      assertHandoffRollsBack(
+          () ->
+              manager.addListener(
+                  new TransactionExecutionListener() {
+                    @Override
+                    public void beforeCommit(TransactionExecution transaction) {
+                      throw new IllegalStateException("veto");
+                    }
+                  }));
+    } finally {
+      manager.setTransactionExecutionListeners(new ArrayList<>(original));
+    }
+  }
+
+  private void assertHandoffRollsBack(Runnable inCallback) {
+    WorkContext.Callback callback =
+        tx -> {
+          queue().enqueue(request("written"));
+          inCallback.run();
+          return true;
+        };
+    assertThat(send(callback, new CopyOnWriteArrayList<>())).contains(WorkState.READY);
+    assertThat(state("written")).isEmpty();
+  }
+
+  /**
+   * Runs one attempt of a new job, and returns the job's state.
+   *
+   * @param sql receives the round trips of the handoff
+   */
+  private Optional<WorkState> send(WorkContext.Callback callback, List<String> sql) {
+    var contract =
+        WorkContract.of("send-" + scope, String.class, String.class, ProviderSafety.PROVIDER_KEYED);
+    var executor =
+        new Ping() {
+          @Override
+          public WorkContract<String, String> contract() {
+            return contract;
+          }
+
+          @Override
+          public WorkExit<String> execute(WorkContext<String, String> work) {
+            return work.handOff(callback).thenSend(key -> "sent");
+          }
+        };
+    Configuration jooq =
+        DSL.using(SQLDialect.POSTGRES)
+            .configuration()
+            .derive(ExecuteListener.onExecuteEnd(query -> sql.add(query.sql())));
+    var transactions =
+        new SpringTransactions(
+            source(),
+            () -> context().getBean("manager", PlatformTransactionManager.class),
+            () -> Optional.of(jooq));
+    queue().enqueueAndCommit(contract.request("key", "a note"));
+    Worker.builder(WorkQueue.builder(source()).transactions(transactions).build())
+        .register(executor)
+        .runOnce(1, Duration.ofMinutes(5));
+    return queue().find(contract, "key").map(Work::state);
   }
 
   @Test

@@ -56,6 +56,8 @@ final class StoreFaultsSql {
         where work_id = ? and state = 'admitted'
         """,
         work);
+    // The library never changes the permit of a leased job without marking its dispatch row.
+    tx.execute("update durable.dispatch set has_outcome = true where work_id = ?", work);
   }
 
   /** Disables a scope, suspending its jobs and clearing their leases. */

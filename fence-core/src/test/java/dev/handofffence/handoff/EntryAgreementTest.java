@@ -1,0 +1,243 @@
+package dev.handofffence.handoff;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.OperationResult;
+import dev.handofffence.Problem;
+import dev.handofffence.WorkExit;
+import dev.handofffence.fixture.Background;
+import dev.handofffence.fixture.CallerSession;
+import dev.handofffence.fixture.CompetingTransaction;
+import dev.handofffence.fixture.RunningJob.Row;
+import dev.handofffence.fixture.Waits;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Shows that {@code thenSend}, which tries the short entry, decides like {@code fence.execute},
+ * which uses the full one. {@link CompetingTransitionsTest} runs the same races against the latter.
+ */
+class EntryAgreementTest extends HandoffFixture {
+
+  private static final WorkExit<String> SENT = WorkExit.succeeded("sent");
+
+  /**
+   * The causes that are stored in a row that the short entry does not read. The library creates
+   * them only together with a change of the dispatch row.
+   */
+  private static final Set<RefusalCause.Stage> OTHER_ROWS =
+      EnumSet.of(RefusalCause.Stage.SCOPE, RefusalCause.Stage.WORK, RefusalCause.Stage.PERMIT);
+
+  @BeforeAll
+  void allowInvalidSchemaVersions() {
+    database.execute("ALTER TABLE durable.store DROP CONSTRAINT store_versions_check");
+  }
+
+  @AfterEach
+  void repairStore() {
+    RefusalCause.repair(database);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void everyRefusal_isTheSame(RefusalCause cause) throws Exception {
+    if (OTHER_ROWS.contains(cause.stage())) {
+      boolean keepsLease = cause.stage() == RefusalCause.Stage.PERMIT;
+      work.update(
+          Row.DISPATCH,
+          keepsLease ? "has_outcome = true" : "state = 'suspended', lease_owner = NULL");
+    }
+    cause.apply(database, work);
+
+    assertBothRefuse(cause.problem());
+  }
+
+  @Test
+  void confirmedEffect_isRefusedByBoth() throws Exception {
+    work.update(Row.DISPATCH, "confirmed = true");
+
+    assertBothRefuse(Problem.EFFECT_CONFIRMED);
+  }
+
+  @Test
+  void pendingOutcomeOfAJobThatIsSafeToRepeat_isAllowedByBoth() throws Exception {
+    work.update(Row.DISPATCH, "has_outcome = true, ambiguous = true");
+
+    assertThat(callFence((tx, token) -> true).orElseThrow().handoffPrepared()).isTrue();
+    caller.connection().rollback();
+    assertThat(work.send(tx -> true)).isEqualTo(SENT);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"lease_expires_at, LEASE_EXPIRED", "deadline_at, DEADLINE_PASSED"})
+  void timeThatRunsOutDuringTheCallback_isRefusedByBoth(String column, Problem problem)
+      throws Exception {
+    assertThat(callFence((tx, token) -> setTime(column, "0")))
+        .isEqualTo(OperationResult.failure(problem));
+    caller.connection().rollback();
+    setTime(column, "1 hour");
+
+    assertThat(work.send(tx -> setTime(column, "0"))).isEqualTo(refusal(problem));
+    assertNothingLocked();
+  }
+
+  @Test
+  void leaseThatIsRenewedDuringTheCallback_outlivesItsFirstEnd() {
+    setTime("lease_expires_at", "2 seconds");
+    String firstEnd = work.read(Row.DISPATCH, "lease_expires_at");
+    List<Boolean> renewed = new ArrayList<>();
+
+    WorkExit<String> exit =
+        work.send(
+            tx -> {
+              renewed.add(setTime("lease_expires_at", "1 hour"));
+              Waits.until(database, "SELECT clock_timestamp() > '" + firstEnd + "'");
+              return true;
+            });
+
+    // On a very slow machine, the lease expires before the callback can renew it.
+    assertThat(exit).isEqualTo(renewed.isEmpty() ? refusal(Problem.LEASE_EXPIRED) : SENT);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "SET LOCAL durable.scopes = '{1}'",
+        "SET LOCAL search_path = app",
+        "SET TRANSACTION READ ONLY",
+        "RESET ALL",
+        "ROLLBACK"
+      })
+  void callbackThatChangesTheSession_sendsNothing(String sql) {
+    assertThat(work.send(tx -> tx.execute(sql) >= 0))
+        .isEqualTo(WorkExit.retryBeforeEffect("handoff_failed"));
+    assertNothingLocked();
+  }
+
+  @Test
+  void shortEntry_locksOnlyTheDispatchRowAndKeepsThePlannerSettings() {
+    List<Object> seen = new ArrayList<>();
+
+    WorkExit<String> exit =
+        work.send(
+            tx ->
+                seen.addAll(
+                    List.of(
+                        locks.lockedRowsOf(work),
+                        locks.epochIsLocked(),
+                        locks.scopeIsLocked(work),
+                        tx.fetchValue("SHOW enable_seqscan"))));
+
+    assertThat(seen).containsExactly(Set.of(Row.DISPATCH), true, true, "on");
+    assertThat(exit).isEqualTo(SENT);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void lockedEpochOrScope_makesThenSendWait(boolean epoch) throws Exception {
+    try (CompetingTransaction competitor = CompetingTransaction.open(database)) {
+      if (epoch) {
+        competitor.holdEpoch();
+      } else {
+        competitor.holdScope(work);
+      }
+      var second = Background.start(() -> work.send(tx -> true));
+      Waits.untilWaiting(database, 1);
+
+      competitor.commit();
+      assertThat(second.result()).isEqualTo(SENT);
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void committedTransition_isRefusedByBoth(Transition transition) throws Exception {
+    try (CallerSession competitor = transition.session(database)) {
+      transition.perform(competitor, work);
+      competitor.commit();
+    }
+    assertBothRefuse(transition.refusal());
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void transitionInProgress_makesThenSendWaitAndRefuse(Transition transition) throws Exception {
+    try (CallerSession competitor = transition.session(database)) {
+      transition.perform(competitor, work);
+      var second = Background.start(this::sendExpectingNoCallback);
+      Waits.untilBlockedBy(database, competitor.backend());
+
+      competitor.commit();
+      assertThat(second.result()).isEqualTo(refusal(transition.refusal()));
+    }
+    assertNothingLocked();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void transitionThatRollsBack_allowsTheSend(Transition transition) throws Exception {
+    try (CallerSession competitor = transition.session(database)) {
+      transition.perform(competitor, work);
+      var second = Background.start(() -> work.send(tx -> true));
+      Waits.untilBlockedBy(database, competitor.backend());
+
+      competitor.connection().rollback();
+      assertThat(second.result()).isEqualTo(SENT);
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void transition_waitsForTheCommitOfThenSend(Transition transition) throws Exception {
+    try (CallerSession competitor = transition.session(database)) {
+      List<Background<String>> second = new ArrayList<>();
+      WorkExit<String> exit =
+          work.send(
+              tx -> {
+                second.add(
+                    Background.start(
+                        () -> {
+                          transition.perform(competitor, work);
+                          return database.queryValue(
+                              "SELECT count(*) FROM durable.handoff WHERE " + work.key());
+                        }));
+                Waits.untilBlockedBy(database, (Integer) tx.fetchValue("SELECT pg_backend_pid()"));
+                return true;
+              });
+
+      assertThat(exit).isEqualTo(SENT);
+      assertThat(second.get(0).result()).as("handoff records").isEqualTo("1");
+    }
+  }
+
+  private void assertBothRefuse(Problem problem) throws Exception {
+    assertThat(callFenceExpectingNoCallback()).isEqualTo(OperationResult.failure(problem));
+    caller.connection().rollback();
+    assertThat(sendExpectingNoCallback()).isEqualTo(refusal(problem));
+  }
+
+  private WorkExit<String> sendExpectingNoCallback() {
+    return work.send(
+        tx -> {
+          throw new AssertionError("The callback must not run");
+        });
+  }
+
+  private boolean setTime(String column, String fromNow) {
+    work.update(Row.DISPATCH, column + " = clock_timestamp() + interval '" + fromNow + "'");
+    return true;
+  }
+
+  private static WorkExit<String> refusal(Problem problem) {
+    return WorkExit.retryBeforeEffect(problem.code());
+  }
+}

@@ -1,0 +1,119 @@
+-- ShortEntrySql.CONFIGURE_AND_LOCK
+select
+  coalesce(
+    pg_catalog.current_setting('durable.scopes', true),
+    ''
+  ) as scopes,
+  coalesce(
+    pg_catalog.current_setting('durable.handoff', true),
+    ''
+  ) as marker,
+  current_user as role_name,
+  pg_catalog.current_setting('search_path') as path,
+  pg_catalog.current_setting('transaction_read_only') as read_only,
+  cast(
+    cast(
+      pg_catalog.pg_current_xact_id()
+      as varchar
+    )
+    as bigint
+  ) as transaction_id,
+  (1 / case
+    when (
+      pg_catalog.pg_try_advisory_xact_lock_shared(7521414230330205697)
+      and pg_catalog.pg_try_advisory_xact_lock_shared(:scope_key)
+    ) then 1
+    else 0
+  end) as locks,
+  pg_catalog.set_config('durable.scopes', :scopes, true) as work_scopes,
+  pg_catalog.set_config('durable.handoff', :mark, true) as mark,
+  pg_catalog.set_config(
+    'lock_timeout',
+    coalesce(
+      nullif(:lock_timeout, '0'),
+      nullif(
+        pg_catalog.current_setting('lock_timeout'),
+        '0'
+      ),
+      '10000'
+    ),
+    true
+  ),
+  pg_catalog.set_config(
+    'statement_timeout',
+    coalesce(
+      nullif(:statement_timeout, '0'),
+      nullif(
+        pg_catalog.current_setting('statement_timeout'),
+        '0'
+      ),
+      '30000'
+    ),
+    true
+  ),
+  pg_catalog.set_config(
+    'idle_in_transaction_session_timeout',
+    coalesce(
+      nullif(:idle_in_transaction_session_timeout, '0'),
+      nullif(
+        pg_catalog.current_setting('idle_in_transaction_session_timeout'),
+        '0'
+      ),
+      '60000'
+    ),
+    true
+  ),
+  pg_catalog.set_config(
+    'durable.callers_seqscan',
+    pg_catalog.current_setting('enable_seqscan'),
+    true
+  ),
+  pg_catalog.set_config('enable_seqscan', 'off', true);
+
+-- ShortEntrySql.LOCK_AND_RECORD
+insert into durable.handoff (scope_key, work_id, lease_generation, handoff_id)
+select durable.dispatch.scope_key, durable.dispatch.work_id, durable.dispatch.lease_generation, :handoff_id
+from durable.dispatch
+where (
+  durable.dispatch.scope_key = :scope_key
+  and durable.dispatch.work_id = cast(:work_id as uuid)
+  and (((
+    durable.dispatch.state = cast('leased' as durable.dispatch_state)
+    and durable.dispatch.lease_generation = :lease_generation
+    and durable.dispatch.lease_owner is not distinct from cast(:lease_owner as uuid)
+    and durable.dispatch.epoch_no = (
+      select durable.store.epoch_no
+      from durable.store
+      where (
+        durable.store.singleton
+        and durable.store.store_id = cast(:store_id as uuid)
+        and durable.store.active_epoch = cast(:epoch as uuid)
+        and durable.store.schema_version >= 1
+        and durable.store.min_writer_version <= 1
+        and durable.store.min_reader_version <= durable.store.min_writer_version
+        and durable.store.min_writer_version <= durable.store.schema_version
+      )
+    )
+    and durable.dispatch.cancel_requested_at is null
+    and not (durable.dispatch.has_outcome)
+    and not (durable.dispatch.confirmed)
+    and durable.dispatch.lease_expires_at > pg_catalog.clock_timestamp()
+    and (
+      durable.dispatch.deadline_at is null
+      or durable.dispatch.deadline_at > pg_catalog.clock_timestamp()
+    )
+  )) is true)
+)
+for key share skip locked
+returning pg_catalog.set_config(
+  'enable_seqscan',
+  coalesce(
+    pg_catalog.current_setting('durable.callers_seqscan', true),
+    ''
+  ),
+  true
+) as seqscan;
+
+-- ShortEntrySql.SCRIPT[0]: StoreSql.SET_READ_COMMITTED
+-- ShortEntrySql.SCRIPT[1]: ShortEntrySql.CONFIGURE_AND_LOCK
+-- ShortEntrySql.SCRIPT[2]: ShortEntrySql.LOCK_AND_RECORD
