@@ -98,6 +98,21 @@ class SharedCallbacksTest {
     assertThat(maxPerTransaction("count(DISTINCT (scope, contract))")).isOne();
   }
 
+  /** A trigger postpones the event, so the worker could not claim it from the database. */
+  @Test
+  void firstSuccess_runsItsCallbackFromMemory() {
+    store.database.execute(
+        """
+        CREATE FUNCTION app.postpone() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN NEW.due_at = 'infinity'; RETURN NEW; END $$;
+        CREATE TRIGGER postpone BEFORE INSERT ON durable.completion_event FOR EACH ROW EXECUTE FUNCTION app.postpone()
+        """);
+    store.enqueue(contract);
+
+    run(executor(contract, (tx, work) -> {}));
+
+    assertRecordedOnce(1);
+  }
+
   @Test
   void eventsOfOtherProcesses_shareTransactionsToo() {
     enqueue(contract, "a");

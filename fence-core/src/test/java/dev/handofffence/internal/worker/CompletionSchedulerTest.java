@@ -11,7 +11,7 @@ import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests completion events that have been claimed but have to wait a long time for a slot. {@link
+ * Tests which completion events share a transaction, and those that wait long for a slot. {@link
  * CompletionScheduler} defers such an event: it sets the event aside so that events of other
  * contracts or scopes can go first. The scheduler must keep the deferred event in memory instead of
  * claiming it again, because every claim increases the event's retry delay.
@@ -19,6 +19,9 @@ import org.junit.jupiter.api.Test;
 class CompletionSchedulerTest {
 
   private static final Backlog BACKLOG = new Backlog("charge-card", 1, 1);
+
+  /** An event that is queued at this time is never deferred. */
+  private static final long FAR_FUTURE = System.nanoTime() + Duration.ofDays(1).toNanos();
 
   private final CompletionScheduler scheduler = new CompletionScheduler(1, false, contract -> true);
 
@@ -57,6 +60,40 @@ class CompletionSchedulerTest {
 
     assertThat(scheduler.start()).isEmpty();
     assertThat(scheduler.hasClaims()).isFalse();
+  }
+
+  @Test
+  void callbacks_shareOnlyOnceTheyAreKnownToBeFast() {
+    for (int i = 0; i < 100; i++) {
+      scheduler.add(List.of(event(BACKLOG, UUID.randomUUID(), FAR_FUTURE)));
+    }
+
+    assertThat(scheduler.start()).hasSize(1);
+    scheduler.finished(BACKLOG, Duration.ofMillis(1).toNanos());
+    assertThat(scheduler.start()).hasSize(64);
+    scheduler.finished(BACKLOG, Duration.ofSeconds(1).toNanos());
+    assertThat(scheduler.start()).hasSize(1);
+  }
+
+  @Test
+  void twoEventsOfOneJob_doNotShare() {
+    UUID job = UUID.randomUUID();
+    scheduler.finished(BACKLOG, 1);
+    scheduler.add(List.of(event(BACKLOG, job, FAR_FUTURE), event(BACKLOG, job, FAR_FUTURE)));
+
+    assertThat(scheduler.start()).hasSize(1);
+    scheduler.finished(BACKLOG, 1);
+    assertThat(scheduler.start()).hasSize(1);
+  }
+
+  @Test
+  void newEvents_doNotOvertakeDueOnes() {
+    scheduler.markDue(BACKLOG);
+    assertThat(scheduler.acceptsEvents()).isFalse();
+
+    scheduler.nextClaim();
+
+    assertThat(scheduler.acceptsEvents()).isTrue();
   }
 
   private void addEventClaimedAMinuteAgo() {
