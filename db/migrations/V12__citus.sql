@@ -28,9 +28,11 @@ $$;
 -- Records the shard placements before a handoff callback or completion callback, so that citus_check_locks() can detect a
 -- change. It stores the highest placement ID and the sum of all IDs. Moving or splitting a shard replaces its placement with
 -- new ones that have higher IDs. The sum of the IDs up to the recorded maximum then changes.
+-- The statement that fires this trigger may disable sequential scans, whose estimated cost would then cause JIT compilation.
 CREATE FUNCTION durable.citus_record_placements() RETURNS trigger
     LANGUAGE plpgsql
     SET search_path = pg_catalog, pg_temp
+    SET enable_seqscan = on
 AS
 $$
 DECLARE

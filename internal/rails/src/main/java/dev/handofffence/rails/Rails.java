@@ -19,6 +19,7 @@ final class Rails {
       "HandoffCallTest,HandoffOutcomeTest,RefusalOrderTest,SqlStateTest,JobIdentityTest,"
           + "RunOnceExitTest,RunOnceFenceTest,RunOnceTest,RunOnceTokenTest,ClaimRaceTest,StoppedRunTest,"
           + "ConnectionLossTest,ContractTest,TransitionTest,OutcomeRecordingTest,OverdueTest,ShopTest,"
+          + "EntryAgreementTest,SendRaceTest,"
           + "TenantsTest,ScheduleTest,CancelTest,WorkerWakeTest#workerWithoutNotifications_polls,"
           + "!StoppedRunTest#otherIsolationLevel_stopsTheRun,"
           + "!StoppedRunTest#lockTimeout_isReported,"
