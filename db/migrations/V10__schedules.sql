@@ -69,56 +69,5 @@ WHERE s.disabled_at IS NULL;
 
 COMMENT ON VIEW durable.all_schedules IS 'The schedules of all enabled scopes, without payloads. For operators.';
 
--- Marks the new job of a scheduled run as ambiguous if the run was planned before a failover, restore or epoch rotation. A job
--- for the same run may already have been executed and then lost.
---
--- If a timing change fires the run, failovers since last_active_at also count. A failover may have lost the same change,
--- together with jobs that ran with the new timing. Those jobs had other provider keys, so neither the provider nor a reconciler
--- would find them. The job therefore waits for an operator.
-CREATE FUNCTION durable.mark_repeated_run(scope bigint, job uuid, planned timestamptz, timing_changes boolean, last_active_at timestamptz)
-    RETURNS void
-    LANGUAGE plpgsql
-    SECURITY DEFINER
-    SET search_path = pg_catalog, pg_temp
-AS
-$$
-DECLARE
-    since    timestamptz := least(planned, last_active_at);
-    rotated  timestamptz := (SELECT max(activated_at) FROM durable.epoch WHERE epoch_no > 1 AND activated_at >= since);
-    first_id integer;
-    detected timestamptz;
-BEGIN
-    SELECT min(failover_id), greatest(max(detected_at), rotated) INTO first_id, detected
-    FROM durable.failover
-    WHERE NOT lossless AND detected_at >= since;
-    IF detected IS NULL THEN
-        RETURN;
-    END IF;
-    WITH marked AS (
-        UPDATE durable.dispatch d
-            SET ambiguous = true,
-                lost_attempt = true,
-                failover_id = CASE WHEN rotated IS NULL THEN first_id END,
-                repeat_until = planned + c.idempotency_window - c.attempt_timeout,
-                state = CASE WHEN c.unsafe_reason IS NOT NULL THEN 'suspended' ELSE d.state END,
-                reason = c.unsafe_reason,
-                reconcile_at = CASE WHEN c.unsafe_reason = 'reconciliation_required' THEN detected + c.lease_duration END
-            FROM (SELECT *,
-                         CASE
-                             WHEN timing_changes OR provider_safety = 'manual_resolution' THEN 'manual_resolution'
-                             WHEN provider_safety = 'reconcile_before_retry' THEN 'reconciliation_required'
-                             END::durable.suspend_reason AS unsafe_reason
-                  FROM durable.contract) c
-            WHERE d.scope_key = scope AND d.work_id = job AND c.contract_key = d.contract_key AND d.lease_generation = 0
-            RETURNING coalesce(d.reason::text, d.state::text) AS code)
-    INSERT INTO durable.work_event (scope_key, work_id, lease_generation, event, code, reason)
-    SELECT scope, job, 0, 'failover', code,
-           CASE WHEN timing_changes THEN 'The timing of the schedule changed. This run may have happened at another time, with another provider key.' END
-    FROM marked
-    WHERE timing_changes
-       OR NOT EXISTS (SELECT FROM durable.work_event e WHERE e.scope_key = scope AND e.work_id = job AND e.event = 'failover');
-END
-$$;
-
 REVOKE ALL ON ALL FUNCTIONS IN SCHEMA durable FROM PUBLIC;
 REVOKE ALL ON ALL TABLES IN SCHEMA durable FROM PUBLIC;

@@ -52,11 +52,16 @@ BEGIN
     IF cardinality(jobs) = 0 THEN
         RETURN;
     END IF;
-    -- A tombstone needs finished_at, which determines when its key expires. A succeeded job has no such value yet, so take it
-    -- from the history.
+    -- A tombstone needs its state, and finished_at, which determines when its key expires. A succeeded job may have neither in
+    -- this row yet.
     UPDATE durable.work w
     SET payload     = NULL,
         headers     = NULL,
+        reference   = NULL,
+        final_state = coalesce(w.final_state, (SELECT 'succeeded'::durable.final_state
+                                               FROM durable.permit p
+                                               WHERE p.scope_key = scope AND p.work_id = w.work_id AND p.state = 'applied'
+                                               LIMIT 1)),
         finished_at = coalesce(w.finished_at, (SELECT max(h.recorded_at)
                                                FROM durable.work_history h
                                                WHERE h.scope_key = scope AND h.work_id = w.work_id))
@@ -128,7 +133,7 @@ BEGIN
                  WHERE w.scope_key = ANY (ARRAY [k.s]) AND w.work_id = k.id
                    AND coalesce(w.final_state::text, 'succeeded') = ANY (states)
                    AND NOT EXISTS (SELECT FROM durable.dispatch d WHERE d.scope_key = scope AND d.work_id = w.work_id OFFSET 0)
-                   AND NOT EXISTS (SELECT FROM durable.completion_event n WHERE n.scope_key = scope AND n.work_id = w.work_id OFFSET 0)
+                   AND NOT EXISTS (SELECT FROM durable.pending_callback n WHERE n.scope_key = scope AND n.work_id = w.work_id OFFSET 0)
                    AND NOT EXISTS (SELECT FROM durable.conflict c WHERE c.scope_key = scope AND c.work_id = w.work_id OFFSET 0)
                    AND cutoff > (SELECT pg_catalog.max(h.recorded_at)
                                        FROM durable.work_history h
@@ -260,7 +265,7 @@ BEGIN
     refusal := CASE
         WHEN EXISTS (SELECT FROM durable.dispatch d WHERE d.scope_key = scope AND d.work_id = job)
             THEN 'the job has not finished'
-        WHEN EXISTS (SELECT FROM durable.completion_event n WHERE n.scope_key = scope AND n.work_id = job)
+        WHEN EXISTS (SELECT FROM durable.pending_callback n WHERE n.scope_key = scope AND n.work_id = job)
             THEN 'the completion callback is pending'
         WHEN EXISTS (SELECT FROM durable.conflict c WHERE c.scope_key = scope AND c.work_id = job)
             THEN 'a conflict is not acknowledged' END;

@@ -1,29 +1,71 @@
--- Outcomes that come from a source other than the job's current attempt, such as a webhook, and the conflicts that they reveal.
+-- The facts that a permit does not hold, and the conflicts among a job's facts (protocol section 5).
 SELECT durable.lock_exclusively(durable.epoch_lock_key(), interval '60 seconds');
 SET LOCAL citus.enable_ddl_propagation = off;
 
 CREATE TABLE durable.outcome
 (
     recorded_at      timestamptz NOT NULL DEFAULT pg_catalog.clock_timestamp(),
+    window_start     timestamptz,
+    window_end       timestamptz,
     scope_key        bigint      NOT NULL,
     entry            integer     NOT NULL,
     lease_generation integer     NOT NULL,
+    revision         integer     NOT NULL,
+    failover_id      integer,
+    kind             durable.fact_kind NOT NULL,
+    provider_safety  durable.provider_safety,
     work_id          uuid        NOT NULL,
-    kind             text        NOT NULL,
     source           text        NOT NULL,
     reference        text,
     code             text,
     result           bytea,
-    CONSTRAINT outcome_pk PRIMARY KEY (scope_key, work_id, entry),
-    CONSTRAINT outcome_kind_check CHECK (kind IN ('applied', 'rejected', 'pending'))
+    CONSTRAINT outcome_pk PRIMARY KEY (scope_key, work_id, entry)
 );
 
-ALTER TABLE durable.outcome ALTER scope_key SET STATISTICS 0;
-
-COMMENT ON TABLE durable.outcome IS 'Outcomes from webhooks, late attempts and late reconcilers. Written under the work and dispatch locks.';
+COMMENT ON TABLE durable.outcome IS
+    'Facts from webhooks, late attempts, reconcilers, operators and failovers. Rows are only added, under the work and dispatch locks.';
 COMMENT ON COLUMN durable.outcome.entry IS 'The position among the outcomes of the job, starting at 1.';
-COMMENT ON COLUMN durable.outcome.lease_generation IS 'The attempt that the outcome applies to, or 0 if that was unknown on arrival.';
+COMMENT ON COLUMN durable.outcome.lease_generation IS 'The attempt that reported the fact; negated if its permit was lost, and 0 if there is none.';
+COMMENT ON COLUMN durable.outcome.revision IS 'The revision of the job at which the fact was added.';
 COMMENT ON COLUMN durable.outcome.reference IS 'The id of the operation at the provider.';
+COMMENT ON COLUMN durable.outcome.provider_safety IS 'With window_start and window_end, the declaration of a late or lost attempt.';
+
+-- Finds a job by an operation. The index omits scope_key, so that the planner cannot use it to scan a scope.
+CREATE INDEX outcome_reference_idx ON durable.outcome (reference) WHERE reference IS NOT NULL;
+
+CREATE TABLE durable.unmatched_outcome
+(
+    recorded_at      timestamptz NOT NULL DEFAULT pg_catalog.clock_timestamp(),
+    check_at         timestamptz NOT NULL DEFAULT pg_catalog.clock_timestamp() + interval '1 second',
+    window_start     timestamptz,
+    window_end       timestamptz,
+    scope_key        bigint      NOT NULL,
+    lease_generation integer     NOT NULL,
+    kind             durable.fact_kind NOT NULL,
+    provider_safety  durable.provider_safety,
+    id               uuid        NOT NULL DEFAULT pg_catalog.gen_random_uuid(),
+    provider_key     uuid,
+    contract_name    text        COLLATE "C" NOT NULL,
+    result_format    text        NOT NULL,
+    source           text        NOT NULL,
+    reference        text,
+    code             text,
+    result           bytea,
+    CONSTRAINT unmatched_outcome_pk PRIMARY KEY (scope_key, id),
+    CONSTRAINT unmatched_outcome_fact_key UNIQUE NULLS NOT DISTINCT (scope_key, provider_key, reference, contract_name, kind, lease_generation)
+);
+
+COMMENT ON TABLE durable.unmatched_outcome IS 'Facts that match no job. A row moves to outcome if its job appears within seven days.';
+COMMENT ON COLUMN durable.unmatched_outcome.provider_key IS 'Null if the fact names its job only by the reference.';
+COMMENT ON COLUMN durable.unmatched_outcome.check_at IS 'When a worker next looks for the job.';
+
+CREATE INDEX unmatched_outcome_check_at_idx ON durable.unmatched_outcome (check_at);
+
+CREATE VIEW durable.due_unmatched_outcome AS
+SELECT scope_key, id, check_at
+FROM durable.unmatched_outcome;
+
+COMMENT ON VIEW durable.due_unmatched_outcome IS 'Unmatched facts in all scopes, without application data. For the dispatcher role.';
 
 CREATE TABLE durable.conflict
 (
@@ -38,52 +80,21 @@ CREATE TABLE durable.conflict
 COMMENT ON TABLE durable.conflict IS
     'Outcomes that contradict the record of their job. Acknowledging deletes the row; the outcome and the history remain.';
 
-CREATE FUNCTION durable.insert_conflict_event() RETURNS trigger
-    LANGUAGE plpgsql
-    SET search_path = pg_catalog, pg_temp
-AS
+DO
 $$
-BEGIN
-    INSERT INTO durable.work_event (scope_key, lease_generation, work_id, event, code)
-    VALUES (NEW.scope_key, 0, NEW.work_id, 'conflict', NEW.kind);
-    RETURN NULL;
-END
+    DECLARE
+        scope_owned text;
+    BEGIN
+        FOREACH scope_owned IN ARRAY ARRAY ['outcome', 'unmatched_outcome', 'conflict']
+            LOOP
+                EXECUTE format('ALTER TABLE durable.%I ALTER scope_key SET STATISTICS 0', scope_owned);
+                EXECUTE format('ALTER TABLE durable.%I ENABLE ROW LEVEL SECURITY', scope_owned);
+                EXECUTE format('CREATE POLICY scope_isolation ON durable.%I USING ((scope_key = ANY '
+                    '((SELECT nullif(current_setting(''durable.scopes'', true), '''')::bigint[])::bigint[])) IS TRUE)',
+                    scope_owned);
+            END LOOP;
+    END
 $$;
-
-CREATE TRIGGER conflict_event_trg
-    AFTER INSERT ON durable.conflict
-    FOR EACH ROW EXECUTE FUNCTION durable.insert_conflict_event();
-
--- When an attempt ends, the worker calls this function to find an outcome that has arrived in the meantime. The function is
--- VOLATILE so that it takes a new snapshot. It therefore also sees an outcome that committed while the calling statement was
--- waiting for the job's lock.
-CREATE FUNCTION durable.early_outcome(scope bigint, job uuid, operation text)
-    RETURNS TABLE (entry integer, kind text, source text, code text, result bytea)
-    LANGUAGE plpgsql VOLATILE ROWS 1
-    SET search_path = pg_catalog, pg_temp
-AS
-$$
-BEGIN
-    RETURN QUERY
-        SELECT o.entry, o.kind, o.source, o.code, o.result
-        FROM durable.outcome o
-        WHERE o.scope_key = scope
-          AND o.work_id = job
-          AND (o.kind = 'applied' OR o.kind = 'rejected' AND coalesce(o.reference = operation, o.lease_generation = 0))
-        ORDER BY o.kind <> 'applied', o.entry
-        LIMIT 1;
-END
-$$;
-
-COMMENT ON FUNCTION durable.early_outcome(bigint, uuid, text) IS
-    'The first success of a job, or else the rejection of the given operation. A null operation matches a rejection whose attempt is unknown.';
-
-ALTER TABLE durable.outcome ENABLE ROW LEVEL SECURITY;
-CREATE POLICY scope_isolation ON durable.outcome
-    USING ((scope_key = ANY ((SELECT nullif(current_setting('durable.scopes', true), '')::bigint[])::bigint[])) IS TRUE);
-ALTER TABLE durable.conflict ENABLE ROW LEVEL SECURITY;
-CREATE POLICY scope_isolation ON durable.conflict
-    USING ((scope_key = ANY ((SELECT nullif(current_setting('durable.scopes', true), '')::bigint[])::bigint[])) IS TRUE);
 
 CREATE VIEW durable.open_conflict AS
 SELECT scope_key, work_id, entry, kind

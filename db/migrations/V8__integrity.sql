@@ -48,7 +48,7 @@ BEGIN
                WHERE NOT EXISTS (SELECT FROM durable.work w WHERE w.scope_key = p.scope_key AND w.work_id = p.work_id)) THEN
         problems := array_append(problems, 'work: rows are missing');
     END IF;
-    -- Find jobs that have no final state, no dispatch row and no applied permit. They would wrongly be reported as succeeded.
+    -- Find jobs that have no final state, no dispatch row and no applied permit. Their state is unknown.
     IF EXISTS (SELECT FROM durable.work w
                WHERE w.final_state IS NULL AND w.payload IS NOT NULL
                  AND NOT EXISTS (SELECT FROM durable.dispatch d WHERE d.scope_key = w.scope_key AND d.work_id = w.work_id)

@@ -1,5 +1,6 @@
 package dev.handofffence;
 
+import dev.handofffence.internal.validation.Arguments;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -21,8 +22,15 @@ public final class Evidence<R> {
   private final Kind kind;
   private final @Nullable R result;
   private final @Nullable String code;
+  private final @Nullable String reference;
 
   private Evidence(Kind kind, @Nullable R result, @Nullable String code) {
+    this(kind, result, code, null);
+  }
+
+  private Evidence(
+      Kind kind, @Nullable R result, @Nullable String code, @Nullable String reference) {
+    this.reference = reference;
     this.kind = kind;
     this.result = result;
     this.code = code;
@@ -71,6 +79,27 @@ public final class Evidence<R> {
    */
   public static <R> Evidence<R> unknown() {
     return new Evidence<>(Kind.UNKNOWN, null, null);
+  }
+
+  /**
+   * Names the operation that a reconciler or an operator has found.
+   *
+   * @param operation the provider's ID of the operation, 1 to 255 characters
+   * @return a copy with this reference
+   * @throws FenceException DUR100 if the reference is invalid, or unless this evidence is {@link
+   *     #applied} or {@link #rejected}
+   */
+  public Evidence<R> withReference(String operation) {
+    Arguments.reference(operation);
+    if (kind != Kind.APPLIED && kind != Kind.REJECTED) {
+      throw Arguments.invalid("only applied() and rejected() evidence can have a reference");
+    }
+    return new Evidence<>(kind, result, code, operation);
+  }
+
+  /** {@return the provider's ID of the operation, if it was named} */
+  public Optional<String> reference() {
+    return Optional.ofNullable(reference);
   }
 
   /** {@return whether the effect is known to have occurred} */

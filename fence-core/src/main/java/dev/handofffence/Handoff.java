@@ -45,6 +45,16 @@ public interface Handoff<T, R> {
       Class<X> type, Function<? super X, ? extends WorkExit<R>> exit);
 
   /**
+   * Takes the provider's ID of the operation from the result of a successful call, as for {@link
+   * WorkExit#succeeded(Object, String)}. If the function throws or returns an invalid reference,
+   * the error is recorded and the job succeeds without a reference.
+   *
+   * @param reference returns 1 to 255 characters; not called for a null result
+   * @return a handoff with this setting
+   */
+  Handoff<T, R> withReference(Function<? super R, String> reference);
+
+  /**
    * Runs and commits the handoff, then calls the provider once on the current thread, without
    * holding a transaction or connection. The provider call is skipped if the handoff is denied, is
    * refused or fails. It is also skipped if the attempt has been canceled.

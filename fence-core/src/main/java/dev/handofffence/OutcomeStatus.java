@@ -10,7 +10,7 @@ public enum OutcomeStatus {
   /**
    * The outcome was stored without finishing the job. This happens while an attempt is still
    * running. It also happens if the provider rejected one operation, but another operation for the
-   * same job may have had an effect.
+   * same job may have had an effect, and if the job has already finished.
    */
   RECORDED,
   /** The outcome was already known. */
@@ -21,8 +21,8 @@ public enum OutcomeStatus {
    */
   CONFLICT,
   /**
-   * The job does not exist in this scope, or retention has already deleted its key. Nothing was
-   * stored.
+   * No job of this contract and scope matches. The outcome is kept for seven days, and counts if
+   * its job appears or names the reference in that time.
    */
   NOT_FOUND
 }

@@ -1,5 +1,7 @@
 package dev.handofffence;
 
+import static org.jooq.impl.DSL.name;
+
 import java.net.URI;
 import java.net.URL;
 import java.util.Locale;
@@ -149,7 +151,7 @@ public enum Problem {
       "Cancellation of the job was requested.",
       "An operator or the application canceled the job while it was running or ambiguous.",
       "In an executor, return retryBeforeEffect without calling the provider. As an operator,"
-          + " resolve the job; if it is then canceled, you can retry it."),
+          + " resolve the job, or withdraw the cancellation with includingCanceled()."),
   /** DUR123: The deadline has passed. */
   DEADLINE_PASSED(
       "DUR123",
@@ -202,10 +204,10 @@ public enum Problem {
   /** DUR131: The bulk command skipped the job. */
   NOT_REQUESTED(
       "DUR131",
-      "The bulk command skipped the job.",
+      "The command skipped the job.",
       "The job is scheduled for later, was canceled or was rejected by the provider.",
-      "Select it by key or ID. To include all such jobs, filter by the canceled state or the "
-          + "rejection code, or use includingScheduled() (--include-scheduled)."),
+      "If the job should run anyway, use includingScheduled(), includingCanceled() or "
+          + "includingRejected() (--include-scheduled, --include-canceled, --include-rejected)."),
   /** DUR132: The command applies to one job, but several match. */
   SEVERAL_JOBS_MATCH(
       "DUR132",
@@ -228,7 +230,8 @@ public enum Problem {
   EFFECT_CONFIRMED(
       "DUR140",
       "The effect of this job has already happened.",
-      "A webhook or a late attempt reported a success, so another attempt could repeat the effect.",
+      "A webhook or a late attempt reported a success or a possible effect, which another attempt"
+          + " could repeat.",
       "Check `fence conflicts list`. To cause another effect, enqueue a job with a new key."),
   /** DUR141: The executor's exit contradicts the provider call. */
   EXIT_CONTRADICTS_SEND(
@@ -241,7 +244,8 @@ public enum Problem {
       "DUR142",
       "The provider accepted the request but has not reported its outcome.",
       "The attempt returned WorkExit.pending(), so the job is not sent again.",
-      "Check webhook delivery, or look up the reference at the provider and resolve the job."),
+      "Check webhook delivery, or look up the reference at the provider and resolve that one job"
+          + " as applied or rejected."),
   /** DUR145: The provider or contract does not exist. */
   FLOW_TARGET_NOT_FOUND(
       "DUR145",

@@ -52,7 +52,14 @@ public interface Work<P, R> {
   WorkState state();
 
   /**
-   * {@return the provider's result, or empty if the job has not succeeded or has no result}
+   * {@return whether the effect has happened (protocol section 5)} Base decisions on this value
+   * instead of the state: evidence that arrives after a job has finished changes its effect, but
+   * not its state.
+   */
+  Effect effect();
+
+  /**
+   * {@return the provider's result, or empty if no success with a result has been reported}
    *
    * @throws FenceException DUR109 if the contract cannot decode the result
    */
@@ -74,9 +81,9 @@ public interface Work<P, R> {
   Map<String, String> headers();
 
   /**
-   * {@return the reference of the last {@link WorkExit#pending} exit, if any; always empty in a
-   * {@link WorkContext}} A {@link WorkReconciler} gets only the reference of an operation that may
-   * still have an effect.
+   * {@return the provider's ID of the operation that had the effect, or else of the one whose
+   * outcome is missing} If a finished job had no effect, this is its last operation. It is always
+   * empty in a {@link WorkContext}.
    */
   default Optional<String> reference() {
     return Optional.empty();

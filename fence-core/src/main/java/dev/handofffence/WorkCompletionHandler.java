@@ -3,8 +3,9 @@ package dev.handofffence;
 import org.jooq.DSLContext;
 
 /**
- * A callback for jobs that have succeeded, failed or been canceled. Implement it on the executor
- * and enable {@link WorkContract#notifyOnCompletion}.
+ * A callback for jobs that have succeeded, failed or been canceled. Implement it on the executor.
+ * Once a worker with the callback has started, every job of the contract gets its callback,
+ * wherever and whenever it was enqueued.
  *
  * <p>The transaction that finishes a job also stores a completion event. In a second transaction, a
  * worker runs the callback and deletes the event, so the callback's writes commit exactly once. To
@@ -25,7 +26,7 @@ import org.jooq.DSLContext;
  *
  * <pre>{@code
  * public void onCompletion(DSLContext tx, Work<Charge, String> work) {
- *   tx.execute("UPDATE orders SET payment = ? WHERE id = ?", work.state().name(), work.key());
+ *   tx.execute("UPDATE orders SET payment = ? WHERE id = ?", work.effect().name(), work.key());
  * }
  * }</pre>
  *
@@ -35,8 +36,9 @@ import org.jooq.DSLContext;
 public interface WorkCompletionHandler<P, R> {
 
   /**
-   * Handles a finished job. If an operator retries a failed job, this method is called again when
-   * the job next finishes.
+   * Handles a finished job. It is called again if later evidence changes the job's {@linkplain
+   * Work#effect effect}, and if an operator retries the job and it finishes again. A call with the
+   * effect {@link Effect#YES} commits at most once per job.
    *
    * @param tx the transaction to write in; do not commit or roll it back
    * @param work the finished job

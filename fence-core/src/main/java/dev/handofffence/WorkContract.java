@@ -54,7 +54,7 @@ public final class WorkContract<P, R> {
     Duration window = DAY;
     Duration timeout = Duration.ofHours(1);
     Duration lease = Duration.ofSeconds(30);
-    boolean notifyOnCompletion;
+
     boolean isolateCompletionCallbacks;
     Optional<Provider> provider = Optional.empty();
 
@@ -66,7 +66,7 @@ public final class WorkContract<P, R> {
       copy.window = window;
       copy.timeout = timeout;
       copy.lease = lease;
-      copy.notifyOnCompletion = notifyOnCompletion;
+
       copy.isolateCompletionCallbacks = isolateCompletionCallbacks;
       copy.provider = provider;
       return copy;
@@ -212,16 +212,6 @@ public final class WorkContract<P, R> {
   }
 
   /**
-   * Enables completion callbacks. The executor must implement {@link WorkCompletionHandler}.
-   * Default: disabled.
-   *
-   * @return a copy with this setting
-   */
-  public WorkContract<P, R> notifyOnCompletion() {
-    return with(copy -> copy.notifyOnCompletion = true);
-  }
-
-  /**
    * Gives each completion callback a transaction of its own, which lowers throughput. Use it if a
    * callback depends on transaction-local state or must release its locks promptly. The worker's
    * declaration decides, so this also affects jobs that are already enqueued. Default: callbacks
@@ -342,11 +332,6 @@ public final class WorkContract<P, R> {
   /** {@return how long a lease lasts without renewal} */
   public Duration leaseDuration() {
     return options.lease;
-  }
-
-  /** {@return whether completion callbacks are enabled} */
-  public boolean notifiesOnCompletion() {
-    return options.notifyOnCompletion;
   }
 
   /** {@return whether each completion callback has a transaction of its own} */

@@ -2,11 +2,13 @@ package dev.handofffence;
 
 import dev.handofffence.internal.validation.Arguments;
 import java.time.Duration;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The outcome of an attempt (protocol section 5). If an executor throws instead of returning an
- * exit, the outcome is ambiguous.
+ * exit, the outcome is ambiguous once a handoff has committed, and always for an {@link
+ * ProviderSafety#IDEMPOTENT} contract. Otherwise the attempt had no effect.
  *
  * <p>Most exits have a code that gives the reason for the outcome. Codes are stored in the job
  * history and should not contain personal data. They consist of 1 to 200 characters from {@code A-Z
@@ -26,7 +28,21 @@ public sealed interface WorkExit<R> {
    * @return the exit
    */
   static <R> WorkExit<R> succeeded(@Nullable R result) {
-    return new Succeeded<>(result);
+    return new Succeeded<>(result, null);
+  }
+
+  /**
+   * Reports that the effect occurred, and names its operation. A webhook can then find the job by
+   * the reference, and the success of any other operation is recognized as a duplicate effect.
+   *
+   * @param <R> the result type
+   * @param result as for {@link #succeeded(Object)}
+   * @param reference the provider's ID of the operation, 1 to 255 characters
+   * @return the exit
+   * @throws FenceException DUR100 if the reference is invalid
+   */
+  static <R> WorkExit<R> succeeded(@Nullable R result, String reference) {
+    return new Succeeded<>(result, Objects.requireNonNull(reference, "reference"));
   }
 
   /**
@@ -105,7 +121,20 @@ public sealed interface WorkExit<R> {
    * @return the exit
    */
   static <R> WorkExit<R> rejected(String code) {
-    return new Rejected<>(code);
+    return new Rejected<>(code, null);
+  }
+
+  /**
+   * Like {@link #rejected(String)}, for a provider that records a rejected request as an operation.
+   *
+   * @param <R> the result type
+   * @param code the reason to record in the job history
+   * @param reference the provider's ID of the operation, 1 to 255 characters
+   * @return the exit
+   * @throws FenceException DUR100 if the reference is invalid
+   */
+  static <R> WorkExit<R> rejected(String code, String reference) {
+    return new Rejected<>(code, Objects.requireNonNull(reference, "reference"));
   }
 
   /**
@@ -149,8 +178,20 @@ public sealed interface WorkExit<R> {
    *
    * @param <R> the result type
    * @param result the provider's result, if any
+   * @param reference the provider's ID of the operation, if known
    */
-  record Succeeded<R>(@Nullable R result) implements WorkExit<R> {
+  record Succeeded<R>(@Nullable R result, @Nullable String reference) implements WorkExit<R> {
+    /**
+     * Creates the exit.
+     *
+     * @param result the provider's result, if any
+     * @param reference 1 to 255 characters, or null
+     */
+    public Succeeded {
+      if (reference != null) {
+        Arguments.reference(reference);
+      }
+    }
 
     /** Returns a description that omits the result. */
     @Override
@@ -260,16 +301,26 @@ public sealed interface WorkExit<R> {
    *
    * @param <R> the result type
    * @param code the reason to record in the job history
+   * @param reference the provider's ID of the operation, if known
    */
-  record Rejected<R>(String code) implements WorkExit<R> {
-
+  record Rejected<R>(String code, @Nullable String reference) implements WorkExit<R> {
     /**
      * Creates the exit and normalizes its code.
      *
      * @param code the reason to record in the job history
+     * @param reference 1 to 255 characters, or null
      */
     public Rejected {
       code = ExitCodes.sanitize(code);
+      if (reference != null) {
+        Arguments.reference(reference);
+      }
+    }
+
+    /** Returns a description that omits the reference. */
+    @Override
+    public String toString() {
+      return "Rejected[code=" + code + "]";
     }
   }
 

@@ -23,12 +23,6 @@ public interface FailoverView {
    */
   boolean lossless();
 
-  /**
-   * {@return the number of jobs that were marked as ambiguous on detection} For the current number,
-   * use {@link WorkOperator#ambiguousJobsByFailover}.
-   */
-  long ambiguousJobs();
-
   /** {@return when the failover was acknowledged, or empty while it needs an operator} */
   Optional<Instant> acknowledgedAt();
 

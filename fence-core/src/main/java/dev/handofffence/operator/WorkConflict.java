@@ -25,12 +25,17 @@ public record WorkConflict(
 
   /** The type of contradiction. */
   public enum Kind {
-    /** The provider applied or accepted a request that was recorded as having no effect. */
+    /**
+     * The provider applied or accepted a request that was recorded as having no effect, or that no
+     * attempt can have sent.
+     */
     UNEXPECTED_EFFECT,
     /** The provider applied or accepted a second operation for the job. */
     DUPLICATE_EFFECT,
-    /** The provider rejected an operation that was recorded as applied. */
-    REJECTED_EFFECT
+    /** The same operation was reported as both applied and rejected. */
+    REJECTED_EFFECT,
+    /** The effect happened, and an attempt that got no answer may have caused it a second time. */
+    POSSIBLE_DUPLICATE
   }
 
   /** Omits the reference and result. */

@@ -1,5 +1,6 @@
 package dev.handofffence.operator;
 
+import dev.handofffence.Effect;
 import java.util.List;
 import java.util.Optional;
 
@@ -10,10 +11,8 @@ import java.util.Optional;
  * @param permits the last 100 permits, oldest first
  * @param history the last 100 history entries, oldest first
  * @param effect whether the effect has happened
- * @param reference the provider's ID of the latest operation, if one was reported by a webhook or
- *     by an attempt that ended as pending. An operation without an effect is skipped if another
- *     attempt has or may have had the effect. An operation whose permit was lost in a failover is
- *     skipped once another attempt has started.
+ * @param reference the provider's ID of the operation, as in {@link
+ *     dev.handofffence.Work#reference}
  */
 public record WorkDetails(
     WorkView work,

@@ -1,5 +1,6 @@
 package dev.handofffence.operator;
 
+import dev.handofffence.Effect;
 import dev.handofffence.FenceException;
 import dev.handofffence.WorkState;
 import dev.handofffence.internal.store.Identifiers;
@@ -191,6 +192,17 @@ public final class WorkFilter {
   }
 
   /**
+   * Matches jobs by whether their effect has happened.
+   *
+   * @param effect the effect
+   * @return a copy with this condition
+   */
+  public WorkFilter withEffect(Effect effect) {
+    Objects.requireNonNull(effect, "effect");
+    return with(copy -> copy.effect = effect);
+  }
+
+  /**
    * Matches jobs that last changed at or after an instant, by the database clock.
    *
    * @param time the lower bound of the last change
@@ -218,6 +230,42 @@ public final class WorkFilter {
    */
   public boolean includesScheduled() {
     return criteria.includesScheduled;
+  }
+
+  /**
+   * Allows a retry to withdraw the cancellation of a job, which may then have its effect. By
+   * default, a canceled job is refused (DUR131, or DUR122 if it is unfinished), even if the filter
+   * names it.
+   *
+   * @return a copy with this setting
+   */
+  public WorkFilter includingCanceled() {
+    return with(copy -> copy.includesCanceled = true);
+  }
+
+  /** {@return whether a retry also applies to canceled jobs} */
+  public boolean includesCanceled() {
+    return criteria.includesCanceled;
+  }
+
+  /**
+   * Allows a retry of jobs that the provider has definitively rejected. By default, such a job is
+   * refused (DUR131), even if the filter names it.
+   *
+   * @return a copy with this setting
+   */
+  public WorkFilter includingRejected() {
+    return with(copy -> copy.includesRejected = true);
+  }
+
+  /** {@return whether a retry also applies to rejected jobs} */
+  public boolean includesRejected() {
+    return criteria.includesRejected;
+  }
+
+  /** {@return the effect, if set} */
+  public Optional<Effect> effect() {
+    return Optional.ofNullable(criteria.effect);
   }
 
   /** {@return the jobs passed to {@link #exactly}, if any} */
@@ -311,7 +359,10 @@ public final class WorkFilter {
     @Nullable String code;
     @Nullable Instant since;
     @Nullable List<WorkRevision> jobs;
+    @Nullable Effect effect;
     boolean includesScheduled;
+    boolean includesCanceled;
+    boolean includesRejected;
 
     Criteria copy() {
       Criteria copy = new Criteria();
@@ -326,13 +377,16 @@ public final class WorkFilter {
       copy.code = code;
       copy.since = since;
       copy.jobs = jobs;
+      copy.effect = effect;
       copy.includesScheduled = includesScheduled;
+      copy.includesCanceled = includesCanceled;
+      copy.includesRejected = includesRejected;
       return copy;
     }
 
     boolean hasCondition() {
       return Stream.of(
-              key, keyPrefix, state, status, workId, revision, scope, contract, code, since)
+              key, keyPrefix, state, status, workId, revision, scope, contract, code, since, effect)
           .anyMatch(Objects::nonNull);
     }
   }

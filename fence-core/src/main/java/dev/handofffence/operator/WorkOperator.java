@@ -50,9 +50,9 @@ public interface WorkOperator {
   }
 
   /**
-   * Counts the jobs that have not succeeded.
+   * Counts the jobs that have not succeeded, and the succeeded jobs whose effect is disputed.
    *
-   * @return one count per contract, status and code, largest first
+   * @return one count per contract, status, code and effect, largest first
    */
   List<WorkCount> counts();
 
@@ -163,15 +163,11 @@ public interface WorkOperator {
    * in the future. A job in any other state still waits for its start time. The provider key does
    * not change.
    *
-   * <p>A bulk retry is one whose filter does not {@linkplain WorkFilter#namesJobs() identify
-   * individual jobs}. It refuses the following jobs (DUR131):
-   *
-   * <ul>
-   *   <li>scheduled jobs (ready jobs with a future start time), unless selected with {@link
-   *       WorkFilter#includingScheduled()} or {@link WorkStatus#SCHEDULED}
-   *   <li>canceled jobs, unless selected with {@link WorkFilter#withState}
-   *   <li>rejected jobs, unless selected with {@link WorkFilter#withCode}
-   * </ul>
+   * <p>A canceled job needs {@link WorkFilter#includingCanceled()}, and a rejected job needs {@link
+   * WorkFilter#includingRejected()}. No condition implies these options. A ready job with a future
+   * start time must be {@linkplain WorkFilter#namesJobs() named}, or selected with {@link
+   * WorkFilter#includingScheduled()} or {@link WorkStatus#SCHEDULED}. Otherwise, these jobs are
+   * refused (DUR131).
    *
    * <p>With any filter, a job is refused if it is leased (DUR116), has succeeded (DUR110), is past
    * its deadline (DUR123) or belongs to a disabled scope (DUR107). It is also refused if it is
@@ -205,19 +201,22 @@ public interface WorkOperator {
    * as its contract allows. With {@link ProviderSafety#MANUAL_RESOLUTION}, a job whose effect was
    * not applied instead stays suspended until an operator retries or cancels it.
    *
+   * <p>A job with an open operation must be named, and resolved as applied or rejected (DUR142). A
+   * finished job can be resolved while its effect is unknown; it keeps its state.
+   *
    * @param filter the jobs to resolve
    * @param evidence the outcome at the provider; a string result must be valid JSON if the contract
    *     stores JSON
    * @param audit the reason, actor and command ID
    * @return the number of changed and refused jobs
    * @throws FenceException DUR100 if the evidence has the value unknown or its result cannot be
-   *     encoded; DUR132 if the evidence has a result and several jobs match
+   *     encoded; DUR132 if the evidence has a result or a reference and several jobs match
    */
   CommandResult resolve(WorkFilter filter, Evidence<?> evidence, AuditInfo audit);
 
   /**
-   * Cancels unfinished jobs. If an effect may have happened, the cancellation request is recorded
-   * and the job finishes once the outcome is known.
+   * Cancels jobs. If an effect may have happened, the job finishes once the outcome is known. A
+   * finished job keeps its state, but a retry then needs {@link WorkFilter#includingCanceled()}.
    *
    * @param filter the jobs to cancel
    * @param audit the reason, actor and command ID
@@ -274,12 +273,14 @@ public interface WorkOperator {
   List<ScopeView> scopes();
 
   /**
-   * Permanently disables a scope: its jobs are suspended and no new jobs can be enqueued. Waits up
-   * to one minute for open transactions that use the scope.
+   * Permanently disables a scope. Its jobs are canceled if they had no effect, and suspended if
+   * their effect is unknown. No new jobs can be enqueued. Waits up to one minute for open
+   * transactions that use the scope.
    *
    * @param scope the scope to disable
    * @param audit the reason, actor and command ID
-   * @return the number of suspended jobs; 0 if another command already disabled the scope
+   * @return the number of canceled and suspended jobs; 0 if another command already disabled the
+   *     scope
    * @throws FenceException DUR113 if the scope does not exist, DUR118 if the wait times out, DUR102
    *     if the command ID was used with another actor or reason
    */
@@ -361,7 +362,7 @@ public interface WorkOperator {
   /**
    * Checks for a failover or restore that {@link #failovers} does not list yet. This method changes
    * nothing. The failover is recorded by the next worker that runs, the next enqueue, or the next
-   * operator command that changes jobs. The affected jobs are then marked as ambiguous.
+   * operator command that changes jobs. The affected jobs are then ambiguous.
    *
    * @return the kind of the unrecorded failover, or empty if there is none
    */
@@ -392,10 +393,8 @@ public interface WorkOperator {
    * failover was the only reason that they were ambiguous. <b>If commits were lost, these jobs can
    * repeat their effects.</b>
    *
-   * <p>The command is idempotent. It first clears the ambiguity in one transaction, which blocks
-   * enqueues and claims. That transaction skips two kinds of suspended jobs, which cannot simply
-   * become ready: those with a cancellation request, and those with an attempt that ended after the
-   * failover. The command then {@linkplain #resolve resolves} the skipped jobs as not applied.
+   * <p>The command records the declaration, and then updates the jobs in transactions of up to 500.
+   * If it is interrupted, repeat it.
    *
    * @param failoverId see {@link FailoverView#id}
    * @param audit the actor and reason

@@ -1,5 +1,6 @@
 package dev.handofffence.operator;
 
+import dev.handofffence.Effect;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkState;
 import java.time.Instant;
@@ -36,7 +37,7 @@ public interface WorkView {
   /** {@return the contract version} */
   int contractVersion();
 
-  /** {@return how the contract handles an ambiguous outcome} */
+  /** {@return how an ambiguous outcome is handled, as the last attempt's worker declared it} */
   ProviderSafety providerSafety();
 
   /**
@@ -57,15 +58,21 @@ public interface WorkView {
   /** {@return the suspend reason, if the job is suspended} */
   Optional<SuspendReason> suspendReason();
 
+  /** {@return whether the effect has happened} */
+  Effect effect();
+
   /**
-   * {@return the code with which the job finished, or else the code of the last unsuccessful
-   * attempt}
+   * {@return the code with which the job finished, or else the reason why it is suspended or
+   * pending, or else {@link #attemptCode}} It is the same as {@link dev.handofffence.Work#code}.
    */
   Optional<String> code();
 
+  /** {@return the code of the last unsuccessful attempt, or empty if the job has succeeded} */
+  Optional<String> attemptCode();
+
   /**
    * {@return the job's version number for optimistic locking} It increases with every change except
-   * a lease renewal. A succeeded job no longer has a stored revision and reports revision zero.
+   * a lease renewal. A succeeded job may have no stored revision, and then reports zero.
    */
   long revision();
 
@@ -75,10 +82,12 @@ public interface WorkView {
   /** {@return the maximum number of attempts that the retry policy allows} */
   int maxAttempts();
 
-  /** {@return whether an effect may have happened and is still unresolved} */
+  /**
+   * {@return whether the job is unfinished and an attempt that has ended may have had its effect}
+   */
   boolean ambiguous();
 
-  /** {@return whether the job finished because of the provider's final rejection} */
+  /** {@return whether the provider has definitively rejected the job's last request} */
   boolean rejected();
 
   /** {@return when the job was enqueued} */

@@ -1,5 +1,6 @@
 package dev.handofffence.worker;
 
+
 import dev.handofffence.CancellationToken;
 import dev.handofffence.FenceException;
 import dev.handofffence.Provider;
@@ -68,9 +69,7 @@ public interface Worker extends AutoCloseable {
      *
      * @param executors one executor per contract name
      * @return this builder
-     * @throws FenceException DUR100 if a contract already has an executor, or if a contract uses
-     *     {@code notifyOnCompletion()} and its executor does not implement {@link
-     *     dev.handofffence.WorkCompletionHandler}
+     * @throws FenceException DUR100 if a contract already has an executor
      */
     Builder register(WorkExecutor<?, ?>... executors);
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.handofffence.Effect;
 import dev.handofffence.Evidence;
 import dev.handofffence.Handoff;
 import dev.handofffence.OutcomeStatus;
@@ -12,7 +13,6 @@ import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkState;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.operator.Effect;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.worker.Worker;
 import java.sql.Connection;

@@ -2,13 +2,13 @@ package dev.handofffence.evidence;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.handofffence.Effect;
 import dev.handofffence.Evidence;
 import dev.handofffence.Problem;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkState;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.operator.Effect;
 import dev.handofffence.operator.PermitView;
 import dev.handofffence.operator.WorkConflict;
 import dev.handofffence.operator.WorkDetails;

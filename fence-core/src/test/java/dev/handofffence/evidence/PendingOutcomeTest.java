@@ -3,6 +3,7 @@ package dev.handofffence.evidence;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.handofffence.Effect;
 import dev.handofffence.Evidence;
 import dev.handofffence.OutcomeStatus;
 import dev.handofffence.Problem;
@@ -11,7 +12,6 @@ import dev.handofffence.WorkExit;
 import dev.handofffence.WorkState;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.Waits;
-import dev.handofffence.operator.Effect;
 import dev.handofffence.operator.Explanation;
 import dev.handofffence.operator.SuspendReason;
 import dev.handofffence.operator.WorkConflict;

@@ -2,13 +2,13 @@ package dev.handofffence.evidence;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.handofffence.Effect;
 import dev.handofffence.Evidence;
 import dev.handofffence.OutcomeStatus;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkState;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.operator.Effect;
 import dev.handofffence.operator.WorkFilter;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;

@@ -9,11 +9,11 @@ import static dev.handofffence.failover.Merchant.AUDIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.handofffence.Effect;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.DatabaseClock;
 import dev.handofffence.fixture.DurableDatabase;
-import dev.handofffence.operator.Effect;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkView;

@@ -33,12 +33,11 @@ final class FailoverDetection {
     diagnoseSettings(RoundTrip.query(connection, ReplicationSql.SETTINGS).single(), findings);
     for (Row row : RoundTrip.query(connection, ReplicationSql.UNACKNOWLEDGED)) {
       findings.add(
-          "Failover %d (%s) at %s may have lost commits; %d jobs became ambiguous."
+          "Failover %d (%s) at %s may have lost commits."
               .formatted(
                   row.get(FAILOVER.FAILOVER_ID),
                   row.get(FAILOVER.KIND),
-                  row.get(FAILOVER.DETECTED_AT),
-                  row.get(FAILOVER.AMBIGUOUS_JOBS)),
+                  row.get(FAILOVER.DETECTED_AT)),
           Problem.FAILOVER_DETECTED.fix());
     }
     String pending =

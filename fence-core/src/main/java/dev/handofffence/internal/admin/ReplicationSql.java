@@ -71,7 +71,7 @@ final class ReplicationSql {
 
   static final Statement UNACKNOWLEDGED =
       Statement.ofRows(
-          select(FAILOVER.FAILOVER_ID, FAILOVER.KIND, FAILOVER.DETECTED_AT, FAILOVER.AMBIGUOUS_JOBS)
+          select(FAILOVER.FAILOVER_ID, FAILOVER.KIND, FAILOVER.DETECTED_AT)
               .from(FAILOVER)
               .where(FAILOVER.ACKNOWLEDGED_AT.isNull())
               .orderBy(FAILOVER.FAILOVER_ID));

@@ -23,11 +23,13 @@ import static org.jooq.impl.DSL.nullif;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.update;
+import static org.jooq.impl.DSL.when;
 import static org.jooq.impl.DSL.with;
 
 import dev.handofffence.generated.enums.DispatchState;
 import dev.handofffence.generated.routines.ChargeClaims;
 import dev.handofffence.generated.tables.Dispatch;
+import dev.handofffence.internal.lifecycle.MatchSql;
 import dev.handofffence.internal.sql.ArrayColumn;
 import dev.handofffence.internal.sql.ArrayTable;
 import dev.handofffence.internal.sql.FunctionCall;
@@ -43,6 +45,7 @@ import java.util.List;
 import java.util.UUID;
 import org.jooq.CommonTableExpression;
 import org.jooq.Condition;
+import org.jooq.DataType;
 import org.jooq.Field;
 import org.jooq.Param;
 import org.jooq.Record1;
@@ -55,7 +58,8 @@ import org.jooq.impl.SQLDataType;
  * trip.
  *
  * <p>A claim skips locked rows instead of waiting for them. It also skips jobs whose deadline or
- * idempotency window has passed; {@link LostLeases} fails or suspends those.
+ * idempotency window has passed; {@link Reviews} fails or suspends those. After a failover, it
+ * skips the jobs that have not been reviewed.
  */
 final class ClaimSql {
 
@@ -77,6 +81,11 @@ final class ClaimSql {
    */
   static final Param<String[]> CONTRACT_NAMES = param("contract_names", SQLDataType.CLOB.array());
 
+  /** What the worker declares for each partition. A window is in microseconds, or null. */
+  static final Param<String[]> SAFETIES = param("safeties", SQLDataType.CLOB.array());
+
+  static final Param<Long[]> WINDOWS = param("windows", SQLDataType.BIGINT.array());
+
   /** The ID of the worker. */
   static final Param<UUID> OWNER = param("owner", SQLDataType.UUID);
 
@@ -89,6 +98,7 @@ final class ClaimSql {
   static final Param<Long[]> UNCACHED_SCOPES = param("uncached_scopes", SQLDataType.BIGINT.array());
 
   static final Field<Double> DUE_SECONDS = named("due_seconds", SQLDataType.DOUBLE);
+  static final Field<Boolean> HAS_UNMATCHED = named("has_unmatched", SQLDataType.BOOLEAN);
   static final Field<Double> WAIT_SECONDS = named("wait_seconds", SQLDataType.DOUBLE);
   static final Field<Double> LEASE_SECONDS = named("lease_seconds", SQLDataType.DOUBLE);
 
@@ -161,7 +171,8 @@ final class ClaimSql {
                 WORK.FINGERPRINT,
                 WORK.IDEMPOTENCY_KEY,
                 WORK.PROVIDER_KEY,
-                WORK.HEADERS)
+                WORK.HEADERS,
+                field(MatchSql.hasUnmatched(WORK.SCOPE_KEY, WORK.PROVIDER_KEY)).as(HAS_UNMATCHED))
             .from(WORK)
             .where(WORK.SCOPE_KEY.eq(leased(DISPATCH.SCOPE_KEY)))
             .and(WORK.WORK_ID.eq(leased(DISPATCH.WORK_ID)))
@@ -176,6 +187,10 @@ final class ClaimSql {
                 leased(DISPATCH.ATTEMPT),
                 leased(DISPATCH.CONTRACT_KEY),
                 leased(DISPATCH.RANK),
+                leased(DISPATCH.LEASED_AT),
+                leased(DISPATCH.OPEN_SAFETY),
+                leased(DISPATCH.OPEN_WINDOW_START),
+                leased(DISPATCH.OPEN_WINDOW_END),
                 Times.seconds(leased(DISPATCH.DUE_AT)).as(DUE_SECONDS),
                 Times.secondsBetween(leased(DISPATCH.LEASED_AT), leased(DISPATCH.LEASE_EXPIRES_AT))
                     .as(LEASE_SECONDS))
@@ -227,7 +242,10 @@ final class ClaimSql {
                     DISPATCH.DUE_AT,
                     DISPATCH.LEASED_AT,
                     DISPATCH.LEASE_EXPIRES_AT,
-                    DISPATCH.LEASE_OWNER));
+                    DISPATCH.LEASE_OWNER,
+                    DISPATCH.OPEN_SAFETY,
+                    DISPATCH.OPEN_WINDOW_START,
+                    DISPATCH.OPEN_WINDOW_END));
   }
 
   /** Locks the first due rows of each partition and returns their ctids. */
@@ -239,6 +257,7 @@ final class ClaimSql {
             .from(candidate)
             .where(candidate.STATE.eq(inline(DispatchState.ready)))
             .and(candidate.EPOCH_NO.eq(StoreSql.epochNo()))
+            .and(candidate.FAILOVER_NO.eq(ServerSql.FAILOVER_NO))
             .and(candidate.CONTRACT_KEY.eq(CONTRACT_KEY.field()))
             .and(candidate.SCOPE_KEY.eq(SCOPE_KEY.field()))
             .and(candidate.RANK.eq(RANK.field()))
@@ -267,18 +286,32 @@ final class ClaimSql {
   }
 
   private static CommonTableExpression<?> insertPermits() {
+    Field<Instant> now = leased(DISPATCH.LEASED_AT);
+    Field<Long> window = ofPartition(WINDOWS, SQLDataType.BIGINT);
     return name("granted")
         .as(
             new InsertSelect()
-                .set(PERMIT.GRANTED_AT, leased(DISPATCH.LEASED_AT))
+                .set(PERMIT.GRANTED_AT, now)
                 .set(PERMIT.SCOPE_KEY, leased(DISPATCH.SCOPE_KEY))
                 .set(PERMIT.LEASE_GENERATION, leased(DISPATCH.LEASE_GENERATION))
                 .set(PERMIT.ATTEMPT, leased(DISPATCH.ATTEMPT))
                 .set(PERMIT.EPOCH_NO, leased(DISPATCH.EPOCH_NO))
                 .set(PERMIT.WORK_ID, leased(DISPATCH.WORK_ID))
                 .set(PERMIT.LEASE_OWNER, leased(DISPATCH.LEASE_OWNER))
+                .set(
+                    PERMIT.PROVIDER_SAFETY,
+                    ofPartition(SAFETIES, SQLDataType.CLOB).cast(PERMIT.PROVIDER_SAFETY))
+                .set(PERMIT.WINDOW_START, when(window.isNotNull(), now))
+                .set(PERMIT.WINDOW_END, Times.plusMicros(now, window))
                 .build(insertInto(PERMIT), select -> select.from(LEASED))
                 .returning(PERMIT.WORK_ID));
+  }
+
+  /** Returns the element of an array that belongs to the contract of the leased job. */
+  private static <T> Field<T> ofPartition(Param<T[]> array, DataType<T> type) {
+    return field(
+        "({0})[pg_catalog.array_position({1}, {2})]",
+        type, array, CONTRACT_KEY.parameter(), leased(DISPATCH.CONTRACT_KEY));
   }
 
   private static <T> Field<T> leased(Field<T> column) {

@@ -1,5 +1,6 @@
 package dev.handofffence.internal.dispatch;
 
+import dev.handofffence.internal.lifecycle.Declaration;
 import java.util.Map;
 import java.util.UUID;
 
@@ -12,6 +13,9 @@ import java.util.UUID;
  *     compute the expiry time, add this duration to a {@link System#nanoTime} from before the
  *     claim. The worker then never overestimates the time left.
  * @param key the application's key for the job
+ * @param declaration what this worker has declared for the attempt
+ * @param maySend false if the attempt must not start, because the declaration does not allow it to
+ *     repeat an earlier request, or because evidence is waiting for the job
  */
 @SuppressWarnings("ArrayRecordComponent") // The arrays are never modified.
 public record ClaimedWork(
@@ -24,7 +28,9 @@ public record ClaimedWork(
     byte[] payload,
     byte[] fingerprint,
     String key,
-    Map<String, String> headers) {
+    Map<String, String> headers,
+    Declaration declaration,
+    boolean maySend) {
 
   /** Omits application data. */
   @Override

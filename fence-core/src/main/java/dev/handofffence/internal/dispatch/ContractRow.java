@@ -1,6 +1,5 @@
 package dev.handofffence.internal.dispatch;
 
-import dev.handofffence.ProviderSafety;
 import java.time.Duration;
 
 /**
@@ -15,5 +14,5 @@ public record ContractRow(
     String version,
     String payloadFormat,
     String resultFormat,
-    ProviderSafety providerSafety,
-    Duration leaseDuration) {}
+    Duration leaseDuration,
+    Duration timeout) {}

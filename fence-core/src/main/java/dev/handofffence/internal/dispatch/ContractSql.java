@@ -12,7 +12,7 @@ import org.jooq.Param;
 import org.jooq.impl.SQLDataType;
 
 /** Reads contracts by their primary keys. */
-public final class ContractSql {
+final class ContractSql {
 
   static final Param<Long[]> KEYS = param("contract_keys", SQLDataType.BIGINT.array());
 
@@ -24,15 +24,15 @@ public final class ContractSql {
                   CONTRACT.VERSION,
                   CONTRACT.PAYLOAD_FORMAT,
                   CONTRACT.RESULT_FORMAT,
-                  CONTRACT.PROVIDER_SAFETY,
-                  CONTRACT.LEASE_DURATION)
+                  CONTRACT.LEASE_DURATION,
+                  CONTRACT.ATTEMPT_TIMEOUT)
               .from(CONTRACT)
               .where(CONTRACT.CONTRACT_KEY.eq(any(KEYS))));
 
   private ContractSql() {}
 
   /** Returns a scalar subquery that evaluates an expression on the contract with the given key. */
-  public static <T> Field<T> lookup(Field<T> expression, Field<Long> contractKey) {
+  static <T> Field<T> lookup(Field<T> expression, Field<Long> contractKey) {
     return field(select(expression).from(CONTRACT).where(CONTRACT.CONTRACT_KEY.eq(contractKey)));
   }
 }

@@ -2,14 +2,12 @@ package dev.handofffence.internal.dispatch;
 
 import static dev.handofffence.generated.Tables.CONTRACT;
 
-import dev.handofffence.ProviderSafety;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Collection;
-import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
@@ -44,8 +42,7 @@ public final class ContractTable {
         row.get(CONTRACT.VERSION),
         row.get(CONTRACT.PAYLOAD_FORMAT),
         row.get(CONTRACT.RESULT_FORMAT),
-        ProviderSafety.valueOf(
-            row.get(CONTRACT.PROVIDER_SAFETY).getLiteral().toUpperCase(Locale.ROOT)),
-        row.get(CONTRACT.LEASE_DURATION));
+        row.get(CONTRACT.LEASE_DURATION),
+        row.get(CONTRACT.ATTEMPT_TIMEOUT));
   }
 }

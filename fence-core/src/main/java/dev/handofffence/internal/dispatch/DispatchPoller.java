@@ -2,6 +2,7 @@ package dev.handofffence.internal.dispatch;
 
 import static dev.handofffence.generated.Tables.DISPATCH_QUEUE;
 
+import dev.handofffence.internal.lifecycle.JobKey;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.RoundTrip;
@@ -16,6 +17,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -159,22 +161,18 @@ public final class DispatchPoller {
         row.get(PollSql.CONTRACT_KEY), row.get(PollSql.SCOPE_KEY), row.get(PollSql.RANK));
   }
 
-  /**
-   * Returns the current epoch's overdue jobs: those whose lease, deadline or idempotency window has
-   * expired. {@link LostLeases} recovers them.
-   */
-  public List<LostLease> overdue(Connection dispatcher, int limit) throws SQLException {
+  /** Finds up to {@code limit} things for {@link Reviews} to do in the current epoch. */
+  public Overdue overdue(Connection dispatcher, int limit) throws SQLException {
     Binds binds = StoreSql.bind(new Binds(), store).set(PollSql.LIMIT, limit);
     Results results = new RoundTrip().add(OVERDUE, binds).executePrepared(dispatcher);
     hasSchedules = !results.of(PollSql.ANY_SCHEDULE).isEmpty();
-    return results
-        .of(PollSql.OVERDUE)
-        .map(
-            row ->
-                new LostLease(
-                    row.get(DISPATCH_QUEUE.SCOPE_KEY),
-                    row.get(DISPATCH_QUEUE.WORK_ID),
-                    row.get(DISPATCH_QUEUE.LEASE_GENERATION)));
+    Set<JobKey> jobs = new LinkedHashSet<>();
+    List<JobKey> facts = new ArrayList<>();
+    for (Row row : results.of(PollSql.OVERDUE)) {
+      JobKey key = JobKey.of(row.get(DISPATCH_QUEUE.SCOPE_KEY), row.get(DISPATCH_QUEUE.WORK_ID));
+      (row.get(PollSql.IS_FACT) ? facts : jobs).add(key);
+    }
+    return new Overdue(List.copyOf(jobs), facts);
   }
 
   /** Whether the store had a schedule at the last call of {@link #overdue}. Thread-safe. */

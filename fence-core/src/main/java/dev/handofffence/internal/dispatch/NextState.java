@@ -1,9 +1,11 @@
 package dev.handofffence.internal.dispatch;
 
+import static org.jooq.impl.DSL.name;
+
 import dev.handofffence.WorkState;
 import org.jspecify.annotations.Nullable;
 
-/** The state of a job after an outcome or an operator's decision has been recorded. */
+/** The state of a job after an outcome has been recorded. */
 public enum NextState {
   READY,
   PENDING,
@@ -19,15 +21,7 @@ public enum NextState {
     return this == LATE ? null : WorkState.valueOf(name());
   }
 
-  /** Parses a state or suspension reason returned by SQL. */
-  public static NextState of(String stateOrReason) {
-    return switch (stateOrReason) {
-      case TransitionSql.READY, "leased" -> READY;
-      case TransitionSql.SUCCEEDED -> SUCCEEDED;
-      case TransitionSql.FAILED -> FAILED;
-      case TransitionSql.CANCELED -> CANCELED;
-      case "awaiting_outcome" -> PENDING;
-      default -> SUSPENDED;
-    };
+  public static NextState of(WorkState state) {
+    return state == WorkState.LEASED ? READY : valueOf(state.name());
   }
 }

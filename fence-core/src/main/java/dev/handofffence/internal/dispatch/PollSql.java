@@ -1,9 +1,11 @@
 package dev.handofffence.internal.dispatch;
 
 import static dev.handofffence.generated.Tables.DISPATCH_QUEUE;
+import static dev.handofffence.generated.Tables.DUE_UNMATCHED_OUTCOME;
 import static dev.handofffence.generated.Tables.SCHEDULE_QUEUE;
 import static dev.handofffence.internal.sql.Columns.column;
 import static dev.handofffence.internal.sql.Columns.named;
+import static dev.handofffence.internal.sql.Conditions.isTrue;
 import static org.jooq.impl.DSL.any;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
@@ -21,14 +23,18 @@ import dev.handofffence.internal.sql.PlannerSql;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.sql.Times;
+import dev.handofffence.internal.store.ServerSql;
 import dev.handofffence.internal.store.StoreSql;
 import java.time.Instant;
+import java.util.UUID;
 import org.jooq.CommonTableExpression;
 import org.jooq.Condition;
 import org.jooq.Field;
 import org.jooq.Param;
+import org.jooq.Record3;
 import org.jooq.Record6;
 import org.jooq.Select;
+import org.jooq.SelectConditionStep;
 import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
 
@@ -83,9 +89,13 @@ final class PollSql {
    */
   static final Statement POLL = poll();
 
+  /** Whether a row of {@link #OVERDUE} stands for an unmatched fact instead of a job. */
+  static final Field<Boolean> IS_FACT = named("is_fact", SQLDataType.BOOLEAN);
+
   /**
-   * Returns the jobs with an expired lease, and the ready jobs whose deadline or idempotency window
-   * has passed.
+   * Returns the jobs with an expired lease, the ready jobs whose deadline or idempotency window has
+   * passed, the jobs that have not been reviewed since a failover, and the unmatched facts that are
+   * due.
    */
   static final Statement OVERDUE = overdue();
 
@@ -164,25 +174,40 @@ final class PollSql {
    * cannot use {@code clock_timestamp()} in an index condition.
    */
   private static Statement overdue() {
-    Condition inActiveEpoch = JOB.EPOCH_NO.eq(StoreSql.epochNo());
+    Condition isUnreviewed = JOB.FAILOVER_NO.lt(ServerSql.FAILOVER_NO);
+    var fact = DUE_UNMATCHED_OUTCOME;
+    // Each ORDER BY makes the planner use the index that is meant for the condition.
     return Statement.ofRows(
-        select(JOB.SCOPE_KEY, JOB.WORK_ID, JOB.LEASE_GENERATION)
-            .from(JOB)
-            .where(JOB.STATE.eq(inline(DispatchState.leased)))
-            .and(inActiveEpoch)
-            .and(JOB.LEASE_EXPIRES_AT.le(NOW))
+        jobs(DispatchState.leased, isTrue(JOB.LEASE_EXPIRES_AT.le(NOW).or(isUnreviewed)))
             .unionAll(
-                select(JOB.SCOPE_KEY, JOB.WORK_ID, JOB.LEASE_GENERATION)
-                    .from(JOB)
-                    .where(JOB.STATE.eq(inline(DispatchState.ready)))
-                    .and(inActiveEpoch)
-                    .and(JOB.EXPIRES_AT.le(NOW))
-                    .orderBy(JOB.EXPIRES_AT) // makes the planner use dispatch_expiring_idx
+                jobs(DispatchState.ready, JOB.EXPIRES_AT.le(NOW))
+                    .orderBy(JOB.EXPIRES_AT)
+                    .limit(LIMIT))
+            .unionAll(jobs(DispatchState.ready, isUnreviewed).orderBy(JOB.FAILOVER_NO).limit(LIMIT))
+            .unionAll(
+                jobs(DispatchState.suspended, isUnreviewed).orderBy(JOB.FAILOVER_NO).limit(LIMIT))
+            .unionAll(
+                select(fact.SCOPE_KEY, fact.ID, inline(true))
+                    .from(fact)
+                    .where(fact.CHECK_AT.le(NOW))
+                    .orderBy(fact.CHECK_AT)
                     .limit(LIMIT))
             .limit(LIMIT));
   }
 
+  private static SelectConditionStep<Record3<Long, UUID, Boolean>> jobs(
+      DispatchState state, Condition condition) {
+    return select(JOB.SCOPE_KEY, JOB.WORK_ID, inline(false).as(IS_FACT))
+        .from(JOB)
+        .where(JOB.STATE.eq(inline(state)))
+        .and(JOB.EPOCH_NO.eq(StoreSql.epochNo()))
+        .and(condition);
+  }
+
   private static Condition isReady(DispatchQueue row) {
-    return row.STATE.eq(inline(DispatchState.ready)).and(row.EPOCH_NO.eq(StoreSql.epochNo()));
+    return row.STATE
+        .eq(inline(DispatchState.ready))
+        .and(row.EPOCH_NO.eq(StoreSql.epochNo()))
+        .and(row.FAILOVER_NO.eq(ServerSql.FAILOVER_NO));
   }
 }

@@ -1,5 +1,6 @@
 package dev.handofffence.internal.dispatch;
 
+import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
 
@@ -39,9 +40,15 @@ final class PreambleSql {
    */
   static final Statement ENTER_WITHOUT_FLUSH = enter(StoreSql.asyncCommit());
 
-  /** Like {@link #ENTER}, with a lock timeout for transactions that wait for row locks. */
+  /**
+   * Like {@link #ENTER}, for a transaction that waits for row locks and spans several round trips.
+   * If the worker stalls, the idle timeout releases the locks.
+   */
   static final Statement ENTER_BLOCKING =
-      enter(StoreSql.durableCommit(), SessionSettings.setLocally("lock_timeout", LOCK_TIMEOUT));
+      enter(
+          StoreSql.durableCommit(),
+          SessionSettings.setLocally("lock_timeout", LOCK_TIMEOUT),
+          SessionSettings.setLocally("idle_in_transaction_session_timeout", inline("10s")));
 
   private PreambleSql() {}
 

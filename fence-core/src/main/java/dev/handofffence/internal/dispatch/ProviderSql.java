@@ -83,10 +83,9 @@ final class ProviderSql {
 
   static final ArrayTable<ProviderResponse> RESPONSES = BATCH.rows;
 
-  /** Updates holds and circuit breakers from the {@link #RESPONSES}. */
+  /** Updates holds and circuit breakers from the {@link #RESPONSES}. Must follow the preamble. */
   static final Script RECORD_RESPONSES =
       Script.of(
-          PreambleSql.ENTER,
           Statement.of(
               select(
                       new FunctionCall(new RecordResponses())

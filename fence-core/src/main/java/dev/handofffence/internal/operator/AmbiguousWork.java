@@ -80,6 +80,6 @@ public final class AmbiguousWork {
 
   /** Returns the reference of an operation that may still have an effect. */
   public Optional<String> reference() {
-    return Optional.ofNullable(row.get(ReconciliationSql.OPEN_REFERENCE));
+    return Optional.ofNullable(row.get(DISPATCH.REFERENCE));
   }
 }

@@ -2,6 +2,7 @@ package dev.handofffence.internal.operator;
 
 import dev.handofffence.Problem;
 import dev.handofffence.RescheduleResult;
+import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
@@ -48,6 +49,6 @@ public record ApplicationCommands(Connection transaction, StoreIdentity store, S
         AuditInfo.reason(reason).actor("application").commandId(UUID.randomUUID().toString());
     Command command = spec.toCommand(store, audit);
     return new CommandBatch(spec, command, scope, Map.of(workId, OptionalLong.empty()))
-        .execute(transaction, WorkUpdateSql.LOCK);
+        .execute(transaction, new RoundTrip());
   }
 }

@@ -1,21 +1,23 @@
 package dev.handofffence.internal.operator;
 
 import static dev.handofffence.internal.operator.OperatorSql.ROW_COUNT;
-import static dev.handofffence.internal.operator.OperatorSql.toText;
 
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
-import dev.handofffence.internal.dispatch.Decision;
+import dev.handofffence.internal.lifecycle.Cause;
 import dev.handofffence.internal.operator.SearchSql.Candidates;
 import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Enums;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.Consequence;
 import dev.handofffence.operator.Preview;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkRevision;
 import dev.handofffence.operator.WorkView;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -40,6 +42,7 @@ final class BulkCommand {
   private final AuditInfo audit;
   private final List<WorkRevision> previewJobs = new ArrayList<>();
   private final Map<String, Long> previewCounts = new HashMap<>();
+  private final Map<Consequence, Long> consequences = new EnumMap<>(Consequence.class);
   private CommandResult total = CommandResult.of(0, Map.of());
 
   BulkCommand(OperatorContext context, AuditInfo audit) {
@@ -51,7 +54,7 @@ final class BulkCommand {
   CommandResult changeJobs(CommandSpec spec) {
     Command command = spec.toCommand(context.verifyStore(), context.withDefaults(audit));
     Search search = Search.of(context, spec.filter(), spec.candidates());
-    boolean hasResult = spec.result() != null;
+    boolean hasResult = spec.appliesToOneJob();
     if (hasResult && !spec.filter().namesJobs() && totalChanged(command, search) > 0) {
       // The operator supplied a job result, and an earlier call with this command ID has already
       // stored it for one job. Stop here, because the filter may now match a different job, which
@@ -67,7 +70,7 @@ final class BulkCommand {
           jobs.forEach(job -> revisions.put(job.workId(), expectedRevision(spec, job)));
           CommandBatch batch = new CommandBatch(spec, command, scope, revisions);
           return context.dryRun()
-              ? batch.dryRun(context.dataSource(), work -> preview(work.view()))
+              ? batch.dryRun(context.dataSource(), this::preview)
               : batch.execute(context.dataSource());
         });
   }
@@ -85,12 +88,12 @@ final class BulkCommand {
     if (search.filter().key().isPresent()) {
       apply(search.atMostOne("the key exists in several scopes or contracts"), action);
     } else if (hasResult) {
-      apply(search.atMostOne("a result can resolve only one job"), action);
+      apply(search.atMostOne("a result or reference can resolve only one job"), action);
     } else {
       search.forEachPage(jobs -> apply(jobs, action));
     }
     if (context.dryRun()) {
-      return total.withPreview(new Preview(previewJobs, previewCounts));
+      return total.withPreview(new Preview(previewJobs, previewCounts, consequences));
     }
     return audit.commandId().isEmpty()
         ? total
@@ -140,13 +143,15 @@ final class BulkCommand {
       return OptionalLong.of(filter.revision().get());
     }
     boolean isByIdOrKey = filter.workId().isPresent() || filter.key().isPresent();
-    return isByIdOrKey && spec.decision() == Decision.CANCELED
+    return isByIdOrKey && spec.cause() instanceof Cause.Cancel
         ? OptionalLong.empty()
         : OptionalLong.of(work.revision());
   }
 
-  private void preview(WorkView work) {
-    String label = work.contractName() + " " + toText(work.status()) + " " + work.code().orElse("");
+  private void preview(WorkView work, Consequence consequence) {
+    consequences.merge(consequence, 1L, Long::sum);
+    String label =
+        work.contractName() + " " + Enums.text(work.status()) + " " + work.code().orElse("");
     preview(Search.toRevision(work), label.strip());
   }
 

@@ -5,6 +5,7 @@ import static dev.handofffence.internal.operator.OperatorSql.NO_WORK;
 
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
+import dev.handofffence.internal.lifecycle.Change;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.RoundTrip;
@@ -50,6 +51,10 @@ record Command(StoreIdentity store, String kind, AuditInfo audit, String argumen
         .sum();
   }
 
+  Change.Audit forHistory() {
+    return new Change.Audit(kind, audit.actor().orElseThrow(), audit.reason());
+  }
+
   /** Binds the parameters of {@link CommandSql} for some jobs of a scope. */
   Binds bindJobs(String scope, Collection<UUID> jobs) {
     return bind(scope, jobs.stream().map(id -> new CommandSql.Target(storedId(id), id)).toList());
@@ -80,7 +85,11 @@ record Command(StoreIdentity store, String kind, AuditInfo audit, String argumen
    * @throws FenceException if the store ID, epoch or schema version is not the expected one
    */
   Results read(Connection connection, Script script, Binds binds) throws SQLException {
-    Results results = RoundTrip.execute(connection, script, binds);
+    return read(connection, new RoundTrip().add(script, binds));
+  }
+
+  Results read(Connection connection, RoundTrip roundTrip) throws SQLException {
+    Results results = roundTrip.send(connection, null);
     StoreCheck.verify(StoreSql.store(results.of(StoreSql.READ)), store);
     return results;
   }

@@ -1,31 +1,36 @@
 package dev.handofffence.internal.operator;
 
-import static dev.handofffence.internal.operator.OperatorSql.toText;
+import static dev.handofffence.generated.Tables.WORK_STATE;
 
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
-import dev.handofffence.WorkState;
-import dev.handofffence.internal.dispatch.TransitionSql;
 import dev.handofffence.internal.jdbc.AutocommitConnection;
+import dev.handofffence.internal.lifecycle.Change;
+import dev.handofffence.internal.lifecycle.Job;
+import dev.handofffence.internal.lifecycle.JobKey;
+import dev.handofffence.internal.lifecycle.Jobs;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.RoundTrip;
-import dev.handofffence.internal.sql.Rows;
+import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
-import dev.handofffence.internal.store.WakeSql;
+import dev.handofffence.internal.store.ScopeKey;
 import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.Consequence;
+import dev.handofffence.operator.WorkView;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
-import java.util.stream.Stream;
 import javax.sql.DataSource;
 
 /**
@@ -42,88 +47,79 @@ record CommandBatch(CommandSpec spec, Command command, String scope, Map<UUID, O
    * @throws FenceException DUR118 on a lock timeout
    */
   CommandResult execute(DataSource dataSource) {
-    Script lock = CommandSql.BEGIN.then(CommandSql.LOCK_SCOPE).then(WorkUpdateSql.LOCK);
+    Script begin = CommandSql.BEGIN.then(CommandSql.LOCK_SCOPE);
     return LockTimeouts.inTransaction(
-        dataSource, "The command " + spec.kind(), transaction -> execute(transaction, lock));
+        dataSource,
+        "The command " + spec.kind(),
+        transaction -> execute(transaction, new RoundTrip().add(begin, OperatorSql.binds(scope))));
   }
 
   /**
    * Executes the command in an open transaction.
    *
-   * @param lock the script that locks the jobs. It must first lock the epoch and the scope, unless
-   *     the transaction already holds those locks.
+   * @param begin locks the epoch and the scope, unless the transaction already holds those locks
    */
-  CommandResult execute(Connection transaction, Script lock) throws SQLException {
-    List<LockedWork> eligible = new ArrayList<>();
-    CommandResult result = evaluate(transaction, lock, eligible::add);
-    if (!eligible.isEmpty()) {
-      update(transaction, eligible);
+  CommandResult execute(Connection transaction, RoundTrip begin) throws SQLException {
+    List<Change> changes = new ArrayList<>();
+    CommandResult result = evaluate(read(transaction, Jobs.lock(begin, keys())), changes::add);
+    if (!changes.isEmpty()) {
+      Jobs.write(transaction, changes);
+      List<UUID> ids = changes.stream().map(Change::workId).toList();
+      RoundTrip.execute(transaction, CommandSql.RECORD, command.bindJobs(scope, ids));
     }
     return result;
   }
 
   /** Passes each job that the command would change to the consumer, without locking or writing. */
-  CommandResult dryRun(DataSource dataSource, Consumer<LockedWork> eligible) {
-    return AutocommitConnection.with(
-        dataSource,
-        "The command " + spec.kind(),
-        connection -> evaluate(connection, Script.of(OperatorSql.USE_SCOPE), eligible));
+  CommandResult dryRun(DataSource dataSource, BiConsumer<WorkView, Consequence> eligible) {
+    RoundTrip begin =
+        new RoundTrip()
+            .add(
+                Script.of(OperatorSql.USE_SCOPE, CommandSql.VIEWS),
+                command.bindJobs(scope, jobs.keySet()));
+    Results results =
+        AutocommitConnection.with(dataSource, "The command " + spec.kind(), c -> read(c, begin));
+    Map<UUID, Row> views = new HashMap<>();
+    results.of(CommandSql.VIEWS).forEach(row -> views.put(row.get(WORK_STATE.WORK_ID), row));
+    return evaluate(
+        results,
+        change ->
+            eligible.accept(
+                WorkViewSql.view(Objects.requireNonNull(views.get(change.workId()))),
+                change.consequence()));
   }
 
-  /** Reads the jobs after running {@code begin}, and passes the eligible ones to the consumer. */
-  private CommandResult evaluate(Connection connection, Script begin, Consumer<LockedWork> eligible)
-      throws SQLException {
+  private List<JobKey> keys() {
+    long scopeKey = ScopeKey.of(scope);
+    return jobs.keySet().stream().map(id -> JobKey.of(scopeKey, id)).toList();
+  }
+
+  private Results read(Connection connection, RoundTrip begin) throws SQLException {
     Binds binds = command.bindJobs(scope, jobs.keySet());
-    Results results = command.read(connection, begin.then(WorkUpdateSql.READ), binds);
-    List<LockedWork> found = new ArrayList<>(WorkUpdateSql.jobs(results));
+    return command.read(connection, Jobs.read(begin, keys()).add(CommandSql.READ, binds));
+  }
+
+  /** Passes the changes of the eligible jobs to the consumer. */
+  private CommandResult evaluate(Results results, Consumer<Change> eligible) {
+    List<Job> found =
+        Jobs.found(results).values().stream()
+            .filter(job -> !job.isPurged() && CommandSql.hasScope(results))
+            .toList();
     Map<Problem, Long> refused = new EnumMap<>(Problem.class);
     Set<UUID> remaining =
-        command.remainingJobs(results, ids(found, work -> !work.view().isPurged()), refused);
-    found.removeIf(work -> !remaining.contains(work.id()));
+        command.remainingJobs(results, found.stream().map(Job::id).toList(), refused);
     long changed = 0;
-    for (LockedWork work : found) {
-      OptionalLong revision = jobs.getOrDefault(work.id(), OptionalLong.empty());
-      Problem refusal = spec.refusal(work, revision, CommandSql.isScopeDisabled(results));
-      if (refusal == null) {
-        eligible.accept(work);
-        changed++;
-      } else {
-        refused.merge(refusal, 1L, Long::sum);
+    for (Job job : found) {
+      if (remaining.contains(job.id())) {
+        Problem refusal = spec.refusal(job, jobs.getOrDefault(job.id(), OptionalLong.empty()));
+        if (refusal == null) {
+          eligible.accept(Jobs.change(job, spec.cause(), command.forHistory()));
+          changed++;
+        } else {
+          refused.merge(refusal, 1L, Long::sum);
+        }
       }
     }
     return CommandResult.of(changed, refused);
-  }
-
-  private void update(Connection transaction, List<LockedWork> eligible) throws SQLException {
-    Predicate<LockedWork> keepsState = spec::keepsStateOf;
-    RoundTrip updates = new RoundTrip();
-    add(updates, WorkUpdateSql.REOPEN, ids(eligible, LockedWork::isFailedOrCanceled));
-    add(updates, Script.of(WorkUpdateSql.CHANGE_STATE), ids(eligible, keepsState.negate()));
-    add(updates, Script.of(WorkUpdateSql.UPDATE_IN_SAME_STATE), ids(eligible, keepsState));
-    add(updates, CommandSql.RECORD, ids(eligible, work -> true));
-    Results results = updates.send(transaction, null);
-    List<String> nextStates =
-        Stream.of(WorkUpdateSql.CHANGE_STATE, WorkUpdateSql.UPDATE_IN_SAME_STATE)
-            .flatMap(statement -> results.all(statement).stream())
-            .flatMap(Rows::stream)
-            .map(row -> row.get(TransitionSql.NEXT))
-            .toList();
-    if (nextStates.size() != eligible.size()) {
-      // This transaction locked and read the rows, so a mismatch is a bug in the library.
-      throw new IllegalStateException("The command did not update every locked job");
-    }
-    if (nextStates.contains(toText(WorkState.READY))) {
-      RoundTrip.execute(transaction, Script.of(WakeSql.NOTIFY_IF_IDLE), new Binds());
-    }
-  }
-
-  private void add(RoundTrip updates, Script script, List<UUID> ids) {
-    if (!ids.isEmpty()) {
-      updates.add(script, spec.bind(command.bindJobs(scope, ids)));
-    }
-  }
-
-  private static List<UUID> ids(List<LockedWork> jobs, Predicate<LockedWork> condition) {
-    return jobs.stream().filter(condition).map(LockedWork::id).toList();
   }
 }

@@ -49,7 +49,7 @@ final class CommandSql {
 
   /**
    * The number of changes to record for a target. It is 0 or 1, except for the command that
-   * disables a scope, which records the number of jobs that it suspended.
+   * disables a scope, which records the number of jobs that it stopped.
    */
   static final Param<Long> AFFECTED = param("affected", SQLDataType.BIGINT);
 
@@ -121,6 +121,9 @@ final class CommandSql {
    */
   static final Script READ = Script.of(StoreSql.READ, PREVIOUS_COMMANDS, SCOPE_STATE);
 
+  /** Reads the targets as {@link WorkViewSql} does. */
+  static final Statement VIEWS = views();
+
   /** Inserts the command's audit records, one per target. */
   static final Script RECORD = Script.of(insertCommands());
 
@@ -129,9 +132,20 @@ final class CommandSql {
 
   private CommandSql() {}
 
+  private static Statement views() {
+    Table<?> job =
+        WorkViewSql.selectJob(SCOPE_KEY, WORK_IDS.field()).limit(inline(1)).asTable("job");
+    return Statement.ofRows(select(job.fields()).from(TARGETS.table(), lateral(job)));
+  }
+
+  /** Whether {@link #READ} found the scope, and not another one with the same key. */
+  static boolean hasScope(Results results) {
+    return !results.of(SCOPE_STATE).isEmpty();
+  }
+
   /** Throws DUR113 if {@link #READ} did not find the scope. */
   static void requireScope(Results results) {
-    if (results.of(SCOPE_STATE).isEmpty()) {
+    if (!hasScope(results)) {
       throw new FenceException(Problem.SCOPE_NOT_FOUND);
     }
   }

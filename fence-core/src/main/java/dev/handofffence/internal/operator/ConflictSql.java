@@ -6,16 +6,17 @@ import static dev.handofffence.generated.Tables.OPEN_CONFLICT;
 import static dev.handofffence.generated.Tables.OUTCOME;
 import static dev.handofffence.internal.operator.OperatorSql.NOW;
 import static dev.handofffence.internal.operator.OperatorSql.isBoundJob;
-import static dev.handofffence.internal.operator.OperatorSql.toEnum;
 import static dev.handofffence.internal.sql.Columns.column;
 import static org.jooq.impl.DSL.coalesce;
 import static org.jooq.impl.DSL.deleteFrom;
 import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.lateral;
 import static org.jooq.impl.DSL.name;
+import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.with;
 
+import dev.handofffence.internal.sql.Enums;
 import dev.handofffence.internal.sql.PlannerSql;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.SessionSettings;
@@ -27,12 +28,15 @@ import java.util.Optional;
 import java.util.UUID;
 import org.jooq.CommonTableExpression;
 import org.jooq.Field;
+import org.jooq.Param;
 import org.jooq.Table;
 import org.jooq.impl.DSL;
 import org.jooq.impl.SQLDataType;
 
 /** Lists and acknowledges conflicts. */
 final class ConflictSql {
+  /** The position of the conflict's outcome among those of its job. */
+  static final Param<Integer> ENTRY = param("entry", SQLDataType.INTEGER);
 
   /** The unacknowledged conflicts of all scopes, oldest job first. */
   private static final Table<?> OLDEST =
@@ -98,7 +102,7 @@ final class ConflictSql {
             .as(
                 deleteFrom(CONFLICT)
                     .where(isBoundJob(CONFLICT))
-                    .and(CONFLICT.ENTRY.eq(OutcomeSql.ENTRY))
+                    .and(CONFLICT.ENTRY.eq(ENTRY))
                     .returning(
                         CONFLICT.WORK_ID, CONFLICT.KIND, inline(0).as(DISPATCH.LEASE_GENERATION)));
     Field<String> kind = column(deleted, CONFLICT.KIND);
@@ -110,7 +114,7 @@ final class ConflictSql {
     return new WorkConflict(
         WorkViewSql.view(row),
         row.get(CONFLICT.ENTRY),
-        toEnum(WorkConflict.Kind.class, row.get(CONFLICT.KIND)),
+        Enums.of(WorkConflict.Kind.class, row.get(CONFLICT.KIND)),
         row.get(OUTCOME.RECORDED_AT),
         row.get(OUTCOME.SOURCE),
         Optional.ofNullable(row.get(OUTCOME.REFERENCE)),

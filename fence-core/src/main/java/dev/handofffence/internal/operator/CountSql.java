@@ -1,16 +1,14 @@
 package dev.handofffence.internal.operator;
 
 import static dev.handofffence.generated.Tables.CONTRACT;
-import static dev.handofffence.generated.Tables.DISPATCH;
+import static dev.handofffence.generated.Tables.FINISHED_WORK;
 import static dev.handofffence.generated.Tables.PERMIT;
-import static dev.handofffence.generated.Tables.WORK;
-import static dev.handofffence.internal.operator.OperatorSql.ACTIVE_EPOCH;
+import static dev.handofffence.generated.Tables.UNFINISHED_WORK;
 import static dev.handofffence.internal.operator.OperatorSql.BATCH_SCOPES;
 import static dev.handofffence.internal.operator.OperatorSql.BATCH_SCOPE_KEY;
 import static dev.handofffence.internal.operator.OperatorSql.ROW_COUNT;
 import static dev.handofffence.internal.operator.OperatorSql.isSameJob;
 import static dev.handofffence.internal.operator.OperatorSql.timeSince;
-import static dev.handofffence.internal.operator.OperatorSql.toEnum;
 import static dev.handofffence.internal.sql.Columns.column;
 import static org.jooq.impl.DSL.coalesce;
 import static org.jooq.impl.DSL.field;
@@ -20,11 +18,11 @@ import static org.jooq.impl.DSL.min;
 import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.when;
 
-import dev.handofffence.generated.enums.DispatchState;
+import dev.handofffence.Effect;
 import dev.handofffence.internal.sql.Columns;
+import dev.handofffence.internal.sql.Enums;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Statement;
-import dev.handofffence.internal.store.LookupSql;
 import dev.handofffence.operator.WorkCount;
 import dev.handofffence.operator.WorkStatus;
 import java.time.Duration;
@@ -34,17 +32,19 @@ import java.util.List;
 import java.util.Optional;
 import org.jooq.Condition;
 import org.jooq.Field;
-import org.jooq.Record5;
+import org.jooq.Record6;
 import org.jooq.Select;
 import org.jooq.SortField;
 import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
 
-/** Counts the jobs in a batch of scopes, grouped by contract, status and code. */
+/** Counts the jobs in a batch of scopes, grouped by contract, status, code and effect. */
 final class CountSql {
 
   private static final Field<String> STATUS = Columns.named("state", SQLDataType.CLOB);
   private static final Field<String> CODE = Columns.named("code", SQLDataType.CLOB);
+
+  private static final Field<String> EFFECT = Columns.named("effect", SQLDataType.CLOB);
 
   /** When a job became due, or was leased, suspended or finished. */
   private static final Field<Instant> SINCE = Columns.named("since", SQLDataType.INSTANT);
@@ -55,8 +55,8 @@ final class CountSql {
   private static final Field<Duration> FAILING_FOR =
       timeSince(min(FIRST_FAILURE)).as("failing_for");
 
-  /** Counts the unfinished, failed and canceled jobs. */
-  static final Statement COUNTS = counts(unfinished().unionAll(failedOrCanceled()));
+  /** Counts the unfinished, failed and canceled jobs, and the disputed successes. */
+  static final Statement COUNTS = counts(unfinished().unionAll(unsuccessful()));
 
   /** Counts only the unfinished jobs. */
   static final Statement UNFINISHED = counts(unfinished());
@@ -66,45 +66,42 @@ final class CountSql {
   private static Statement counts(Select<?> source) {
     Table<?> jobs = source.asTable("jobs");
     return Statement.ofRows(
-        select(CONTRACT.NAME, STATUS, CODE, ROW_COUNT, AGE, FAILING_FOR)
+        select(CONTRACT.NAME, STATUS, CODE, EFFECT, ROW_COUNT, AGE, FAILING_FOR)
             .from(BATCH_SCOPES, lateral(jobs))
             .join(CONTRACT)
             .on(CONTRACT.CONTRACT_KEY.eq(column(jobs, CONTRACT.CONTRACT_KEY)))
-            .groupBy(CONTRACT.NAME, STATUS, CODE));
+            .groupBy(CONTRACT.NAME, STATUS, CODE, EFFECT));
   }
 
-  private static Select<Record5<Long, String, String, Instant, Instant>> unfinished() {
-    Condition isSuspended = DISPATCH.STATE.eq(inline(DispatchState.suspended));
-    Condition hasOldEpoch = DISPATCH.EPOCH_NO.lt(ACTIVE_EPOCH);
+  private static Select<Record6<Long, String, String, String, Instant, Instant>> unfinished() {
+    var job = UNFINISHED_WORK;
+    Condition wasClaimed = job.LEASE_GENERATION.gt(inline(0));
     Field<String> lastCode = ofFailedAttempt(PERMIT.CODE, PERMIT.LEASE_GENERATION.desc());
     Field<Instant> firstFailure = ofFailedAttempt(PERMIT.SETTLED_AT, PERMIT.LEASE_GENERATION.asc());
-    Field<String> state = LookupSql.unfinishedState(ACTIVE_EPOCH);
     return select(
-            DISPATCH.CONTRACT_KEY,
-            WorkViewSql.status(state, DISPATCH.ATTEMPT, DISPATCH.DUE_AT, DISPATCH.NOT_BEFORE)
-                .as(STATUS),
-            when(isSuspended, DISPATCH.REASON.cast(SQLDataType.CLOB))
-                .when(hasOldEpoch, inline("epoch_changed"))
-                .when(DISPATCH.ATTEMPT.gt(inline(0)), lastCode)
-                .as(CODE),
-            coalesce(DISPATCH.LEASED_AT, DISPATCH.DUE_AT).as(SINCE),
-            when(isSuspended.not().and(DISPATCH.LEASE_GENERATION.gt(inline(0))), firstFailure)
-                .as(FIRST_FAILURE))
-        .from(DISPATCH)
-        .where(DISPATCH.SCOPE_KEY.eq(BATCH_SCOPE_KEY));
+            job.CONTRACT_KEY,
+            WorkViewSql.status(job.STATE, job.ATTEMPT, job.DUE_AT, job.NOT_BEFORE).as(STATUS),
+            coalesce(job.REASON, when(wasClaimed, lastCode)).as(CODE),
+            job.EFFECT,
+            coalesce(job.LEASED_AT, job.DUE_AT).as(SINCE),
+            when(job.REASON.isNull().and(wasClaimed), firstFailure).as(FIRST_FAILURE))
+        .from(job)
+        .where(job.SCOPE_KEY.eq(BATCH_SCOPE_KEY));
   }
 
-  private static Select<Record5<Long, String, String, Instant, Instant>> failedOrCanceled() {
+  private static Select<Record6<Long, String, String, String, Instant, Instant>> unsuccessful() {
+    var job = FINISHED_WORK;
+    Field<Instant> since = coalesce(job.FINISHED_AT, job.ENQUEUED_AT);
     return select(
-            WORK.CONTRACT_KEY,
-            WORK.FINAL_STATE.cast(SQLDataType.CLOB),
-            WORK.CODE,
-            WORK.FINISHED_AT,
-            WORK.FINISHED_AT)
-        .from(WORK)
-        .where(WORK.SCOPE_KEY.eq(BATCH_SCOPE_KEY))
-        .and(WORK.FINAL_STATE.isNotNull())
-        .and(WORK.PAYLOAD.isNotNull());
+            job.CONTRACT_KEY,
+            coalesce(job.FINAL_STATE.cast(SQLDataType.CLOB), inline("succeeded")),
+            job.CODE,
+            job.EFFECT,
+            since,
+            since)
+        .from(job)
+        .where(job.SCOPE_KEY.eq(BATCH_SCOPE_KEY))
+        .and(job.UNSUCCESSFUL);
   }
 
   /**
@@ -115,7 +112,7 @@ final class CountSql {
     return field(
         select(column)
             .from(PERMIT)
-            .where(isSameJob(PERMIT, DISPATCH))
+            .where(isSameJob(PERMIT, UNFINISHED_WORK))
             .and(PERMIT.CODE.isNotNull())
             .orderBy(order)
             .limit(inline(1)));
@@ -124,17 +121,18 @@ final class CountSql {
   static WorkCount read(Row row) {
     Duration age = row.get(AGE);
     Duration failingFor = row.get(FAILING_FOR);
-    WorkStatus status = toEnum(WorkStatus.class, row.get(STATUS));
+    WorkStatus status = Enums.of(WorkStatus.class, row.get(STATUS));
     return new WorkCount(
         row.get(CONTRACT.NAME),
         status,
         Optional.ofNullable(row.get(CODE)),
+        Enums.of(Effect.class, row.get(EFFECT)),
         row.get(ROW_COUNT),
         age.isNegative() ? Duration.ZERO : age,
         status == WorkStatus.RETRYING && failingFor != null ? failingFor : Duration.ZERO);
   }
 
-  /** Combines two counts with the same contract, status and code. */
+  /** Combines two counts with the same contract, status, code and effect. */
   static WorkCount add(WorkCount first, WorkCount second) {
     Duration age = Collections.max(List.of(first.age(), second.age()));
     Duration failingFor = Collections.max(List.of(first.failingFor(), second.failingFor()));
@@ -142,6 +140,7 @@ final class CountSql {
         first.contract(),
         first.status(),
         first.code(),
+        first.effect(),
         first.count() + second.count(),
         age,
         failingFor);

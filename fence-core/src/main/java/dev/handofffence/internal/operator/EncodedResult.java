@@ -54,11 +54,6 @@ final class EncodedResult {
     return result == null ? null : new EncodedResult(encode(codec, result), codec.format()::equals);
   }
 
-  /** Wraps a result that a worker has already encoded in the job's format. */
-  static @Nullable EncodedResult ofBytes(byte @Nullable [] bytes) {
-    return bytes == null ? null : new EncodedResult(bytes, format -> true);
-  }
-
   /** Accepts every format that can hold a result, except the given ones. */
   private static Predicate<String> anyFormatExcept(Set<String> incompatible) {
     return format -> !format.equals(PayloadCodecs.NONE) && !incompatible.contains(format);

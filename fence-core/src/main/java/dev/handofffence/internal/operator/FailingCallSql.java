@@ -9,7 +9,6 @@ import static dev.handofffence.internal.operator.OperatorSql.BATCH_SCOPE_KEY;
 import static dev.handofffence.internal.operator.OperatorSql.NOW;
 import static dev.handofffence.internal.operator.OperatorSql.ROW_COUNT;
 import static dev.handofffence.internal.operator.OperatorSql.SCOPE_KEY;
-import static dev.handofffence.internal.operator.OperatorSql.toEnum;
 import static dev.handofffence.internal.sql.Columns.column;
 import static dev.handofffence.internal.sql.Columns.named;
 import static org.jooq.impl.DSL.inline;
@@ -21,6 +20,7 @@ import static org.jooq.impl.DSL.update;
 import static org.jooq.impl.DSL.with;
 
 import dev.handofffence.internal.sql.Conditions;
+import dev.handofffence.internal.sql.Enums;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.operator.ErrorSource;
@@ -146,6 +146,6 @@ final class FailingCallSql {
   }
 
   private static ErrorSource source(Row row) {
-    return toEnum(ErrorSource.class, row.get(FAILING_CALL.SOURCE));
+    return Enums.of(ErrorSource.class, row.get(FAILING_CALL.SOURCE));
   }
 }

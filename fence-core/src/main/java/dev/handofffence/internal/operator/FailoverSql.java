@@ -2,38 +2,41 @@ package dev.handofffence.internal.operator;
 
 import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.FAILOVER;
-import static dev.handofffence.generated.Tables.JOBS_AMBIGUOUS_ONLY_BY;
+import static dev.handofffence.generated.Tables.UNFINISHED_WORK;
+import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.internal.operator.OperatorSql.BATCH_SCOPE_KEYS;
 import static dev.handofffence.internal.operator.OperatorSql.NOW;
 import static dev.handofffence.internal.operator.OperatorSql.ROW_COUNT;
+import static dev.handofffence.internal.operator.OperatorSql.ROW_LIMIT;
+import static dev.handofffence.internal.operator.OperatorSql.SCOPE_KEY;
+import static dev.handofffence.internal.operator.OperatorSql.WORK_ID;
+import static dev.handofffence.internal.sql.Columns.sameColumn;
 import static org.jooq.impl.DSL.any;
+import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.update;
 
 import dev.handofffence.generated.Routines;
+import dev.handofffence.generated.enums.Effect;
+import dev.handofffence.generated.routines.ConfirmNoDataLoss;
 import dev.handofffence.generated.routines.PrepareSwitchover;
 import dev.handofffence.internal.sql.FunctionCall;
-import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.sql.Times;
+import dev.handofffence.internal.store.ServerSql;
 import dev.handofffence.internal.store.StoreSql;
-import dev.handofffence.operator.WorkRevision;
+import java.util.UUID;
+import org.jooq.Condition;
 import org.jooq.Field;
 import org.jooq.Param;
+import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
 
 /** Lists and acknowledges failovers, and prepares switchovers. */
 final class FailoverSql {
   static final Param<Integer> ID = param("failover_id", SQLDataType.INTEGER);
   static final Param<Long> PAUSE_MICROS = param("pause_micros", SQLDataType.BIGINT);
-
-  /**
-   * Records that a failover lost no data, and returns the number of jobs that are no longer
-   * ambiguous.
-   */
-  static final Field<Long> CLEARED_JOBS =
-      Routines.confirmNoDataLoss(ID, CommandSql.ACTOR, CommandSql.REASON).as("cleared");
 
   static final Statement REQUIRE_DURABLE_COMMIT = Statement.of(select(StoreSql.durableCommit()));
 
@@ -49,12 +52,11 @@ final class FailoverSql {
   /** Counts the ambiguous jobs in a batch of scopes, by the failover that made them ambiguous. */
   static final Statement COUNT_BY_FAILOVER =
       Statement.ofRows(
-          select(DISPATCH.FAILOVER_ID, ROW_COUNT)
-              .from(DISPATCH)
-              .where(DISPATCH.SCOPE_KEY.eq(any(BATCH_SCOPE_KEYS)))
-              .and(DISPATCH.AMBIGUOUS)
-              .and(DISPATCH.FAILOVER_ID.isNotNull())
-              .groupBy(DISPATCH.FAILOVER_ID));
+          select(UNFINISHED_WORK.FAILOVER_ID, ROW_COUNT)
+              .from(UNFINISHED_WORK)
+              .where(UNFINISHED_WORK.SCOPE_KEY.eq(any(BATCH_SCOPE_KEYS)))
+              .and(UNFINISHED_WORK.FAILOVER_ID.isNotNull())
+              .groupBy(UNFINISHED_WORK.FAILOVER_ID));
 
   static final Statement ACKNOWLEDGE =
       Statement.of(
@@ -65,20 +67,27 @@ final class FailoverSql {
               .where(FAILOVER.FAILOVER_ID.eq(ID))
               .and(FAILOVER.ACKNOWLEDGED_AT.isNull()));
 
-  static final Statement CONFIRM_NO_DATA_LOSS = Statement.ofRows(select(CLEARED_JOBS));
-
-  /** Lists the jobs that are ambiguous only because of one failover. */
-  static final Statement AMBIGUOUS =
-      Statement.ofRows(
+  static final Statement CONFIRM_NO_DATA_LOSS =
+      Statement.of(
           select(
-                  JOBS_AMBIGUOUS_ONLY_BY.SCOPE_ID,
-                  JOBS_AMBIGUOUS_ONLY_BY.WORK_ID,
-                  JOBS_AMBIGUOUS_ONLY_BY.REVISION)
-              .from(JOBS_AMBIGUOUS_ONLY_BY.call(ID)));
+              new FunctionCall(new ConfirmNoDataLoss())
+                  .set(ConfirmNoDataLoss.ID, ID)
+                  .set(ConfirmNoDataLoss.CONFIRMED_BY, CommandSql.ACTOR)
+                  .set(ConfirmNoDataLoss.JUSTIFICATION, CommandSql.REASON)
+                  .build()));
 
-  /** Counts the jobs that {@link #AMBIGUOUS} lists. */
-  static final Statement COUNT_AMBIGUOUS =
-      Statement.ofRows(select(ROW_COUNT).from(JOBS_AMBIGUOUS_ONLY_BY.call(ID)));
+  /** A query for {@link JobPages} that selects the unfinished jobs that may have a loss. */
+  static final Statement UNFINISHED_IN_DOUBT =
+      page(
+          DISPATCH,
+          DISPATCH
+              .EFFECT
+              .eq(inline(Effect.unknown))
+              .or(DISPATCH.FAILOVER_NO.ne(ServerSql.FAILOVER_NO)));
+
+  /** The same for finished jobs. The others have no stored loss, and need no review. */
+  static final Statement FINISHED_IN_DOUBT =
+      page(WORK, WORK.EFFECT.eq(inline(Effect.unknown)).and(WORK.PAYLOAD.isNotNull()));
 
   static final Statement PREPARE_SWITCHOVER =
       Statement.of(
@@ -89,10 +98,15 @@ final class FailoverSql {
 
   private FailoverSql() {}
 
-  static WorkRevision job(Row row) {
-    return new WorkRevision(
-        row.get(JOBS_AMBIGUOUS_ONLY_BY.SCOPE_ID),
-        row.get(JOBS_AMBIGUOUS_ONLY_BY.WORK_ID),
-        row.get(JOBS_AMBIGUOUS_ONLY_BY.REVISION));
+  private static Statement page(Table<?> table, Condition condition) {
+    Field<UUID> id = sameColumn(table, WORK.WORK_ID);
+    return Statement.ofRows(
+        select(id)
+            .from(table)
+            .where(sameColumn(table, WORK.SCOPE_KEY).eq(SCOPE_KEY))
+            .and(id.gt(WORK_ID))
+            .and(condition)
+            .orderBy(id)
+            .limit(ROW_LIMIT));
   }
 }

@@ -1,21 +1,25 @@
 package dev.handofffence.internal.operator;
 
 import static dev.handofffence.generated.Tables.FAILOVER;
-import static dev.handofffence.internal.operator.OperatorSql.ROW_COUNT;
-import static dev.handofffence.internal.operator.OperatorSql.toEnum;
 
-import dev.handofffence.Evidence;
+import dev.handofffence.internal.lifecycle.Cause;
+import dev.handofffence.internal.lifecycle.Change;
+import dev.handofffence.internal.lifecycle.Job;
+import dev.handofffence.internal.lifecycle.Jobs;
 import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Enums;
 import dev.handofffence.internal.sql.Results;
+import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.validation.Arguments;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.FailoverView;
-import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.ScopeView;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -31,7 +35,6 @@ record Failovers(OperatorContext context) {
       Instant detectedAt,
       FailoverView.Kind kind,
       boolean lossless,
-      long ambiguousJobs,
       Optional<Instant> acknowledgedAt,
       Optional<String> actor,
       Optional<String> reason)
@@ -54,20 +57,42 @@ record Failovers(OperatorContext context) {
    */
   long confirmNoDataLoss(int id, AuditInfo audit) {
     Binds binds = bindExisting(id, audit);
-    if (context.dryRun()) {
-      return context.query(FailoverSql.COUNT_AMBIGUOUS, binds).single().get(ROW_COUNT);
+    if (!context.dryRun()) {
+      execute(FailoverSql.CONFIRM_NO_DATA_LOSS, binds);
     }
-    Results confirmed = execute(FailoverSql.CONFIRM_NO_DATA_LOSS, binds);
-    long cleared =
-        confirmed.of(FailoverSql.CONFIRM_NO_DATA_LOSS).single().get(FailoverSql.CLEARED_JOBS);
-    // A suspended job cannot simply become ready if it has a cancellation request, or if one of its
-    // attempts ended after the failover. CONFIRM_NO_DATA_LOSS leaves such jobs ambiguous. The
-    // failover was their only cause of ambiguity, so resolve them as not applied.
-    WorkFilter suspended =
-        WorkFilter.exactly(context.query(FailoverSql.AMBIGUOUS, binds).map(FailoverSql::job));
-    CommandSpec resolve =
-        CommandSpec.resolve(CommandSpec.RESOLVE, suspended, Evidence.notApplied(), null);
-    return cleared + new BulkCommand(context, audit).changeJobs(resolve).changed();
+    Change.Audit history = context.command("no_data_loss", audit).forHistory();
+    long cleared = 0;
+    for (ScopeView scope : context.allScopes()) {
+      for (Statement query :
+          List.of(FailoverSql.UNFINISHED_IN_DOUBT, FailoverSql.FINISHED_IN_DOUBT)) {
+        for (JobPages pages = new JobPages(query, scope.scope()); pages.hasNext(); ) {
+          cleared +=
+              review(scope.scope(), pages, history).stream()
+                  .filter(job -> job.isAmbiguousOnlyBy(id))
+                  .count();
+        }
+      }
+    }
+    return cleared;
+  }
+
+  /** Reviews the next page of jobs in a transaction, and returns the jobs as they were. */
+  private Collection<Job> review(String scope, JobPages pages, Change.Audit history) {
+    return LockTimeouts.inTransaction(
+        context.dataSource(),
+        "Reviewing jobs after a failover",
+        transaction -> {
+          if (context.dryRun()) {
+            return pages.next(transaction, /* lock= */ false);
+          }
+          Script begin = CommandSql.BEGIN.then(CommandSql.LOCK_SCOPE);
+          RoundTrip.execute(transaction, begin, OperatorSql.binds(scope));
+          Collection<Job> jobs = pages.next(transaction, /* lock= */ true);
+          Jobs.write(
+              transaction,
+              jobs.stream().map(job -> Jobs.change(job, new Cause.Review(), history)).toList());
+          return jobs;
+        });
   }
 
   /**
@@ -117,9 +142,8 @@ record Failovers(OperatorContext context) {
     return new Snapshot(
         row.get(FAILOVER.FAILOVER_ID),
         row.get(FAILOVER.DETECTED_AT),
-        toEnum(FailoverView.Kind.class, row.get(FAILOVER.KIND)),
+        Enums.of(FailoverView.Kind.class, row.get(FAILOVER.KIND)),
         row.get(FAILOVER.LOSSLESS),
-        row.get(FAILOVER.AMBIGUOUS_JOBS),
         Optional.ofNullable(row.get(FAILOVER.ACKNOWLEDGED_AT)),
         Optional.ofNullable(row.get(FAILOVER.ACTOR)),
         Optional.ofNullable(row.get(FAILOVER.REASON)));

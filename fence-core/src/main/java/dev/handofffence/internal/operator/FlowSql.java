@@ -9,7 +9,6 @@ import static dev.handofffence.generated.Tables.PROVIDER_CONTRACT;
 import static dev.handofffence.generated.Tables.PROVIDER_STATE;
 import static dev.handofffence.internal.operator.OperatorSql.NOW;
 import static dev.handofffence.internal.operator.OperatorSql.SCOPE_KEY;
-import static dev.handofffence.internal.operator.OperatorSql.toEnum;
 import static dev.handofffence.internal.sql.JooqCompat.exists;
 import static org.jooq.impl.DSL.deleteFrom;
 import static org.jooq.impl.DSL.inline;
@@ -23,6 +22,7 @@ import dev.handofffence.Limit;
 import dev.handofffence.generated.Routines;
 import dev.handofffence.generated.routines.AddDefaultProvider;
 import dev.handofffence.internal.dispatch.LimitSql;
+import dev.handofffence.internal.sql.Enums;
 import dev.handofffence.internal.sql.FunctionCall;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
@@ -209,7 +209,7 @@ final class FlowSql {
 
   private static Optional<FlowWait> waiting(@Nullable String reason, @Nullable Instant until) {
     return Optional.ofNullable(reason)
-        .map(text -> toEnum(FlowWait.Reason.class, text))
+        .map(text -> Enums.of(FlowWait.Reason.class, text))
         .map(cause -> new FlowWait(cause, Optional.ofNullable(until)));
   }
 }

@@ -22,7 +22,6 @@ import dev.handofffence.internal.store.StoreSql;
 import dev.handofffence.operator.WorkView;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Locale;
 import java.util.UUID;
 import org.jooq.Condition;
 import org.jooq.Field;
@@ -112,15 +111,5 @@ final class OperatorSql {
 
   static Field<Duration> timeSince(Field<Instant> time) {
     return field("({0} - {1})", CONTRACT.LEASE_DURATION.getDataType(), NOW, time);
-  }
-
-  /** Converts a lowercase value from the database to the enum constant with the same name. */
-  static <E extends Enum<E>> E toEnum(Class<E> type, String text) {
-    return Enum.valueOf(type, text.toUpperCase(Locale.ROOT));
-  }
-
-  /** Converts an enum constant to the lowercase value that the database uses. */
-  static String toText(Enum<?> constant) {
-    return constant.name().toLowerCase(Locale.ROOT);
   }
 }

@@ -3,8 +3,6 @@ package dev.handofffence.internal.operator;
 import static dev.handofffence.generated.Tables.CONTRACT;
 import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.DISPATCH_QUEUE;
-import static dev.handofffence.generated.Tables.OUTCOME;
-import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.internal.operator.OperatorSql.ACTIVE_EPOCH;
@@ -15,8 +13,6 @@ import static dev.handofffence.internal.operator.OperatorSql.WORK_ID;
 import static dev.handofffence.internal.operator.OperatorSql.isBoundJob;
 import static dev.handofffence.internal.sql.Columns.column;
 import static dev.handofffence.internal.sql.Columns.named;
-import static org.jooq.impl.DSL.coalesce;
-import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.greatest;
 import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.lateral;
@@ -28,12 +24,10 @@ import static org.jooq.impl.DSL.trueCondition;
 import static org.jooq.impl.DSL.update;
 import static org.jooq.impl.DSL.withRecursive;
 
-import dev.handofffence.generated.enums.PermitState;
 import dev.handofffence.generated.tables.Dispatch;
 import dev.handofffence.internal.sql.ArrayColumn;
 import dev.handofffence.internal.sql.ArrayTable;
 import dev.handofffence.internal.sql.Conditions;
-import dev.handofffence.internal.sql.JooqCompat;
 import dev.handofffence.internal.sql.PlannerSql;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
@@ -47,8 +41,6 @@ import org.jooq.CommonTableExpression;
 import org.jooq.Condition;
 import org.jooq.Field;
 import org.jooq.Param;
-import org.jooq.Record1;
-import org.jooq.Select;
 import org.jooq.SelectLimitStep;
 import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
@@ -92,15 +84,6 @@ final class ReconciliationSql {
    */
   private static final int MAX_DOUBLINGS = 40;
 
-  /**
-   * The time of the first reconciliation of a newly suspended job. If a command suspended the job
-   * in the middle of an attempt, the worker may still be running that attempt. The delay is
-   * therefore at least one lease duration, which gives that worker time to notice that it has lost
-   * the lease.
-   */
-  static final Field<Instant> FIRST_RECONCILE_AT =
-      Times.plus(NOW, greatest(CONTRACT.RETRY_INITIAL, CONTRACT.LEASE_DURATION));
-
   /** The position of a scope among those that one poll visits, starting at 1. */
   static final Field<Integer> SCOPE_POSITION = named("number", SQLDataType.INTEGER);
 
@@ -111,14 +94,6 @@ final class ReconciliationSql {
    * scope without a due job yields one row with a null job ID.
    */
   static final Script FIND = Script.of(Statement.of(select(PlannerSql.USE_INDEXES)), DUE_WORK);
-
-  /**
-   * The reference of an operation that may still have an effect, or null if the job has none. The
-   * reference normally comes from a permit. If the permit does not have it, for example because a
-   * failover lost the permit, it comes from a late outcome.
-   */
-  static final Field<String> OPEN_REFERENCE =
-      coalesce(referenceOfUnresolvedPermit(), referenceWithoutPermit()).as("reference");
 
   static final Statement CLAIMED_WORK = claim();
 
@@ -246,58 +221,10 @@ final class ReconciliationSql {
                 WORK.IDEMPOTENCY_KEY,
                 WORK.PROVIDER_KEY,
                 WORK.HEADERS,
-                OPEN_REFERENCE,
+                DISPATCH.REFERENCE,
                 DISPATCH.ATTEMPT,
                 DISPATCH.RECONCILE_COUNT,
                 DISPATCH.REVISION));
-  }
-
-  private static Field<String> referenceOfUnresolvedPermit() {
-    return field(
-        select(PERMIT.REFERENCE)
-            .from(PERMIT)
-            .where(isBoundJob(PERMIT))
-            .and(PERMIT.STATE.eq(inline(PermitState.unresolved)))
-            .and(PERMIT.REFERENCE.isNotNull())
-            .and(PERMIT.REFERENCE.notIn(rejectedReferences()))
-            .orderBy(PERMIT.LEASE_GENERATION.desc())
-            .limit(inline(1)));
-  }
-
-  /**
-   * Selects the reference of a late pending outcome, unless another attempt has started since. The
-   * outcome's operation may have been resolved as not applied before that attempt.
-   */
-  private static Field<String> referenceWithoutPermit() {
-    var laterPermits =
-        select(PERMIT.WORK_ID)
-            .from(PERMIT)
-            .where(isBoundJob(PERMIT))
-            .and(PERMIT.GRANTED_AT.gt(OUTCOME.RECORDED_AT));
-    var permitReferences =
-        select(PERMIT.REFERENCE)
-            .from(PERMIT)
-            .where(isBoundJob(PERMIT))
-            .and(PERMIT.REFERENCE.isNotNull());
-    return field(
-        select(OUTCOME.REFERENCE)
-            .from(OUTCOME)
-            .where(isBoundJob(OUTCOME))
-            .and(OUTCOME.KIND.eq(inline("pending")))
-            .and(OUTCOME.REFERENCE.notIn(permitReferences))
-            .and(JooqCompat.notExists(laterPermits))
-            .and(OUTCOME.REFERENCE.notIn(rejectedReferences()))
-            .orderBy(OUTCOME.ENTRY.desc())
-            .limit(inline(1)));
-  }
-
-  /** Selects the references of the job's rejected operations. They are never null. */
-  private static Select<Record1<String>> rejectedReferences() {
-    var rejection = OUTCOME.as("rejection");
-    return select(rejection.REFERENCE)
-        .from(rejection)
-        .where(isBoundJob(rejection))
-        .and(rejection.KIND.eq(inline("rejected")));
   }
 
   /**

@@ -4,17 +4,27 @@ import dev.handofffence.Evidence;
 import dev.handofffence.OutcomeStatus;
 import dev.handofffence.Problem;
 import dev.handofffence.WorkContract;
+import dev.handofffence.internal.lifecycle.Fact;
+import dev.handofffence.internal.lifecycle.Job;
+import dev.handofffence.internal.lifecycle.JobKey;
+import dev.handofffence.internal.lifecycle.Jobs;
+import dev.handofffence.internal.sql.Results;
+import dev.handofffence.internal.sql.RoundTrip;
+import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.store.ScopeKey;
+import dev.handofffence.internal.store.StoreCheck;
 import dev.handofffence.internal.store.StoreIdentity;
+import dev.handofffence.internal.store.StoreSql;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.WorkFilter;
 import java.util.Collections;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 import javax.sql.DataSource;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Stores the evidence that a reconciler has returned. The evidence is processed and audited like an
@@ -46,8 +56,13 @@ public record ReconciliationWriter(StoreIdentity store, DataSource runtime) {
   public <R> CommandResult record(
       AmbiguousWork work, WorkContract<?, R> contract, Evidence<R> evidence) {
     EncodedResult encoded = EncodedResult.of(evidence, contract.resultCodec());
+    String operation = evidence.reference().or(work::reference).orElse(null);
+    Report report =
+        new Report(
+            Report.fact(Fact.Source.RECONCILER, operation, evidence, encoded),
+            contract.resultCodec().format());
     if (evidence.rejectionCode().isPresent() && work.reference().isPresent()) {
-      return CommandResult.of(finishesAsOutcome(work, evidence, encoded) ? 1 : 0, Map.of());
+      return CommandResult.of(finishes(work, report) ? 1 : 0, Map.of());
     }
     String finding = evidence.isApplied() ? "happened" : "did not happen";
     AuditInfo audit =
@@ -56,22 +71,30 @@ public record ReconciliationWriter(StoreIdentity store, DataSource runtime) {
             .commandId(ACTOR + ":" + work.revision());
     CommandSpec spec =
         CommandSpec.resolve(
-            CommandSpec.RECONCILE, WorkFilter.byId(work.workId()), evidence, encoded);
+            Fact.Source.RECONCILER, WorkFilter.byId(work.workId()), evidence, encoded);
     Map<UUID, OptionalLong> job = Map.of(work.workId(), OptionalLong.of(work.revision()));
     CommandResult result =
         new CommandBatch(spec, spec.toCommand(store, audit), work.scope(), job).execute(runtime);
     boolean hasChanged = !Collections.disjoint(result.refused().keySet(), JOB_CHANGED);
-    if (evidence.isApplied() && hasChanged && finishesAsOutcome(work, evidence, encoded)) {
+    if (evidence.isApplied() && hasChanged && finishes(work, report)) {
       return CommandResult.of(1, Map.of());
     }
     return result;
   }
 
-  /** Records the evidence as an outcome, and returns whether that finished the job. */
-  private boolean finishesAsOutcome(
-      AmbiguousWork work, Evidence<?> evidence, @Nullable EncodedResult result) {
-    Outcome outcome = Outcome.of(ACTOR, work.reference().orElse(null), evidence, result);
-    return new OutcomeRecorder(store, work.scope(), outcome).record(runtime, work.workId())
-        == OutcomeStatus.COMPLETED;
+  /** Records a report, and returns whether that finished the job. */
+  private boolean finishes(AmbiguousWork work, Report report) {
+    Script begin = CommandSql.BEGIN.then(CommandSql.LOCK_SCOPE).then(Script.of(StoreSql.READ));
+    return LockTimeouts.inTransaction(
+        runtime,
+        "Recording an outcome",
+        transaction -> {
+          Results results = RoundTrip.execute(transaction, begin, OperatorSql.binds(work.scope()));
+          StoreCheck.verify(StoreSql.store(results.of(StoreSql.READ)), store);
+          Optional<Job> job =
+              Jobs.lock(transaction, JobKey.of(ScopeKey.of(work.scope()), work.workId()));
+          return job.isPresent()
+              && report.record(transaction, job.get()) == OutcomeStatus.COMPLETED;
+        });
   }
 }

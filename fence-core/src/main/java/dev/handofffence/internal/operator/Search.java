@@ -1,7 +1,9 @@
 package dev.handofffence.internal.operator;
 
+import dev.handofffence.Effect;
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
+import dev.handofffence.WorkState;
 import dev.handofffence.internal.operator.SearchSql.Candidates;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Row;
@@ -67,9 +69,12 @@ record Search(
       return Candidates.BY_ID;
     } else if (filter.key().isPresent()) {
       return Candidates.BY_KEY;
-    } else if (filter.state().isEmpty()
-        || defaults == Candidates.OLD_EPOCH
-        || defaults == Candidates.FAILING_CALL) {
+    } else if (defaults == Candidates.OLD_EPOCH || defaults == Candidates.FAILING_CALL) {
+      return defaults;
+    } else if (filter.effect().orElse(Effect.YES) != Effect.YES
+        && filter.state().orElse(WorkState.SUCCEEDED) == WorkState.SUCCEEDED) {
+      return Candidates.UNCONFIRMED;
+    } else if (filter.state().isEmpty()) {
       return defaults;
     }
     return switch (filter.state().get()) {

@@ -4,6 +4,7 @@ import static dev.handofffence.generated.Tables.CONTRACT;
 import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.EPOCH;
 import static dev.handofffence.generated.Tables.FAILING_CALL;
+import static dev.handofffence.generated.Tables.FINISHED_WORK;
 import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.generated.Tables.WORK;
@@ -34,8 +35,10 @@ import dev.handofffence.generated.enums.DispatchState;
 import dev.handofffence.generated.enums.PermitState;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Conditions;
+import dev.handofffence.internal.sql.Enums;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.sql.Times;
+import dev.handofffence.internal.store.ServerSql;
 import dev.handofffence.operator.WorkFilter;
 import java.time.Instant;
 import java.util.Map;
@@ -66,6 +69,7 @@ final class SearchSql {
   private static final Param<String> STATUS = param("status", SQLDataType.VARCHAR);
   private static final Param<String> STATE = param("state", SQLDataType.VARCHAR);
   private static final Param<String> CONTRACT_NAME = param("contract", SQLDataType.VARCHAR);
+  private static final Param<String> EFFECT = param("effect", SQLDataType.VARCHAR);
   private static final Param<String> CODE = param("code", SQLDataType.VARCHAR);
   private static final Param<Double> SINCE = param("since", SQLDataType.DOUBLE);
 
@@ -90,6 +94,8 @@ final class SearchSql {
     FAILED_OR_CANCELED,
     SUCCEEDED,
     NOT_SUCCEEDED,
+    /** Like {@link #NOT_SUCCEEDED}, and the succeeded jobs whose effect is disputed. */
+    UNCONFIRMED,
     /** The jobs with a failing completion callback or reconciler. */
     FAILING_CALL,
     ALL
@@ -143,6 +149,9 @@ final class SearchSql {
       case SUCCEEDED -> newestPerScope(PERMIT, PERMIT.STATE.eq(inline(PermitState.applied)));
       case NOT_SUCCEEDED ->
           keysOf(Candidates.UNFINISHED).unionAll(keysOf(Candidates.FAILED_OR_CANCELED));
+      case UNCONFIRMED ->
+          keysOf(Candidates.UNFINISHED)
+              .unionAll(newestPerScope(FINISHED_WORK, condition(FINISHED_WORK.UNSUCCESSFUL)));
       case FAILING_CALL -> newestPerScope(FAILING_CALL, trueCondition());
       case ALL -> keysOf(Candidates.NOT_SUCCEEDED).unionAll(keysOf(Candidates.SUCCEEDED));
     };
@@ -153,11 +162,12 @@ final class SearchSql {
         .set(SCOPE_ID, filter.scope().orElse(ANY))
         .set(KEY, filter.key().orElse(ANY))
         .set(KEY_PREFIX, filter.keyPrefix().orElse(ANY))
-        .set(STATUS, filter.status().map(OperatorSql::toText).orElse(ANY))
+        .set(STATUS, filter.status().map(Enums::text).orElse(ANY))
         .set(WORK_ID, filter.workId().orElse(NO_WORK))
-        .set(STATE, filter.state().map(OperatorSql::toText).orElse(ANY))
+        .set(STATE, filter.state().map(Enums::text).orElse(ANY))
         .set(CONTRACT_NAME, filter.contract().orElse(ANY))
         .set(CODE, filter.code().orElse(ANY))
+        .set(EFFECT, filter.effect().map(Enums::text).orElse(ANY))
         .set(SINCE, filter.since().orElse(Instant.EPOCH).toEpochMilli() / 1000.0);
   }
 
@@ -197,8 +207,12 @@ final class SearchSql {
         .and(matchesIfSet(CONTRACT_NAME, column(job, CONTRACT.NAME)))
         .and(
             CODE.eq(inline(ANY))
-                .or(column(job, WorkViewSql.CODE).eq(CODE))
-                .or(column(job, WORK_STATE.REASON).eq(CODE)))
+                .or(column(job, WORK_STATE.CODE).eq(CODE))
+                .or(
+                    column(job, WORK_STATE.REASON)
+                        .isNotNull()
+                        .and(column(job, WORK_STATE.ATTEMPT_CODE).eq(CODE))))
+        .and(matchesIfSet(EFFECT, column(job, WORK_STATE.EFFECT)))
         .and(column(job, WorkViewSql.CHANGED_AT).ge(Times.since1970(SINCE)));
   }
 
@@ -274,12 +288,16 @@ final class SearchSql {
             .from(DISPATCH)
             .where(DISPATCH.STATE.eq(inline(DispatchState.ready)))
             .and(DISPATCH.EPOCH_NO.eq(EPOCH.EPOCH_NO))
+            .and(DISPATCH.FAILOVER_NO.eq(named("failover_number", SQLDataType.INTEGER)))
             .and(DISPATCH.CONTRACT_KEY.eq(CONTRACT.CONTRACT_KEY))
             .and(DISPATCH.SCOPE_KEY.eq(BATCH_SCOPE_KEY))
             .limit(inline(1))
             .asTable("ready");
+    Table<?> failoverNumbers =
+        table("pg_catalog.generate_series(-{0}, {0})", ServerSql.FAILOVER_NO)
+            .as("failovers", "failover_number");
     return select(inline(1))
-        .from(EPOCH, CONTRACT, lateral(ready))
+        .from(EPOCH, failoverNumbers, CONTRACT, lateral(ready))
         .where(EPOCH.EPOCH_NO.lt(ACTIVE_EPOCH))
         .unionAll(
             select(inline(1))

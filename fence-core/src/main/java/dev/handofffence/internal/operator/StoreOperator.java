@@ -1,17 +1,18 @@
 package dev.handofffence.internal.operator;
 
-import static dev.handofffence.generated.Tables.DISPATCH;
+import static dev.handofffence.generated.Tables.UNFINISHED_WORK;
 import static dev.handofffence.internal.operator.OperatorSql.ROW_COUNT;
 import static dev.handofffence.internal.operator.OperatorSql.ROW_LIMIT;
 import static dev.handofffence.internal.operator.OperatorSql.WORK_ID;
-import static dev.handofffence.internal.operator.OperatorSql.toEnum;
 
 import dev.handofffence.Evidence;
 import dev.handofffence.Limit;
 import dev.handofffence.WorkState;
 import dev.handofffence.internal.jdbc.AutocommitConnection;
+import dev.handofffence.internal.lifecycle.Fact;
 import dev.handofffence.internal.operator.SearchSql.Candidates;
 import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Enums;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.sql.Script;
@@ -108,7 +109,9 @@ public final class StoreOperator implements WorkOperator {
   private Stream<WorkCount> countJobs(Statement query) {
     Stream<WorkCount> counts = context.queryAllScopes(query).map(CountSql::read);
     return merge(
-            counts, count -> List.of(count.contract(), count.status(), count.code()), CountSql::add)
+            counts,
+            count -> List.of(count.contract(), count.status(), count.code(), count.effect()),
+            CountSql::add)
         .sorted(Comparator.comparingLong(WorkCount::count).reversed());
   }
 
@@ -188,7 +191,7 @@ public final class StoreOperator implements WorkOperator {
     }
     Binds binds =
         context.command("acknowledge", audit).bindJobs(conflict.work().scope(), List.of(id));
-    binds.set(WORK_ID, id).set(OutcomeSql.ENTRY, conflict.number());
+    binds.set(WORK_ID, id).set(ConflictSql.ENTRY, conflict.number());
     return tryUpdate("Acknowledging a conflict", CommandSql.BEGIN, ConflictSql.ACKNOWLEDGE, binds);
   }
 
@@ -226,7 +229,7 @@ public final class StoreOperator implements WorkOperator {
     }
     EncodedResult result = EncodedResult.of(evidence, this::isJson);
     return new BulkCommand(context, audit)
-        .changeJobs(CommandSpec.resolve(CommandSpec.RESOLVE, filter, evidence, result));
+        .changeJobs(CommandSpec.resolve(Fact.Source.OPERATOR, filter, evidence, result));
   }
 
   private boolean isJson(String text) {
@@ -336,7 +339,7 @@ public final class StoreOperator implements WorkOperator {
   @Override
   public Optional<FailoverView.Kind> pendingFailover() {
     String kind = context.queryStore(FailoverSql.PENDING).single().get(FailoverSql.PENDING_KIND);
-    return Optional.ofNullable(kind).map(text -> toEnum(FailoverView.Kind.class, text));
+    return Optional.ofNullable(kind).map(text -> Enums.of(FailoverView.Kind.class, text));
   }
 
   @Override
@@ -344,7 +347,7 @@ public final class StoreOperator implements WorkOperator {
     Stream<Row> counts = context.queryAllScopes(FailoverSql.COUNT_BY_FAILOVER);
     return counts.collect(
         Collectors.toUnmodifiableMap(
-            row -> row.get(DISPATCH.FAILOVER_ID), row -> row.get(ROW_COUNT), Long::sum));
+            row -> row.get(UNFINISHED_WORK.FAILOVER_ID), row -> row.get(ROW_COUNT), Long::sum));
   }
 
   @Override

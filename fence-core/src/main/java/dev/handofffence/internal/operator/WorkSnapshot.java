@@ -1,5 +1,6 @@
 package dev.handofffence.internal.operator;
 
+import dev.handofffence.Effect;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkState;
 import dev.handofffence.operator.SuspendReason;
@@ -24,7 +25,9 @@ record WorkSnapshot(
     WorkStatus status,
     boolean isDue,
     Optional<SuspendReason> suspendReason,
+    Effect effect,
     Optional<String> code,
+    Optional<String> attemptCode,
     long revision,
     int attempt,
     int maxAttempts,
@@ -50,7 +53,7 @@ record WorkSnapshot(
         + " "
         + state
         + suspendReason.map(reason -> " " + reason).orElse("")
-        + code.map(text -> " " + text).orElse("")
+        + (suspendReason.isPresent() ? attemptCode : code).map(text -> " " + text).orElse("")
         + "]";
   }
 }

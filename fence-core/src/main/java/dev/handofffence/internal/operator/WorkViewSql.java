@@ -5,8 +5,6 @@ import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.generated.Tables.WORK_STATE;
 import static dev.handofffence.internal.operator.OperatorSql.isSameJob;
-import static dev.handofffence.internal.operator.OperatorSql.toEnum;
-import static dev.handofffence.internal.operator.OperatorSql.toText;
 import static org.jooq.impl.DSL.coalesce;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
@@ -14,11 +12,13 @@ import static org.jooq.impl.DSL.noCondition;
 import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.when;
 
+import dev.handofffence.Effect;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkState;
-import dev.handofffence.internal.dispatch.TimeLimitsSql;
+import dev.handofffence.internal.sql.Enums;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.SessionSettings;
+import dev.handofffence.internal.store.WorkReader;
 import dev.handofffence.operator.SuspendReason;
 import dev.handofffence.operator.WorkStatus;
 import dev.handofffence.operator.WorkView;
@@ -43,16 +43,6 @@ final class WorkViewSql {
       SessionSettings.function("statement_timestamp", SQLDataType.INSTANT);
 
   /**
-   * The code with which the job finished, or else the latest code of its attempts. It is null for a
-   * job that succeeded.
-   */
-  static final Field<String> CODE =
-      when(
-              WORK_STATE.STATE.ne(inline("succeeded")),
-              coalesce(WORK_STATE.CODE, fromLatestPermit(PERMIT.CODE, PERMIT.CODE.isNotNull())))
-          .as("code");
-
-  /**
    * When the job finished or was suspended. For any other job, this is when its latest permit last
    * changed, or the enqueue time if it has no permit.
    */
@@ -67,15 +57,29 @@ final class WorkViewSql {
           .as("changed_at");
 
   /**
-   * The end of an ambiguous job's idempotency window. If a restore made the job ambiguous, this
-   * time is not stored until an operator releases the job. Until then, it is computed from the
-   * enqueue time.
+   * The end of an ambiguous job's idempotency window. If a restore or failover made the job
+   * ambiguous, this time is not stored until the job is released or reviewed. Until then, it is
+   * computed from the enqueue time.
    */
   private static final Field<Instant> REPEAT_UNTIL =
-      when(
-              WORK_STATE.AMBIGUOUS,
-              coalesce(WORK_STATE.REPEAT_UNTIL, TimeLimitsSql.windowEnd(WORK_STATE.ENQUEUED_AT)))
+      coalesce(
+              WORK_STATE.REPEAT_UNTIL,
+              when(
+                  WORK_STATE.AMBIGUOUS,
+                  field(
+                      "({0} + {1} - {2})",
+                      SQLDataType.INSTANT,
+                      WORK_STATE.ENQUEUED_AT,
+                      CONTRACT.IDEMPOTENCY_WINDOW,
+                      CONTRACT.ATTEMPT_TIMEOUT)))
           .as(WORK_STATE.REPEAT_UNTIL);
+
+  /** The declaration of the last attempt, or else the one with which the job was enqueued. */
+  private static final Field<dev.handofffence.generated.enums.ProviderSafety> PROVIDER_SAFETY =
+      coalesce(
+              fromLatestPermit(PERMIT.PROVIDER_SAFETY, PERMIT.PROVIDER_SAFETY.isNotNull()),
+              CONTRACT.PROVIDER_SAFETY)
+          .as(CONTRACT.PROVIDER_SAFETY);
 
   static final Field<String> STATUS =
       status(WORK_STATE.STATE, WORK_STATE.ATTEMPT, WORK_STATE.DUE_AT, WORK_STATE.NOT_BEFORE)
@@ -93,14 +97,16 @@ final class WorkViewSql {
           WORK_STATE.PURGED,
           CONTRACT.NAME,
           CONTRACT.VERSION,
-          CONTRACT.PROVIDER_SAFETY,
+          PROVIDER_SAFETY,
           CONTRACT.RESULT_FORMAT,
           CONTRACT.MAX_ATTEMPTS,
           WORK_STATE.STATE,
           STATUS,
           IS_DUE,
           WORK_STATE.REASON,
-          CODE,
+          WORK_STATE.EFFECT,
+          WORK_STATE.CODE,
+          WORK_STATE.ATTEMPT_CODE,
           WORK_STATE.REVISION,
           WORK_STATE.ATTEMPT,
           WORK_STATE.AMBIGUOUS,
@@ -122,13 +128,14 @@ final class WorkViewSql {
    */
   static Field<String> status(
       Field<String> state, Field<Integer> attempt, Field<Instant> dueAt, Field<Instant> notBefore) {
-    return when(state.eq(inline("leased")), inline(toText(WorkStatus.RUNNING)))
-        .when(state.eq(inline("suspended")), inline(toText(WorkStatus.NEEDS_ATTENTION)))
+    return when(state.eq(inline("leased")), inline(Enums.text(WorkStatus.RUNNING)))
+        .when(state.eq(inline("suspended")), inline(Enums.text(WorkStatus.NEEDS_ATTENTION)))
         .when(state.ne(inline("ready")), state)
-        .when(notBefore.gt(STATEMENT_TIME), inline(toText(WorkStatus.SCHEDULED)))
+        .when(notBefore.gt(STATEMENT_TIME), inline(Enums.text(WorkStatus.SCHEDULED)))
         .when(
-            attempt.gt(inline(0)).or(dueAt.gt(STATEMENT_TIME)), inline(toText(WorkStatus.RETRYING)))
-        .otherwise(inline(toText(WorkStatus.QUEUED)));
+            attempt.gt(inline(0)).or(dueAt.gt(STATEMENT_TIME)),
+            inline(Enums.text(WorkStatus.RETRYING)))
+        .otherwise(inline(Enums.text(WorkStatus.QUEUED)));
   }
 
   /** Selects the {@link #COLUMNS} of one job, followed by any extra columns. */
@@ -145,7 +152,7 @@ final class WorkViewSql {
   }
 
   static WorkView view(Row row) {
-    WorkState state = toEnum(WorkState.class, row.get(WORK_STATE.STATE));
+    WorkState state = WorkReader.state(row.get(WORK_STATE.STATE));
     boolean hasDueTime =
         state == WorkState.READY || state == WorkState.LEASED || state == WorkState.PENDING;
     return new WorkSnapshot(
@@ -156,15 +163,17 @@ final class WorkViewSql {
         row.get(WORK_STATE.PURGED),
         row.get(CONTRACT.NAME),
         Integer.parseInt(row.get(CONTRACT.VERSION)),
-        toEnum(ProviderSafety.class, row.get(CONTRACT.PROVIDER_SAFETY).name()),
+        Enums.of(ProviderSafety.class, row.get(PROVIDER_SAFETY)),
         row.get(CONTRACT.RESULT_FORMAT),
         state,
-        toEnum(WorkStatus.class, row.get(STATUS)),
+        Enums.of(WorkStatus.class, row.get(STATUS)),
         state == WorkState.READY && row.get(IS_DUE),
         Optional.ofNullable(row.get(WORK_STATE.REASON))
             .filter(reason -> state == WorkState.SUSPENDED)
-            .map(reason -> toEnum(SuspendReason.class, reason)),
-        Optional.ofNullable(row.get(CODE)),
+            .map(reason -> Enums.of(SuspendReason.class, reason)),
+        Enums.of(Effect.class, row.get(WORK_STATE.EFFECT)),
+        Optional.ofNullable(row.get(WORK_STATE.CODE)),
+        Optional.ofNullable(row.get(WORK_STATE.ATTEMPT_CODE)),
         row.get(WORK_STATE.REVISION),
         row.get(WORK_STATE.ATTEMPT),
         row.get(CONTRACT.MAX_ATTEMPTS),

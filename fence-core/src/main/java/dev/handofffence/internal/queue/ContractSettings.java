@@ -36,8 +36,7 @@ record ContractSettings(WorkContract<?, ?> definition, RetryPolicy retry, long k
             .micros(contract.leaseDuration())
             .micros(contract.timeout())
             .micros(contract.idempotencyWindow().orElse(Duration.ZERO))
-            .number(Double.doubleToLongBits(retry.jitter()))
-            .number(contract.notifiesOnCompletion() ? 1 : 0);
+            .number(Double.doubleToLongBits(retry.jitter()));
     retry.maxAge().ifPresentOrElse(digest::micros, () -> digest.number(NO_MAX_AGE));
     retry.offsets().forEach(digest::micros);
     return new ContractSettings(contract, retry, ByteBuffer.wrap(digest.sum()).getLong());

@@ -1,9 +1,11 @@
 package dev.handofffence.internal.queue;
 
-import static dev.handofffence.generated.Tables.DISPATCH;
+import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.generated.Tables.SCOPE;
+import static dev.handofffence.generated.Tables.UNFINISHED_WORK;
 import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.internal.sql.Columns.column;
+import static dev.handofffence.internal.sql.Columns.sameColumn;
 import static dev.handofffence.internal.sql.SessionSettings.clock;
 import static org.jooq.impl.DSL.coalesce;
 import static org.jooq.impl.DSL.condition;
@@ -13,9 +15,9 @@ import static org.jooq.impl.DSL.lateral;
 import static org.jooq.impl.DSL.noCondition;
 import static org.jooq.impl.DSL.select;
 
+import dev.handofffence.generated.enums.PermitState;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.LookupSql;
-import dev.handofffence.internal.store.StoreSql;
 import java.util.UUID;
 import org.jooq.Condition;
 import org.jooq.Field;
@@ -70,12 +72,16 @@ final class DiagnosisSql {
   static final Field<String> STATE =
       coalesce(
               field(
-                  select(LookupSql.unfinishedState(StoreSql.epochNo()))
-                      .from(DISPATCH)
-                      .where(DISPATCH.SCOPE_KEY.eq(RequestTable.SCOPE_KEY.field()))
-                      .and(DISPATCH.WORK_ID.eq(column(EXISTING, WORK.WORK_ID)))),
+                  select(UNFINISHED_WORK.STATE)
+                      .from(UNFINISHED_WORK)
+                      .where(isExisting(UNFINISHED_WORK))),
               column(EXISTING, WORK.FINAL_STATE).cast(SQLDataType.CLOB),
-              inline("succeeded"))
+              field(
+                  select(inline("succeeded"))
+                      .from(PERMIT)
+                      .where(isExisting(PERMIT))
+                      .and(PERMIT.STATE.eq(inline(PermitState.applied)))
+                      .limit(inline(1))))
           .as("existing_state");
 
   static final Field<Boolean> DEADLINE_PASSED =
@@ -90,6 +96,12 @@ final class DiagnosisSql {
               .on(noCondition()));
 
   private DiagnosisSql() {}
+
+  private static Condition isExisting(Table<?> table) {
+    return sameColumn(table, WORK.SCOPE_KEY)
+        .eq(RequestTable.SCOPE_KEY.field())
+        .and(sameColumn(table, WORK.WORK_ID).eq(column(EXISTING, WORK.WORK_ID)));
+  }
 
   /**
    * Evaluates a condition on the request's scope. The result is null if the scope does not exist.

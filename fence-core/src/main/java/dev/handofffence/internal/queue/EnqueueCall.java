@@ -96,6 +96,8 @@ final class EnqueueCall {
       reject(id, Problem.SCOPE_COLLISION);
     } else if (isTrue(request.get(DiagnosisSql.IS_DISABLED))) {
       reject(id, Problem.SCOPE_DISABLED);
+    } else if (existingId != null && request.get(DiagnosisSql.STATE) == null) {
+      reject(id, Problem.SCHEMA_INCONSISTENT);
     } else if (isTrue(request.get(DiagnosisSql.IS_DUPLICATE))) {
       WorkState state = WorkState.valueOf(request.get(DiagnosisSql.STATE).toUpperCase(Locale.ROOT));
       results.put(id, OperationResult.success(new Enqueued(existingId, true, state)));

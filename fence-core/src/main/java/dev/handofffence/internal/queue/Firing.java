@@ -6,6 +6,9 @@ import dev.handofffence.Problem;
 import dev.handofffence.Schedule;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkRequest;
+import dev.handofffence.internal.lifecycle.Cause;
+import dev.handofffence.internal.lifecycle.JobKey;
+import dev.handofffence.internal.lifecycle.Jobs;
 import dev.handofffence.internal.log.ApplicationError;
 import dev.handofffence.internal.log.Failures;
 import dev.handofffence.internal.schedule.FiringPlan;
@@ -96,14 +99,25 @@ record Firing(
         binds
             .set(FiringSql.WORK_ID, job.get().id())
             .set(FiringSql.PLANNED_AT, run.at())
-            .set(FiringSql.SINCE, lastActiveAt == null ? run.at() : lastActiveAt)
-            .set(FiringSql.TIMING_CHANGES, lastActiveAt != null);
-        execute(binds, FiringSql.MARK_IF_REPEATED, FiringSql.RECORD_RUN);
+            .set(FiringSql.SINCE, lastActiveAt == null ? run.at() : lastActiveAt);
+        Script record = Script.of(FiringSql.MAY_BE_REPEATED, FiringSql.RECORD_RUN);
+        for (Row times :
+            RoundTrip.execute(transaction, record, binds).of(FiringSql.MAY_BE_REPEATED)) {
+          addLosses(job.get(), times);
+        }
         jobs.add(job.get());
       }
     }
     advance(plan.next(), plan.skipped());
     return jobs;
+  }
+
+  private void addLosses(NewWork job, Row times) throws SQLException {
+    JobKey key = JobKey.of(schedule.get(SCHEDULE.SCOPE_KEY), job.id());
+    Cause planned =
+        new Cause.Planned(
+            times.get(FiringSql.RUN_TIME), times.get(FiringSql.LOSSES_SINCE), lastActiveAt != null);
+    Jobs.apply(transaction, Jobs.lock(transaction, key).orElseThrow(), planned);
   }
 
   private void advance(PlannedRun next, List<PlannedRun> skipped) throws SQLException {

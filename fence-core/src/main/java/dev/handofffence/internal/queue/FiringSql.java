@@ -1,6 +1,8 @@
 package dev.handofffence.internal.queue;
 
 import static dev.handofffence.generated.Tables.DISPATCH;
+import static dev.handofffence.generated.Tables.EPOCH;
+import static dev.handofffence.generated.Tables.FAILOVER;
 import static dev.handofffence.generated.Tables.SCHEDULE;
 import static dev.handofffence.generated.Tables.SCHEDULE_QUEUE;
 import static dev.handofffence.generated.Tables.SCOPE;
@@ -14,6 +16,7 @@ import static org.jooq.impl.DSL.any;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.greatest;
 import static org.jooq.impl.DSL.inline;
+import static org.jooq.impl.DSL.least;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.selectOne;
@@ -22,9 +25,7 @@ import static org.jooq.impl.DSL.when;
 
 import dev.handofffence.Schedule;
 import dev.handofffence.WorkContract;
-import dev.handofffence.generated.routines.MarkRepeatedRun;
 import dev.handofffence.internal.sql.Binds;
-import dev.handofffence.internal.sql.FunctionCall;
 import dev.handofffence.internal.sql.JooqCompat;
 import dev.handofffence.internal.sql.PlannerSql;
 import dev.handofffence.internal.sql.RoundTrip;
@@ -70,7 +71,6 @@ final class FiringSql {
   static final Param<UUID> WORK_ID = param("work_id", SQLDataType.UUID);
   static final Param<Instant> PLANNED_AT = param("planned_at", SQLDataType.INSTANT);
   static final Param<Instant> SINCE = param("since", SQLDataType.INSTANT);
-  static final Param<Boolean> TIMING_CHANGES = param("timing_changes", SQLDataType.BOOLEAN);
   static final Param<Integer> SKIPPED = param("skipped", SQLDataType.INTEGER);
   static final Param<String> ERROR = param("error", SQLDataType.CLOB);
 
@@ -124,21 +124,34 @@ final class FiringSql {
   private static final Script LOCK =
       Script.of(Statement.of(select(StoreSql.LIMIT_IDLE_TIME, PlannerSql.NO_SORT)), LOCK_NEXT_DUE);
 
+  /** {@link #PLANNED_AT} by the database clock. */
+  static final Field<Instant> RUN_TIME = inDatabaseTime(PLANNED_AT).as("run_time");
+
+  private static final Field<Instant> EARLIEST_TIME = inDatabaseTime(least(PLANNED_AT, SINCE));
+
+  /** The earlier of {@link #PLANNED_AT} and {@link #SINCE}, by the database clock. */
+  static final Field<Instant> LOSSES_SINCE = EARLIEST_TIME.as("losses_since");
+
   /**
-   * Marks a run's new job as ambiguous if a failover or an epoch rotation has occurred after {@link
-   * #PLANNED_AT} or {@link #SINCE}. An earlier job for the same run may have been executed and then
-   * lost. If {@link #TIMING_CHANGES} is true, the job waits for an operator.
+   * Returns a row if a failover or an epoch rotation has occurred after {@link #LOSSES_SINCE}. An
+   * earlier job for the same run may then have been executed and lost.
    */
-  static final Statement MARK_IF_REPEATED =
-      Statement.of(
-          select(
-              new FunctionCall(new MarkRepeatedRun())
-                  .set(MarkRepeatedRun.SCOPE, SCOPE_KEY)
-                  .set(MarkRepeatedRun.JOB, WORK_ID)
-                  .set(MarkRepeatedRun.PLANNED, withoutClockOffset(PLANNED_AT))
-                  .set(MarkRepeatedRun.TIMING_CHANGES, TIMING_CHANGES)
-                  .set(MarkRepeatedRun.LAST_ACTIVE_AT, withoutClockOffset(SINCE))
-                  .build()));
+  static final Statement MAY_BE_REPEATED =
+      Statement.ofRows(
+          select(RUN_TIME, LOSSES_SINCE)
+              .from(SCHEDULE)
+              .where(IS_TARGET)
+              .and(
+                  JooqCompat.exists(
+                      selectOne()
+                          .from(FAILOVER)
+                          .where(FAILOVER.LOSSLESS.isFalse())
+                          .and(FAILOVER.DETECTED_AT.ge(EARLIEST_TIME))
+                          .unionAll(
+                              selectOne()
+                                  .from(EPOCH)
+                                  .where(EPOCH.EPOCH_NO.gt(inline(1)))
+                                  .and(EPOCH.ACTIVATED_AT.ge(EARLIEST_TIME))))));
 
   static final Statement RECORD_RUN =
       Statement.of(
@@ -216,10 +229,6 @@ final class FiringSql {
     return RoundTrip.query(transaction, LOCK_BEFORE_TIMING_CHANGE, binds)
         .optional()
         .filter(row -> scope.equals(row.get(SCOPE_ID)));
-  }
-
-  private static Field<Instant> withoutClockOffset(Field<Instant> time) {
-    return field(select(inDatabaseTime(time)).from(SCHEDULE).where(IS_TARGET));
   }
 
   /** Returns the parameter values that identify a locked schedule. */

@@ -59,8 +59,7 @@ final class FirstUseSql {
           interval(CONTRACT.ATTEMPT_TIMEOUT, job -> job.contract().timeout()),
           interval(
               CONTRACT.IDEMPOTENCY_WINDOW, job -> job.contract().idempotencyWindow().orElse(null)),
-          value(CONTRACT.RETRY_JITTER, job -> job.settings().retry().jitter()),
-          value(CONTRACT.NOTIFY_ON_COMPLETION, job -> job.contract().notifiesOnCompletion()));
+          value(CONTRACT.RETRY_JITTER, job -> job.settings().retry().jitter()));
 
   private static final ArrayTable<NewWork> CONTRACTS =
       new ArrayTable<>(CONTRACT_COLUMNS.stream().map(Mapping::source).toList());

@@ -52,10 +52,6 @@ final class RequestTable {
       column(DISPATCH.NOT_BEFORE, job -> job.request().runAt().orElse(null));
   static final ArrayColumn<NewWork, Instant> DEADLINE =
       column(DISPATCH.DEADLINE_AT, job -> deadline(job.request()));
-  static final ArrayColumn<NewWork, Boolean> NOTIFY_ON_COMPLETION =
-      column(
-          DISPATCH.NOTIFY_ON_COMPLETION,
-          job -> job.contract().notifiesOnCompletion() ? true : null);
 
   /**
    * The headers of each job as a PostgreSQL array literal. A two-dimensional array would require
@@ -85,7 +81,6 @@ final class RequestTable {
               DELAY,
               RUN_AT,
               DEADLINE,
-              NOTIFY_ON_COMPLETION,
               HEADERS));
 
   /** The columns that {@link DiagnosisSql} needs to find out why a job was not inserted. */

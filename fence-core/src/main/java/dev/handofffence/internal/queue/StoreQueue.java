@@ -1,7 +1,5 @@
 package dev.handofffence.internal.queue;
 
-import static dev.handofffence.generated.Tables.WORK_STATE;
-
 import dev.handofffence.EnqueueResult;
 import dev.handofffence.Evidence;
 import dev.handofffence.OutcomeStatus;
@@ -12,11 +10,12 @@ import dev.handofffence.WorkContract;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkRequest;
 import dev.handofffence.internal.jdbc.CallersTransaction;
+import dev.handofffence.internal.lifecycle.Addressee;
 import dev.handofffence.internal.operator.ApplicationCommands;
-import dev.handofffence.internal.operator.OutcomeRecorder;
-import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.operator.Report;
 import dev.handofffence.internal.store.Identifiers;
 import dev.handofffence.internal.store.LookupSql;
+import dev.handofffence.internal.store.ScopeKey;
 import dev.handofffence.internal.store.WorkReader;
 import dev.handofffence.internal.validation.Arguments;
 import java.sql.Connection;
@@ -24,9 +23,11 @@ import java.sql.SQLException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import org.jooq.Configuration;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The implementation of {@link WorkQueue}. Each instance is immutable, and is bound to one scope
@@ -138,12 +139,8 @@ public final class StoreQueue implements WorkQueue {
 
   private <P, R> Optional<Work<P, R>> find(
       Connection connection, WorkContract<P, R> contract, String key) throws SQLException {
-    return row(connection, contract, key).map(row -> WorkReader.read(contract, row));
-  }
-
-  private Optional<Row> row(Connection connection, WorkContract<?, ?> contract, String key)
-      throws SQLException {
-    return LookupSql.find(connection, scope, key, contract.name());
+    return LookupSql.find(connection, scope, key, contract.name())
+        .map(row -> WorkReader.read(contract, row));
   }
 
   @Override
@@ -164,25 +161,26 @@ public final class StoreQueue implements WorkQueue {
 
   @Override
   public <R> OutcomeStatus complete(
-      WorkContract<?, R> contract, String key, String reference, Evidence<R> evidence) {
-    Identifiers.key(key);
-    OutcomeRecorder recorder =
-        OutcomeRecorder.of(
-            context.store(),
-            scope,
-            reference,
-            evidence,
-            contract.resultCodec(),
-            context.maxPayloadBytes());
+      WorkContract<?, R> contract, UUID providerKey, String reference, Evidence<R> evidence) {
+    return record(
+        contract, Objects.requireNonNull(providerKey, "providerKey"), reference, evidence);
+  }
+
+  @Override
+  public <R> OutcomeStatus complete(
+      WorkContract<?, R> contract, String reference, Evidence<R> evidence) {
+    return record(contract, null, reference, evidence);
+  }
+
+  private <R> OutcomeStatus record(
+      WorkContract<?, R> contract,
+      @Nullable UUID providerKey,
+      String reference,
+      Evidence<R> evidence) {
+    Report report = Report.ofApplication(contract, reference, evidence, context.maxPayloadBytes());
+    Addressee job = new Addressee(ScopeKey.of(scope), contract.name(), providerKey, reference);
     return transactions.write(
-        "Completing a job",
-        scope,
-        connection -> {
-          Optional<Row> found = row(connection, contract, key);
-          return found.isEmpty()
-              ? OutcomeStatus.NOT_FOUND
-              : recorder.record(connection, found.get().get(WORK_STATE.WORK_ID));
-        });
+        "Completing a job", scope, connection -> report.record(connection, job));
   }
 
   @Override

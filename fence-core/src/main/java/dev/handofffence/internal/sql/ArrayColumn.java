@@ -52,7 +52,7 @@ public record ArrayColumn<S, T>(
 
   /** Binds the values. If all are null, it sends an empty array, which unnest pads with nulls. */
   @SuppressWarnings("NullAway") // array elements may be null
-  void bind(Binds binds, List<? extends S> sources) {
+  public void bind(Binds binds, List<? extends S> sources) {
     @SuppressWarnings("unchecked") // created with the class of T
     T[] values = (T[]) Array.newInstance(field.getType(), sources.size());
     boolean allNull = true;

@@ -43,7 +43,7 @@ public final class Binds {
     return put(parameter, Arrays.stream(values).boxed().toArray(Long[]::new));
   }
 
-  <T> Binds setNullable(Param<T> parameter, @Nullable T value) {
+  public <T> Binds setNullable(Param<T> parameter, @Nullable T value) {
     return put(parameter, value == null ? new TypedNull(parameter.getType()) : value);
   }
 

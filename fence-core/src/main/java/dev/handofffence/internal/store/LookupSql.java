@@ -1,23 +1,19 @@
 package dev.handofffence.internal.store;
 
 import static dev.handofffence.generated.Tables.CONTRACT;
-import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.OUTCOME;
 import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.generated.Tables.WORK_STATE;
-import static dev.handofffence.internal.sql.SessionSettings.clock;
 import static org.jooq.impl.DSL.coalesce;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
-import static org.jooq.impl.DSL.noCondition;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.when;
 
 import dev.handofffence.generated.enums.PermitState;
-import dev.handofffence.generated.enums.SuspendReason;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.PlannerSql;
 import dev.handofffence.internal.sql.RoundTrip;
@@ -43,40 +39,13 @@ public final class LookupSql {
   private static final Param<String> CONTRACT_NAME = param("contract", SQLDataType.VARCHAR);
   private static final Param<String> KEY = param("key", SQLDataType.VARCHAR);
 
-  /** The encoded result of the job's last attempt that had its effect, or null. */
+  /**
+   * The encoded result of the effect, or null. It is in the applied permit, unless the success was
+   * reported after the job had finished.
+   */
   public static final Field<byte[]> RESULT =
-      fromLastPermit(PERMIT.RESULT, PERMIT.STATE.eq(inline(PermitState.applied))).as("result");
-
-  /**
-   * The code with which the job finished, or the reason why it is waiting. If the job has neither,
-   * this is the latest code that one of its attempts recorded.
-   */
-  static final Field<String> CODE =
-      coalesce(
-              WORK_STATE.CODE,
-              WORK_STATE.REASON,
-              fromLastPermit(PERMIT.CODE, PERMIT.CODE.isNotNull()))
-          .as("code");
-
-  /**
-   * The provider's reference for the job's last pending operation. It normally comes from a permit.
-   * The {@code outcome} table holds reports from other sources, such as webhooks. If that table has
-   * the reference of a newer operation, that reference takes precedence, because a failover may
-   * have lost the newer operation's permit.
-   */
-  public static final Field<String> REFERENCE =
-      coalesce(
-              field(
-                  select(OUTCOME.REFERENCE)
-                      .from(OUTCOME)
-                      .where(OUTCOME.SCOPE_KEY.eq(WORK.SCOPE_KEY))
-                      .and(OUTCOME.WORK_ID.eq(WORK.WORK_ID))
-                      .and(OUTCOME.KIND.eq(inline("pending")))
-                      .and(lastReference(supersedesOutcome()).isNull())
-                      .orderBy(OUTCOME.ENTRY.desc())
-                      .limit(inline(1))),
-              lastReference(noCondition()))
-          .as("reference");
+      coalesce(resultOfPermit(), when(WORK_STATE.EFFECT.eq(inline("yes")), resultOfOutcome()))
+          .as("result");
 
   /**
    * Finds a job by its key, which is stored in {@code idempotency_key}. A subquery looks up the
@@ -102,35 +71,6 @@ public final class LookupSql {
           Statement.of(select(StoreSql.RESTORE_SCOPES, PlannerSql.RESTORE_SEQSCAN)));
 
   private LookupSql() {}
-
-  /**
-   * Computes the state of an unfinished job from its {@code dispatch} row. This is the same rule as
-   * in the {@code work_state} view, for queries in which the view would be too slow.
-   */
-  public static Field<String> unfinishedState(Field<Integer> activeEpoch) {
-    Condition isPending =
-        DISPATCH.REASON.eq(inline(SuspendReason.awaiting_outcome)).and(DISPATCH.DUE_AT.gt(clock()));
-    return when(DISPATCH.EPOCH_NO.ne(activeEpoch), inline("suspended"))
-        .when(isPending, inline("pending"))
-        .otherwise(DISPATCH.STATE.cast(SQLDataType.CLOB));
-  }
-
-  private static Field<String> lastReference(Condition filter) {
-    return fromLastPermit(PERMIT.REFERENCE, PERMIT.REFERENCE.isNotNull().and(filter));
-  }
-
-  /**
-   * Whether a permit's reference takes precedence over that of an {@code outcome} row. It does in
-   * three cases: the permit is applied; the permit was settled after the row was recorded; or the
-   * row reports on the permit's attempt or an earlier one.
-   */
-  private static Condition supersedesOutcome() {
-    return PERMIT
-        .STATE
-        .eq(inline(PermitState.applied))
-        .or(PERMIT.SETTLED_AT.gt(OUTCOME.RECORDED_AT))
-        .or(OUTCOME.LEASE_GENERATION.between(inline(1), PERMIT.LEASE_GENERATION));
-  }
 
   /**
    * Selects columns of the {@code work} row with the given scope, contract name and job key. The
@@ -172,8 +112,9 @@ public final class LookupSql {
             CONTRACT.PAYLOAD_FORMAT,
             CONTRACT.RESULT_FORMAT,
             RESULT,
-            CODE,
-            REFERENCE)
+            WORK_STATE.EFFECT,
+            WORK_STATE.CODE,
+            WORK_STATE.REFERENCE)
         .from(WORK)
         .join(WORK_STATE)
         .on(WORK_STATE.SCOPE_KEY.eq(WORK.SCOPE_KEY))
@@ -196,15 +137,25 @@ public final class LookupSql {
         .filter(row -> row.get(SCOPE.SCOPE_ID).equals(scope)); // two scopes can share a scope key
   }
 
-  /** Selects a column of the job's latest permit that matches the filter. */
-  private static <T> Field<T> fromLastPermit(Field<T> column, Condition filter) {
+  private static Field<byte[]> resultOfPermit() {
     return field(
-        select(column)
+        select(PERMIT.RESULT)
             .from(PERMIT)
             .where(PERMIT.SCOPE_KEY.eq(WORK.SCOPE_KEY))
             .and(PERMIT.WORK_ID.eq(WORK.WORK_ID))
-            .and(filter)
+            .and(PERMIT.STATE.eq(inline(PermitState.applied)))
             .orderBy(PERMIT.LEASE_GENERATION.desc())
+            .limit(inline(1)));
+  }
+
+  private static Field<byte[]> resultOfOutcome() {
+    return field(
+        select(OUTCOME.RESULT)
+            .from(OUTCOME)
+            .where(OUTCOME.SCOPE_KEY.eq(WORK.SCOPE_KEY))
+            .and(OUTCOME.WORK_ID.eq(WORK.WORK_ID))
+            .and(OUTCOME.RESULT.isNotNull())
+            .orderBy(OUTCOME.ENTRY)
             .limit(inline(1)));
   }
 }

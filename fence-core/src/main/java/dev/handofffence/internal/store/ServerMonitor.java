@@ -29,6 +29,7 @@ public final class ServerMonitor {
   private final Map<Long, Long> newestTimelines = new ConcurrentHashMap<>();
 
   private final AtomicReference<@Nullable Integer> unacknowledged = new AtomicReference<>();
+  private volatile boolean inReplayPeriod;
 
   /**
    * Evaluates the result of {@link ServerSql#READ}.
@@ -50,12 +51,18 @@ public final class ServerMonitor {
                 .formatted(timeline, newest));
       }
     }
+    inReplayPeriod = server.get(ServerSql.IN_REPLAY_PERIOD);
     Integer failover = server.get(ServerSql.UNACKNOWLEDGED);
     Integer previous = unacknowledged.getAndSet(failover);
     if (failover != null && !failover.equals(previous)) {
       Problem problem = Problem.FAILOVER_DETECTED;
       LOG.warn("{} {} {}", problem.code(), problem.message(), problem.fix());
     }
+  }
+
+  /** Whether a failover is recent or unacknowledged, so that new jobs wait for a review. */
+  public boolean isInReplayPeriod() {
+    return inReplayPeriod;
   }
 
   /** Returns the ID of the latest failover that no operator has acknowledged. */

@@ -1,5 +1,6 @@
 package dev.handofffence.internal.store;
 
+import dev.handofffence.Effect;
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.Work;
@@ -19,6 +20,7 @@ public record StoredWork<P, R>(
     String key,
     @Nullable Supplier<P> payloadDecoder,
     WorkState state,
+    Effect effect,
     Supplier<Optional<R>> resultDecoder,
     Optional<String> code,
     int attempt,

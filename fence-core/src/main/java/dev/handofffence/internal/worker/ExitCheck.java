@@ -28,7 +28,7 @@ final class ExitCheck {
     WorkExit<?> observed = invocation.observed();
     boolean lacksHandoff =
         (isAccepted(exit) || exit instanceof WorkExit.Rejected)
-            && attempt.contractRow().providerSafety() != ProviderSafety.IDEMPOTENT
+            && attempt.work().declaration().safety() != ProviderSafety.IDEMPOTENT
             && !invocation.hasCommittedHandoff();
     if (lacksHandoff && isAccepted(exit)) {
       return WorkExit.ambiguous(report(attempt, Problem.HANDOFF_MISSING));
@@ -37,6 +37,10 @@ final class ExitCheck {
       // This attempt did not call the provider, so the rejection proves nothing about the effect
       // of earlier attempts. Report only that this attempt had no effect.
       return WorkExit.failedWithoutEffect(rejected.code());
+    } else if (exit instanceof WorkExit.Succeeded<R> success
+        && success.reference() == null
+        && observed instanceof WorkExit.Succeeded<?> sent) {
+      return new WorkExit.Succeeded<>(success.result(), sent.reference());
     } else if (observed == null || !contradicts(exit, observed)) {
       return exit;
     }

@@ -8,10 +8,10 @@ import dev.handofffence.WorkState;
 import dev.handofffence.internal.codec.PayloadCodecs;
 import dev.handofffence.internal.dispatch.ClaimedWork;
 import dev.handofffence.internal.dispatch.ContractRow;
-import dev.handofffence.internal.dispatch.Exit;
 import dev.handofffence.internal.handoff.CommitVerifier;
 import dev.handofffence.internal.handoff.Invocation;
 import dev.handofffence.internal.handoff.InvocationBinder;
+import dev.handofffence.internal.lifecycle.Exit;
 import dev.handofffence.internal.log.ApplicationError;
 import dev.handofffence.internal.log.Failures;
 import dev.handofffence.internal.store.Fingerprint;
@@ -28,8 +28,8 @@ import org.slf4j.LoggerFactory;
  * executor's exit or exception to an outcome. Thread-safe.
  *
  * <p>The permit is already committed. If the attempt fails before the executor is called, the
- * effect cannot have happened. If the executor throws, the outcome is ambiguous, unless the
- * provider has already reported a pending operation.
+ * effect cannot have happened. If the executor throws after a handoff, the outcome is ambiguous,
+ * unless the provider has already reported a pending operation.
  */
 final class Invoker {
 
@@ -90,7 +90,7 @@ final class Invoker {
     } catch (Throwable e) { // including Errors: the effect may have happened
       applyException(attempt, invocation, "executor_exception", e);
     } finally {
-      attempt.markExecutorCalled(invocation.mayHaveSent(attempt.contractRow().providerSafety()));
+      attempt.markExecutorCalled(invocation.mayHaveSent(attempt.work().declaration().safety()));
       long elapsed = System.nanoTime() - startedAt;
       listener.onAttemptFinished(attempt.outcomeEvent(WorkState.LEASED, elapsed));
     }
@@ -169,6 +169,7 @@ final class Invoker {
       Attempt attempt, WorkContract<?, R> contract, @Nullable WorkExit<R> exit) {
     if (exit instanceof WorkExit.Succeeded<R> succeeded) {
       succeeded(attempt, contract, succeeded.result());
+      attempt.setReference(succeeded.reference());
     } else if (exit instanceof WorkExit.RetryBeforeEffect<R> retry) {
       attempt.setOutcome(wasStopped(attempt) ? Exit.CLAIM_RELEASED : Exit.RETRY, retry.code());
     } else if (exit instanceof WorkExit.Snooze<R> snooze) {
@@ -181,6 +182,7 @@ final class Invoker {
       attempt.setOutcome(Exit.UNKNOWN, ambiguous.code());
     } else if (exit instanceof WorkExit.Rejected<R> rejected) {
       attempt.setOutcome(Exit.REJECTED, rejected.code());
+      attempt.setReference(rejected.reference());
     } else if (exit instanceof WorkExit.Reconcile<R> reconcile) {
       attempt.setOutcome(Exit.RECONCILE, reconcile.code());
     } else if (exit instanceof WorkExit.Pending<R> pending) {
@@ -230,15 +232,15 @@ final class Invoker {
   }
 
   /**
-   * Sets the outcome of an executor that threw. The outcome is ambiguous, unless the send has
-   * already reported a pending operation.
+   * Sets the outcome of an executor that threw. Its handoff record decides whether it may have
+   * sent, unless the send has already reported a pending operation.
    */
   private static void applyException(
       Attempt attempt, Invocation invocation, String code, Throwable failure) {
     if (invocation.observed() instanceof WorkExit.Pending<?> pending) {
       attempt.setPending(pending);
     } else {
-      attempt.setOutcome(Exit.UNKNOWN, code);
+      attempt.setOutcome(Exit.THREW, code);
     }
     attempt.failed(failure);
   }

@@ -2,6 +2,7 @@ package dev.handofffence.internal.worker;
 
 import dev.handofffence.CancellationSource;
 import dev.handofffence.CancellationToken;
+import dev.handofffence.Effect;
 import dev.handofffence.Evidence;
 import dev.handofffence.Problem;
 import dev.handofffence.WorkContract;
@@ -142,6 +143,7 @@ final class ReconcilerCall<P, R> {
             WorkReader.payload(
                 contract, work.contractVersion(), work.payloadFormat(), work.payload()),
         WorkState.SUSPENDED,
+        Effect.UNKNOWN,
         Optional::empty,
         Optional.empty(),
         work.attempt(),

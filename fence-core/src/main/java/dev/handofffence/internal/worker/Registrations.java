@@ -108,8 +108,13 @@ final class Registrations {
     return byName.values().stream().<WorkContract<?, ?>>map(Registration::contract).toList();
   }
 
+  /** Returns the names of the contracts that have a completion callback. */
+  List<String> withCallback() {
+    return byName.keySet().stream().filter(name -> get(name).completionHandler() != null).toList();
+  }
+
   long completionHandlers() {
-    return byName.values().stream().filter(each -> each.completionHandler() != null).count();
+    return withCallback().size();
   }
 
   /**

@@ -44,8 +44,9 @@ final class Rollups {
       case SUCCEEDED, PENDING ->
           count(new Cause(attempt.contractRow().name(), "succeeded", "", ""), attempt);
       case NO_EFFECT, REJECTED -> countFailure("declined", attempt);
-      case RETRY, THROTTLED, UNAVAILABLE, UNKNOWN, RECONCILE -> countFailure("error", attempt);
-      case CLAIM_RELEASED, POSTPONED, SNOOZED, LOST, EXPIRED -> {}
+      case RETRY, THROTTLED, UNAVAILABLE, UNKNOWN, RECONCILE, THREW ->
+          countFailure("error", attempt);
+      case CLAIM_RELEASED, POSTPONED, SNOOZED, LOST -> {}
     }
   }
 

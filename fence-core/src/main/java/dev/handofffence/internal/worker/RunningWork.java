@@ -1,6 +1,7 @@
 package dev.handofffence.internal.worker;
 
 import dev.handofffence.CancellationToken;
+import dev.handofffence.Effect;
 import dev.handofffence.Handoff;
 import dev.handofffence.HandoffFence;
 import dev.handofffence.WorkContext;
@@ -91,6 +92,11 @@ final class RunningWork<P, R> implements WorkContext<P, R> {
   @Override
   public WorkState state() {
     return WorkState.LEASED;
+  }
+
+  @Override
+  public Effect effect() {
+    return Effect.UNKNOWN;
   }
 
   @Override

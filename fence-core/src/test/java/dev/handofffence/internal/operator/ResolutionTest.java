@@ -11,7 +11,7 @@ import dev.handofffence.RetryPolicy;
 import dev.handofffence.WorkContract;
 import dev.handofffence.fixture.OperatorCommands;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.internal.dispatch.Exit;
+import dev.handofffence.internal.lifecycle.Exit;
 import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.OperatorFixture;
 import dev.handofffence.operator.OperatorFixture.Stage;

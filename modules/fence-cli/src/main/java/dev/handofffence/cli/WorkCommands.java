@@ -1,9 +1,9 @@
 package dev.handofffence.cli;
 
+import dev.handofffence.Effect;
 import dev.handofffence.Evidence;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
-import dev.handofffence.operator.Effect;
 import dev.handofffence.operator.Explanation;
 import dev.handofffence.operator.FlowWait;
 import dev.handofffence.operator.PermitView;

@@ -4,9 +4,9 @@ import static dev.handofffence.ProviderSafety.PROVIDER_KEYED;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.handofffence.Effect;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkQueue;
-import dev.handofffence.operator.Effect;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.store.WorkStore;

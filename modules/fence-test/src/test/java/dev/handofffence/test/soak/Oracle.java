@@ -1,9 +1,9 @@
 package dev.handofffence.test.soak;
 
+import dev.handofffence.Effect;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.Work;
 import dev.handofffence.WorkState;
-import dev.handofffence.operator.Effect;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkView;
 import java.time.Duration;

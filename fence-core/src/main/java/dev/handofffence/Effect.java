@@ -1,6 +1,8 @@
-package dev.handofffence.operator;
+package dev.handofffence;
 
-/** Whether a job's effect has happened, according to all recorded outcomes. */
+/**
+ * Whether a job's effect has happened, according to everything that is known (protocol section 5).
+ */
 public enum Effect {
   /** The effect is confirmed, even if the confirmation arrived after the job had failed. */
   YES,
@@ -8,8 +10,8 @@ public enum Effect {
   NO,
   /**
    * The effect may have happened, because the job is running, pending or ambiguous. This value also
-   * applies if the job's outcomes contradict each other, if a failover may have lost the record of
-   * an attempt, or if a failed or canceled job has been purged.
+   * applies if the job's outcomes contradict each other, or if a failover or restore may have lost
+   * the record of an attempt.
    */
   UNKNOWN
 }

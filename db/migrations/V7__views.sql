@@ -5,7 +5,7 @@ SET LOCAL citus.enable_ddl_propagation = off;
 -- Workers poll this view for due jobs. It reads with the owner's privileges, so it bypasses row-level security and shows all
 -- scopes. For that reason, it exposes no application data.
 CREATE VIEW durable.dispatch_queue AS
-SELECT state, epoch_no, contract_key, scope_key, rank, due_at, lease_generation, lease_expires_at, reconcile_at, work_id,
+SELECT state, epoch_no, failover_no, contract_key, scope_key, rank, due_at, lease_generation, lease_expires_at, reconcile_at, work_id,
        least(deadline_at, repeat_until) AS expires_at
 FROM durable.dispatch;
 
@@ -23,31 +23,83 @@ FROM durable.scope;
 
 COMMENT ON VIEW durable.all_scopes IS 'Names and states of all scopes. For operators.';
 
-CREATE VIEW durable.work_state WITH (security_invoker = true) AS
-SELECT w.scope_key, w.work_id, w.contract_key, w.contract_name, w.idempotency_key, w.provider_key, w.enqueued_at,
-       w.payload IS NULL AS purged,
+CREATE VIEW durable.timeline WITH (security_invoker = true) AS
+SELECT (SELECT s.epoch_no FROM durable.store s WHERE s.singleton) AS epoch_no,
+       (SELECT s.failover_no FROM durable.server s WHERE s.singleton) AS failover_no,
+       (SELECT f.failover_id FROM durable.failover f WHERE NOT f.lossless ORDER BY f.failover_id DESC LIMIT 1) AS lossy_failover_no;
+
+COMMENT ON VIEW durable.timeline IS 'The active epoch and the latest failovers. A job with lower numbers may have lost an attempt.';
+
+-- A job's row does not change with an epoch rotation, a failover or the passing of time. This view and work_state account for
+-- them. Each failover advances the revision by 1000, so that the values of lost transactions are not used again.
+CREATE VIEW durable.unfinished_work WITH (security_invoker = true) AS
+SELECT d.scope_key, d.work_id, d.contract_key,
        CASE
-           WHEN d.work_id IS NULL THEN coalesce(w.final_state::text, 'succeeded')
-           WHEN d.epoch_no <> (SELECT s.epoch_no FROM durable.store s) THEN 'suspended'
+           WHEN d.epoch_no <> t.epoch_no THEN 'suspended'
            WHEN d.reason = 'awaiting_outcome' AND d.due_at > pg_catalog.statement_timestamp() THEN 'pending'
            ELSE d.state::text END AS state,
+       CASE WHEN d.epoch_no <> t.epoch_no AND d.state <> 'suspended' THEN 'epoch_changed' ELSE d.reason::text END AS reason,
+       CASE WHEN d.effect = 'no' AND (d.state = 'leased' OR l.may_have_loss) THEN 'unknown' ELSE d.effect::text END AS effect,
+       d.effect = 'unknown' OR d.effect = 'no' AND l.may_have_loss AS ambiguous,
        CASE
-           WHEN d.epoch_no <> (SELECT s.epoch_no FROM durable.store s) AND d.state <> 'suspended' THEN 'epoch_changed'
-           ELSE d.reason::text END AS reason,
-       w.rejected IS TRUE AS rejected,
+           WHEN d.effect = 'no' AND d.failover_no < t.lossy_failover_no THEN t.lossy_failover_no
+           WHEN d.effect = 'unknown' THEN d.failover_id END AS failover_id,
+       d.revision + 1000 * (t.failover_no - abs(d.failover_no)) AS revision,
+       d.rejected, d.reference, d.attempt, d.due_at, d.lease_generation, d.lease_owner, d.leased_at, d.lease_expires_at, d.deadline_at,
+       d.not_before, d.repeat_until, d.cancel_requested_at, d.epoch_no
+FROM durable.dispatch d,
+     durable.timeline t,
+     LATERAL (SELECT (d.epoch_no <> t.epoch_no OR d.failover_no < t.lossy_failover_no) IS TRUE AS may_have_loss) l;
+
+COMMENT ON VIEW durable.unfinished_work IS 'The current state of each unfinished job.';
+
+CREATE VIEW durable.finished_work WITH (security_invoker = true) AS
+SELECT w.scope_key, w.work_id, w.contract_key, w.contract_name, w.idempotency_key, w.provider_key, w.enqueued_at,
+       w.payload IS NULL AS purged, w.final_state, w.finished_at, w.code,
+       CASE WHEN l.may_have_loss THEN 'unknown' ELSE w.effect::text END AS effect,
+       w.revision + 1000 * (t.failover_no - w.failover_no) AS revision,
+       CASE WHEN NOT l.may_have_loss THEN w.reference END AS reference,
+       w.rejected, w.deadline_at, w.not_before, w.cancel_requested_at,
+       (w.final_state IS NOT NULL OR w.effect <> 'yes') AND w.payload IS NOT NULL AS unsuccessful
+FROM durable.work w,
+     durable.timeline t,
+     LATERAL (SELECT (w.effect = 'no' AND (w.epoch_no <> t.epoch_no OR w.failover_no < t.lossy_failover_no)) IS TRUE AS may_have_loss) l;
+
+COMMENT ON VIEW durable.finished_work IS 'The work table with the current effect of finished jobs. Other jobs have nulls.';
+
+-- OFFSET 0 and LIMIT 1 force one lookup per job. With stale statistics, a plain join can scan the whole scope.
+CREATE VIEW durable.work_state WITH (security_invoker = true) AS
+SELECT w.scope_key, w.work_id, w.contract_key, w.contract_name, w.idempotency_key, w.provider_key, w.enqueued_at, w.purged,
+       coalesce(d.state, w.final_state::text, applied.state) AS state,
+       d.reason,
+       coalesce(d.effect, w.effect, CASE WHEN w.final_state = 'succeeded' OR applied.state IS NOT NULL THEN 'yes' END) AS effect,
+       CASE WHEN w.effect IS NULL THEN coalesce(d.reference, applied.reference) ELSE w.reference END AS reference,
+       coalesce(w.code, d.reason, attempted.code) AS code,
+       attempted.code AS attempt_code,
+       coalesce(d.rejected, w.rejected, false) AS rejected,
        coalesce(d.revision, w.revision, 0) AS revision,
        coalesce(d.attempt, (SELECT max(p.attempt) FROM durable.permit p WHERE p.scope_key = w.scope_key AND p.work_id = w.work_id),
                 0) AS attempt,
        d.due_at, d.lease_generation, d.lease_owner, d.lease_expires_at,
        coalesce(d.deadline_at, w.deadline_at) AS deadline_at, coalesce(d.not_before, w.not_before) AS not_before,
-       d.repeat_until, d.cancel_requested_at,
-       d.ambiguous OR d.epoch_no <> (SELECT s.epoch_no FROM durable.store s) AS ambiguous, d.epoch_no, w.finished_at, w.code
-FROM durable.work w
-         -- OFFSET 0 forces one lookup per job. With stale statistics, a plain join can scan the whole scope.
-         LEFT JOIN LATERAL (SELECT * FROM durable.dispatch d WHERE d.scope_key = w.scope_key AND d.work_id = w.work_id OFFSET 0) d ON true;
+       d.repeat_until, coalesce(d.cancel_requested_at, w.cancel_requested_at) AS cancel_requested_at,
+       d.ambiguous IS TRUE AS ambiguous, d.epoch_no, w.finished_at
+FROM durable.finished_work w
+         LEFT JOIN LATERAL (SELECT * FROM durable.unfinished_work d WHERE d.scope_key = w.scope_key AND d.work_id = w.work_id OFFSET 0) d ON true
+         LEFT JOIN LATERAL (SELECT 'succeeded' AS state, p.reference
+                            FROM durable.permit p
+                            WHERE d.work_id IS NULL AND w.final_state IS NULL
+                              AND p.scope_key = w.scope_key AND p.work_id = w.work_id AND p.state = 'applied'
+                            ORDER BY p.lease_generation DESC
+                            LIMIT 1) applied ON true
+         LEFT JOIN LATERAL (SELECT p.code
+                            FROM durable.permit p
+                            WHERE applied.state IS NULL AND p.scope_key = w.scope_key AND p.work_id = w.work_id AND p.code IS NOT NULL
+                            ORDER BY p.lease_generation DESC
+                            LIMIT 1) attempted ON true;
 
 COMMENT ON VIEW durable.work_state IS
-    'The state of each job: from dispatch while unfinished, then from work.final_state, where null means succeeded.';
+    'The state of each job. It is null if the job has no dispatch row, final state or applied permit, as in a partial copy of the store.';
 
 -- The columns lease_generation and step order events that have the same time. Final states use the largest integer as their
 -- lease generation, so that they sort last.
@@ -65,9 +117,10 @@ SELECT h.scope_key, h.work_id, h.recorded_at, h.lease_generation, 1, 'handed_off
 FROM durable.handoff h
 UNION ALL
 SELECT p.scope_key, p.work_id, p.settled_at, p.lease_generation, 2,
-       CASE coalesce(p.reported_state, p.state) WHEN 'applied' THEN 'succeeded' ELSE coalesce(p.reported_state, p.state)::text END, p.code, NULL, NULL
+       CASE WHEN p.report = 'applied' THEN 'succeeded' WHEN p.report IN ('not_sent', 'rejected') THEN 'no_effect' ELSE 'unresolved' END,
+       p.code, NULL, NULL
 FROM durable.permit p
-WHERE p.settled_at IS NOT NULL
+WHERE p.report IS NOT NULL
 UNION ALL
 SELECT e.scope_key, e.work_id, e.recorded_at, e.lease_generation, 3, e.event, e.code, e.actor, e.reason
 FROM durable.work_event e
@@ -89,12 +142,21 @@ WHERE w.final_state IS NOT NULL
 COMMENT ON VIEW durable.work_history IS
     'The history of each job, from work, permit, handoff, work_event and attempt_error. Order by recorded_at, lease_generation, step.';
 
+CREATE VIEW durable.pending_callback WITH (security_invoker = true) AS
+SELECT e.scope_key, e.work_id, e.contract_key, e.attempts, e.due_at
+FROM durable.completion_event e
+WHERE (SELECT k.declared_at IS NOT NULL
+       FROM durable.callback k
+       WHERE k.contract_name = (SELECT c.name FROM durable.contract c WHERE c.contract_key = e.contract_key));
+
+COMMENT ON VIEW durable.pending_callback IS 'The completion events of contracts for which a worker has declared a callback.';
+
 -- A completion callback or reconciler is failing if one of its last two calls has an error. The view considers two calls
 -- because the latest may still be running.
 CREATE VIEW durable.failing_call WITH (security_invoker = true) AS
 SELECT c.scope_key, c.work_id, c.contract_key, c.source, c.calls, c.due_at, x.exception_class
 FROM (SELECT e.scope_key, e.work_id, e.contract_key, 'callback' AS source, e.attempts AS calls, e.due_at
-      FROM durable.completion_event e
+      FROM durable.pending_callback e
       UNION ALL
       SELECT d.scope_key, d.work_id, d.contract_key, 'reconciler', d.reconcile_count::integer, d.reconcile_at
       FROM durable.dispatch d
@@ -115,11 +177,7 @@ COMMENT ON VIEW durable.failing_call IS
 -- It filters by scope itself, because the owner bypasses row-level security.
 CREATE VIEW durable.work_status WITH (security_invoker = true) AS
 SELECT o.scope_id AS scope, s.idempotency_key AS key, s.work_id, s.provider_key, c.name AS contract, upper(s.state) AS state,
-       CASE
-           WHEN s.state <> 'succeeded' THEN coalesce(s.code, s.reason,
-               (SELECT p.code FROM durable.permit p WHERE p.scope_key = s.scope_key AND p.work_id = s.work_id AND p.code IS NOT NULL
-                ORDER BY p.lease_generation DESC LIMIT 1)) END AS code,
-       s.enqueued_at
+       upper(s.effect) AS effect, s.code, s.enqueued_at
 FROM durable.work_state s
          JOIN durable.scope o ON o.scope_key = s.scope_key
          JOIN durable.contract c ON c.contract_key = s.contract_key
@@ -127,6 +185,7 @@ WHERE (o.scope_key = ANY ((SELECT nullif(current_setting('durable.scopes', true)
 
 COMMENT ON VIEW durable.work_status IS
     'Job status for applications. Call read_scope() first, and join on scope, key and contract.';
+COMMENT ON COLUMN durable.work_status.effect IS 'Whether the effect has happened: YES, NO or UNKNOWN.';
 COMMENT ON COLUMN durable.work_status.code IS 'Why the job is waiting, failed or was canceled.';
 
 CREATE FUNCTION durable.read_scope(scope text) RETURNS void

@@ -1,0 +1,50 @@
+package dev.handofffence.internal.lifecycle;
+
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Names the job that a fact is about, without its ID (protocol section 5).
+ *
+ * @param providerKey null if only the reference names the job
+ */
+public record Addressee(
+    long scopeKey, String contract, @Nullable UUID providerKey, @Nullable String reference) {
+
+  /**
+   * Finds, locks and reads the job. The transaction must meet the conditions of {@link Jobs}.
+   *
+   * @throws FenceException DUR132 if several jobs have the reference
+   */
+  public Optional<Job> lock(Connection transaction) throws SQLException {
+    List<UUID> ids = MatchSql.find(transaction, this);
+    if (ids.size() > 1) {
+      throw new FenceException(
+          Problem.SEVERAL_JOBS_MATCH, "several jobs have this reference; pass the provider key");
+    }
+    return ids.isEmpty()
+        ? Optional.empty()
+        : Jobs.lock(transaction, new JobKey(scopeKey, ids.get(0), reference));
+  }
+
+  /**
+   * Keeps a fact whose job was not found, in case the job appears within seven days. Idempotent.
+   *
+   * @param resultFormat the format of the fact's result
+   */
+  public void keep(Connection transaction, Fact fact, String resultFormat) throws SQLException {
+    MatchSql.insert(transaction, new MatchSql.Unmatched(this, fact, resultFormat));
+  }
+
+  /** Omits application data. */
+  @Override
+  public String toString() {
+    return "Addressee[" + contract + "]";
+  }
+}

@@ -1,0 +1,139 @@
+package dev.handofffence.internal.lifecycle;
+
+import static dev.handofffence.generated.Tables.WORK;
+import static dev.handofffence.internal.sql.Columns.sameColumn;
+import static dev.handofffence.internal.sql.Columns.scopeKeyEquals;
+import static org.jooq.impl.DSL.coalesce;
+import static org.jooq.impl.DSL.deleteFrom;
+import static org.jooq.impl.DSL.insertInto;
+import static org.jooq.impl.DSL.select;
+
+import dev.handofffence.internal.sql.ArrayColumn;
+import dev.handofffence.internal.sql.ArrayTable;
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Enums;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import org.jooq.Condition;
+import org.jooq.Field;
+import org.jooq.InsertOnDuplicateStep;
+import org.jooq.Query;
+import org.jooq.Table;
+import org.jooq.impl.DSL;
+import org.jooq.impl.SQLDataType;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Builds statements that copy a list of Java objects to the rows of a table.
+ *
+ * @param <S> the type of the objects
+ */
+final class BoundRowsSql<S> {
+  private static final String ALIAS = "bound";
+
+  private final Table<?> table;
+  private final List<ArrayColumn<S, ?>> columns = new ArrayList<>();
+  private final Map<Field<?>, Field<?>> values = new LinkedHashMap<>();
+
+  BoundRowsSql(Table<?> table) {
+    this.table = table;
+  }
+
+  <T> BoundRowsSql<S> set(Field<T> column, Function<S, ? extends @Nullable T> value) {
+    ArrayColumn<S, T> bound = ArrayColumn.of(ALIAS, column.getName(), column.getDataType(), value);
+    columns.add(bound);
+    values.put(column, bound.field());
+    return this;
+  }
+
+  /** Sets an enum column, which is bound as text. */
+  BoundRowsSql<S> setEnum(Field<?> column, Function<S, @Nullable Enum<?>> value) {
+    Function<S, @Nullable String> text =
+        row -> {
+          Enum<?> constant = value.apply(row);
+          return constant == null ? null : Enums.text(constant);
+        };
+    ArrayColumn<S, String> bound = ArrayColumn.of(ALIAS, column.getName(), SQLDataType.CLOB, text);
+    columns.add(bound);
+    values.put(column, bound.field().cast(column.getDataType()));
+    return this;
+  }
+
+  /** Sets the three columns of a declaration. */
+  BoundRowsSql<S> setDeclaration(
+      Field<?> safety,
+      Field<Instant> start,
+      Field<Instant> end,
+      Function<S, @Nullable Declaration> value) {
+    Function<S, Optional<Declaration>> declared = row -> Optional.ofNullable(value.apply(row));
+    return setEnum(safety, row -> declared.apply(row).map(Declaration::safety).orElse(null))
+        .set(start, row -> declared.apply(row).map(Declaration::windowStart).orElse(null))
+        .set(end, row -> declared.apply(row).map(Declaration::windowEnd).orElse(null));
+  }
+
+  /** Returns the bound value of a column. */
+  @SuppressWarnings("unchecked") // set() stores a value of the column's type
+  <T> Field<T> get(Field<T> column) {
+    return (Field<T>) Objects.requireNonNull(values.get(column), column.getName());
+  }
+
+  /** Returns the bound rows as a table. */
+  Table<?> rows() {
+    return new ArrayTable<>(columns).table();
+  }
+
+  Binds bind(List<S> rows) {
+    Binds binds = new Binds();
+    columns.forEach(column -> column.bind(binds, rows));
+    return binds;
+  }
+
+  InsertOnDuplicateStep<?> insert(Condition filter) {
+    return insertInto(table)
+        .columns(values.keySet())
+        .select(select(values.values()).from(rows()).where(filter));
+  }
+
+  /**
+   * Updates the rows with the bound primary keys.
+   *
+   * @param writeOnce the columns that keep a value once they have one
+   */
+  Query update(Condition filter, Set<Field<?>> writeOnce) {
+    Map<Field<?>, Field<?>> assignments = new LinkedHashMap<>(values);
+    assignments.keySet().removeAll(primaryKey());
+    writeOnce.forEach(column -> assignments.put(column, coalesce(column, get(column))));
+    return DSL.update(table).set(assignments).from(rows()).where(matches()).and(filter);
+  }
+
+  /** Deletes the rows that have the bound values in their primary key. */
+  Query delete(Condition filter) {
+    return deleteFrom(table).using(rows()).where(matches()).and(filter);
+  }
+
+  private List<Field<?>> primaryKey() {
+    return List.copyOf(Objects.requireNonNull(table.getPrimaryKey()).getFields());
+  }
+
+  private Condition matches() {
+    Field<Long> scopeKey = sameColumn(table, WORK.SCOPE_KEY);
+    Condition matches = scopeKeyEquals(scopeKey, get(scopeKey));
+    for (Field<?> column : primaryKey()) {
+      if (!column.equals(scopeKey) && values.containsKey(column)) {
+        matches = matches.and(isBound(column));
+      }
+    }
+    return matches;
+  }
+
+  private <T> Condition isBound(Field<T> column) {
+    return column.eq(get(column));
+  }
+}

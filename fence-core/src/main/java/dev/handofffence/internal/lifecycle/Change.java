@@ -1,0 +1,146 @@
+package dev.handofffence.internal.lifecycle;
+
+import dev.handofffence.Effect;
+import dev.handofffence.OutcomeStatus;
+import dev.handofffence.WorkState;
+import dev.handofffence.operator.Consequence;
+import dev.handofffence.operator.PermitState;
+import dev.handofffence.operator.SuspendReason;
+import dev.handofffence.operator.WorkConflict;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/** What a {@link Transition} decided: the values to write for one job. */
+public final class Change {
+
+  /** Who gave a command and why, for the history. */
+  public record Audit(String command, String actor, String reason) {}
+
+  /** A history entry. */
+  record Event(
+      Instant at,
+      int generation,
+      String name,
+      @Nullable String code,
+      @Nullable String actor,
+      @Nullable String reason) {}
+
+  /**
+   * The new values of a permit. If no stored permit has this generation, the job has succeeded
+   * without a known attempt, and the permit is created to hold the result.
+   *
+   * @param report the attempt's report if this change ends its claim; otherwise null
+   * @param resolvedAt set if the state is not the one that the attempt's report implies
+   */
+  @SuppressWarnings("ArrayRecordComponent") // The array is never modified or compared.
+  record PermitUpdate(
+      int generation,
+      PermitState state,
+      @Nullable Fact report,
+      @Nullable Instant resolvedAt,
+      byte @Nullable [] result) {}
+
+  /** A new conflict, which refers to an entry of the job's outcomes. */
+  record Conflict(int entry, WorkConflict.Kind kind) {}
+
+  /** What happens to the job's completion events. */
+  enum Callback {
+    KEEP,
+    ADD,
+    DISCARD
+  }
+
+  final Job job;
+  final JobRow row;
+  final List<Fact> facts = new ArrayList<>();
+  final List<PermitUpdate> permits = new ArrayList<>();
+  final List<Event> events = new ArrayList<>();
+  @Nullable PermitUpdate createdPermit;
+  @Nullable Conflict conflict;
+  Callback callback = Callback.KEEP;
+
+  /** Whether the cause reported nothing that was not known already. */
+  boolean isRepeat;
+
+  /** Whether there is nothing to write. */
+  boolean isEmpty;
+
+  Change(Job job) {
+    this.job = job;
+    this.row = job.row.copy();
+  }
+
+  public UUID workId() {
+    return job.id();
+  }
+
+  public boolean isEmpty() {
+    return isEmpty;
+  }
+
+  /** Whether the cause reported nothing that was not known already. */
+  public boolean isRepeat() {
+    return isRepeat;
+  }
+
+  /** Whether the job's effect differs from the one that was stored. */
+  boolean changesEffect() {
+    return row.effect != job.row.effect;
+  }
+
+  /** Returns the job's state after the change. */
+  public WorkState state() {
+    boolean isPending =
+        row.reason == SuspendReason.AWAITING_OUTCOME && row.dueAt.isAfter(job.now());
+    return isPending ? WorkState.PENDING : row.state;
+  }
+
+  /** Whether the job moves to another state, or is suspended for another reason. */
+  public boolean changesState() {
+    return row.state != job.row.state || row.reason != job.row.reason;
+  }
+
+  /** Returns what to tell the application that reported an outcome. */
+  public OutcomeStatus status() {
+    if (conflict != null) {
+      return OutcomeStatus.CONFLICT;
+    } else if (row.state.isTerminal() && !job.isFinished()) {
+      return OutcomeStatus.COMPLETED;
+    }
+    return isRepeat ? OutcomeStatus.DUPLICATE : OutcomeStatus.RECORDED;
+  }
+
+  /** Returns what the change means for the provider and the customer. */
+  public Consequence consequence() {
+    if (row.effect == Effect.YES && job.row.effect != Effect.YES) {
+      return Consequence.MARKED_AS_APPLIED;
+    } else if (!row.is(WorkState.READY)) {
+      return row.state.isTerminal() ? Consequence.ENDED : Consequence.NOT_SENT;
+    } else if (job.row.cancelRequestedAt != null) {
+      return Consequence.SENT_DESPITE_CANCELLATION;
+    } else if (job.row.rejected) {
+      return Consequence.SENT_DESPITE_REJECTION;
+    }
+    return row.openRequest != null && row.openRequest.allowsRepeats()
+        ? Consequence.RESENT_SAFELY
+        : Consequence.SENT;
+  }
+
+  /** Returns the time of the next history entry. Each is a microsecond later, to keep the order. */
+  Instant nextInstant() {
+    return job.now().plus(events.size(), ChronoUnit.MICROS);
+  }
+
+  void addEvent(
+      int generation,
+      String name,
+      @Nullable String code,
+      @Nullable String actor,
+      @Nullable String reason) {
+    events.add(new Event(nextInstant(), generation, name, code, actor, reason));
+  }
+}

@@ -1,0 +1,74 @@
+package dev.handofffence.internal.lifecycle;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * How a claim ended (protocol section 5). This includes the exits that an executor can return and
+ * those that the library determines itself.
+ */
+public enum Exit {
+  /** The effect happened. */
+  SUCCEEDED(Fact.Kind.APPLIED, Retry.NEVER),
+  /** Nothing was sent, and the executor requests a retry. */
+  RETRY(Fact.Kind.NOT_SENT, Retry.AFTER_FAILURE),
+  /** Nothing was sent, and the failure is permanent. */
+  NO_EFFECT(Fact.Kind.NOT_SENT, Retry.NEVER),
+  /** The provider definitively rejected the request. */
+  REJECTED(Fact.Kind.REJECTED, Retry.NEVER),
+  /** The provider accepted the request and will report the outcome later. */
+  PENDING(Fact.Kind.ACCEPTED, Retry.NEVER),
+  /** The worker did not start the job, for example because it was stopping. It is due again. */
+  CLAIM_RELEASED(Fact.Kind.NOT_SENT, Retry.WITHOUT_USING_AN_ATTEMPT),
+  /**
+   * The worker could not start the job, for example because an earlier attempt is still running.
+   * The job is delayed.
+   */
+  POSTPONED(Fact.Kind.NOT_SENT, Retry.WITHOUT_USING_AN_ATTEMPT),
+  /** Nothing was sent, and the executor requests a delay. */
+  SNOOZED(Fact.Kind.NOT_SENT, Retry.WITHOUT_USING_AN_ATTEMPT),
+  /** Like {@link #SNOOZED}, but the provider requested the delay. */
+  THROTTLED(Fact.Kind.NOT_SENT, Retry.WITHOUT_USING_AN_ATTEMPT),
+  /** This worker cannot decode the payload or create the executor. */
+  UNAVAILABLE(Fact.Kind.NOT_SENT, Retry.WITHOUT_USING_AN_ATTEMPT),
+  /** The executor reports that it is unknown whether there was an effect. */
+  UNKNOWN(Fact.Kind.UNANSWERED, Retry.AFTER_FAILURE),
+  /** Like {@link #UNKNOWN}, but the executor requests reconciliation instead of a retry. */
+  RECONCILE(Fact.Kind.UNANSWERED, Retry.NEVER),
+  /** The executor threw an exception. */
+  THREW(null, Retry.AFTER_FAILURE),
+  /** The lease expired, or the scope was disabled while the attempt was running. */
+  LOST(null, Retry.AFTER_LOSS);
+
+  /** Whether and when an exit leads to another attempt. */
+  enum Retry {
+    AFTER_FAILURE,
+    /** Like a failure, but a job's first 100 losses do not count as attempts. */
+    AFTER_LOSS,
+    WITHOUT_USING_AN_ATTEMPT,
+    NEVER
+  }
+
+  /** What the exit says about the request; null if only the handoff record can tell. */
+  final Fact.@Nullable Kind report;
+
+  final Retry retry;
+
+  Exit(Fact.@Nullable Kind report, Retry retry) {
+    this.report = report;
+    this.retry = retry;
+  }
+
+  /** Whether the application's event listeners see this exit as a failed attempt. */
+  public boolean isFailure() {
+    return switch (this) {
+      case SUCCEEDED, PENDING, SNOOZED, CLAIM_RELEASED, POSTPONED -> false;
+      case RETRY, NO_EFFECT, REJECTED, THROTTLED, UNAVAILABLE, UNKNOWN, RECONCILE, THREW, LOST ->
+          true;
+    };
+  }
+
+  /** Whether the attempt may have created an operation that the provider has not rejected. */
+  public boolean mayHaveEffect() {
+    return report != Fact.Kind.NOT_SENT && report != Fact.Kind.REJECTED;
+  }
+}

@@ -1,0 +1,111 @@
+package dev.handofffence.internal.lifecycle;
+
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One thing that is known about a job's effect (protocol section 5). Facts are only ever added.
+ *
+ * @param generation the lease generation of the attempt that the fact is about. It is negated if
+ *     the store has lost that attempt, and 0 if the fact is not about one attempt. A loss has a
+ *     generation of its own, which places it among the attempts.
+ * @param revision the job's revision when the fact was added. A lookup rules out only what has a
+ *     lower revision.
+ * @param reference the provider's ID of the operation, if known
+ * @param declaration set if the fact describes a request: an attempt's report or a loss
+ * @param failover the failover that caused a loss; 0 for an epoch rotation and for other facts
+ */
+@SuppressWarnings("ArrayRecordComponent") // The array is never modified.
+public record Fact(
+    Kind kind,
+    Source source,
+    int generation,
+    int revision,
+    @Nullable String reference,
+    @Nullable String code,
+    byte @Nullable [] result,
+    @Nullable Declaration declaration,
+    int failover) {
+
+  /** What a fact says. The lowercase names are used in SQL. */
+  public enum Kind {
+    /** The attempt sent nothing that the provider processed. */
+    NOT_SENT,
+    /** The attempt may have sent a request, and got no answer. */
+    UNANSWERED,
+    /** The provider accepted the operation and will report its outcome later. */
+    ACCEPTED,
+    /** The operation had its effect. */
+    APPLIED,
+    /** The provider definitively rejected the operation. */
+    REJECTED,
+    /** A lookup found no operation that had or can still have an effect. */
+    ABSENT,
+    /** A failover or restore may have lost attempts. */
+    LOST,
+    /**
+     * Like {@link #LOST}, for a new {@code MANUAL_RESOLUTION} job that may repeat a lost job. Such
+     * a job may send, because every new job would otherwise need an operator.
+     */
+    REPLAYED
+  }
+
+  /** Who supplied a fact. The lowercase names are used in SQL. */
+  public enum Source {
+    WORKER,
+    APPLICATION,
+    RECONCILER,
+    OPERATOR,
+    STORE
+  }
+
+  /** Creates a fact that a webhook, a reconciler or an operator reports. */
+  public static Fact reported(
+      Kind kind,
+      Source source,
+      @Nullable String reference,
+      @Nullable String code,
+      byte @Nullable [] result) {
+    return new Fact(kind, source, 0, 0, reference, code, result, null, 0);
+  }
+
+  Fact at(int newRevision) {
+    return new Fact(
+        kind, source, generation, newRevision, reference, code, result, declaration, failover);
+  }
+
+  Fact about(@Nullable String operation) {
+    return new Fact(
+        kind, source, generation, revision, operation, code, result, declaration, failover);
+  }
+
+  Fact withoutResult() {
+    return new Fact(
+        kind, source, generation, revision, reference, code, null, declaration, failover);
+  }
+
+  boolean is(Kind expected) {
+    return kind == expected;
+  }
+
+  boolean isLoss() {
+    return kind == Kind.LOST || kind == Kind.REPLAYED;
+  }
+
+  /** Whether the fact is a lookup's statement that no earlier request had an effect. */
+  boolean rulesOutRequests() {
+    return kind == Kind.ABSENT
+        || (kind == Kind.REJECTED && reference == null && source != Source.WORKER);
+  }
+
+  /** Returns the declaration of a fact that describes a request. */
+  Declaration declared() {
+    return Objects.requireNonNull(declaration);
+  }
+
+  /** Omits application data. */
+  @Override
+  public String toString() {
+    return "Fact[" + kind + " by " + source + " at revision " + revision + "]";
+  }
+}

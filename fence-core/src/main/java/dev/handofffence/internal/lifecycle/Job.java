@@ -1,0 +1,179 @@
+package dev.handofffence.internal.lifecycle;
+
+import dev.handofffence.Effect;
+import dev.handofffence.WorkState;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Stream;
+
+/** Everything that the rules need to know about one job, as read at one time. Immutable. */
+public final class Job {
+  /**
+   * How far a failover advances revisions and lease generations, so that the values of lost
+   * transactions are not used again. The views of jobs have the same number.
+   */
+  static final int FAILOVER_MARGIN = 1_000;
+
+  /**
+   * What never changes about a job.
+   *
+   * @param contractKey the primary key of {@code policy}
+   */
+  record Identity(
+      long scopeKey, UUID workId, long contractKey, Policy policy, Instant enqueuedAt) {}
+
+  /**
+   * A job's surroundings.
+   *
+   * @param now the database time
+   * @param hasReconciler whether a worker has a reconciler for the contract; read only in a replay
+   *     period
+   * @param hasCallback false if the contract is known to have no completion callback
+   * @param awaitsCallback whether the job has a completion event
+   */
+  record Context(
+      Instant now,
+      Timeline timeline,
+      boolean isPurged,
+      boolean isScopeDisabled,
+      boolean hasReconciler,
+      boolean hasCallback,
+      boolean awaitsCallback) {}
+
+  /**
+   * A job's facts.
+   *
+   * @param outcomes the facts in {@code outcome}, in the order of their entries
+   * @param unmatched the facts that were reported before they could be matched to the job, by ID
+   */
+  record Facts(List<Permit> permits, List<Fact> outcomes, Map<UUID, Fact> unmatched) {}
+
+  final Identity identity;
+  final Context context;
+  final JobRow row;
+  final Facts facts;
+
+  Job(Identity identity, Context context, JobRow row, Facts facts) {
+    this.identity = identity;
+    this.context = context;
+    this.row = row;
+    this.facts = facts;
+  }
+
+  public UUID id() {
+    return identity.workId();
+  }
+
+  public Policy policy() {
+    return identity.policy();
+  }
+
+  public boolean isPurged() {
+    return context.isPurged();
+  }
+
+  /** Returns the revision, which includes the failovers that the job has not been reviewed for. */
+  public int revision() {
+    return row.revision + FAILOVER_MARGIN * (timeline().failoverNo() - Math.abs(row.failoverNo));
+  }
+
+  /** Whether this unfinished job's effect is unknown only because of the given failover. */
+  public boolean isAmbiguousOnlyBy(int failover) {
+    return !isFinished()
+        && (row.effect == Effect.UNKNOWN || needsReview())
+        && assuming(failover, /* lossless= */ false).ledger().effect() == Effect.UNKNOWN
+        && assuming(failover, /* lossless= */ true).ledger().effect() != Effect.UNKNOWN;
+  }
+
+  private Job assuming(int failover, boolean lossless) {
+    Context assumed =
+        new Context(
+            now(),
+            timeline().assuming(failover, lossless),
+            context.isPurged(),
+            context.isScopeDisabled(),
+            context.hasReconciler(),
+            context.hasCallback(),
+            context.awaitsCallback());
+    return new Job(identity, assumed, row, facts);
+  }
+
+  /** Whether the job is still leased to the attempt that has ended. */
+  public boolean isHeldBy(Cause.Ended attempt) {
+    return attempt.isOfActiveEpoch()
+        && attempt.workId().equals(id())
+        && row.is(WorkState.LEASED)
+        && !hasOldEpoch()
+        && row.generation == attempt.generation()
+        && attempt.owner().equals(row.leaseOwner);
+  }
+
+  /** Whether the attempt's report is already in its permit, because it was reported on time. */
+  public boolean hasRecorded(Cause.Ended attempt) {
+    return permit(attempt.generation())
+        .filter(permit -> attempt.workId().equals(id()) && permit.owner().equals(attempt.owner()))
+        .map(Permit::report)
+        .filter(report -> attempt.exit().report == null || report.is(attempt.exit().report))
+        .filter(report -> Objects.equals(report.code(), attempt.code()))
+        .isPresent();
+  }
+
+  Instant now() {
+    return context.now();
+  }
+
+  Timeline timeline() {
+    return context.timeline();
+  }
+
+  boolean isFinished() {
+    return row.state.isTerminal();
+  }
+
+  boolean needsReview() {
+    return row.failoverNo != timeline().failoverNo();
+  }
+
+  boolean hasOldEpoch() {
+    return row.epochNo != timeline().epochNo();
+  }
+
+  Optional<Permit> permit(int generation) {
+    return facts.permits().stream().filter(permit -> permit.generation() == generation).findAny();
+  }
+
+  /** Returns the ledger, including the losses that have not been stored for the job yet. */
+  Ledger ledger() {
+    Losses losses = new Losses(this);
+    losses.addFailovers();
+    losses.addRotation();
+    return ledger(facts.permits(), losses.facts());
+  }
+
+  /** Returns the ledger of the stored outcomes, with the given permits and additional facts. */
+  Ledger ledger(List<Permit> permits, List<Fact> added) {
+    Stream<Fact> stored = Stream.concat(purgedFacts(), facts.outcomes().stream());
+    return new Ledger(
+        permits,
+        Stream.concat(stored, added.stream()).filter(timeline()::supports).toList(),
+        enqueued());
+  }
+
+  /** Stands in for the facts that retention has removed, of which only the conclusion remains. */
+  private Stream<Fact> purgedFacts() {
+    if (!isPurged() || (row.effect == Effect.NO && !row.is(WorkState.SUCCEEDED))) {
+      return Stream.empty();
+    }
+    boolean wasApplied = row.is(WorkState.SUCCEEDED) || row.effect == Effect.YES;
+    Fact.Kind kind = wasApplied ? Fact.Kind.APPLIED : Fact.Kind.UNANSWERED;
+    return Stream.of(new Fact(kind, Fact.Source.WORKER, 0, 0, null, null, null, enqueued(), 0));
+  }
+
+  private Declaration enqueued() {
+    return Declaration.of(policy().safety(), policy().window(), identity.enqueuedAt());
+  }
+}

@@ -1,0 +1,218 @@
+package dev.handofffence.internal.lifecycle;
+
+import static dev.handofffence.generated.Tables.CONTRACT;
+import static dev.handofffence.generated.Tables.DISPATCH;
+import static dev.handofffence.generated.Tables.FAILOVER;
+import static dev.handofffence.generated.Tables.OUTCOME;
+import static dev.handofffence.generated.Tables.PERMIT;
+import static dev.handofffence.generated.Tables.UNMATCHED_OUTCOME;
+import static dev.handofffence.generated.Tables.WORK;
+import static java.util.Objects.requireNonNull;
+import static java.util.Objects.requireNonNullElse;
+
+import dev.handofffence.Effect;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkState;
+import dev.handofffence.internal.sql.Enums;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.operator.PermitState;
+import dev.handofffence.operator.SuspendReason;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jooq.Field;
+import org.jspecify.annotations.Nullable;
+
+/** Converts the rows that {@link JobReadSql} reads. */
+final class JobDecoder {
+  private JobDecoder() {}
+
+  static Job.Identity identity(Row work) {
+    Long[] offsets = work.get(CONTRACT.ATTEMPT_OFFSETS);
+    Policy policy =
+        new Policy(
+            work.get(CONTRACT.RESULT_FORMAT),
+            Enums.of(ProviderSafety.class, work.get(CONTRACT.PROVIDER_SAFETY)),
+            work.get(CONTRACT.IDEMPOTENCY_WINDOW),
+            work.get(CONTRACT.MAX_ATTEMPTS),
+            work.get(CONTRACT.RETRY_INITIAL),
+            work.get(CONTRACT.RETRY_MAXIMUM),
+            work.get(CONTRACT.RETRY_JITTER),
+            work.get(CONTRACT.MAX_AGE),
+            offsets == null
+                ? List.of()
+                : Stream.of(offsets).map(each -> Duration.of(each, ChronoUnit.MICROS)).toList(),
+            work.get(CONTRACT.LEASE_DURATION),
+            work.get(CONTRACT.ATTEMPT_TIMEOUT));
+    return new Job.Identity(
+        work.get(WORK.SCOPE_KEY),
+        work.get(WORK.WORK_ID),
+        work.get(CONTRACT.CONTRACT_KEY),
+        policy,
+        work.get(WORK.ENQUEUED_AT));
+  }
+
+  static JobRow unfinished(Row dispatch) {
+    JobRow row = new JobRow();
+    row.state = Enums.of(WorkState.class, dispatch.get(DISPATCH.STATE));
+    row.reason =
+        dispatch.get(DISPATCH.REASON) == null
+            ? null
+            : Enums.of(SuspendReason.class, dispatch.get(DISPATCH.REASON));
+    row.revision = dispatch.get(DISPATCH.REVISION);
+    row.epochNo = dispatch.get(DISPATCH.EPOCH_NO);
+    row.failoverNo = dispatch.get(DISPATCH.FAILOVER_NO);
+    row.generation = dispatch.get(DISPATCH.LEASE_GENERATION);
+    row.lostGeneration = requireNonNullElse(dispatch.get(DISPATCH.LOST_GENERATION), 0);
+    row.leaseOwner = dispatch.get(DISPATCH.LEASE_OWNER);
+    row.leasedAt = dispatch.get(DISPATCH.LEASED_AT);
+    row.leaseExpiresAt = dispatch.get(DISPATCH.LEASE_EXPIRES_AT);
+    row.probe = dispatch.get(DISPATCH.PROBE);
+    row.attempt = dispatch.get(DISPATCH.ATTEMPT);
+    row.lostLeases = dispatch.get(DISPATCH.LOST_LEASE_COUNT);
+    row.decodeFailures = dispatch.get(DISPATCH.DECODE_FAILURE_COUNT);
+    row.reconcileCount = dispatch.get(DISPATCH.RECONCILE_COUNT);
+    row.rank = dispatch.get(DISPATCH.RANK);
+    row.dueAt = dispatch.get(DISPATCH.DUE_AT);
+    row.notBefore = dispatch.get(DISPATCH.NOT_BEFORE);
+    row.deadline = dispatch.get(DISPATCH.DEADLINE_AT);
+    row.retryUntil = dispatch.get(DISPATCH.RETRY_UNTIL);
+    row.reconcileAt = dispatch.get(DISPATCH.RECONCILE_AT);
+    row.cancelRequestedAt = dispatch.get(DISPATCH.CANCEL_REQUESTED_AT);
+    row.rejected = dispatch.get(DISPATCH.REJECTED);
+    row.effect = Enums.of(Effect.class, dispatch.get(DISPATCH.EFFECT));
+    row.repeatUntil = dispatch.get(DISPATCH.REPEAT_UNTIL);
+    row.failoverId = dispatch.get(DISPATCH.FAILOVER_ID);
+    return row;
+  }
+
+  /** Returns null if the job has neither a final state nor an applied permit. */
+  static @Nullable JobRow finished(
+      Row work, List<Row> permits, Job.Facts facts, Timeline timeline) {
+    JobRow row = new JobRow();
+    if (work.get(WORK.FINAL_STATE) != null) {
+      row.state = Enums.of(WorkState.class, work.get(WORK.FINAL_STATE));
+    } else if (permits.stream().anyMatch(permit -> state(permit) == PermitState.APPLIED)) {
+      row.state = WorkState.SUCCEEDED;
+    } else {
+      return null;
+    }
+    // The fast path for successes leaves all of these columns null.
+    row.effect =
+        work.get(WORK.EFFECT) == null ? Effect.YES : Enums.of(Effect.class, work.get(WORK.EFFECT));
+    row.revision = requireNonNullElse(work.get(WORK.REVISION), 0);
+    row.epochNo = requireNonNullElse(work.get(WORK.EPOCH_NO), timeline.epochNo());
+    row.failoverNo = requireNonNullElse(work.get(WORK.FAILOVER_NO), timeline.failoverNo());
+    row.rank = requireNonNullElse(work.get(WORK.RANK), (short) 0);
+    row.finishedAt = work.get(WORK.FINISHED_AT);
+    row.notBefore = work.get(WORK.NOT_BEFORE);
+    row.deadline = work.get(WORK.DEADLINE_AT);
+    row.cancelRequestedAt = work.get(WORK.CANCEL_REQUESTED_AT);
+    row.rejected = Boolean.TRUE.equals(work.get(WORK.REJECTED));
+    row.code = work.get(WORK.CODE);
+    row.dueAt = requireNonNullElse(row.finishedAt, work.get(WORK.ENQUEUED_AT));
+    for (Row permit : permits) {
+      row.generation = Math.max(row.generation, permit.get(PERMIT.LEASE_GENERATION));
+      row.attempt = Math.max(row.attempt, permit.get(PERMIT.ATTEMPT));
+    }
+    for (Fact fact : facts.outcomes()) {
+      row.lostGeneration = Math.max(row.lostGeneration, fact.isLoss() ? fact.generation() : 0);
+    }
+    return row;
+  }
+
+  static Job.Facts facts(
+      Row work,
+      List<Row> permits,
+      Predicate<Row> handedOff,
+      List<Row> outcomes,
+      List<Row> unmatched) {
+    Map<UUID, Fact> waiting = new LinkedHashMap<>();
+    for (Row row : sorted(unmatched, UNMATCHED_OUTCOME.RECORDED_AT).toList()) {
+      Fact fact = fact(row, 0, 0);
+      boolean isReadable =
+          row.get(UNMATCHED_OUTCOME.RESULT_FORMAT).equals(work.get(CONTRACT.RESULT_FORMAT));
+      waiting.put(row.get(UNMATCHED_OUTCOME.ID), isReadable ? fact : fact.withoutResult());
+    }
+    return new Job.Facts(
+        sorted(permits, PERMIT.LEASE_GENERATION)
+            .filter(row -> row.get(PERMIT.LEASE_OWNER) != null)
+            .map(row -> permit(row, handedOff.test(row)))
+            .toList(),
+        sorted(outcomes, OUTCOME.ENTRY).map(JobDecoder::outcome).toList(),
+        waiting);
+  }
+
+  private static <T extends Comparable<T>> Stream<Row> sorted(List<Row> rows, Field<T> column) {
+    return rows.stream().sorted(Comparator.comparing(row -> row.get(column)));
+  }
+
+  private static PermitState state(Row permit) {
+    return Enums.of(PermitState.class, permit.get(PERMIT.STATE));
+  }
+
+  private static Permit permit(Row row, boolean handedOff) {
+    int generation = row.get(PERMIT.LEASE_GENERATION);
+    Declaration declaration = requireNonNull(declaration(row));
+    Fact report =
+        row.get(PERMIT.REPORT) == null
+            ? null
+            : new Fact(
+                Enums.of(Fact.Kind.class, row.get(PERMIT.REPORT)),
+                Fact.Source.WORKER,
+                generation,
+                row.get(PERMIT.REVISION),
+                row.get(PERMIT.REFERENCE),
+                row.get(PERMIT.CODE),
+                row.get(PERMIT.RESULT),
+                declaration,
+                0);
+    return new Permit(
+        generation, row.get(PERMIT.LEASE_OWNER), declaration, handedOff, state(row), report);
+  }
+
+  private static Fact outcome(Row row) {
+    return fact(
+        row, row.get(OUTCOME.REVISION), requireNonNullElse(row.get(OUTCOME.FAILOVER_ID), 0));
+  }
+
+  /** Reads the columns that {@code outcome} and {@code unmatched_outcome} have in common. */
+  private static Fact fact(Row row, int revision, int failover) {
+    return new Fact(
+        Enums.of(Fact.Kind.class, row.get(OUTCOME.KIND)),
+        Enums.of(Fact.Source.class, row.get(OUTCOME.SOURCE)),
+        row.get(OUTCOME.LEASE_GENERATION),
+        revision,
+        row.get(OUTCOME.REFERENCE),
+        row.get(OUTCOME.CODE),
+        row.get(OUTCOME.RESULT),
+        declaration(row),
+        failover);
+  }
+
+  /** Reads the columns of a declaration, which have the same names in every table. */
+  private static @Nullable Declaration declaration(Row row) {
+    return row.get(PERMIT.PROVIDER_SAFETY) == null
+        ? null
+        : new Declaration(
+            Enums.of(ProviderSafety.class, row.get(PERMIT.PROVIDER_SAFETY)),
+            row.get(PERMIT.WINDOW_START),
+            row.get(PERMIT.WINDOW_END));
+  }
+
+  static Timeline.Failover failover(Row row) {
+    return new Timeline.Failover(
+        row.get(FAILOVER.FAILOVER_ID),
+        row.get(FAILOVER.LOST_AFTER),
+        row.get(FAILOVER.DETECTED_AT),
+        row.get(FAILOVER.CLAIMS_PAUSED),
+        row.get(FAILOVER.LOSSLESS),
+        row.get(FAILOVER.ACKNOWLEDGED_AT));
+  }
+}

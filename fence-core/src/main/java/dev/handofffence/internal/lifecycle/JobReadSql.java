@@ -1,0 +1,257 @@
+package dev.handofffence.internal.lifecycle;
+
+import static dev.handofffence.generated.Tables.COMPLETION_EVENT;
+import static dev.handofffence.generated.Tables.CONTRACT;
+import static dev.handofffence.generated.Tables.DISPATCH;
+import static dev.handofffence.generated.Tables.EPOCH;
+import static dev.handofffence.generated.Tables.FAILOVER;
+import static dev.handofffence.generated.Tables.HANDOFF;
+import static dev.handofffence.generated.Tables.OUTCOME;
+import static dev.handofffence.generated.Tables.PERMIT;
+import static dev.handofffence.generated.Tables.SCOPE;
+import static dev.handofffence.generated.Tables.TIMELINE;
+import static dev.handofffence.generated.Tables.UNMATCHED_OUTCOME;
+import static dev.handofffence.generated.Tables.WORK;
+import static dev.handofffence.generated.Tables.WORKER;
+import static dev.handofffence.internal.sql.Columns.sameColumn;
+import static org.jooq.impl.DSL.any;
+import static org.jooq.impl.DSL.field;
+import static org.jooq.impl.DSL.inline;
+import static org.jooq.impl.DSL.lateral;
+import static org.jooq.impl.DSL.noCondition;
+import static org.jooq.impl.DSL.select;
+import static org.jooq.impl.DSL.selectOne;
+import static org.jooq.impl.DSL.when;
+
+import dev.handofffence.internal.sql.ArrayColumn;
+import dev.handofffence.internal.sql.ArrayTable;
+import dev.handofffence.internal.sql.Results;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.Rows;
+import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.sql.SessionSettings;
+import dev.handofffence.internal.sql.Statement;
+import java.time.Instant;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import org.jooq.Condition;
+import org.jooq.Field;
+import org.jooq.Select;
+import org.jooq.SelectLimitStep;
+import org.jooq.Table;
+import org.jooq.impl.SQLDataType;
+
+/**
+ * Locks and reads jobs with their facts. Locking and reading are separate statements, so that the
+ * read sees what was committed during the lock wait, in particular a handoff record.
+ */
+final class JobReadSql {
+  private static final ArrayColumn<JobKey, Long> SCOPE_KEY =
+      ArrayColumn.of("job", "scope_key", SQLDataType.BIGINT, JobKey::scopeKey);
+  private static final ArrayColumn<JobKey, UUID> WORK_ID =
+      ArrayColumn.of("job", "work_id", SQLDataType.UUID, JobKey::workId);
+  private static final ArrayColumn<JobKey, String> REFERENCE =
+      ArrayColumn.of("job", "reference", SQLDataType.CLOB, JobKey::reference);
+  static final ArrayTable<JobKey> KEYS = new ArrayTable<>(List.of(SCOPE_KEY, WORK_ID, REFERENCE));
+
+  private static final Field<UUID> ID = WORK_ID.field().as("job_id");
+
+  /** Locks the work rows and then the dispatch rows, each in key order. */
+  static final Script LOCK =
+      Script.of(
+          lock(selectOne().from(WORK).where(isJob(WORK)).forNoKeyUpdate()),
+          lock(selectOne().from(DISPATCH).where(isJob(DISPATCH)).forUpdate()));
+
+  private static final Field<Boolean> IS_PURGED = field(WORK.PAYLOAD.isNull()).as("is_purged");
+  private static final Field<Boolean> IS_DISABLED =
+      field(
+              select(field(SCOPE.DISABLED_AT.isNotNull()))
+                  .from(SCOPE)
+                  .where(SCOPE.SCOPE_KEY.eq(WORK.SCOPE_KEY)))
+          .as("is_disabled");
+  private static final Field<Boolean> HAS_CALLBACK =
+      field(CallbackSql.mayHaveCallback(WORK.CONTRACT_NAME)).as("has_callback");
+  private static final Field<Boolean> AWAITS_CALLBACK =
+      field(isNotEmpty(COMPLETION_EVENT, noCondition())).as("awaits_callback");
+
+  /** The jobs' {@code work} rows with their contracts. */
+  private static final Statement WORK_ROWS = forEachJob(workRows());
+
+  /** Whether the most recently active worker of the contract has a reconciler. */
+  private static final Field<Boolean> HAS_RECONCILER =
+      when(DISPATCH.FAILOVER_NO.lt(inline(0)), hasReconciler()).as("has_reconciler");
+
+  private static final Statement DISPATCH_ROWS =
+      forEachJob(
+          select(DISPATCH.fields()).select(HAS_RECONCILER).from(DISPATCH).where(isJob(DISPATCH)));
+
+  private static final Field<Boolean> HANDED_OFF =
+      field(isNotEmpty(HANDOFF, HANDOFF.LEASE_GENERATION.eq(PERMIT.LEASE_GENERATION)))
+          .as("handed_off");
+
+  private static final Statement PERMITS =
+      forEachJob(select(PERMIT.fields()).select(HANDED_OFF).from(PERMIT).where(isJob(PERMIT)));
+  private static final Statement OUTCOMES =
+      forEachJob(select(OUTCOME.fields()).from(OUTCOME).where(isJob(OUTCOME)));
+  private static final Statement UNMATCHED = forEachJob(unmatched());
+
+  private static final Field<Instant> NOW = SessionSettings.clock().as("now");
+  private static final Field<Integer> EPOCH_NO = TIMELINE.EPOCH_NO.as("active_epoch_no");
+  private static final Field<Instant> ROTATED_AT =
+      field(
+              select(EPOCH.ACTIVATED_AT)
+                  .from(EPOCH)
+                  .where(EPOCH.EPOCH_NO.gt(inline(1)))
+                  .orderBy(EPOCH.EPOCH_NO.desc())
+                  .limit(inline(1)))
+          .as("rotated_at");
+
+  /** Returns one row per failover, or a row without a failover. */
+  private static final Statement FAILOVERS =
+      Statement.ofRows(
+          select(NOW, EPOCH_NO, ROTATED_AT, TIMELINE.FAILOVER_NO)
+              .select(FAILOVER.fields())
+              .from(TIMELINE)
+              .leftJoin(FAILOVER)
+              .on(FAILOVER.FAILOVER_ID.gt(inline(0)))
+              .orderBy(FAILOVER.FAILOVER_ID));
+
+  /**
+   * The dispatch rows come first. If a job is not locked and changes during the script, its
+   * revision is therefore outdated, and the change that is derived from it is not written. If it is
+   * reopened during the script, it appears to have no state.
+   */
+  static final Script READ =
+      Script.of(DISPATCH_ROWS, WORK_ROWS, PERMITS, OUTCOMES, UNMATCHED, FAILOVERS);
+
+  private JobReadSql() {}
+
+  private static Condition isJob(Table<?> table) {
+    return sameColumn(table, WORK.SCOPE_KEY)
+        .eq(SCOPE_KEY.field())
+        .and(sameColumn(table, WORK.WORK_ID).eq(WORK_ID.field()));
+  }
+
+  /** This is a scalar subquery, because PostgreSQL may scan the whole table for an EXISTS. */
+  private static Condition isNotEmpty(Table<?> table, Condition filter) {
+    return field(selectOne().from(table).where(isJob(table)).and(filter).limit(inline(1)))
+        .isNotNull();
+  }
+
+  private static Statement lock(Select<?> row) {
+    Table<?> ordered =
+        select(KEYS.fields())
+            .from(KEYS.table())
+            .orderBy(SCOPE_KEY.field(), WORK_ID.field())
+            .asTable("job");
+    return Statement.of(selectOne().from(ordered, lateral(row.asTable("locked"))));
+  }
+
+  private static Statement forEachJob(SelectLimitStep<?> query) {
+    Table<?> rows = query.offset(inline(0)).asTable("found"); // forces one index lookup per job
+    return Statement.ofRows(select(ID).select(rows.fields()).from(KEYS.table(), lateral(rows)));
+  }
+
+  private static SelectLimitStep<?> workRows() {
+    Set<Field<?>> omitted =
+        Set.of(
+            WORK.PAYLOAD, WORK.HEADERS, WORK.FINGERPRINT, WORK.IDEMPOTENCY_KEY, WORK.CONTRACT_KEY);
+    return select(WORK.fieldStream().filter(column -> !omitted.contains(column)).toList())
+        .select(CONTRACT.fields())
+        .select(IS_PURGED, IS_DISABLED, HAS_CALLBACK, AWAITS_CALLBACK)
+        .from(WORK)
+        .join(CONTRACT)
+        .on(CONTRACT.CONTRACT_KEY.eq(WORK.CONTRACT_KEY))
+        .where(isJob(WORK));
+  }
+
+  private static Field<Boolean> hasReconciler() {
+    Field<String> contract = field(select(WORK.CONTRACT_NAME).from(WORK).where(isJob(WORK)));
+    return field(
+        select(field(contract.eq(any(WORKER.RECONCILERS))))
+            .from(WORKER)
+            .where(contract.eq(any(WORKER.CONTRACTS)))
+            .orderBy(WORKER.HEARTBEAT_AT.desc())
+            .limit(inline(1)));
+  }
+
+  private static SelectLimitStep<?> unmatched() {
+    var fact = UNMATCHED_OUTCOME;
+    Condition isOfContract =
+        fact.SCOPE_KEY
+            .eq(SCOPE_KEY.field())
+            .and(fact.CONTRACT_NAME.eq(select(WORK.CONTRACT_NAME).from(WORK).where(isJob(WORK))));
+    return select(fact.fields())
+        .from(fact)
+        .where(isOfContract)
+        .and(fact.PROVIDER_KEY.eq(select(WORK.PROVIDER_KEY).from(WORK).where(isJob(WORK))))
+        .unionAll(
+            select(fact.fields())
+                .from(fact)
+                .where(isOfContract)
+                .and(fact.PROVIDER_KEY.isNull())
+                .and(fact.REFERENCE.eq(REFERENCE.field())));
+  }
+
+  static Map<UUID, Job> jobs(Results results) {
+    Rows failovers = results.of(FAILOVERS);
+    Timeline timeline = timeline(failovers);
+    Map<UUID, List<Row>> dispatchRows = byJob(results.of(DISPATCH_ROWS));
+    Map<UUID, List<Row>> permits = byJob(results.of(PERMITS));
+    Map<UUID, List<Row>> outcomes = byJob(results.of(OUTCOMES));
+    Map<UUID, List<Row>> unmatched = byJob(results.of(UNMATCHED));
+    Map<UUID, Job> jobs = new LinkedHashMap<>();
+    for (Row work : results.of(WORK_ROWS)) {
+      UUID id = work.get(ID);
+      List<Row> ownPermits = permits.getOrDefault(id, List.of());
+      Job.Facts facts =
+          JobDecoder.facts(
+              work,
+              ownPermits,
+              permit -> permit.get(HANDED_OFF),
+              outcomes.getOrDefault(id, List.of()),
+              unmatched.getOrDefault(id, List.of()));
+      Optional<Row> dispatch = dispatchRows.getOrDefault(id, List.of()).stream().findAny();
+      JobRow row =
+          dispatch.isPresent()
+              ? JobDecoder.unfinished(dispatch.get())
+              : JobDecoder.finished(work, ownPermits, facts, timeline);
+      if (row == null) {
+        continue;
+      }
+      row.yesReported = Boolean.TRUE.equals(work.get(WORK.YES_REPORTED));
+      Job.Context context =
+          new Job.Context(
+              failovers.get(0).get(NOW),
+              timeline,
+              work.get(IS_PURGED),
+              Boolean.TRUE.equals(work.get(IS_DISABLED)),
+              dispatch.map(each -> each.get(HAS_RECONCILER)).orElse(false),
+              work.get(HAS_CALLBACK),
+              work.get(AWAITS_CALLBACK));
+      jobs.put(id, new Job(JobDecoder.identity(work), context, row, facts));
+    }
+    return jobs;
+  }
+
+  private static Map<UUID, List<Row>> byJob(Rows rows) {
+    return rows.stream().collect(Collectors.groupingBy(row -> row.get(ID)));
+  }
+
+  private static Timeline timeline(Rows rows) {
+    Row first = rows.get(0);
+    return new Timeline(
+        first.get(EPOCH_NO),
+        first.get(ROTATED_AT),
+        first.get(TIMELINE.FAILOVER_NO),
+        rows.stream()
+            .filter(row -> row.get(FAILOVER.FAILOVER_ID) != null)
+            .map(JobDecoder::failover)
+            .toList());
+  }
+}

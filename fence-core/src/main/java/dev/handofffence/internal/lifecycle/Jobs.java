@@ -1,0 +1,113 @@
+package dev.handofffence.internal.lifecycle;
+
+import dev.handofffence.WorkState;
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Results;
+import dev.handofffence.internal.sql.RoundTrip;
+import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.store.StoreIdentity;
+import dev.handofffence.internal.store.WakeSql;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ThreadLocalRandom;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reads jobs and writes their changes. Every change to a job goes through this class, except for
+ * its enqueueing, claims and the fast path for successes.
+ *
+ * <p>There are two ways to change a job safely. One is to {@link #lock} it, {@link #read} it and
+ * {@link #write} it in one transaction. The other is to read it without a lock and then call {@link
+ * #writeIfUnchanged}, which holds no lock between round trips.
+ *
+ * <p>The caller's transaction must hold the epoch lock, have checked for a failover, and have made
+ * the jobs' scopes visible to row-level security.
+ */
+public final class Jobs {
+  private static final Logger LOG = LoggerFactory.getLogger(Jobs.class);
+
+  private Jobs() {}
+
+  /** Adds the statements that lock the jobs. They wait for open handoffs. */
+  public static RoundTrip lock(RoundTrip roundTrip, List<JobKey> jobs) {
+    return roundTrip.add(JobReadSql.LOCK, JobReadSql.KEYS.bind(new Binds(), jobs));
+  }
+
+  /** Adds the statements whose results {@link #found} converts. */
+  public static RoundTrip read(RoundTrip roundTrip, List<JobKey> jobs) {
+    return roundTrip.add(JobReadSql.READ, JobReadSql.KEYS.bind(new Binds(), jobs));
+  }
+
+  /** Returns the jobs by ID. Omits a job if the rows that hold its state are missing. */
+  public static Map<UUID, Job> found(Results results) {
+    return JobReadSql.jobs(results);
+  }
+
+  /** Locks and reads one job. */
+  public static Optional<Job> lock(Connection transaction, JobKey job) throws SQLException {
+    List<JobKey> jobs = List.of(job);
+    Results results = read(lock(new RoundTrip(), jobs), jobs).send(transaction, null);
+    return found(results).values().stream().findAny();
+  }
+
+  /** Returns the change that a cause makes to a job, with a random jitter. */
+  public static Change change(Job job, Cause cause, Change.@Nullable Audit audit) {
+    return Transition.of(job, cause, audit, ThreadLocalRandom.current().nextDouble());
+  }
+
+  /** Applies a cause other than a command to a locked job. */
+  public static Change apply(Connection transaction, Job job, Cause cause) throws SQLException {
+    Change change = change(job, cause, null);
+    write(transaction, List.of(change));
+    return change;
+  }
+
+  /** Writes the changes of jobs that were locked before they were read, and wakes idle workers. */
+  public static void write(Connection transaction, List<Change> changes) throws SQLException {
+    List<Change> writes = changes.stream().filter(change -> !change.isEmpty()).toList();
+    if (!writes.isEmpty()) {
+      RoundTrip roundTrip = JobSql.write(JobSql.acceptAll(new RoundTrip(), writes), writes);
+      if (writes.stream().anyMatch(change -> change.row.is(WorkState.READY))) {
+        roundTrip.add(Script.of(WakeSql.NOTIFY_IF_IDLE), new Binds());
+      }
+      roundTrip.send(transaction, null);
+      writes.forEach(Jobs::logConflict);
+    }
+  }
+
+  /**
+   * Adds the statements that write the changes of unfinished jobs. They skip a job that is locked
+   * or differs from what was read. Pass the results to {@link #written}.
+   */
+  public static RoundTrip writeIfUnchanged(
+      RoundTrip roundTrip, StoreIdentity store, List<Change> changes) {
+    return changes.isEmpty()
+        ? roundTrip
+        : JobSql.write(JobSql.acceptUnchanged(roundTrip, store, changes), changes);
+  }
+
+  /** Returns the changes that {@link #writeIfUnchanged} has written. */
+  public static List<Change> written(Results results, List<Change> changes) {
+    Set<UUID> accepted = changes.isEmpty() ? Set.of() : JobSql.accepted(results);
+    List<Change> written =
+        changes.stream().filter(change -> accepted.contains(change.workId())).toList();
+    written.forEach(Jobs::logConflict);
+    return written;
+  }
+
+  private static void logConflict(Change change) {
+    if (change.conflict != null) {
+      LOG.error(
+          "Job {} has conflicting evidence ({}). Run `fence conflicts list`.",
+          change.workId(),
+          change.conflict.kind());
+    }
+  }
+}

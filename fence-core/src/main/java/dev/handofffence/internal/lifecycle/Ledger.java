@@ -1,0 +1,547 @@
+package dev.handofffence.internal.lifecycle;
+
+import static dev.handofffence.ProviderSafety.MANUAL_RESOLUTION;
+import static dev.handofffence.internal.lifecycle.Fact.Kind.ABSENT;
+import static dev.handofffence.internal.lifecycle.Fact.Kind.ACCEPTED;
+import static dev.handofffence.internal.lifecycle.Fact.Kind.APPLIED;
+import static dev.handofffence.internal.lifecycle.Fact.Kind.NOT_SENT;
+import static dev.handofffence.internal.lifecycle.Fact.Kind.REJECTED;
+import static dev.handofffence.internal.lifecycle.Fact.Kind.REPLAYED;
+import static dev.handofffence.internal.lifecycle.Fact.Kind.UNANSWERED;
+import static dev.handofffence.operator.WorkConflict.Kind.DUPLICATE_EFFECT;
+import static dev.handofffence.operator.WorkConflict.Kind.POSSIBLE_DUPLICATE;
+import static dev.handofffence.operator.WorkConflict.Kind.REJECTED_EFFECT;
+import static dev.handofffence.operator.WorkConflict.Kind.UNEXPECTED_EFFECT;
+import static java.util.Comparator.comparing;
+import static java.util.Comparator.comparingInt;
+import static java.util.Comparator.naturalOrder;
+import static java.util.Comparator.nullsLast;
+import static java.util.Objects.requireNonNull;
+import static java.util.Objects.requireNonNullElse;
+
+import dev.handofffence.Effect;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.internal.lifecycle.Fact.Source;
+import dev.handofffence.operator.PermitState;
+import dev.handofffence.operator.WorkConflict;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Answers "did the effect happen?" from the facts of one job (protocol section 5). The answers do
+ * not depend on the order of the facts. Immutable.
+ *
+ * <p>A <em>request</em> is something that may have reached the provider: an attempt, or the
+ * attempts that a failover may have lost. An <em>operation</em> is what a request creates at the
+ * provider, such as a payment, and is identified by its reference.
+ *
+ * <p>An attempt that is still running has reported nothing, so the answers leave it out. It can
+ * only explain a success that is reported early.
+ */
+final class Ledger {
+
+  /**
+   * A contradiction among the facts.
+   *
+   * @param subject distinguishes conflicts of the same kind
+   */
+  record Conflict(WorkConflict.Kind kind, String subject) {}
+
+  /** The rejection that a request received, or that a lookup found for the whole job. */
+  record Rejection(int generation, int revision, String code) {}
+
+  /** How a reported success agrees with the other facts. */
+  private enum Standing {
+    CONFIRMED,
+    CONTRADICTED,
+    UNEXPLAINED
+  }
+
+  private final List<Permit> permits;
+
+  /** The facts that are not stored in a permit. */
+  private final List<Fact> outcomes;
+
+  private final Declaration present;
+
+  /** One fact per request: a loss, or the last word of an attempt that may have been sent. */
+  private final List<Fact> requests = new ArrayList<>();
+
+  /** What the attempts and everybody else reported. */
+  private final List<Fact> reports = new ArrayList<>();
+
+  /**
+   * Creates a ledger.
+   *
+   * @param enqueued the declaration with which the job was enqueued
+   */
+  Ledger(List<Permit> permits, List<Fact> outcomes, Declaration enqueued) {
+    this.permits = List.copyOf(permits);
+    this.outcomes = List.copyOf(outcomes);
+    this.present =
+        permits.stream()
+            .max(comparingInt(Permit::generation))
+            .map(Permit::declaration)
+            .orElse(enqueued);
+    for (Permit permit : permits) {
+      // An attempt's late report replaces what was assumed when its lease ended.
+      if (permit.report() != null && lateReport(permit.generation()).isEmpty()) {
+        reports.add(permit.report());
+      }
+    }
+    reports.addAll(outcomes);
+    reports.stream()
+        .filter(fact -> fact.declaration() != null && !fact.is(NOT_SENT))
+        .forEach(requests::add);
+  }
+
+  Effect effect() {
+    if (successes().anyMatch(success -> standing(success) == Standing.CONFIRMED)) {
+      return Effect.YES;
+    }
+    return hasSuccess() || openOperation().isPresent() || openRequests().findAny().isPresent()
+        ? Effect.UNKNOWN
+        : Effect.NO;
+  }
+
+  /** Whether anyone has reported a success, even a doubtful one. */
+  boolean hasSuccess() {
+    return successes().findAny().isPresent();
+  }
+
+  /** Whether a success was reported that the other facts contradict or cannot explain. */
+  boolean isDisputed() {
+    return hasSuccess() && effect() != Effect.YES;
+  }
+
+  /**
+   * Returns the accepted operation whose outcome is missing; the last by name if there are more.
+   */
+  Optional<String> openOperation() {
+    return openOperations().max(naturalOrder());
+  }
+
+  /**
+   * Returns the operation to look at: the one that was applied, or else the open one. An operation
+   * without an effect is returned only if the job had no effect. An operator who looked it up would
+   * otherwise draw that conclusion.
+   */
+  Optional<String> reference() {
+    return successes()
+        .filter(success -> success.reference() != null)
+        .min(comparing(this::standing).thenComparingInt(Fact::revision))
+        .map(Fact::reference)
+        .or(this::openOperation)
+        .or(() -> effect() == Effect.NO || isDisputed() ? lastReference() : Optional.empty());
+  }
+
+  private Optional<String> lastReference() {
+    return reports.stream()
+        .filter(fact -> fact.reference() != null)
+        .max(comparing((Fact fact) -> fact.source() == Source.WORKER).thenComparing(Fact::revision))
+        .map(Fact::reference);
+  }
+
+  /** Returns the result of the effect. The attempt that ended the job takes precedence. */
+  byte @Nullable [] result() {
+    for (Fact success : successes().filter(each -> standing(each) == Standing.CONFIRMED).toList()) {
+      if (success.result() != null) {
+        return success.result();
+      }
+    }
+    return null;
+  }
+
+  /** Returns the declaration of the last worker that claimed the job. */
+  Declaration present() {
+    return present;
+  }
+
+  /**
+   * Returns the time before which the next attempt must start: {@link Instant#MIN} if the job may
+   * not send, and {@link Instant#MAX} if there is no limit.
+   */
+  Instant sendUntil(Duration timeout) {
+    return sendUntil(timeout, Integer.MAX_VALUE);
+  }
+
+  /**
+   * Like {@link #sendUntil(Duration)}, for the attempt with the given generation. It ignores later
+   * attempts that a failover may have lost, because they cannot have begun while this attempt's
+   * lease was valid.
+   */
+  Instant sendUntil(Duration timeout, int generation) {
+    if (hasSuccess() || openOperation().isPresent()) {
+      return Instant.MIN;
+    }
+    return openRequests()
+        .filter(request -> request.generation() < generation)
+        .map(
+            request ->
+                request.is(REPLAYED) || request.declared().allowsRepeats()
+                    ? present.repeatUntil(request.declared(), timeout)
+                    : Instant.MIN)
+        .min(naturalOrder())
+        .orElse(Instant.MAX);
+  }
+
+  /** Returns the declaration of the open request whose idempotency window began first. */
+  Optional<Declaration> earliestOpenRequest() {
+    return openRequests()
+        .map(Fact::declared)
+        .min(comparing(Declaration::windowStart, nullsLast(naturalOrder())));
+  }
+
+  /** Returns the failover that made the effect unknown, if it was known before that failover. */
+  OptionalInt failover() {
+    return openRequests().min(comparingInt(Fact::generation)).stream()
+        .mapToInt(Fact::failover)
+        .filter(id -> id > 0)
+        .findAny();
+  }
+
+  /** Whether only a person may decide an unknown effect. */
+  boolean needsOperator() {
+    return isDisputed()
+        || present.safety() == MANUAL_RESOLUTION
+        || openRequests().anyMatch(request -> request.declared().safety() == MANUAL_RESOLUTION);
+  }
+
+  /** Whether an operator has ruled out an effect, and no attempt has been made since. */
+  boolean wasRuledOutByOperator() {
+    int lastAttempt =
+        reports.stream()
+            .filter(fact -> fact.source() == Source.WORKER && !outcomes.contains(fact))
+            .mapToInt(Fact::revision)
+            .max()
+            .orElse(0);
+    return outcomes.stream()
+        .anyMatch(
+            fact ->
+                fact.is(ABSENT)
+                    && fact.source() == Source.OPERATOR
+                    && fact.revision() > lastAttempt);
+  }
+
+  /** Returns the rejection of the last request that an attempt sent. */
+  Optional<Rejection> rejection() {
+    Optional<Fact> last = attempts().max(comparingInt(this::position));
+    Optional<Fact> own = last.flatMap(this::rejectionOf);
+    if (own.isPresent()) {
+      return own.map(fact -> rejection(last.get().generation(), fact));
+    }
+    return outcomes.stream()
+        .filter(fact -> fact.is(REJECTED) && fact.rulesOutRequests())
+        .filter(fact -> fact.revision() > last.map(this::position).orElse(0))
+        .max(comparingInt(Fact::revision))
+        .map(fact -> rejection(0, fact));
+  }
+
+  private static Rejection rejection(int generation, Fact fact) {
+    return new Rejection(generation, fact.revision(), requireNonNullElse(fact.code(), "rejected"));
+  }
+
+  /** Orders attempts by the revision at which their claims ended. */
+  private int position(Fact attempt) {
+    return permit(attempt.generation()).map(Permit::report).orElse(attempt).revision();
+  }
+
+  /** Whether a fact adds nothing. An operator's fact always does, because it settles a dispute. */
+  boolean knows(Fact fact) {
+    Stream<Fact> same =
+        reports.stream()
+            .filter(known -> known.kind() == fact.kind())
+            .filter(known -> Objects.equals(known.reference(), fact.reference()));
+    return switch (fact.source()) {
+      case WORKER ->
+          same.anyMatch(
+              known ->
+                  known.generation() == fact.generation()
+                      && Objects.equals(known.code(), fact.code()));
+      case APPLICATION, RECONCILER -> fact.reference() != null && same.findAny().isPresent();
+      case OPERATOR, STORE -> false;
+    };
+  }
+
+  /** Whether a failover or restore may have lost commits after the given claim. */
+  boolean hasLossAfter(int generation) {
+    return requests.stream().anyMatch(each -> each.isLoss() && each.generation() > generation);
+  }
+
+  /** Whether the job can have created at most one operation. */
+  boolean hasSingleRequest() {
+    return requests.size() == 1 && !hasLoss();
+  }
+
+  /** Returns the state of a settled permit while its job has not succeeded. */
+  PermitState stateOf(Permit permit) {
+    boolean mayHaveEffect =
+        attempts()
+            .filter(attempt -> attempt.generation() == permit.generation())
+            .anyMatch(this::mayHaveEffect);
+    return mayHaveEffect ? PermitState.UNRESOLVED : PermitState.NO_EFFECT;
+  }
+
+  /** Returns the attempt that most likely had the effect of a job that has succeeded. */
+  Optional<Permit> creditedPermit() {
+    return attempts()
+        .filter(attempt -> attempt.generation() > 0 && mayHaveEffect(attempt))
+        .max(comparing(this::wasApplied).thenComparingInt(Fact::generation))
+        .flatMap(attempt -> permit(attempt.generation()));
+  }
+
+  /** Returns the contradictions among the facts. */
+  Set<Conflict> conflicts() {
+    Set<Conflict> conflicts = new HashSet<>();
+    for (Fact success : successes().toList()) {
+      String operation = requireNonNullElse(success.reference(), "");
+      Standing standing = standing(success);
+      if (standing == Standing.CONTRADICTED) {
+        conflicts.add(new Conflict(REJECTED_EFFECT, operation));
+      } else if (standing == Standing.UNEXPLAINED || hadBeenRuledOut(success)) {
+        conflicts.add(new Conflict(UNEXPECTED_EFFECT, operation));
+      }
+    }
+    attempts()
+        .filter(attempt -> attempt.is(ACCEPTED) && mayHaveEffect(attempt))
+        .filter(this::hadBeenRuledOut)
+        .forEach(late -> conflicts.add(new Conflict(UNEXPECTED_EFFECT, subject(late))));
+    long effects = countEffects();
+    if (effects > 1) {
+      conflicts.add(new Conflict(DUPLICATE_EFFECT, Long.toString(effects)));
+    }
+    if (hasSuccess() && attempts().filter(this::mayHaveEffect).count() > 1) {
+      openRequests()
+          .filter(request -> request.is(UNANSWERED) && !request.declared().allowsRepeats())
+          .forEach(open -> conflicts.add(new Conflict(POSSIBLE_DUPLICATE, subject(open))));
+    }
+    return conflicts;
+  }
+
+  private static String subject(Fact attempt) {
+    return requireNonNullElse(attempt.reference(), "attempt " + attempt.generation());
+  }
+
+  // Requests
+
+  private Stream<Fact> attempts() {
+    return requests.stream().filter(request -> !request.isLoss());
+  }
+
+  private boolean hasLoss() {
+    return requests.stream().anyMatch(Fact::isLoss);
+  }
+
+  private Optional<Permit> permit(int generation) {
+    return permits.stream().filter(permit -> permit.generation() == generation).findAny();
+  }
+
+  private Optional<Fact> lateReport(int generation) {
+    return outcomes.stream()
+        .filter(fact -> fact.source() == Source.WORKER && fact.generation() == generation)
+        .findAny();
+  }
+
+  private static boolean isAnswered(Fact request) {
+    return !request.is(UNANSWERED) && !request.isLoss();
+  }
+
+  /** Returns the requests that may have created an operation that nobody has seen. */
+  private Stream<Fact> openRequests() {
+    return requests.stream()
+        .filter(request -> !isAnswered(request) && !isRuledOut(request))
+        .filter(request -> answerWithSameKey(request).isEmpty());
+  }
+
+  private boolean isRuledOut(Fact request) {
+    return outcomes.stream()
+        .anyMatch(lookup -> lookup.rulesOutRequests() && lookup.revision() > request.revision());
+  }
+
+  /**
+   * Returns the answer to a later request with the same live key. If this request had created an
+   * operation, the provider would have answered with that operation.
+   */
+  private Optional<Fact> answerWithSameKey(Fact request) {
+    return attempts()
+        .filter(later -> isAnswered(later) && later.declared().sharesKeyWith(request.declared()))
+        .filter(later -> later.generation() > Math.max(0, request.generation()))
+        .filter(later -> position(later) > request.revision())
+        .min(comparingInt(Fact::generation));
+  }
+
+  private boolean mayHaveEffect(Fact request) {
+    if (isAnswered(request)) {
+      return wasApplied(request) || (request.is(ACCEPTED) && rejectionOf(request).isEmpty());
+    }
+    return !isRuledOut(request) && answerWithSameKey(request).map(this::mayHaveEffect).orElse(true);
+  }
+
+  private boolean wasApplied(Fact attempt) {
+    return successes()
+        .anyMatch(success -> success.equals(attempt) || isSameOperation(success, attempt));
+  }
+
+  private Optional<Fact> rejectionOf(Fact attempt) {
+    return attempt.is(REJECTED)
+        ? Optional.of(attempt)
+        : rejections()
+            .filter(rejection -> isSameOperation(rejection, attempt))
+            .min(comparingInt(Fact::revision));
+  }
+
+  /** Returns the requests that can have created an operation whose reference no attempt knows. */
+  private List<Fact> requestsWithoutReference() {
+    return requests.stream().filter(request -> request.reference() == null).toList();
+  }
+
+  private boolean isSending() {
+    return permits.stream()
+        .filter(permit -> permit.report() == null && lateReport(permit.generation()).isEmpty())
+        .anyMatch(Permit::wasAbleToSend);
+  }
+
+  // Operations
+
+  private static boolean isSameOperation(Fact fact, Fact other) {
+    return fact.reference() != null && fact.reference().equals(other.reference());
+  }
+
+  /** Whether an attempt has named the fact's operation as its own. */
+  private boolean isLinked(Fact fact) {
+    return attempts().anyMatch(attempt -> isSameOperation(attempt, fact));
+  }
+
+  private Stream<Fact> rejections() {
+    return reports.stream().filter(fact -> fact.is(REJECTED));
+  }
+
+  /** Returns the reported successes, except those that an operator has since ruled out. */
+  private Stream<Fact> successes() {
+    int ruledOut =
+        outcomes.stream()
+            .filter(fact -> fact.source() == Source.OPERATOR && fact.rulesOutRequests())
+            .mapToInt(Fact::revision)
+            .max()
+            .orElse(-1);
+    return reports.stream().filter(fact -> fact.is(APPLIED) && fact.revision() > ruledOut);
+  }
+
+  private Stream<String> openOperations() {
+    return attempts()
+        .filter(attempt -> attempt.is(ACCEPTED) && rejectionOf(attempt).isEmpty())
+        .filter(attempt -> !wasApplied(attempt))
+        .map(attempt -> requireNonNull(attempt.reference()));
+  }
+
+  private Standing standing(Fact success) {
+    if (success.source() == Source.OPERATOR
+        && rejections().noneMatch(rejection -> rejection.revision() > success.revision())) {
+      return Standing.CONFIRMED; // the operator knew of every rejection
+    }
+    return success.reference() == null ? standingOfUnnamed() : standingOfNamed(success);
+  }
+
+  private Standing standingOfNamed(Fact success) {
+    if (rejections().anyMatch(rejection -> isSameOperation(rejection, success))) {
+      // Some providers let a later attempt complete an operation that they had rejected.
+      boolean wasResumed =
+          attempts()
+              .filter(later -> later.is(APPLIED) && isSameOperation(later, success))
+              .anyMatch(
+                  later ->
+                      attempts()
+                          .filter(earlier -> isSameOperation(earlier, later))
+                          .anyMatch(earlier -> earlier.generation() < later.generation()));
+      return wasResumed ? Standing.CONFIRMED : Standing.CONTRADICTED;
+    }
+    List<Fact> origins = requestsWithoutReference();
+    if (isLinked(success) || isSending() || origins.stream().anyMatch(each -> !each.is(REJECTED))) {
+      return Standing.CONFIRMED;
+    }
+    return origins.isEmpty() ? Standing.UNEXPLAINED : Standing.CONTRADICTED;
+  }
+
+  /** A success without a reference stands if the job can have an operation that is not rejected. */
+  private Standing standingOfUnnamed() {
+    boolean hasLiveOperation =
+        openOperation().isPresent()
+            || successes()
+                .filter(success -> success.reference() != null)
+                .anyMatch(success -> standingOfNamed(success) == Standing.CONFIRMED);
+    long rejected =
+        countOperations(rejections().filter(fact -> fact.reference() != null && !isLinked(fact)));
+    if (hasLiveOperation
+        || hasLoss()
+        || isSending()
+        || requestsWithoutReference().size() > rejected) {
+      return Standing.CONFIRMED;
+    }
+    return rejections().findAny().isPresent() ? Standing.CONTRADICTED : Standing.UNEXPLAINED;
+  }
+
+  /** Whether every request that can be the origin of a fact was thought to have had no effect. */
+  private boolean hadBeenRuledOut(Fact fact) {
+    if (fact.source() == Source.WORKER) {
+      Fact assumed = permit(fact.generation()).map(Permit::report).orElse(fact);
+      return !assumed.equals(fact)
+          && (assumed.is(NOT_SENT)
+              || outcomes.stream()
+                  .filter(
+                      lookup -> fact.is(APPLIED) ? lookup.rulesOutRequests() : lookup.is(ABSENT))
+                  .anyMatch(lookup -> lookup.revision() > assumed.revision()));
+    }
+    return fact.source() != Source.OPERATOR
+        && !isLinked(fact)
+        && !isSending()
+        && successes().noneMatch(success -> success.source() == Source.OPERATOR)
+        && requests.stream().noneMatch(this::mayHaveEffect);
+  }
+
+  /** Returns the smallest number of operations that explains the successes and acceptances. */
+  private long countEffects() {
+    if (!requests.isEmpty() && allRequestsAre(ProviderSafety.IDEMPOTENT)) {
+      return 0;
+    }
+    // After a loss, an operation may look open only because its rejection was lost.
+    Stream<Fact> accepted =
+        attempts().filter(each -> each.is(ACCEPTED) && mayHaveEffect(each) && !hasLoss());
+    List<Fact> named =
+        Stream.concat(successes(), accepted).filter(fact -> fact.reference() != null).toList();
+    List<Fact> unnamed =
+        successes()
+            .filter(fact -> fact.source() == Source.WORKER && fact.reference() == null)
+            .toList();
+    if (allRequestsAre(ProviderSafety.PROVIDER_KEYED)) {
+      // The provider answers every request with the same operation, and thus the same result.
+      long results =
+          unnamed.stream()
+              .filter(fact -> fact.result() != null)
+              .map(fact -> ByteBuffer.wrap(fact.result()))
+              .distinct()
+              .count();
+      return Math.max(countOperations(named.stream()), results);
+    }
+    long unlinked = countOperations(named.stream().filter(fact -> !isLinked(fact)));
+    return countOperations(named.stream().filter(this::isLinked))
+        + Math.max(unlinked, unnamed.size());
+  }
+
+  private boolean allRequestsAre(ProviderSafety safety) {
+    return requests.stream().allMatch(request -> request.declared().safety() == safety);
+  }
+
+  private static long countOperations(Stream<Fact> named) {
+    return named.map(Fact::reference).distinct().count();
+  }
+}

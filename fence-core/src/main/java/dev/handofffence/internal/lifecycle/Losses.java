@@ -1,0 +1,175 @@
+package dev.handofffence.internal.lifecycle;
+
+import static dev.handofffence.internal.lifecycle.Instants.earliest;
+import static dev.handofffence.internal.lifecycle.Instants.latest;
+import static dev.handofffence.internal.lifecycle.Instants.reaches;
+
+import dev.handofffence.Effect;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkState;
+import dev.handofffence.internal.lifecycle.Timeline.Failover;
+import dev.handofffence.operator.SuspendReason;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Derives which of a job's attempts a failover or restore may have lost (protocol section 6).
+ *
+ * <p>Recording a failover changes no job. Every change to a job first adds the losses of the
+ * failovers that the job has not been reviewed for. Until then, its row is as the failover left it.
+ */
+final class Losses {
+  private static final Duration MIN_REPLAY_PERIOD = Duration.ofHours(1);
+  private static final Duration MAX_KEYED_REPLAY_PERIOD = Duration.ofHours(12);
+
+  private final Job job;
+  private final JobRow row;
+  private final Declaration declared;
+  private final List<Fact> facts = new ArrayList<>();
+  private int generation;
+  private @Nullable Instant endedAt;
+
+  Losses(Job job) {
+    this.job = job;
+    this.row = job.row;
+    this.declared = job.ledger(job.facts.permits(), List.of()).present();
+    this.generation = Math.max(row.generation, row.lostGeneration);
+  }
+
+  List<Fact> facts() {
+    return facts;
+  }
+
+  /** Returns the highest lease generation that a lost claim is assumed to have. */
+  int generation() {
+    return facts.isEmpty() ? row.lostGeneration : generation;
+  }
+
+  /** Returns the time after which none of the lost attempts can have been claimed. */
+  @Nullable Instant endedAt() {
+    return endedAt;
+  }
+
+  void addFailovers() {
+    for (Failover failover : job.timeline().lossy().toList()) {
+      if (failover.id() > Math.abs(row.failoverNo)) {
+        addIfItCouldHaveRun(failover);
+      } else if (row.failoverNo < 0) {
+        addIfItMayRepeatALostJob(failover);
+      }
+    }
+  }
+
+  /** Adds the loss of a restore, which is assumed to have preceded an epoch rotation. */
+  void addRotation() {
+    if (job.hasOldEpoch() && row.effect != Effect.YES) {
+      add(Fact.Kind.LOST, declared.startingAt(job.identity.enqueuedAt()), 0, job.now());
+    }
+  }
+
+  /** Adds the losses of an earlier job for the same run of a schedule. */
+  void addPlannedRun(Cause.Planned run) {
+    Declaration declaration =
+        run.timingChanged()
+            ? new Declaration(ProviderSafety.MANUAL_RESOLUTION, null, null)
+            : declared.startingAt(run.plannedAt());
+    job.timeline()
+        .lossy()
+        .filter(failover -> !failover.detectedAt().isBefore(run.since()))
+        .forEach(
+            failover -> add(Fact.Kind.LOST, declaration, failover.id(), failover.detectedAt()));
+    Instant rotatedAt = job.timeline().rotatedAt();
+    if (rotatedAt != null && !rotatedAt.isBefore(run.since())) {
+      add(Fact.Kind.LOST, declaration, 0, rotatedAt);
+    }
+  }
+
+  /** Applies to a job that existed before the failover. */
+  private void addIfItCouldHaveRun(Failover failover) {
+    boolean couldHaveRun;
+    if (row.effect == Effect.YES || row.reason == SuspendReason.SCOPE_DISABLED) {
+      couldHaveRun = false;
+    } else if (job.isFinished() || row.is(WorkState.LEASED)) {
+      couldHaveRun = true; // a finished job may have been retried
+    } else {
+      // A lost command or webhook can have ended the wait that follows an attempt.
+      boolean wasDue = !latest(row.dueAt, row.notBefore).isAfter(failover.detectedAt());
+      couldHaveRun = !failover.claimsPaused() && (wasDue || row.generation > 0);
+    }
+    if (couldHaveRun) {
+      add(
+          Fact.Kind.LOST,
+          declared.startingAt(earliestSend()),
+          failover.id(),
+          failover.detectedAt());
+    }
+  }
+
+  private Instant earliestSend() {
+    if (row.leasedAt != null) {
+      return row.leasedAt;
+    } else if (!row.is(WorkState.READY)) {
+      return job.identity.enqueuedAt();
+    }
+    return earliest(row.dueAt, job.facts.permits().isEmpty() ? null : lastClaim());
+  }
+
+  private Instant lastClaim() {
+    return Objects.requireNonNullElse(declared.windowStart(), job.identity.enqueuedAt());
+  }
+
+  /** Applies to a job that was enqueued after the failover. */
+  private void addIfItMayRepeatALostJob(Failover failover) {
+    Instant enqueuedAt = job.identity.enqueuedAt();
+    if (reaches(enqueuedAt, endOfReplayPeriod(failover))) {
+      return;
+    }
+    Instant earliestSend = failover.lostAfter().plus(Duration.between(enqueuedAt, row.dueAt));
+    Duration window = declared.window();
+    if (declared.allowsRepeats() && earliestSend.isAfter(failover.detectedAt())) {
+      return; // a lost job with this delay cannot have run
+    } else if (window != null && !job.context.hasReconciler()) {
+      // Keep half of the window. After an old backup is restored, every new job would otherwise
+      // need an operator.
+      earliestSend =
+          latest(earliestSend, row.dueAt.minus(window.minus(job.policy().timeout()).dividedBy(2)));
+    }
+    boolean isManual = declared.safety() == ProviderSafety.MANUAL_RESOLUTION;
+    add(
+        isManual ? Fact.Kind.REPLAYED : Fact.Kind.LOST,
+        declared.startingAt(earliestSend),
+        failover.id(),
+        failover.detectedAt());
+  }
+
+  private Instant endOfReplayPeriod(Failover failover) {
+    Instant minimum = failover.detectedAt().plus(MIN_REPLAY_PERIOD);
+    Instant maximum = minimum;
+    if (declared.safety() == ProviderSafety.RECONCILE_BEFORE_RETRY) {
+      maximum = Instant.MAX;
+    } else if (declared.allowsRepeats() && job.context.hasReconciler()) {
+      maximum = failover.detectedAt().plus(MAX_KEYED_REPLAY_PERIOD);
+    }
+    return latest(minimum, earliest(maximum, failover.acknowledgedAt()));
+  }
+
+  private void add(Fact.Kind kind, Declaration declaration, int failover, Instant end) {
+    generation += Job.FAILOVER_MARGIN;
+    endedAt = latest(end, endedAt);
+    facts.add(
+        new Fact(
+            kind,
+            Fact.Source.STORE,
+            generation,
+            job.revision(),
+            null,
+            null,
+            null,
+            declaration,
+            failover));
+  }
+}

@@ -1,0 +1,197 @@
+package dev.handofffence.internal.lifecycle;
+
+import static dev.handofffence.generated.Tables.OUTCOME;
+import static dev.handofffence.generated.Tables.PERMIT;
+import static dev.handofffence.generated.Tables.UNMATCHED_OUTCOME;
+import static dev.handofffence.generated.Tables.WORK;
+import static dev.handofffence.internal.sql.Columns.sameColumn;
+import static dev.handofffence.internal.sql.Columns.scopeKeyEquals;
+import static dev.handofffence.internal.sql.Conditions.isTrue;
+import static dev.handofffence.internal.sql.SessionSettings.clock;
+import static org.jooq.impl.DSL.field;
+import static org.jooq.impl.DSL.inline;
+import static org.jooq.impl.DSL.least;
+import static org.jooq.impl.DSL.noCondition;
+import static org.jooq.impl.DSL.param;
+import static org.jooq.impl.DSL.select;
+import static org.jooq.impl.DSL.selectOne;
+import static org.jooq.impl.DSL.update;
+
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Enums;
+import dev.handofffence.internal.sql.Results;
+import dev.handofffence.internal.sql.RoundTrip;
+import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.store.StoreIdentity;
+import dev.handofffence.internal.store.StoreSql;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Instant;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.Function;
+import org.jooq.Condition;
+import org.jooq.Field;
+import org.jooq.Param;
+import org.jooq.Record1;
+import org.jooq.Select;
+import org.jooq.Table;
+import org.jooq.impl.SQLDataType;
+
+/** Finds the job that a fact is about, and keeps the facts whose job is not found. */
+public final class MatchSql {
+  record Unmatched(Addressee addressee, Fact fact, String resultFormat) {}
+
+  private static final Param<Long> SCOPE_KEY = param("scope_key", SQLDataType.BIGINT);
+  private static final Param<String> CONTRACT_NAME = param("contract", SQLDataType.CLOB);
+  private static final Param<UUID> PROVIDER_KEY = param("provider_key", SQLDataType.UUID);
+  private static final Param<String> REFERENCE = param("reference", SQLDataType.CLOB);
+
+  private static final Statement FIND =
+      Statement.ofRows(matches(SCOPE_KEY, CONTRACT_NAME, PROVIDER_KEY, REFERENCE));
+
+  private static final BoundRowsSql<Unmatched> NEW_ROWS = newRows();
+  private static final Script INSERT =
+      Script.of(Statement.of(NEW_ROWS.insert(noCondition()).onConflictDoNothing()));
+
+  /** The rows of {@code unmatched_outcome} to check. A key's job ID is the ID of the row. */
+  private static final BoundRowsSql<JobKey> DUE_ROWS =
+      new BoundRowsSql<JobKey>(UNMATCHED_OUTCOME)
+          .set(UNMATCHED_OUTCOME.SCOPE_KEY, JobKey::scopeKey)
+          .set(UNMATCHED_OUTCOME.ID, JobKey::workId);
+
+  private static final Field<Instant> EXPIRES_AT =
+      field("({0} + interval '168 hours')", SQLDataType.INSTANT, UNMATCHED_OUTCOME.RECORDED_AT);
+
+  private static final Field<UUID[]> JOB_IDS =
+      field("array({0})", SQLDataType.UUID.array(), ownMatches()).as("job_ids");
+
+  private static final Statement POSTPONE = postpone();
+  private static final Statement DELETE_EXPIRED =
+      Statement.of(DUE_ROWS.delete(isTrue(EXPIRES_AT.le(clock()).and(StoreSql.IS_USABLE_BY_KEY))));
+
+  private MatchSql() {}
+
+  static List<UUID> find(Connection transaction, Addressee job) throws SQLException {
+    Binds binds =
+        new Binds()
+            .set(SCOPE_KEY, job.scopeKey())
+            .set(CONTRACT_NAME, job.contract())
+            .setNullable(PROVIDER_KEY, job.providerKey())
+            .setNullable(REFERENCE, job.reference());
+    return RoundTrip.query(transaction, FIND, binds).map(row -> row.get(WORK.WORK_ID));
+  }
+
+  static void insert(Connection transaction, Unmatched fact) throws SQLException {
+    RoundTrip.execute(transaction, INSERT, NEW_ROWS.bind(List.of(fact)));
+  }
+
+  /**
+   * Adds the statements that look again for the jobs of some unmatched facts. A fact is deleted
+   * after seven days. Until then, the time between checks doubles.
+   *
+   * @param facts the scope and ID of each fact
+   */
+  public static RoundTrip check(RoundTrip roundTrip, StoreIdentity store, List<JobKey> facts) {
+    return roundTrip.add(
+        Script.of(DELETE_EXPIRED, POSTPONE), StoreSql.bind(DUE_ROWS.bind(facts), store));
+  }
+
+  /** Returns the jobs that {@link #check} has found. Reviewing them adds the facts. */
+  public static List<JobKey> matched(Results results) {
+    return results.of(POSTPONE).stream()
+        .filter(row -> row.get(JOB_IDS).length == 1)
+        .map(
+            row ->
+                new JobKey(
+                    row.get(UNMATCHED_OUTCOME.SCOPE_KEY),
+                    row.get(JOB_IDS)[0],
+                    row.get(UNMATCHED_OUTCOME.REFERENCE)))
+        .distinct()
+        .toList();
+  }
+
+  /** Matches if a fact is waiting for the job with the given provider key. */
+  public static Condition hasUnmatched(Field<Long> scopeKey, Field<UUID> providerKey) {
+    return field(
+            selectOne()
+                .from(UNMATCHED_OUTCOME)
+                .where(UNMATCHED_OUTCOME.SCOPE_KEY.eq(scopeKey))
+                .and(UNMATCHED_OUTCOME.PROVIDER_KEY.eq(providerKey))
+                .limit(inline(1)))
+        .isNotNull();
+  }
+
+  /**
+   * Selects the job with the provider key or, if that is null, the jobs with the reference. IS TRUE
+   * keeps the planner from scanning the scope.
+   */
+  private static Select<Record1<UUID>> matches(
+      Field<Long> scopeKey,
+      Field<String> contract,
+      Field<UUID> providerKey,
+      Field<String> reference) {
+    Select<Record1<UUID>> byKey =
+        select(WORK.WORK_ID)
+            .from(WORK)
+            .where(WORK.PROVIDER_KEY.eq(providerKey))
+            .and(isTrue(WORK.SCOPE_KEY.eq(scopeKey).and(WORK.CONTRACT_NAME.eq(contract))));
+    Function<Table<?>, Select<Record1<UUID>>> byReference =
+        table -> {
+          Field<UUID> id = sameColumn(table, WORK.WORK_ID);
+          var ownContract =
+              select(WORK.CONTRACT_NAME)
+                  .from(WORK)
+                  .where(WORK.SCOPE_KEY.eq(scopeKey))
+                  .and(WORK.WORK_ID.eq(id));
+          return select(id)
+              .from(table)
+              .where(providerKey.isNull())
+              .and(sameColumn(table, PERMIT.REFERENCE).eq(reference))
+              .and(isTrue(sameColumn(table, WORK.SCOPE_KEY).eq(scopeKey)))
+              .and(contract.eq(ownContract));
+        };
+    return byKey.union(byReference.apply(PERMIT)).union(byReference.apply(OUTCOME));
+  }
+
+  private static Select<Record1<UUID>> ownMatches() {
+    var fact = UNMATCHED_OUTCOME;
+    return matches(fact.SCOPE_KEY, fact.CONTRACT_NAME, fact.PROVIDER_KEY, fact.REFERENCE);
+  }
+
+  private static Statement postpone() {
+    var fact = UNMATCHED_OUTCOME;
+    Field<Instant> atTwiceItsAge =
+        field("({0} + ({0} - {1}))", SQLDataType.INSTANT, clock(), fact.RECORDED_AT);
+    return Statement.ofRows(
+        update(fact)
+            .set(fact.CHECK_AT, least(atTwiceItsAge, EXPIRES_AT))
+            .from(DUE_ROWS.rows())
+            .where(scopeKeyEquals(fact.SCOPE_KEY, DUE_ROWS.get(fact.SCOPE_KEY)))
+            .and(fact.ID.eq(DUE_ROWS.get(fact.ID)))
+            .and(isTrue(fact.CHECK_AT.le(clock())))
+            .and(StoreSql.IS_USABLE_BY_KEY)
+            .returningResult(fact.SCOPE_KEY, fact.REFERENCE, JOB_IDS));
+  }
+
+  private static BoundRowsSql<Unmatched> newRows() {
+    var table = UNMATCHED_OUTCOME;
+    return new BoundRowsSql<Unmatched>(table)
+        .set(table.SCOPE_KEY, row -> row.addressee.scopeKey())
+        .set(table.CONTRACT_NAME, row -> row.addressee.contract())
+        .set(table.PROVIDER_KEY, row -> row.addressee.providerKey())
+        .set(table.RESULT_FORMAT, Unmatched::resultFormat)
+        .setEnum(table.KIND, row -> row.fact.kind())
+        .set(table.SOURCE, row -> Enums.text(row.fact.source()))
+        .set(table.LEASE_GENERATION, row -> row.fact.generation())
+        .set(table.REFERENCE, row -> row.fact.reference())
+        .set(table.CODE, row -> row.fact.code())
+        .set(table.RESULT, row -> row.fact.result())
+        .setDeclaration(
+            table.PROVIDER_SAFETY,
+            table.WINDOW_START,
+            table.WINDOW_END,
+            row -> row.fact.declaration());
+  }
+}

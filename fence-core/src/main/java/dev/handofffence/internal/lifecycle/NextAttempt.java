@@ -1,0 +1,146 @@
+package dev.handofffence.internal.lifecycle;
+
+import static dev.handofffence.internal.lifecycle.Instants.earliest;
+import static dev.handofffence.internal.lifecycle.Instants.latest;
+import static dev.handofffence.internal.lifecycle.Instants.reaches;
+
+import dev.handofffence.WorkState;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * When a job's next attempt can start, as far as its retry policy is concerned (protocol section
+ * 5).
+ *
+ * <p>Only failed attempts and their backoff consume the retry budget. Whenever a job waits for
+ * another reason, such as a backlog or a snooze, the end of the budget is postponed by that wait.
+ *
+ * @param isAllowed whether the retry policy allows another attempt
+ * @param startsAt the time that must precede the deadline and the end of the idempotency window
+ * @param dueAt the job's due time if it becomes ready
+ * @param attempts the number of attempts that count toward the maximum
+ * @param retryUntil the end of the retry budget; null until an attempt has failed
+ */
+record NextAttempt(
+    boolean isAllowed,
+    Instant startsAt,
+    Instant dueAt,
+    int attempts,
+    @Nullable Instant retryUntil) {
+
+  /** Once a job has lost this many leases, each further lost lease counts as an attempt. */
+  static final int MAX_UNCOUNTED_LOST_LEASES = 100;
+
+  private static final Duration MAX_DECODE_BACKOFF = Duration.ofMinutes(1);
+  private static final Duration POSTPONEMENT = Duration.ofSeconds(5);
+
+  /** The latest time that can be written in ISO 8601 format with a four-digit year. */
+  private static final Instant END_OF_TIME = Instant.parse("9999-12-31T23:59:59Z");
+
+  /**
+   * Returns the attempt after the one that has just ended.
+   *
+   * @param random from 0 to 1, for the jitter
+   */
+  static NextAttempt after(Exit exit, Job job, @Nullable Instant notBefore, double random) {
+    JobRow row = job.row;
+    Policy policy = job.policy();
+    boolean counts =
+        switch (exit.retry) {
+          case AFTER_FAILURE -> !row.probe;
+          case AFTER_LOSS -> row.lostLeases >= MAX_UNCOUNTED_LOST_LEASES;
+          case WITHOUT_USING_AN_ATTEMPT -> false;
+          case NEVER -> true;
+        };
+    int attempts = counts ? row.attempt : row.attempt - 1;
+    Optional<Instant> planned = startAfter(exit, job, attempts, notBefore, random);
+    Instant at = planned.orElse(job.now());
+    boolean isAllowed =
+        exit.retry != Exit.Retry.NEVER && planned.isPresent() && attempts < policy.maxAttempts();
+    if (exit == Exit.CLAIM_RELEASED) {
+      // The job keeps its position in the queue, so its next transition accounts for the wait.
+      return new NextAttempt(isAllowed, at, latest(row.dueAt, notBefore), attempts, row.retryUntil);
+    } else if (!counts) {
+      return new NextAttempt(isAllowed, at, at, attempts, postponeBudget(row, at));
+    }
+    Instant claimedAt = Objects.requireNonNullElse(row.leasedAt, job.now());
+    Instant retryUntil = postponeBudget(row, claimedAt);
+    if (retryUntil == null && policy.maxAge() != null) {
+      retryUntil = claimedAt.plus(policy.maxAge());
+    }
+    return new NextAttempt(isAllowed && !reaches(at, retryUntil), at, at, attempts, retryUntil);
+  }
+
+  /** Returns the next attempt of a job whose unknown effect has been ruled out. */
+  static NextAttempt afterResolution(Job job) {
+    JobRow row = job.row;
+    Instant at = latest(job.now(), row.notBefore);
+    // The delay before the first reconciliation counts as backoff, so that a job whose sends keep
+    // timing out eventually stops.
+    Instant until = latest(row.dueAt, at.minus(job.policy().reconcileDelay()));
+    boolean isAllowed =
+        row.attempt < job.policy().maxAttempts()
+            && !reaches(earliest(row.dueAt, job.now()), row.retryUntil);
+    return new NextAttempt(isAllowed, at, at, row.attempt, postponeBudget(row, until));
+  }
+
+  /** Returns the attempt that an operator's retry grants, with a new budget. */
+  static NextAttempt afterRetry(Job job, @Nullable Instant notBefore) {
+    Instant at = latest(job.now(), notBefore);
+    return new NextAttempt(
+        true, at, at, Math.min(job.row.attempt, job.policy().maxAttempts() - 1), null);
+  }
+
+  /** Returns the job's next attempt, moved to another time. */
+  static NextAttempt movedTo(Job job, @Nullable Instant notBefore) {
+    Instant at = latest(job.now(), notBefore);
+    return new NextAttempt(true, at, at, job.row.attempt, postponeBudget(job.row, at));
+  }
+
+  /** Returns the attempt that the job is already waiting for. */
+  static NextAttempt unchanged(Job job) {
+    JobRow row = job.row;
+    Instant dueAt = row.is(WorkState.READY) ? row.dueAt : latest(row.dueAt, row.notBefore);
+    return new NextAttempt(true, job.now(), dueAt, row.attempt, row.retryUntil);
+  }
+
+  /** Returns empty if the retry schedule has no further entry. Entries in the past are skipped. */
+  private static Optional<Instant> startAfter(
+      Exit exit, Job job, int attempts, @Nullable Instant notBefore, double random) {
+    Policy policy = job.policy();
+    Instant now = job.now();
+    if (exit.retry == Exit.Retry.AFTER_FAILURE && !policy.offsets().isEmpty()) {
+      return policy.offsets().stream()
+          .skip(attempts)
+          .map(job.identity.enqueuedAt()::plus)
+          .filter(now::isBefore)
+          .findFirst();
+    } else if (exit.retry == Exit.Retry.AFTER_FAILURE || exit.retry == Exit.Retry.AFTER_LOSS) {
+      Duration delay = doubled(policy.initialDelay(), job.row.attempt - 1, policy.maxDelay());
+      long micros = Math.round(delay.toNanos() / 1e3 * (1 - policy.jitter() * random));
+      return Optional.of(now.plus(micros, ChronoUnit.MICROS));
+    } else if (exit == Exit.POSTPONED) {
+      return Optional.of(now.plus(POSTPONEMENT));
+    } else if (exit == Exit.UNAVAILABLE) {
+      return Optional.of(
+          now.plus(doubled(Duration.ofSeconds(1), job.row.decodeFailures, MAX_DECODE_BACKOFF)));
+    }
+    return Optional.of(latest(now, notBefore));
+  }
+
+  private static Duration doubled(Duration initial, int times, Duration max) {
+    double nanos = initial.toNanos() * Math.pow(2, Math.max(0, times));
+    return nanos >= max.toNanos() ? max : Duration.ofNanos((long) nanos);
+  }
+
+  /** Postpones the end of the budget by the wait from the job's due time to the given time. */
+  private static @Nullable Instant postponeBudget(JobRow row, Instant until) {
+    return row.retryUntil == null
+        ? null
+        : earliest(END_OF_TIME, row.retryUntil.plus(Duration.between(row.dueAt, until)));
+  }
+}

@@ -1,0 +1,35 @@
+package dev.handofffence.internal.lifecycle;
+
+import dev.handofffence.ProviderSafety;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The settings with which a job was enqueued.
+ *
+ * @param safety with {@code window}, applies until a worker claims the job and declares its own
+ * @param maxAge the retry budget, if any
+ * @param offsets the retry schedule; empty if the job uses a backoff
+ */
+public record Policy(
+    String resultFormat,
+    ProviderSafety safety,
+    @Nullable Duration window,
+    int maxAttempts,
+    Duration initialDelay,
+    Duration maxDelay,
+    double jitter,
+    @Nullable Duration maxAge,
+    List<Duration> offsets,
+    Duration lease,
+    Duration timeout) {
+
+  /**
+   * Returns the delay before the first reconciliation. It is at least one lease duration, so that a
+   * request in flight can reach the provider first.
+   */
+  Duration reconcileDelay() {
+    return initialDelay.compareTo(lease) > 0 ? initialDelay : lease;
+  }
+}

@@ -1,0 +1,58 @@
+package dev.handofffence.internal.lifecycle;
+
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The events that may have cost the store some of its commits.
+ *
+ * @param epochNo the active epoch
+ * @param rotatedAt when the epoch was last rotated; null if it never was
+ * @param failoverNo the latest failover after which jobs must be reviewed; 0 if there is none
+ * @param failovers every failover, oldest first
+ */
+record Timeline(
+    int epochNo, @Nullable Instant rotatedAt, int failoverNo, List<Failover> failovers) {
+
+  /**
+   * A recorded failover or restore.
+   *
+   * @param lostAfter the start of the loss interval, which ends at {@code detectedAt}
+   * @param claimsPaused whether it happened while claims were paused for a switchover
+   */
+  record Failover(
+      int id,
+      Instant lostAfter,
+      Instant detectedAt,
+      boolean claimsPaused,
+      boolean lossless,
+      @Nullable Instant acknowledgedAt) {}
+
+  Stream<Failover> lossy() {
+    return failovers.stream().filter(failover -> !failover.lossless());
+  }
+
+  /** Whether a fact still counts. A loss does not once its failover is known to be lossless. */
+  boolean supports(Fact fact) {
+    return failovers.stream().noneMatch(each -> each.id() == fact.failover() && each.lossless());
+  }
+
+  Timeline assuming(int id, boolean lossless) {
+    List<Failover> changed = new ArrayList<>(failovers);
+    changed.replaceAll(
+        each ->
+            each.id() != id
+                ? each
+                : new Failover(
+                    id,
+                    each.lostAfter(),
+                    each.detectedAt(),
+                    each.claimsPaused(),
+                    lossless,
+                    lossless ? each.acknowledgedAt() : null));
+    return new Timeline(epochNo, rotatedAt, failoverNo, changed);
+  }
+}

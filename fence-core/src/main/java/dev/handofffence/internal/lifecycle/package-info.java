@@ -1,0 +1,10 @@
+/**
+ * Decides what happens to a job. {@link dev.handofffence.internal.lifecycle.Ledger} derives the
+ * effect from the job's facts, and {@link dev.handofffence.internal.lifecycle.Transition} derives
+ * the next state. Both are pure functions. {@link dev.handofffence.internal.lifecycle.Jobs} reads
+ * their input and writes their result.
+ */
+@NullMarked
+package dev.handofffence.internal.lifecycle;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,33 @@
+package dev.handofffence.operator;
+
+/** What a command means for a job's effect. A {@link Preview} groups jobs by it. */
+public enum Consequence {
+  /** The job may be sent again, and the provider recognizes the request if it already has it. */
+  RESENT_SAFELY("may be resent with the same key"),
+  /** The job has had no effect, and may now have one. */
+  SENT("may have their effect now"),
+  /** Like {@link #SENT}, although the provider has rejected the job. */
+  SENT_DESPITE_REJECTION("may have their effect now, although they were rejected"),
+  /** Like {@link #SENT}, although the job was canceled. */
+  SENT_DESPITE_CANCELLATION("may have their effect now, although they were canceled"),
+  /** The effect is recorded as having happened, without asking the provider. */
+  MARKED_AS_APPLIED("are marked as having had their effect"),
+  /** The job fails or is canceled, or has already finished. */
+  ENDED("end without another attempt"),
+  /** The job stays unfinished, and the command causes no attempt. */
+  NOT_SENT("keep waiting, and are not sent");
+
+  private final String description;
+
+  Consequence(String description) {
+    this.description = description;
+  }
+
+  /**
+   * {@return an English phrase that follows a number of jobs; the wording may change in any
+   * release}
+   */
+  public String description() {
+    return description;
+  }
+}
