@@ -1,0 +1,569 @@
+package dev.handofffence.evidence;
+
+import static dev.handofffence.ProviderSafety.MANUAL_RESOLUTION;
+import static dev.handofffence.ProviderSafety.PROVIDER_KEYED;
+import static dev.handofffence.WorkState.FAILED;
+import static dev.handofffence.evidence.Bank.Reply.UNAVAILABLE;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.CancellationToken;
+import dev.handofffence.Effect;
+import dev.handofffence.Evidence;
+import dev.handofffence.OutcomeStatus;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.RetryPolicy;
+import dev.handofffence.Work;
+import dev.handofffence.WorkCompletionHandler;
+import dev.handofffence.WorkContext;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExecutor;
+import dev.handofffence.WorkExit;
+import dev.handofffence.WorkQueue;
+import dev.handofffence.WorkReconciler;
+import dev.handofffence.WorkRequest;
+import dev.handofffence.WorkState;
+import dev.handofffence.evidence.Bank.Operation;
+import dev.handofffence.evidence.Bank.Reply;
+import dev.handofffence.fixture.Application;
+import dev.handofffence.fixture.Background;
+import dev.handofffence.fixture.Body;
+import dev.handofffence.fixture.DatabaseClock;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.Preview;
+import dev.handofffence.operator.WorkConflict;
+import dev.handofffence.operator.WorkCount;
+import dev.handofffence.operator.WorkDetails;
+import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.operator.WorkView;
+import dev.handofffence.worker.Worker;
+import java.net.SocketTimeoutException;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+import org.jooq.DSLContext;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
+
+/**
+ * An application that charges orders at a {@link Bank}, with its own store and a stopped database
+ * clock. A job's payload is the name of its order. Its key is the part of that name before any
+ * slash, so {@code 42/alice} and {@code 42/bob} are different orders with the same job key.
+ */
+final class Shop implements AutoCloseable {
+
+  static final String ORDER = "order";
+  static final String CONTRACT = "charge-card";
+
+  private static final AuditInfo AUDIT = AuditInfo.reason("checked with the bank").actor("anna");
+  private static final Duration TIMEOUT = Duration.ofMinutes(5);
+
+  /** Longer than a lease, an attempt and the first retry delays. */
+  private static final Duration ROUND = Duration.ofMinutes(15);
+
+  /** How the webhook handler identifies the job. */
+  enum Match {
+    BY_PROVIDER_KEY,
+    BY_REFERENCE
+  }
+
+  /** What a completion callback that committed was told. */
+  record Callback(WorkState state, Effect effect) {}
+
+  final Bank bank = new Bank();
+
+  /** Whether the executor of new workers has a reconciler. */
+  boolean reconciles;
+
+  /** Whether the executor of new workers has a completion callback. */
+  boolean handlesCompletion = true;
+
+  /** Whether the executor calls {@code thenSend} instead of {@code thenSubmit}. */
+  volatile boolean usesThenSend;
+
+  /** The result of the handoff callback. */
+  volatile boolean authorized = true;
+
+  volatile Duration pendingTimeout = Duration.ofDays(14);
+
+  /** Runs at the start of each attempt. */
+  volatile Runnable beforeHandoff = () -> {};
+
+  private final Store store = new Store();
+  private final DatabaseClock clock = DatabaseClock.stopAll(store.database);
+  private final WorkQueue queue = store.queue().scope(Store.SCOPE);
+  private final WorkOperator operator = store.operator();
+  private WorkContract<String, String> deployed = contract(PROVIDER_KEYED);
+  private final List<Runnable> releases = new ArrayList<>();
+  private boolean damaged;
+
+  Shop() {
+    store.database.execute(
+        """
+        CREATE TABLE public.callback (id bigint GENERATED ALWAYS AS IDENTITY, name text, state text, effect text);
+        GRANT INSERT ON public.callback TO PUBLIC
+        """);
+  }
+
+  // Deployments
+
+  static WorkContract<String, String> contract(ProviderSafety safety) {
+    return WorkContract.of(CONTRACT, String.class, String.class, safety);
+  }
+
+  /** Changes the contract of later calls and workers. The bank behaves as the contract declares. */
+  void deploy(WorkContract<String, String> contract) {
+    deployed = contract;
+  }
+
+  void deploy(ProviderSafety safety) {
+    deploy(contract(safety));
+  }
+
+  // The application
+
+  void enqueue(String order, Reply... replies) {
+    enqueue(order, UnaryOperator.identity(), replies);
+  }
+
+  void enqueue(String order, UnaryOperator<WorkRequest<String, String>> options, Reply... replies) {
+    bank.reply(order, replies);
+    queue.enqueueAndCommit(options.apply(deployed.request(key(order), order)));
+  }
+
+  /** Enqueues a job and runs its first attempt. */
+  void attempt(String order, Reply... replies) {
+    enqueue(order, replies);
+    run();
+  }
+
+  /** Enqueues a job that fails with the code {@code provider_503}. */
+  void fail(String order) {
+    enqueue(order, request -> request.retryPolicy(RetryPolicy.maxAttempts(1)), UNAVAILABLE);
+    run();
+    assertThat(state(order)).isEqualTo(FAILED);
+  }
+
+  /** Returns the provider key that an order's job will have, by rolling back an enqueue. */
+  UUID futureProviderKey(String order) throws SQLException {
+    try (Connection tx = store.runtime().getConnection()) {
+      tx.setAutoCommit(false);
+      queue.in(tx).enqueue(deployed.request(key(order), order));
+      UUID providerKey = queue.in(tx).find(deployed, key(order)).orElseThrow().providerKey();
+      tx.rollback();
+      return providerKey;
+    }
+  }
+
+  Work<String, String> cancel(String order) {
+    return queue.cancel(deployed, key(order)).orElseThrow();
+  }
+
+  void cancelInTransaction(String order) throws SQLException {
+    try (Connection tx = store.runtime().getConnection()) {
+      tx.setAutoCommit(false);
+      queue.in(tx).cancel(deployed, key(order));
+      tx.commit();
+    }
+  }
+
+  /** Delivers a webhook with the current status of an operation. */
+  OutcomeStatus webhook(Operation operation) {
+    return webhook(operation, Match.BY_PROVIDER_KEY);
+  }
+
+  OutcomeStatus webhook(Operation operation, Match match) {
+    return webhook(operation, match, operation.status);
+  }
+
+  OutcomeStatus webhook(Operation operation, Match match, Bank.Status status) {
+    tick();
+    return match == Match.BY_PROVIDER_KEY
+        ? queue.complete(deployed, operation.providerKey, operation.reference, evidence(status))
+        : queue.complete(deployed, operation.reference, evidence(status));
+  }
+
+  /** Returns what a person or a reconciler reports after looking at an operation. */
+  static Evidence<String> evidence(Operation operation) {
+    Evidence<String> evidence = evidence(operation.status);
+    return evidence.isUnknown() ? evidence : evidence.withReference(operation.reference);
+  }
+
+  private static Evidence<String> evidence(Bank.Status status) {
+    return switch (status) {
+      case PAID -> Evidence.applied("receipt");
+      case DECLINED -> Evidence.rejected("card_declined");
+      case PROCESSING -> Evidence.unknown();
+    };
+  }
+
+  Work<String, String> work(String order) {
+    return queue.find(deployed, key(order)).orElseThrow();
+  }
+
+  WorkState state(String order) {
+    return work(order).state();
+  }
+
+  Effect effect(String order) {
+    return work(order).effect();
+  }
+
+  /** Reads a column of the {@code work_status} view as the application does. */
+  String status(String order, String column) {
+    return DSL.using(store.runtime(), SQLDialect.POSTGRES)
+        .transactionResult(
+            tx -> {
+              tx.dsl().fetch("SELECT durable.read_scope(?)", Store.SCOPE);
+              return tx.dsl()
+                  .fetchSingle("SELECT * FROM durable.work_status WHERE key = ?", key(order))
+                  .get(column, String.class);
+            });
+  }
+
+  /** Returns the completion callbacks that committed for an order, oldest first. */
+  List<Callback> callbacks(String order) {
+    return DSL.using(store.database.superuser(), SQLDialect.POSTGRES)
+        .fetch("SELECT state, effect FROM public.callback WHERE name = ? ORDER BY id", order)
+        .map(
+            row ->
+                new Callback(
+                    WorkState.valueOf(row.get(0, String.class)),
+                    Effect.valueOf(row.get(1, String.class))));
+  }
+
+  private static String key(String order) {
+    return order.split("/", -1)[0];
+  }
+
+  // Operators
+
+  WorkFilter byId(String order) {
+    return WorkFilter.byId(work(order).id());
+  }
+
+  static WorkFilter byContract() {
+    return WorkFilter.all().withContract(CONTRACT);
+  }
+
+  /** Returns filters that name or match a finished job, but give no consent to anything. */
+  List<WorkFilter> filtersMatching(String order) {
+    Work<String, String> work = work(order);
+    List<WorkFilter> filters = new ArrayList<>();
+    filters.add(WorkFilter.all());
+    filters.add(byContract().includingScheduled());
+    work.code().ifPresent(code -> filters.add(byContract().withCode(code)));
+    filters.add(WorkFilter.byState(work.state()));
+    filters.add(WorkFilter.all().withStatus(view(order).status()));
+    filters.add(WorkFilter.byKey(work.key()));
+    filters.add(WorkFilter.byId(work.id()));
+    return filters;
+  }
+
+  CommandResult retry(WorkFilter filter) {
+    tick();
+    return operator.retry(filter, AUDIT);
+  }
+
+  CommandResult cancelAsOperator(WorkFilter filter) {
+    tick();
+    return operator.cancel(filter, AUDIT);
+  }
+
+  CommandResult resolve(WorkFilter filter, Evidence<String> evidence) {
+    tick();
+    return operator.resolve(filter, evidence, AUDIT);
+  }
+
+  Preview previewRetry(WorkFilter filter) {
+    return operator.dryRun().retry(filter, AUDIT).preview();
+  }
+
+  Preview previewResolve(WorkFilter filter, Evidence<String> evidence) {
+    return operator.dryRun().resolve(filter, evidence, AUDIT).preview();
+  }
+
+  Preview previewCancel(WorkFilter filter) {
+    return operator.dryRun().cancel(filter, AUDIT).preview();
+  }
+
+  void disableScope() {
+    operator.disableScope(Store.SCOPE, AUDIT);
+  }
+
+  void acknowledgeFailover() {
+    operator.acknowledgeFailover(1, AUDIT);
+  }
+
+  List<WorkView> list(WorkFilter filter) {
+    return operator.list(filter, 100);
+  }
+
+  List<WorkCount> counts() {
+    return operator.counts();
+  }
+
+  WorkView view(String order) {
+    return list(WorkFilter.byKey(key(order))).get(0);
+  }
+
+  WorkDetails details(String order) {
+    return operator.details(view(order));
+  }
+
+  List<WorkConflict.Kind> conflicts(String order) {
+    return operator.conflicts().stream()
+        .filter(conflict -> conflict.work().key().equals(key(order)))
+        .map(WorkConflict::kind)
+        .toList();
+  }
+
+  // Workers and time
+
+  void advance(Duration duration) {
+    clock.advance(duration);
+    bank.advance(duration);
+  }
+
+  /** Gives consecutive events different timestamps. */
+  private void tick() {
+    advance(Duration.ofMillis(10));
+  }
+
+  /** Runs a new worker once: first the due jobs, then reconcilers, then completion callbacks. */
+  void run() {
+    run(executor(reconciles, () -> {}), 100);
+  }
+
+  /** Runs a worker whose executor is replaced by {@code body}. */
+  void run(Body<String, String> body) {
+    run(new Application.Executor<>(deployed, body), 100);
+  }
+
+  private void run(WorkExecutor<String, String> executor, int maxJobs) {
+    tick();
+    assertThat(worker(executor).runOnce(maxJobs, TIMEOUT).stoppedBy()).isEmpty();
+  }
+
+  Worker startWorker() {
+    return worker(executor(reconciles, () -> {})).start();
+  }
+
+  private Worker.Builder worker(WorkExecutor<String, String> executor) {
+    return store.builder().concurrency(1).register(executor);
+  }
+
+  /** Lets leases and retry delays expire, and runs a worker. */
+  void runLater() {
+    advance(ROUND);
+    run();
+  }
+
+  /** Runs workers for long enough that a job can be recovered, looked up and sent again. */
+  void settle() {
+    for (int i = 0; i < 3; i++) {
+      runLater();
+    }
+  }
+
+  /**
+   * Starts an attempt that freezes between its handoff and its request. The returned action resumes
+   * it with the bank's reply, and waits until the worker has reported the outcome.
+   */
+  Consumer<Reply> freezeInSend(String order) {
+    CompletableFuture<Void> frozen = new CompletableFuture<>();
+    CompletableFuture<Void> resumed = new CompletableFuture<>();
+    WorkExecutor<String, String> executor =
+        executor(
+            false,
+            () -> {
+              frozen.complete(null);
+              // Like a frozen process, join() ignores the interrupt that follows a lost lease.
+              resumed.join();
+            });
+    CompletableFuture<Void> worker = Background.run(() -> run(executor, 1));
+    Runnable release =
+        () -> {
+          resumed.complete(null);
+          worker.join();
+        };
+    releases.add(release);
+    CompletableFuture.anyOf(frozen, worker).join();
+    assertThat(frozen).isCompleted();
+    return reply -> {
+      tick();
+      bank.reply(order, reply);
+      release.run();
+    };
+  }
+
+  // The database
+
+  /** Stops replication. {@link #failOver} loses everything that commits after this call. */
+  void disconnectStandby() {
+    store.database.execute("CREATE SCHEMA standby");
+    forEachTable("EXECUTE format('CREATE TABLE standby.%I AS TABLE %s', t.relname, t.name);");
+  }
+
+  /** Returns every table to its contents on the standby, and records a failover. */
+  void failOver() {
+    tick();
+    forEachTable(
+        """
+        EXECUTE format('DELETE FROM %s', t.name);
+        EXECUTE format('INSERT INTO %s (%s) OVERRIDING SYSTEM VALUE SELECT %2$s FROM standby.%I', t.name, t.columns, t.relname);
+        """);
+    store.database.execute("UPDATE durable.server SET timeline = 0; SELECT durable.check_server()");
+    tick();
+  }
+
+  private void forEachTable(String statements) {
+    store.database.executeWithoutTriggers(
+        """
+        DO $$ DECLARE t record; BEGIN
+          FOR t IN SELECT c.oid::regclass AS name, c.relname, string_agg(quote_ident(a.attname), ', ') AS columns
+                   FROM pg_class c JOIN pg_attribute a ON a.attrelid = c.oid
+                   WHERE (c.relnamespace = 'durable'::regnamespace OR c.oid = 'public.callback'::regclass)
+                     AND c.relkind = 'r' AND a.attnum > 0 AND NOT a.attisdropped AND a.attgenerated = ''
+                   GROUP BY c.oid, c.relname
+          LOOP %s END LOOP;
+        END $$
+        """
+            .formatted(statements));
+  }
+
+  /** Deletes the dispatch rows, as an administrator might do to empty the queue. */
+  void deleteDispatchRows() {
+    damaged = true;
+    DSL.using(store.database.owner(), SQLDialect.POSTGRES).execute("DELETE FROM durable.dispatch");
+  }
+
+  @Override
+  public void close() {
+    // A test that failed may have left a worker frozen.
+    releases.forEach(Runnable::run);
+    if (damaged) {
+      store.database.close();
+    } else {
+      store.close();
+    }
+  }
+
+  // Executors
+
+  private WorkExecutor<String, String> executor(boolean withReconciler, Runnable beforeSend) {
+    if (withReconciler) {
+      return handlesCompletion
+          ? new ReconcilingNotifiedCharge(beforeSend)
+          : new ReconcilingCharge(beforeSend);
+    }
+    return handlesCompletion ? new NotifiedCharge(beforeSend) : new Charge(beforeSend);
+  }
+
+  private class Charge implements WorkExecutor<String, String> {
+    private final WorkContract<String, String> contract = deployed;
+    private final Runnable beforeSend;
+
+    Charge(Runnable beforeSend) {
+      this.beforeSend = beforeSend;
+    }
+
+    @Override
+    public WorkContract<String, String> contract() {
+      return contract;
+    }
+
+    @Override
+    public WorkExit<String> execute(WorkContext<String, String> work) {
+      beforeHandoff.run();
+      var handoff =
+          work.handOff(tx -> authorized)
+              .ifThrown(
+                  Bank.DeclinedException.class,
+                  e -> WorkExit.rejected("card_declined", e.reference))
+              .ifThrown(
+                  Bank.UnavailableException.class, e -> WorkExit.retryBeforeEffect("provider_503"))
+              .ifThrown(SocketTimeoutException.class, e -> WorkExit.ambiguous("timeout"));
+      if (usesThenSend) {
+        return handoff.withReference(result -> result).thenSend(key -> send(work, key).reference);
+      }
+      return handoff.thenSubmit(
+          key -> {
+            Operation operation = send(work, key);
+            return operation.status == Bank.Status.PAID
+                ? WorkExit.succeeded("receipt", operation.reference)
+                : WorkExit.pending(operation.reference, pendingTimeout);
+          });
+    }
+
+    private Operation send(Work<String, String> work, UUID key) throws Exception {
+      beforeSend.run();
+      Duration keyLifetime =
+          switch (contract.providerSafety()) {
+            case IDEMPOTENT -> Duration.ofDays(10_000);
+            case PROVIDER_KEYED -> contract.idempotencyWindow().orElseThrow();
+            case RECONCILE_BEFORE_RETRY, MANUAL_RESOLUTION -> Duration.ZERO;
+          };
+      return bank.send(work.payload(), key, keyLifetime);
+    }
+  }
+
+  private class NotifiedCharge extends Charge implements WorkCompletionHandler<String, String> {
+    NotifiedCharge(Runnable beforeSend) {
+      super(beforeSend);
+    }
+
+    @Override
+    public void onCompletion(DSLContext tx, Work<String, String> work) {
+      tx.execute(
+          "INSERT INTO public.callback (name, state, effect) VALUES (?, ?, ?)",
+          work.payload(),
+          work.state().name(),
+          work.effect().name());
+    }
+  }
+
+  private final class ReconcilingCharge extends Charge implements WorkReconciler<String, String> {
+    ReconcilingCharge(Runnable beforeSend) {
+      super(beforeSend);
+    }
+
+    @Override
+    public Evidence<String> reconcile(Work<String, String> work, CancellationToken cancellation) {
+      return lookUp(work);
+    }
+  }
+
+  private final class ReconcilingNotifiedCharge extends NotifiedCharge
+      implements WorkReconciler<String, String> {
+    ReconcilingNotifiedCharge(Runnable beforeSend) {
+      super(beforeSend);
+    }
+
+    @Override
+    public Evidence<String> reconcile(Work<String, String> work, CancellationToken cancellation) {
+      return lookUp(work);
+    }
+  }
+
+  /** Looks up the job's reference if it has one, and otherwise searches by its provider key. */
+  private Evidence<String> lookUp(Work<String, String> work) {
+    return bank.search(work.providerKey()).stream()
+        .filter(
+            each ->
+                work.reference()
+                    .map(each.reference::equals)
+                    .orElse(each.status != Bank.Status.DECLINED))
+        .findFirst()
+        .map(Shop::evidence)
+        .orElseGet(Evidence::notApplied);
+  }
+}
