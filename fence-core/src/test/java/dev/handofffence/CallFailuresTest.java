@@ -63,7 +63,7 @@ class CallFailuresTest {
       WorkContract<String, String> contract, WorkCompletionHandler<String, String> body)
       implements WorkExecutor<String, String>, WorkCompletionHandler<String, String> {
     Handler(WorkCompletionHandler<String, String> body) {
-      this(Application.contract(ProviderSafety.IDEMPOTENT).notifyOnCompletion(), body);
+      this(Application.contract(ProviderSafety.IDEMPOTENT), body);
     }
 
     @Override

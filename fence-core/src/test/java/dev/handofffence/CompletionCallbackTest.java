@@ -59,7 +59,7 @@ class CompletionCallbackTest {
     private volatile WorkExit<String> exit;
 
     RecordingExecutor(ProviderSafety safety, WorkExit<String> exit) {
-      this(Application.contract(safety).notifyOnCompletion(), exit);
+      this(Application.contract(safety), exit);
     }
 
     RecordingExecutor(WorkContract<String, String> contract, WorkExit<String> exit) {

@@ -47,7 +47,7 @@ class DuplicateRequestTest {
         request.header("trace", "another"),
         duplicateRequest(SEND.retryPolicy(RetryPolicy.maxAttempts(30))),
         duplicateRequest(SEND.timeout(hour.multipliedBy(2)).leaseDuration(Duration.ofMinutes(2))),
-        duplicateRequest(SEND.notifyOnCompletion()),
+        duplicateRequest(SEND),
         duplicateRequest(SEND.version(2)),
         duplicateRequest(
             WorkContract.of(

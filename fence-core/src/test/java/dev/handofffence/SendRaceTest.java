@@ -92,7 +92,8 @@ class SendRaceTest {
       case CANCEL -> queue.cancel(contract, work.key());
       case DISABLE_SCOPE -> store.operator().disableScope(Store.SCOPE, AuditInfo.reason("left"));
       case ROTATE_EPOCH -> store.rotateEpoch();
-      case EVIDENCE -> queue.complete(contract, work.key(), "reference", Evidence.applied("paid"));
+      case EVIDENCE ->
+          queue.complete(contract, work.providerKey(), "reference", Evidence.applied("paid"));
     }
   }
 

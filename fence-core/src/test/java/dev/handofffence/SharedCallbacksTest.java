@@ -34,7 +34,7 @@ class SharedCallbacksTest {
   @AutoClose private final Store store = new Store();
 
   private final WorkContract<String, String> contract =
-      Store.testContract(ProviderSafety.IDEMPOTENT).notifyOnCompletion();
+      Store.testContract(ProviderSafety.IDEMPOTENT);
 
   private final Map<String, Integer> calls = new ConcurrentHashMap<>();
 
@@ -85,7 +85,7 @@ class SharedCallbacksTest {
 
   @Test
   void backlog_sharesTransactionsWithinOneContractAndScope() {
-    var other = Store.testContract(ProviderSafety.IDEMPOTENT).notifyOnCompletion();
+    var other = Store.testContract(ProviderSafety.IDEMPOTENT);
     for (var each : List.of(contract, other)) {
       enqueue(each, "a");
       enqueue(each, "b");

@@ -69,7 +69,7 @@ class SmallPoolTest {
       implements WorkExecutor<String, String>, WorkCompletionHandler<String, String> {
 
     private final WorkContract<String, String> contract =
-        Application.contract(ProviderSafety.PROVIDER_KEYED).notifyOnCompletion();
+        Application.contract(ProviderSafety.PROVIDER_KEYED);
     private final List<String> sent = new CopyOnWriteArrayList<>();
     private final CountDownLatch completions = new CountDownLatch(ORDERS);
 

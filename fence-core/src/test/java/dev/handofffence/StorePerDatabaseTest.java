@@ -21,8 +21,7 @@ import org.junit.jupiter.api.Test;
 class StorePerDatabaseTest {
 
   private static final WorkContract<String, String> CHARGE =
-      WorkContract.of("charge", String.class, String.class, ProviderSafety.PROVIDER_KEYED)
-          .notifyOnCompletion();
+      WorkContract.of("charge", String.class, String.class, ProviderSafety.PROVIDER_KEYED);
 
   private final ChargeCard executor = new ChargeCard();
   @AutoClose private final Shard east = new Shard(executor);

@@ -34,8 +34,7 @@ class StoredRequestTest {
                     .backoff(Duration.ofMillis(1500), Duration.ofDays(45))
                     .maxAge(Duration.ofDays(300)))
             .timeout(Duration.ofHours(30))
-            .leaseDuration(Duration.ofMillis(250))
-            .notifyOnCompletion();
+            .leaseDuration(Duration.ofMillis(250));
 
     EnqueueResult work =
         fixture

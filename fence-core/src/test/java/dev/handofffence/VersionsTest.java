@@ -22,11 +22,9 @@ class VersionsTest {
 
   private final String name = "charge-" + UUID.randomUUID();
   private final WorkContract<ChargeV1, String> version1 =
-      WorkContract.of(name, ChargeV1.class, String.class, ProviderSafety.RECONCILE_BEFORE_RETRY)
-          .notifyOnCompletion();
+      WorkContract.of(name, ChargeV1.class, String.class, ProviderSafety.RECONCILE_BEFORE_RETRY);
   private final WorkContract<ChargeV2, String> version2 =
       WorkContract.of(name, ChargeV2.class, String.class, ProviderSafety.RECONCILE_BEFORE_RETRY)
-          .notifyOnCompletion()
           .version(2)
           .upgrade(1, ChargeV1.class, old -> new ChargeV2(old.cents, "EUR"));
 

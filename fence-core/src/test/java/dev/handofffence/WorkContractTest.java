@@ -67,7 +67,6 @@ class WorkContractTest {
                 .retryPolicy(RetryPolicy.maxAttempts(3))
                 .timeout(Duration.ofMinutes(5))
                 .leaseDuration(Duration.ofMinutes(1))
-                .notifyOnCompletion()
                 .versions())
         .containsExactlyInAnyOrder(1, 2);
     assertThat(UPGRADED.version(3).versions()).containsExactlyInAnyOrder(1, 3);

@@ -262,7 +262,9 @@ class FeatureInteractionTest {
       payment.complete("pi_1", Evidence.applied("paid"));
 
       assertThatThrownBy(
-              () -> queue.complete(payment.contract, "order", "pi_2", Evidence.applied("again")))
+              () ->
+                  queue.complete(
+                      payment.contract, payment.providerKey(), "pi_2", Evidence.applied("again")))
           .rootCause()
           .hasFieldOrPropertyWithValue("SQLState", "40001");
       tx.rollback();

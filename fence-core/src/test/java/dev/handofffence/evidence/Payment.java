@@ -66,7 +66,7 @@ final class Payment {
     this.runtime = runtime;
     this.dispatcher = dispatcher;
     this.store = store;
-    contract = Store.testContract(safety, Store.LONG_BACKOFF).notifyOnCompletion();
+    contract = Store.testContract(safety, Store.LONG_BACKOFF);
     queue = store.queue(runtime).scope(Store.newScope());
     operator = store.operator();
     id = queue.enqueueAndCommit(contract.request("order", "10 EUR")).workId();
@@ -160,7 +160,11 @@ final class Payment {
 
   /** Reports an outcome, as the application's webhook handler would. */
   OutcomeStatus complete(String reference, Evidence<String> evidence) {
-    return queue.complete(contract, "order", reference, evidence);
+    return queue.complete(contract, providerKey(), reference, evidence);
+  }
+
+  UUID providerKey() {
+    return queue.find(contract, "order").orElseThrow().providerKey();
   }
 
   void cancel() {

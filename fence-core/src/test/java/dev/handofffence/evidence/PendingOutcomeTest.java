@@ -23,6 +23,7 @@ import dev.handofffence.operator.WorkView;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -131,7 +132,7 @@ class PendingOutcomeTest {
           .in(tx)
           .complete(
               payment.contract,
-              "order",
+              payment.providerKey(),
               "pi_1",
               paid ? Evidence.applied("paid") : Evidence.rejected("no_funds"));
       CompletableFuture<Void> report = CompletableFuture.runAsync(respond);
@@ -168,7 +169,9 @@ class PendingOutcomeTest {
         .hasMessageContaining("result size");
     assertThatThrownBy(() -> WorkExit.pending("pi_1", Duration.ZERO))
         .hasMessageContaining("timeout");
-    assertThat(payment.queue.complete(payment.contract, "other", "pi_1", Evidence.applied("paid")))
+    assertThat(
+            payment.queue.complete(
+                payment.contract, UUID.randomUUID(), "pi_1", Evidence.applied("paid")))
         .isEqualTo(OutcomeStatus.NOT_FOUND);
     assertThat(payment.state()).isEqualTo(WorkState.READY);
   }

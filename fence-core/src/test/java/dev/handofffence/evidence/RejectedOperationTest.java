@@ -107,7 +107,7 @@ class RejectedOperationTest {
     store
         .queue()
         .scope(payment.work().scope())
-        .complete(payment.contract, "order", "pi_1", DECLINED);
+        .complete(payment.contract, payment.providerKey(), "pi_1", DECLINED);
 
     assertThat(payment.state()).isEqualTo(state);
   }

@@ -281,7 +281,7 @@ class FailoverRecoveryTest {
     merchant.run();
 
     assertThat(drained).isFalse();
-    assertThat(operator.failovers().get(0).ambiguousJobs()).isEqualTo(1);
+    assertThat(operator.ambiguousJobsByFailover().values()).containsExactly(1L);
     assertThat(operator.list(WorkFilter.byState(SUCCEEDED), 10)).hasSize(1);
     assertThat(merchant.states("waiting")).containsOnly(READY);
   }

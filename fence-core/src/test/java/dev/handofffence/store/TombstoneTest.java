@@ -40,7 +40,11 @@ class TombstoneTest {
   void jobWithAConflict_isPurgedOnlyAfterItIsAcknowledged() {
     queue.enqueueAndCommit(CHARGE.request("order-1", "a note"));
     queue.cancel(CHARGE, "order-1");
-    queue.complete(CHARGE, "order-1", "pi_1", Evidence.applied("paid"));
+    queue.complete(
+        CHARGE,
+        queue.find(CHARGE, "order-1").orElseThrow().providerKey(),
+        "pi_1",
+        Evidence.applied("paid"));
 
     purgeAfter(Duration.ofDays(2));
     assertThat(queue.find(CHARGE, "order-1").orElseThrow().isPurged()).isFalse();
@@ -86,9 +90,19 @@ class TombstoneTest {
     Evidence<String> returned = Evidence.rejected("returned");
     boolean succeeded = state == Stage.SUCCEEDED;
 
-    assertThat(queue.complete(CHARGE, "order-1", "pi_1", succeeded ? paid : returned))
+    assertThat(
+            queue.complete(
+                CHARGE,
+                queue.find(CHARGE, "order-1").orElseThrow().providerKey(),
+                "pi_1",
+                succeeded ? paid : returned))
         .isEqualTo(OutcomeStatus.DUPLICATE);
-    assertThat(queue.complete(CHARGE, "order-1", "pi_1", succeeded ? returned : paid))
+    assertThat(
+            queue.complete(
+                CHARGE,
+                queue.find(CHARGE, "order-1").orElseThrow().providerKey(),
+                "pi_1",
+                succeeded ? returned : paid))
         .isEqualTo(OutcomeStatus.CONFLICT);
     purgeAfter(Duration.ofDays(30));
     WorkConflict conflict = fixture.operator().conflicts().get(0);

@@ -313,7 +313,7 @@ class StuckCallTest {
 
     private final List<UUID> completedJobs = new CopyOnWriteArrayList<>();
     private final WorkContract<String, String> contract =
-        WorkerFixture.shortLease(ProviderSafety.IDEMPOTENT).notifyOnCompletion();
+        WorkerFixture.shortLease(ProviderSafety.IDEMPOTENT);
 
     @Override
     public WorkContract<String, String> contract() {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.internal.Internals;
+import dev.handofffence.internal.lifecycle.Exit;
 import dev.handofffence.internal.store.StoreIdentity;
 import java.sql.SQLException;
 import java.time.Duration;

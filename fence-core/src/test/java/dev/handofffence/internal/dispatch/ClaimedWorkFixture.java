@@ -1,5 +1,7 @@
 package dev.handofffence.internal.dispatch;
 
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.internal.lifecycle.Declaration;
 import java.time.Duration;
 import java.util.Map;
 import java.util.UUID;
@@ -18,6 +20,15 @@ public final class ClaimedWorkFixture {
     String scope = "tenant-a";
     Claim claim =
         new Claim(scope, partition.scopeKey(), UUID.randomUUID(), 1, 1, UUID.randomUUID());
+    return of(claim, partition, dueAt, lease);
+  }
+
+  /** Returns a job with the given claim and made-up contents. */
+  public static ClaimedWork of(Claim claim) {
+    return of(claim, new Partition(0, claim.scopeKey(), (short) 4), 0, Duration.ofSeconds(30));
+  }
+
+  private static ClaimedWork of(Claim claim, Partition partition, long dueAt, Duration lease) {
     return new ClaimedWork(
         claim,
         UUID.randomUUID(),
@@ -28,6 +39,8 @@ public final class ClaimedWorkFixture {
         new byte[0],
         new byte[32],
         "key",
-        Map.of());
+        Map.of(),
+        new Declaration(ProviderSafety.IDEMPOTENT, null, null),
+        /* maySend= */ true);
   }
 }

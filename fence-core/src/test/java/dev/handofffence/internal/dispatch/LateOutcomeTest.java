@@ -8,6 +8,7 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.internal.jdbc.UnusableStoreException;
+import dev.handofffence.internal.lifecycle.Exit;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.UUID;

@@ -6,6 +6,7 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.Store;
+import dev.handofffence.internal.lifecycle.Exit;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;

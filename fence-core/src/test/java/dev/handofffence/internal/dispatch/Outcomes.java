@@ -1,5 +1,6 @@
 package dev.handofffence.internal.dispatch;
 
+import dev.handofffence.internal.lifecycle.Exit;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
@@ -9,14 +10,16 @@ public final class Outcomes {
   private Outcomes() {}
 
   public static AttemptOutcome succeeded(Claim claim, byte @Nullable [] result) {
-    return new AttemptOutcome(claim, Exit.SUCCEEDED, null, result, null, null);
+    return new AttemptOutcome(
+        ClaimedWorkFixture.of(claim), Exit.SUCCEEDED, null, result, null, null);
   }
 
   public static AttemptOutcome of(Claim claim, Exit exit, String code) {
-    return new AttemptOutcome(claim, exit, code, null, null, null);
+    return new AttemptOutcome(ClaimedWorkFixture.of(claim), exit, code, null, null, null);
   }
 
   public static AttemptOutcome pending(Claim claim) {
-    return new AttemptOutcome(claim, Exit.PENDING, "pending", null, Duration.ofDays(1), "pi_1");
+    return new AttemptOutcome(
+        ClaimedWorkFixture.of(claim), Exit.PENDING, "pending", null, Duration.ofDays(1), "pi_1");
   }
 }

@@ -6,13 +6,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.Store;
+import dev.handofffence.internal.lifecycle.Cause;
+import dev.handofffence.internal.lifecycle.Change;
+import dev.handofffence.internal.lifecycle.Exit;
+import dev.handofffence.internal.lifecycle.JobKey;
+import dev.handofffence.internal.lifecycle.Jobs;
 import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Script;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -20,7 +28,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests the recovery of overdue jobs. A job is overdue if its lease has expired. A job that is
@@ -91,37 +98,32 @@ class OverdueTest {
   }
 
   /**
-   * Recovery uses two statements. The first locks the jobs and skips any with an open handoff. The
-   * second settles the locked jobs and must ignore the skipped ones. Otherwise, a handoff could
-   * commit just after the second statement has taken its snapshot. That statement would miss the
-   * handoff record and conclude that the provider was not called. The short entry locks only the
-   * dispatch row.
+   * Recovery reads a job without a lock. A handoff that commits afterward must keep it from
+   * concluding that the provider was not called.
    */
-  @ParameterizedTest
-  @ValueSource(strings = {"work FOR NO KEY UPDATE", "dispatch FOR KEY SHARE"})
-  void jobThatTheFirstStatementSkipped_isNotRecoveredByTheSecond(String lock) throws SQLException {
+  @Test
+  void handoffThatCommitsAfterTheRead_stopsTheRecovery() throws SQLException {
     UUID work = insertJob();
     Claim claim = worker.claim(work);
     store.expireLease(work);
-    Binds binds =
-        SettleSql.LOST.rows.bind(PreambleSql.binds(identityOf(store), claim.scopeKey()), overdue());
+    Binds binds = PreambleSql.binds(identityOf(store), claim.scopeKey());
+    Script enter = Script.of(PreambleSql.ENTER);
+    Results read =
+        Jobs.read(new RoundTrip().add(enter, binds), overdue()).send(worker.connection, null);
+    List<Change> changes =
+        Jobs.found(read).values().stream()
+            .map(job -> Jobs.change(job, new Cause.Review(), null))
+            .toList();
+    store.recordHandoff(work);
 
-    try (CallerSession recovery = CallerSession.open(store.database);
-        CallerSession handoff = CallerSession.open(store.database.superuser())) {
-      handoff.execute("SELECT FROM durable." + lock);
-      new RoundTrip()
-          .add(Script.of(PreambleSql.ENTER, SettleSql.LOCK_OVERDUE), binds)
-          .send(recovery.connection(), null);
-      handoff.commit();
+    Results write =
+        Jobs.writeIfUnchanged(new RoundTrip().add(enter, binds), identityOf(store), changes)
+            .send(worker.connection, null);
 
-      assertThat(
-              new RoundTrip()
-                  .add(Script.of(SettleSql.OVERDUE), binds)
-                  .send(recovery.connection(), null)
-                  .of(SettleSql.OVERDUE))
-          .isEmpty();
-    }
+    assertThat(changes).hasSize(1);
+    assertThat(Jobs.written(write, changes)).isEmpty();
     assertThat(recoverOverdue()).containsExactly(NextState.READY);
+    assertThat(store.dispatch(work, "effect")).isEqualTo("unknown");
   }
 
   @Test
@@ -129,7 +131,7 @@ class OverdueTest {
     UUID work = insertJob();
     Claim claim = worker.claim(work);
     store.expireLease(work);
-    List<LostLease> seen = overdue();
+    List<JobKey> seen = overdue();
     store.change("dispatch", work, "lease_expires_at = clock_timestamp() + interval '1 hour'");
 
     assertThat(settle(seen)).containsOnlyNulls();
@@ -142,11 +144,10 @@ class OverdueTest {
     UUID work = insertJob();
     worker.claim(work);
     store.expireLease(work);
-    List<LostLease> seen = overdue();
+    List<JobKey> seen = overdue();
     settle(seen);
     store.makeDue(work);
     worker.claim(work);
-    store.expireLease(work);
 
     assertThat(settle(seen)).containsOnlyNulls();
     assertThat(store.state(work)).isEqualTo("leased");
@@ -230,17 +231,22 @@ class OverdueTest {
     recoverOverdue();
   }
 
-  private List<LostLease> overdue() throws SQLException {
+  private List<JobKey> overdue() throws SQLException {
     return new DispatchPoller(identityOf(store), new ContractTable(), any -> true)
-        .overdue(dispatcher, 100);
+        .overdue(dispatcher, 100)
+        .jobs();
   }
 
   private List<@Nullable NextState> recoverOverdue() throws SQLException {
     return settle(overdue());
   }
 
-  private List<@Nullable NextState> settle(List<LostLease> leases) throws SQLException {
-    return new LostLeases(identityOf(store)).settle(worker.connection, leases);
+  private List<@Nullable NextState> settle(List<JobKey> leases) throws SQLException {
+    Map<UUID, NextState> states = new HashMap<>();
+    new Reviews(identityOf(store))
+        .review(worker.connection, leases)
+        .forEach(change -> states.put(change.workId(), NextState.of(change.state())));
+    return leases.stream().<@Nullable NextState>map(job -> states.get(job.workId())).toList();
   }
 
   private UUID insertJob() {

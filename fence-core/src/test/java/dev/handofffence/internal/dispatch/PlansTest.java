@@ -12,6 +12,7 @@ import dev.handofffence.WorkQueue;
 import dev.handofffence.fixture.PageReads;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.WorkRows;
+import dev.handofffence.internal.lifecycle.Exit;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.FlowTarget;
 import java.sql.Connection;
@@ -240,7 +241,7 @@ class PlansTest {
     private final SteppedWorker worker;
     private final Connection dispatcher;
     private final DispatchPoller poller;
-    private final LostLeases lostLeases;
+    private final Reviews reviews;
 
     PageCounter(Store store) throws SQLException {
       this.store = store;
@@ -252,7 +253,7 @@ class PlansTest {
               identityOf(store),
               new ContractTable(),
               row -> row.name().equals(supportedContract.name()));
-      this.lostLeases = new LostLeases(identityOf(store));
+      this.reviews = new Reviews(identityOf(store));
     }
 
     /** Performs each operation once and returns its page reads by operation name. */
@@ -291,7 +292,7 @@ class PlansTest {
           "recover",
           countPages(
               worker.connection,
-              () -> lostLeases.settle(worker.connection, poller.overdue(dispatcher, 100))));
+              () -> reviews.review(worker.connection, poller.overdue(dispatcher, 100).jobs())));
       return pages;
     }
 

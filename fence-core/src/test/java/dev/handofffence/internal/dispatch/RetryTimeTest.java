@@ -6,6 +6,7 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.RetryPolicy;
 import dev.handofffence.WorkContract;
 import dev.handofffence.fixture.Store;
+import dev.handofffence.internal.lifecycle.Exit;
 import java.math.BigInteger;
 import java.sql.SQLException;
 import java.time.Duration;

@@ -6,12 +6,16 @@ import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.Waits;
-import dev.handofffence.internal.operator.OutcomeRecorder;
+import dev.handofffence.internal.Internals;
+import dev.handofffence.internal.lifecycle.Exit;
+import dev.handofffence.internal.lifecycle.JobKey;
 import dev.handofffence.internal.store.StoreIdentity;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -35,7 +39,7 @@ final class SteppedWorker implements AutoCloseable {
 
   SteppedWorker(Store store, StoreIdentity identity) throws SQLException {
     this.store = store;
-    this.leases = new Leases(identity, id);
+    this.leases = Internals.leases(store, identity, id);
     this.connection = store.database.runtime().getConnection();
   }
 
@@ -89,20 +93,18 @@ final class SteppedWorker implements AutoCloseable {
    * locked or does not need recovery.
    */
   List<@Nullable NextState> recoverLeases(List<Claim> claims) throws SQLException {
-    return new LostLeases(identityOf(store))
-        .settle(
-            connection,
-            claims.stream()
-                .map(c -> new LostLease(c.scopeKey(), c.workId(), c.leaseGeneration()))
-                .toList());
+    Map<UUID, NextState> states = new HashMap<>();
+    new Reviews(identityOf(store))
+        .review(connection, claims.stream().map(c -> JobKey.of(c.scopeKey(), c.workId())).toList())
+        .forEach(change -> states.put(change.workId(), NextState.of(change.state())));
+    return claims.stream().<@Nullable NextState>map(c -> states.get(c.workId())).toList();
   }
 
   /**
    * Records an outcome and waits for locks if necessary. Also handles late and duplicate outcomes.
    */
   NextState finishBlocking(Claim claim, Exit exit) throws SQLException {
-    return OutcomeRecorder.finish(
-        leases, connection, outcome(claim, exit), UUID.randomUUID(), TIMEOUT);
+    return leases.finishOne(connection, outcome(claim, exit), TIMEOUT);
   }
 
   /** Records an outcome on another thread, where it may block. */

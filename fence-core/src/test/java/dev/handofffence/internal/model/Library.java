@@ -11,12 +11,11 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.RetryPolicy;
 import dev.handofffence.WorkContract;
 import dev.handofffence.fixture.Store;
+import dev.handofffence.internal.Internals;
 import dev.handofffence.internal.dispatch.AttemptOutcome;
 import dev.handofffence.internal.dispatch.Claim;
 import dev.handofffence.internal.dispatch.ClaimedWork;
 import dev.handofffence.internal.dispatch.Leases;
-import dev.handofffence.internal.dispatch.LostLease;
-import dev.handofffence.internal.dispatch.LostLeases;
 import dev.handofffence.internal.dispatch.NextState;
 import dev.handofffence.internal.dispatch.Outcomes;
 import dev.handofffence.internal.dispatch.Partition;
@@ -24,7 +23,6 @@ import dev.handofffence.internal.dispatch.PartitionCursor;
 import dev.handofffence.internal.handoff.Invocation;
 import dev.handofffence.internal.handoff.Invocations;
 import dev.handofffence.internal.model.Tables.Dispatch;
-import dev.handofffence.internal.operator.OutcomeRecorder;
 import dev.handofffence.internal.store.ScopeKey;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.operator.CommandResult;
@@ -69,7 +67,7 @@ final class Library implements AutoCloseable {
   private final Connection runtime;
   private final SingleConnectionDataSource operatorDataSource;
   private final Leases leases;
-  private final LostLeases lostLeases;
+
   private final WorkOperator operator;
   private int scopeCount;
   private int outcomeCount;
@@ -86,8 +84,8 @@ final class Library implements AutoCloseable {
     runtime = store.database.runtime().getConnection();
     operatorDataSource =
         new SingleConnectionDataSource(store.database.operator().getConnection(), true);
-    leases = new Leases(identity, owner);
-    lostLeases = new LostLeases(identity);
+    leases = Internals.leases(store, identity, owner);
+
     operator = WorkOperator.of(operatorDataSource);
   }
 
@@ -177,8 +175,7 @@ final class Library implements AutoCloseable {
         return "";
       }
       case RECOVER_OVERDUE -> {
-        LostLease lease = new LostLease(job.scopeKey(), job.id, tables.generation);
-        return text(lostLeases.settle(runtime, List.of(lease)).get(0));
+        return text(Internals.review(leases.store(), runtime, job.scopeKey(), job.id));
       }
       case RELEASE_SCOPE -> {
         CommandResult released = operator.releaseAfterRotation(ofScope(job), TICKET);
@@ -205,13 +202,11 @@ final class Library implements AutoCloseable {
   }
 
   private String reportLate(Job job, int generation, Exit exit) throws SQLException {
-    return text(
-        OutcomeRecorder.finish(
-            leases, runtime, outcome(job, generation, exit), UUID.randomUUID(), TIMEOUT));
+    return text(leases.finishOne(runtime, outcome(job, generation, exit), TIMEOUT));
   }
 
   private String complete(Job job, String reference, Evidence<String> evidence) {
-    String key = operator.list(jobFilter(job.scope, job.id), 1).get(0).key();
+    UUID key = operator.list(jobFilter(job.scope, job.id), 1).get(0).providerKey();
     return store
         .queue(new SingleConnectionDataSource(runtime, true))
         .scope(job.scope)
@@ -286,7 +281,7 @@ final class Library implements AutoCloseable {
         ? Outcomes.succeeded(claim, new byte[] {1})
         : Outcomes.of(
             claim,
-            dev.handofffence.internal.dispatch.Exit.valueOf(exit.name()),
+            dev.handofffence.internal.lifecycle.Exit.valueOf(exit.name()),
             "report-" + outcomeCount++);
   }
 
@@ -297,10 +292,7 @@ final class Library implements AutoCloseable {
   private String recordOutcome(AttemptOutcome outcome) throws SQLException {
     NextState next =
         leases.finish(runtime, List.of(outcome), List.of(), List.of(), List.of()).states().get(0);
-    return text(
-        next == null
-            ? OutcomeRecorder.finish(leases, runtime, outcome, UUID.randomUUID(), TIMEOUT)
-            : next);
+    return text(next == null ? leases.finishOne(runtime, outcome, TIMEOUT) : next);
   }
 
   private CommandResult runCommand(Action action, Job job, Tables tables) {

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.fixture.Store;
+import dev.handofffence.internal.Internals;
 import dev.handofffence.internal.dispatch.Claim;
 import dev.handofffence.internal.dispatch.Leases;
 import dev.handofffence.internal.dispatch.NextState;
@@ -56,7 +57,8 @@ class EpochLeaseTest {
   void claimOfTheOldEpoch_staysInvalidAfterRelease() throws Exception {
     UUID work = fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
     Claim oldClaim = fixture.lease(scope, work);
-    Leases oldLeases = new Leases(identityOf(fixture.store), oldClaim.leaseOwner());
+    Leases oldLeases =
+        Internals.leases(fixture.store, identityOf(fixture.store), oldClaim.leaseOwner());
     fixture.store.rotateEpoch();
     assertChangedOne(releaseAfterRotation());
 

@@ -7,9 +7,6 @@ import dev.handofffence.WorkContract;
 import dev.handofffence.internal.Internals;
 import dev.handofffence.internal.dispatch.AttemptOutcome;
 import dev.handofffence.internal.dispatch.Claim;
-import dev.handofffence.internal.dispatch.Leases;
-import dev.handofffence.internal.dispatch.LostLease;
-import dev.handofffence.internal.dispatch.LostLeases;
 import dev.handofffence.internal.dispatch.NextState;
 import dev.handofffence.internal.dispatch.Outcomes;
 import dev.handofffence.internal.lifecycle.Exit;
@@ -68,8 +65,8 @@ final class LeaseFixture extends OperatorFixture {
             ? Outcomes.succeeded(claim, new byte[] {'x'})
             : Outcomes.of(claim, exit, exit == Exit.NO_EFFECT ? "refused" : "lost");
     try (Connection connection = store.runtime().getConnection()) {
-      return OutcomeRecorder.finish(
-          new Leases(identityOf(store), worker), connection, outcome, UUID.randomUUID(), TIMEOUT);
+      return Internals.leases(store, identityOf(store), worker)
+          .finishOne(connection, outcome, TIMEOUT);
     } catch (SQLException e) {
       throw new IllegalStateException(e);
     }
@@ -78,12 +75,8 @@ final class LeaseFixture extends OperatorFixture {
   /** Recovers a job whose lease has expired, as another worker would. */
   void settleLost(UUID work) {
     try (Connection connection = store.runtime().getConnection()) {
-      LostLease lease =
-          new LostLease(
-              Long.parseLong(store.dispatch(work, "scope_key")),
-              work,
-              Integer.parseInt(store.dispatch(work, "lease_generation")));
-      new LostLeases(identityOf(store)).settle(connection, List.of(lease));
+      Internals.review(
+          identityOf(store), connection, Long.parseLong(store.dispatch(work, "scope_key")), work);
     } catch (SQLException e) {
       throw new IllegalStateException(e);
     }

@@ -62,7 +62,6 @@ class StoredDigestsTest {
             .retryPolicy(RetryPolicy.maxAttempts(30))
             .timeout(Duration.ofHours(2))
             .leaseDuration(Duration.ofMinutes(1))
-            .notifyOnCompletion()
             .request("key", "payload")
             .priority(9)
             .deadline(Instant.parse("2030-01-01T00:00:00Z"))
@@ -94,7 +93,7 @@ class StoredDigestsTest {
                     BASE.retryPolicy(RETRY.maxAge(Duration.ofHours(2))),
                     BASE.leaseDuration(Duration.ofSeconds(31)),
                     BASE.timeout(Duration.ofHours(2)),
-                    BASE.notifyOnCompletion())
+                    BASE)
                 .map(StoredDigestsTest::key),
             Stream.of(
                     schedule(1),

@@ -37,8 +37,7 @@ final class SoakContracts {
                     .backoff(Duration.ofMillis(20), Duration.ofMillis(500))
                     .maxAge(Duration.ofSeconds(90)))
             .timeout(Duration.ofSeconds(10))
-            .leaseDuration(Duration.ofMillis(800 + 200 * (deployment % 2)))
-            .notifyOnCompletion();
+            .leaseDuration(Duration.ofMillis(800 + 200 * (deployment % 2)));
     return safety == ProviderSafety.PROVIDER_KEYED ? contract.provider(LIMITED_PROVIDER) : contract;
   }
 

@@ -58,7 +58,6 @@ final class PlanWorkload {
   static final WorkContract<String, String> CHARGE =
       WorkContract.of("charge", String.class, String.class, ProviderSafety.RECONCILE_BEFORE_RETRY)
           .retryPolicy(Store.LONG_BACKOFF)
-          .notifyOnCompletion()
           .provider(
               Provider.named("bank")
                   .limit(Limit.concurrency(100).andRate(10_000, Duration.ofSeconds(1)))
@@ -218,14 +217,22 @@ final class PlanWorkload {
   private void evidence() throws SQLException {
     send(
         work -> {
-          queue.complete(CHARGE, work.key(), "early", Evidence.applied("paid"));
+          queue.complete(CHARGE, work.providerKey(), "early", Evidence.applied("paid"));
           return WorkExit.pending("early", DAY);
         });
     inBothTransactionModes(
         view -> {
           String key = send(work -> WorkExit.pending("first", DAY));
-          view.complete(CHARGE, key, "first", Evidence.applied("paid"));
-          view.complete(CHARGE, key, "second", Evidence.applied("paid again"));
+          view.complete(
+              CHARGE,
+              view.find(CHARGE, key).orElseThrow().providerKey(),
+              "first",
+              Evidence.applied("paid"));
+          view.complete(
+              CHARGE,
+              view.find(CHARGE, key).orElseThrow().providerKey(),
+              "second",
+              Evidence.applied("paid again"));
         });
     operator.conflicts().forEach(conflict -> operator.acknowledge(conflict, AUDIT));
     WorkView ambiguous =

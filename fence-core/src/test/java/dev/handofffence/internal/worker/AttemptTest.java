@@ -46,8 +46,7 @@ class AttemptTest {
   }
 
   private static Attempt attempt(Duration remainingLease) {
-    ContractRow contractRow =
-        new ContractRow(1, "notes", "1", "text", "text", ProviderSafety.IDEMPOTENT, LEASE);
+    ContractRow contractRow = new ContractRow(1, "notes", "1", "text", "text", LEASE, LEASE);
     try (Store store = new Store()) {
       WorkExecutor<String, String> executor =
           Body.executor(

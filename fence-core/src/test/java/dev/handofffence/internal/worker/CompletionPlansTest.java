@@ -28,7 +28,7 @@ class CompletionPlansTest {
 
   @AutoClose private final Store store = new Store();
   private final WorkContract<String, String> contract =
-      Store.testContract(ProviderSafety.IDEMPOTENT).notifyOnCompletion();
+      Store.testContract(ProviderSafety.IDEMPOTENT);
 
   @ParameterizedTest
   @ValueSource(strings = {"missing", "stale", "fresh"})

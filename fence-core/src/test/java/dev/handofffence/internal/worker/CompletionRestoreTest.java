@@ -28,7 +28,7 @@ class CompletionRestoreTest {
   @AutoClose private final PostgresServer server = PostgresServer.startDurable();
   private final DurableDatabase database = DurableDatabase.create(server);
   private final WorkContract<String, String> contract =
-      Store.testContract(ProviderSafety.IDEMPOTENT).notifyOnCompletion();
+      Store.testContract(ProviderSafety.IDEMPOTENT);
 
   @Test
   void eventClaimedBeforeRestore_isNotDelivered() throws SQLException {
