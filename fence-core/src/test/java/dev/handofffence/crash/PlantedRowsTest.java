@@ -33,8 +33,8 @@ class PlantedRowsTest {
           RATE_IS_LIMITED               | provider | (provider, rate, period) VALUES ('bank', 1, '1 day')
           RATE_IS_LIMITED               | provider | (provider, scope_rate, scope_period) VALUES ('bank', 1, '1 day')
           PAUSED_JOB_IS_NOT_CLAIMED     | pause    | VALUES (0, 'bank', '', 'epoch', 'ann', 'outage')
-          REPEATED_ENQUEUE_IS_AMBIGUOUS | failover | (failover_id, detected_at, lost_after, kind, lossless, ambiguous_jobs) \
-              SELECT 1, activated_at, 'epoch', 'copy', false, 0 FROM durable.epoch
+          REPEATED_ENQUEUE_IS_AMBIGUOUS | failover | (failover_id, detected_at, lost_after, kind, lossless) \
+              SELECT 1, activated_at, 'epoch', 'copy', false FROM durable.epoch
           """)
   void ignoredRow_isDetected(Rule rule, String table, String row) throws Exception {
     try (CrashFixture fixture = new CrashFixture()) {

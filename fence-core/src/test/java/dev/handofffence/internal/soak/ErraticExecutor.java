@@ -198,13 +198,14 @@ record ErraticExecutor(
     }
   }
 
-  /** Records the final state and randomly fails after the write. */
+  /** Records the final state and the effect, and randomly fails after the write. */
   @Override
   public void onCompletion(DSLContext tx, Work<String, String> work) {
     tx.execute(
-        "INSERT INTO app.completion VALUES (?, ?, clock_timestamp())",
+        "INSERT INTO app.completion VALUES (?, ?, ?, clock_timestamp())",
         work.id(),
-        work.state().name().toLowerCase(Locale.ROOT));
+        work.state().name().toLowerCase(Locale.ROOT),
+        work.effect().name().toLowerCase(Locale.ROOT));
     faults.failOneIn(20);
   }
 

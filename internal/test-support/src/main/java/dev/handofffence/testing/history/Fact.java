@@ -89,8 +89,8 @@ sealed interface Fact {
    */
   record Handoff(Instant at, UUID worker, int attempt) implements Fact {}
 
-  /** A completion callback committed with the given final state. */
-  record Completion(Instant at, String state) implements Fact {}
+  /** A completion callback committed with the given final state and effect, in lowercase. */
+  record Completion(Instant at, String state, String effect) implements Fact {}
 
   // Read from the store
 
@@ -170,6 +170,27 @@ sealed interface Fact {
   }
 
   /**
+   * What the worker of a claim declared about its provider.
+   *
+   * @param window the idempotency window; null unless the safety is {@code provider_keyed}
+   */
+  record Declared(Instant at, int generation, String safety, @Nullable Duration window)
+      implements Fact {
+
+    /** Whether an effect with an ambiguous outcome is safe to repeat. */
+    boolean isRepeatable() {
+      return safety.equals("idempotent") || safety.equals("provider_keyed");
+    }
+
+    boolean differsFrom(Declared other) {
+      return !safety.equals(other.safety) || !Objects.equals(window, other.window);
+    }
+  }
+
+  /** The job was enqueued after a failover, and no worker has reviewed it yet. */
+  record AwaitsReview(Instant at) implements Fact {}
+
+  /**
    * A {@code work_event} row, which is an entry in the job's history.
    *
    * @param event the type of the entry, such as {@code suspended}, or the name of a command, such
@@ -196,7 +217,7 @@ sealed interface Fact {
    * An {@code outcome} row, which holds a report from a webhook, a reconciler or an attempt that no
    * longer owns the job.
    *
-   * @param kind {@code applied}, {@code rejected} or {@code pending}
+   * @param kind {@code applied}, {@code rejected}, {@code accepted} or {@code unanswered}
    * @param generation the lease generation of the attempt that the report concerns, or 0 if unknown
    * @param reference the provider's ID for the operation, if known
    */
@@ -281,7 +302,7 @@ sealed interface Fact {
    *
    * @param retrySchedule the retry schedule as offsets from the enqueue time; empty if there is
    *     none
-   * @param notifiesOnCompletion whether completion callbacks are enabled
+   * @param hasCallback whether a worker has declared a completion callback
    */
   record Contract(
       String safety,
@@ -293,12 +314,7 @@ sealed interface Fact {
       List<Duration> retrySchedule,
       Duration lease,
       Duration attemptTimeout,
-      boolean notifiesOnCompletion) {
-
-    /** Whether an effect with an ambiguous outcome is safe to repeat. */
-    boolean isRepeatable() {
-      return safety.equals("idempotent") || safety.equals("provider_keyed");
-    }
+      boolean hasCallback) {
 
     /** Returns the minimum time between a suspension and the first reconciler call. */
     Duration reconciliationDelay() {

@@ -305,7 +305,7 @@ public enum Rule {
   /**
    * Detects a permit that was wrongly settled as {@code applied}. That state requires an effect at
    * the provider. In addition, either the permit's own attempt must have received the provider's
-   * response, or a command such as {@code resolve} must have marked the job as succeeded.
+   * response, or evidence or a command such as {@code resolve} must have reported the success.
    */
   SUCCESS_MATCHES_ITS_CLAIM(
       "Recording an outcome requires the exact claim, checked on the locked row.") {
@@ -321,6 +321,8 @@ public enum Rule {
                           effect ->
                               (effect.responseSent()
                                       && permit.belongsTo(effect.worker(), effect.attempt()))
+                                  || work.evidence("applied")
+                                      .anyMatch(success -> permit.isSettledAfter(success.at()))
                                   || work.hasSucceededByCommandSince(permit.at())));
     }
   },
@@ -353,19 +355,24 @@ public enum Rule {
     }
   },
 
-  /** Detects duplicate, wrong, premature and missing completion callbacks. */
+  /**
+   * Detects duplicate, wrong, premature and missing completion callbacks. A report about a finished
+   * job may cause another callback, but only one callback of a job may see the effect "yes".
+   */
   COMPLETION_CALLBACK_RUNS_ONCE("deletes the event and runs the callback in one transaction") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
       List<Completion> observed = work.lastCompletions();
+      boolean hasDuplicate =
+          observed.size() > 1 + work.reportsSinceFinish()
+              || work.all(Completion.class).filter(each -> each.effect().equals("yes")).count() > 1;
       return Stream.concat(
           observed.stream()
-              .filter(
-                  completion -> observed.size() > 1 || !completion.state().equals(work.state())),
+              .filter(completion -> hasDuplicate || !completion.state().equals(work.state())),
           work.all(Work.class)
               .filter(
                   row ->
-                      row.contract().notifiesOnCompletion()
+                      row.contract().hasCallback()
                           && observed.isEmpty()
                           && work.has(Quiescent.class)));
     }
@@ -400,15 +407,15 @@ public enum Rule {
   },
 
   /**
-   * Detects a job that was enqueued during the replay period after a failover, but was not marked
-   * as ambiguous.
+   * Detects a job that was enqueued during the replay period after a failover, but neither awaits
+   * its review nor was marked as ambiguous by it.
    */
   REPEATED_ENQUEUE_IS_AMBIGUOUS(
       "a job that is enqueued during the following replay period starts as ambiguous") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
       return work.all(Work.class)
-          .filter(row -> !row.isPurged() && !row.contract().safety().equals("manual_resolution"))
+          .filter(row -> !row.isPurged() && !work.has(Fact.AwaitsReview.class))
           .filter(row -> work.enqueueResults().anyMatch(request -> request.delay().isZero()))
           .filter(row -> work.isInReplayPeriod(row.at()) && !work.hasEvent("failover"));
     }
@@ -467,7 +474,9 @@ public enum Rule {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
       return work.consecutiveClaims()
-          .filter(pair -> !work.isRepeatable() && !pair.first().is("no_effect"))
+          .filter(pair -> !work.isRepeatable(pair) && !pair.first().is("no_effect"))
+          .filter(
+              pair -> !work.isReleasedForItsDeclaration(pair.next()) && !work.isReopenedAfter(pair))
           .filter(pair -> !work.has(WrongResolution.class))
           .map(ConsecutiveClaims::next);
     }
@@ -479,7 +488,7 @@ public enum Rule {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
       return work.all(Permit.class)
-          .filter(permit -> permit.worker() != null)
+          .filter(permit -> permit.worker() != null && !work.isReleasedForItsDeclaration(permit))
           .filter(work::exceedsIdempotencyWindow);
     }
   },
@@ -558,18 +567,12 @@ public enum Rule {
 
   // Section 7: operator commands and reconciliation
 
-  /**
-   * Detects a handoff after the store knew of a success. If the job is unsafe to repeat, a pending
-   * operation also forbids the handoff.
-   */
+  /** Detects a handoff after the store knew of a success or of a pending operation. */
   EVIDENCE_REFUSES_HANDOFFS("If the job is leased, further handoffs are refused (DUR140)") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
       return work.all(HandoffRecord.class)
-          .filter(
-              handoff ->
-                  work.validEvidence(handoff.at())
-                      .anyMatch(evidence -> evidence.is("applied") || !work.isRepeatable()));
+          .filter(handoff -> work.validEvidence(handoff.at()).findAny().isPresent());
     }
   },
 
@@ -606,7 +609,11 @@ public enum Rule {
           work.has(NoLedger.class)
               || work.has(WrongResolution.class)
               || work.all(Evidence.class)
-                  .anyMatch(evidence -> evidence.is("rejected") || work.isConflict(evidence));
+                  .anyMatch(
+                      evidence ->
+                          evidence.is("rejected")
+                              || (evidence.is("unanswered") && !work.isRepeatable())
+                              || work.isConflict(evidence));
       return work.events("conflict").filter(conflict -> !hasCause);
     }
   },

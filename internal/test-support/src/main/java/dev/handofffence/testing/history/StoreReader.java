@@ -38,7 +38,8 @@ final class StoreReader {
   /** Selects the contracts, with all durations in microseconds. */
   private static final String CONTRACTS =
       """
-      SELECT contract_key, provider_safety, max_attempts, attempt_offsets, notify_on_completion, retry_jitter,
+      SELECT contract_key, provider_safety, max_attempts, attempt_offsets, retry_jitter,
+             name IN (SELECT contract_name FROM durable.callback WHERE declared_at IS NOT NULL) AS has_callback,
              extract(epoch FROM retry_initial) * 1000000 AS retry_initial,
              extract(epoch FROM retry_maximum) * 1000000 AS retry_maximum,
              extract(epoch FROM idempotency_window) * 1000000 AS idempotency_window,
@@ -65,13 +66,19 @@ final class StoreReader {
 
   /**
    * Selects the permits of lost leases. The column {@code recovered_as} is the permit's state right
-   * after the lease was recovered. If evidence has since changed that state, the original is in
-   * {@code reported_state}.
+   * after the lease was recovered. Evidence may have changed the state since.
    */
   private static final String RECOVERIES =
       """
-      SELECT *, coalesce(reported_state, state) AS recovered_as FROM durable.permit
+      SELECT *, CASE report WHEN 'not_sent' THEN 'no_effect' ELSE 'unresolved' END AS recovered_as FROM durable.permit
       WHERE code IN ('lease_expired', 'lease_expired_before_handoff')
+      """;
+
+  /** Selects the reports about a request. An operator's findings are read as events instead. */
+  private static final String EVIDENCE =
+      """
+      SELECT * FROM durable.outcome
+      WHERE kind IN ('applied', 'rejected', 'accepted', 'unanswered') AND source <> 'operator'
       """;
 
   /**
@@ -156,10 +163,16 @@ final class StoreReader {
     forEachRow("SELECT * FROM durable.work JOIN durable.scope USING (scope_key)", this::work);
     forEachRow("SELECT * FROM durable.dispatch", row -> add(row, dispatch(row)));
     forEachRow(PERMITS, row -> add(row, permit(row)));
-    forEachRow("SELECT * FROM durable.work_event", row -> add(row, event(row)));
-    forEachRow("SELECT * FROM durable.outcome", row -> add(row, evidence(row)));
     forEachRow(
-        "SELECT * FROM durable.permit WHERE code = 'pending' AND reference IS NOT NULL",
+        "SELECT * FROM durable.dispatch WHERE failover_no < 0",
+        row -> add(row, new Fact.AwaitsReview(time(row, "due_at"))));
+    forEachRow(
+        "SELECT * FROM durable.permit WHERE provider_safety IS NOT NULL",
+        row -> add(row, declared(row)));
+    forEachRow("SELECT * FROM durable.work_event", row -> add(row, event(row)));
+    forEachRow(EVIDENCE, row -> add(row, evidence(row)));
+    forEachRow(
+        "SELECT * FROM durable.permit WHERE report = 'accepted'",
         row -> add(row, new Fact.Pending(time(row, "settled_at"))));
     forEachRow(
         "SELECT * FROM durable.handoff",
@@ -211,7 +224,7 @@ final class StoreReader {
         retrySchedule(row),
         micros(row.getLong("lease_duration")),
         micros(row.getLong("attempt_timeout")),
-        row.getBoolean("notify_on_completion"));
+        row.getBoolean("has_callback"));
   }
 
   private static List<Duration> retrySchedule(ResultSet row) throws SQLException {
@@ -225,8 +238,9 @@ final class StoreReader {
     Contract contract =
         Objects.requireNonNull(contracts.get(row.getLong("contract_key")), "a contract");
     add(row, new Work(time(row, "enqueued_at"), contract, row.getObject("payload") == null));
-    if (row.getString("final_state") != null) {
-      add(row, new Finished(time(row, "finished_at"), row.getString("final_state")));
+    String finalState = row.getString("final_state");
+    if (finalState != null && !finalState.equals("succeeded")) {
+      add(row, new Finished(time(row, "finished_at"), finalState));
     }
     if (row.getBoolean("rejected")) {
       add(row, new Fact.Rejected(time(row, "finished_at")));
@@ -243,7 +257,7 @@ final class StoreReader {
         row.getString("state"),
         row.getInt("epoch_no"),
         row.getInt("lease_generation"),
-        row.getBoolean("ambiguous"),
+        !row.getString("effect").equals("no"),
         timeOrNull(row, "deadline_at"),
         lease(row));
   }
@@ -270,6 +284,15 @@ final class StoreReader {
                 : "resolved_at"));
   }
 
+  private static Fact declared(ResultSet row) throws SQLException {
+    Instant windowStart = timeOrNull(row, "window_start");
+    return new Fact.Declared(
+        time(row, "granted_at"),
+        row.getInt("lease_generation"),
+        row.getString("provider_safety"),
+        windowStart == null ? null : Duration.between(windowStart, time(row, "window_end")));
+  }
+
   private static Event event(ResultSet row) throws SQLException {
     return new Event(
         time(row, "recorded_at"),
@@ -283,7 +306,7 @@ final class StoreReader {
     return new Fact.Evidence(
         time(row, "recorded_at"),
         row.getString("kind"),
-        row.getInt("lease_generation"),
+        Math.max(0, row.getInt("lease_generation")),
         row.getString("reference"));
   }
 
@@ -319,7 +342,8 @@ final class StoreReader {
   }
 
   private static Completion completion(ResultSet row) throws SQLException {
-    return new Completion(time(row, "completed_at"), row.getString("state"));
+    return new Completion(
+        time(row, "completed_at"), row.getString("state"), row.getString("effect"));
   }
 
   private static Instant time(ResultSet row, String column) throws SQLException {

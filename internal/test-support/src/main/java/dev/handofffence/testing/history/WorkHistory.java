@@ -1,6 +1,7 @@
 package dev.handofffence.testing.history;
 
 import dev.handofffence.testing.history.Fact.Contract;
+import dev.handofffence.testing.history.Fact.Declared;
 import dev.handofffence.testing.history.Fact.Dispatch;
 import dev.handofffence.testing.history.Fact.Effect;
 import dev.handofffence.testing.history.Fact.Enqueued;
@@ -76,8 +77,9 @@ record WorkHistory(UUID id, List<Fact> facts) {
   }
 
   /**
-   * Returns the job's current state. The store does not record {@code succeeded} explicitly: a job
-   * has succeeded if it has no dispatch row and has neither failed nor been canceled.
+   * Returns the job's current state. A job counts as succeeded if it has no dispatch row and has
+   * neither failed nor been canceled. {@link Rule#SUCCESS_HAS_ONE_APPLIED_PERMIT} checks that the
+   * store agrees.
    */
   String state() {
     return Stream.concat(
@@ -94,6 +96,19 @@ record WorkHistory(UUID id, List<Fact> facts) {
     return all(Fact.Completion.class).filter(observed -> !isRetriedSince(observed.at())).toList();
   }
 
+  /** Counts the reports that arrived after the job finished. Each can change its effect. */
+  long reportsSinceFinish() {
+    Instant finishedAt =
+        Stream.concat(
+                all(Finished.class).map(Finished::at), permits("applied").map(Permit::settledAt))
+            .flatMap(Stream::ofNullable)
+            .findFirst()
+            .orElse(Instant.MAX);
+    return events("outcome", "late_outcome", "resolve")
+        .filter(event -> event.at().isAfter(finishedAt))
+        .count();
+  }
+
   Stream<Event> events(String... names) {
     return all(Event.class).filter(event -> List.of(names).contains(event.event()));
   }
@@ -108,13 +123,23 @@ record WorkHistory(UUID id, List<Fact> facts) {
 
   /**
    * Returns the evidence of accepted requests that was valid at the given time. This includes every
-   * success reported until then, and every pending operation that could still succeed.
+   * success that no operator had ruled out, and every pending operation that could still succeed.
    */
   Stream<Evidence> validEvidence(Instant time) {
     return Stream.concat(
-            evidence("applied"),
-            evidence("pending").filter(pending -> !isRuledOutBefore(pending, time)))
+            evidence("applied").filter(success -> !isOverruledBefore(success, time)),
+            evidence("accepted").filter(pending -> !isRuledOutBefore(pending, time)))
         .filter(evidence -> evidence.at().isBefore(time));
+  }
+
+  /**
+   * Returns whether an operator had decided a conflict against the success before the given time.
+   */
+  private boolean isOverruledBefore(Evidence success, Instant time) {
+    return hasEvent("conflict")
+        && events("resolve")
+            .anyMatch(
+                event -> !event.resultedIn("succeeded") && event.isBetween(success.at(), time));
   }
 
   /**
@@ -142,17 +167,21 @@ record WorkHistory(UUID id, List<Fact> facts) {
   private Stream<Event> proofsOfNoEffect() {
     Stream<Event> resolutions =
         events("resolve", "reconcile").filter(event -> !event.resultedIn("succeeded"));
-    boolean isKeyed = contract().anyMatch(contract -> contract.safety().equals("provider_keyed"));
+    boolean isKeyed = senders().allMatch(sender -> sender.safety().equals("provider_keyed"));
     return isKeyed ? Stream.concat(resolutions, events("failed", "canceled")) : resolutions;
   }
 
   /**
    * Returns whether the evidence contradicts the job's record. It does so if it reports a second
-   * effect, or an effect that the store had already ruled out.
+   * effect, an effect that the store had already ruled out, or a success that no attempt explains.
    */
   boolean isConflict(Evidence evidence) {
-    if (evidence.is("rejected") || (evidence.is("pending") && has(Fact.Rejected.class))) {
+    if (evidence.is("rejected")
+        || evidence.is("unanswered")
+        || (evidence.is("accepted") && has(Fact.Rejected.class))) {
       return false;
+    } else if (evidence.generation() == 0 && !mayHaveSentBefore(evidence.at())) {
+      return true;
     }
     boolean wasClaimedAgain =
         evidence.generation() > 0
@@ -167,11 +196,32 @@ record WorkHistory(UUID id, List<Fact> facts) {
   }
 
   /**
+   * Returns whether any attempt, even one that the store has lost, may have called the provider.
+   */
+  private boolean mayHaveSentBefore(Instant time) {
+    return all(Work.class).anyMatch(Work::isPurged)
+        || Stream.of(
+                all(Fact.HandoffRecord.class),
+                all(Permit.class)
+                    .filter(permit -> permit.worker() != null)
+                    .filter(
+                        permit ->
+                            needsNoHandoff(permit.generation())
+                                || permit.is("unresolved")
+                                || permit.is("applied")),
+                events("late_outcome"),
+                all(EpochActivated.class).filter(activated -> activated.epoch() > 1),
+                all(Fact.Failover.class))
+            .flatMap(causes -> causes)
+            .anyMatch(cause -> cause.at().isBefore(time));
+  }
+
+  /**
    * Returns whether the attempt that lost its lease may have called the provider. This is the case
-   * if the attempt has a handoff record or the contract is {@code IDEMPOTENT}.
+   * if the attempt has a handoff record or its worker declared {@code IDEMPOTENT}.
    */
   boolean mayHaveSent(Recovered lost) {
-    return contract().anyMatch(contract -> contract.safety().equals("idempotent"))
+    return needsNoHandoff(lost.generation())
         || all(Fact.HandoffRecord.class)
             .anyMatch(handoff -> handoff.generation() == lost.generation());
   }
@@ -222,8 +272,82 @@ record WorkHistory(UUID id, List<Fact> facts) {
     return false;
   }
 
+  /** Returns what applies to a claim: its worker's declaration, or else the job's contract. */
+  private Stream<Declared> declared(int generation) {
+    return Stream.concat(
+            all(Declared.class).filter(declared -> declared.generation() == generation),
+            all(Work.class)
+                .map(
+                    row ->
+                        new Declared(
+                            row.at(),
+                            generation,
+                            row.contract().safety(),
+                            row.contract().idempotencyWindow())))
+        .limit(1);
+  }
+
+  private boolean needsNoHandoff(int generation) {
+    return declared(generation).anyMatch(declared -> declared.safety().equals("idempotent"));
+  }
+
+  /** Returns the declarations of the claims that may have sent; without any, the job's contract. */
+  private Stream<Declared> senders() {
+    List<Declared> senders =
+        all(Permit.class)
+            .filter(permit -> permit.worker() != null && !isUnsent(permit))
+            .flatMap(permit -> declared(permit.generation()))
+            .toList();
+    return senders.isEmpty() ? declared(0) : senders.stream();
+  }
+
+  private boolean isUnsent(Permit permit) {
+    return permit.is("no_effect")
+        && all(Fact.HandoffRecord.class)
+            .noneMatch(handoff -> handoff.generation() == permit.generation());
+  }
+
+  /** Returns whether the claims that may still have an effect all declared the same safe repeat. */
   boolean isRepeatable() {
-    return contract().allMatch(Contract::isRepeatable);
+    List<Declared> open =
+        all(Permit.class)
+            .filter(permit -> permit.worker() != null && !permit.is("no_effect"))
+            .flatMap(permit -> declared(permit.generation()))
+            .toList();
+    List<Declared> declarations = open.isEmpty() ? senders().toList() : open;
+    return declarations.stream()
+        .allMatch(
+            each -> each.isRepeatable() && each.safety().equals(declarations.get(0).safety()));
+  }
+
+  /** Returns whether both claims declared the same safety, and that safety allows repeats. */
+  boolean isRepeatable(ConsecutiveClaims pair) {
+    return declared(pair.first().generation())
+        .allMatch(
+            first ->
+                first.isRepeatable()
+                    && declared(pair.next().generation())
+                        .allMatch(next -> next.safety().equals(first.safety())));
+  }
+
+  /**
+   * Returns whether the claim sent nothing, and its worker declared other rules than an earlier
+   * one. A worker compares the declarations only after it has claimed the job.
+   */
+  boolean isReleasedForItsDeclaration(Permit claim) {
+    return isUnsent(claim)
+        && all(Permit.class)
+            .filter(earlier -> earlier.generation() < claim.generation())
+            .flatMap(earlier -> declared(earlier.generation()))
+            .anyMatch(earlier -> declared(claim.generation()).anyMatch(earlier::differsFrom));
+  }
+
+  /** Returns whether the first attempt reported, after the second claim, that it may have sent. */
+  boolean isReopenedAfter(ConsecutiveClaims pair) {
+    return all(Evidence.class)
+        .filter(
+            report -> !report.is("rejected") && report.generation() == pair.first().generation())
+        .anyMatch(report -> report.at().isAfter(pair.next().at()));
   }
 
   /**
@@ -239,17 +363,21 @@ record WorkHistory(UUID id, List<Fact> facts) {
 
   /**
    * Returns whether the given attempt could still be running when the idempotency window ends. The
-   * window starts with the first ambiguous attempt.
+   * window starts with the first ambiguous attempt, and is the shorter of the two declared ones.
    */
   boolean exceedsIdempotencyWindow(Permit repeat) {
-    return contract()
-        .filter(contract -> contract.idempotencyWindow() != null)
-        .map(
-            contract ->
-                repeat.at().plus(contract.attemptTimeout()).minus(contract.idempotencyWindow()))
-        .anyMatch(
-            windowStart ->
-                permits("unresolved").anyMatch(first -> !first.at().isAfter(windowStart)));
+    Stream<Instant> windowEnds =
+        permits("unresolved")
+            .filter(first -> first.generation() < repeat.generation())
+            .flatMap(
+                first ->
+                    Stream.concat(declared(first.generation()), declared(repeat.generation()))
+                        .flatMap(declared -> Stream.ofNullable(declared.window()))
+                        .map(first.at()::plus));
+    return windowEnds.anyMatch(
+        end ->
+            contract()
+                .anyMatch(contract -> !end.isAfter(repeat.at().plus(contract.attemptTimeout()))));
   }
 
   /** Returns the earliest due time allowed by the enqueue request and the retry schedule. */
@@ -359,7 +487,7 @@ record WorkHistory(UUID id, List<Fact> facts) {
     return contract()
         .anyMatch(
             contract ->
-                contract.safety().equals("manual_resolution")
+                senders().allMatch(sender -> sender.safety().equals("manual_resolution"))
                     || suspendedBefore(reconciliation.at())
                         .map(since -> since.plus(contract.reconciliationDelay()))
                         .anyMatch(reconciliation.at()::isBefore));

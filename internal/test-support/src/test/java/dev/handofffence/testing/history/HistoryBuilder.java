@@ -56,7 +56,7 @@ final class HistoryBuilder {
             /* retrySchedule= */ List.of(),
             /* lease= */ Duration.ofMillis(500),
             /* attemptTimeout= */ Duration.ofSeconds(5),
-            /* notifiesOnCompletion= */ true);
+            /* hasCallback= */ true);
     return new HistoryBuilder()
         .and(
             new EpochActivated(at(-10), 1),

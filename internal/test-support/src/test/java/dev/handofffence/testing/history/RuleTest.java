@@ -96,7 +96,7 @@ class RuleTest {
         Rule.EVERY_JOB_FINISHES,
         ambiguous("manual_resolution").and(new Quiescent(at(900))),
         succeeded("manual_resolution")
-            .and(new Completion(at(70), "succeeded"), new Quiescent(at(900))));
+            .and(new Completion(at(70), "succeeded", "yes"), new Quiescent(at(900))));
     rule(
         Rule.OLD_EPOCH_NEVER_COMMITS,
         succeeded("idempotent").and(new EpochActivated(at(30), 2)),
@@ -174,8 +174,9 @@ class RuleTest {
         succeeded("idempotent").and(new Fact.Pending(at(50))));
     rule(
         Rule.COMPLETION_CALLBACK_RUNS_ONCE,
-        finished("failed").and(new Completion(at(70), "failed"), new Completion(at(80), "failed")),
-        finished("failed").and(new Completion(at(70), "failed")));
+        finished("failed")
+            .and(new Completion(at(70), "failed", "no"), new Completion(at(80), "failed", "no")),
+        finished("failed").and(new Completion(at(70), "failed", "no")));
     rule(
         Rule.AMBIGUOUS_EFFECT_IS_NOT_REPEATED,
         ambiguous("reconcile_before_retry").and(permit(2, 2, "unresolved", 160, 200)),
@@ -225,16 +226,16 @@ class RuleTest {
         Rule.REPEATED_ENQUEUE_IS_AMBIGUOUS,
         ready("provider_keyed").and(new Fact.Failover(at(-3_599_999))),
         ready("provider_keyed").and(new Fact.Failover(at(-3_600_000))));
-    Fact pending = new Fact.Evidence(at(15), "pending", 0, "ch_1");
+    Fact pending = new Fact.Evidence(at(15), "accepted", 1, "ch_1");
     rule(
         Rule.EVIDENCE_REFUSES_HANDOFFS,
-        succeeded("manual_resolution").and(pending),
-        succeeded("provider_keyed").and(pending));
+        succeeded("provider_keyed").and(pending),
+        succeeded("provider_keyed").and(new Fact.Evidence(at(25), "accepted", 1, "ch_1")));
     rule(
         Rule.EVIDENCE_KEEPS_AMBIGUITY,
         ready("manual_resolution").and(pending, command(20, "no_data_loss", "ready")),
         ready("manual_resolution").and(pending, command(20, "resolve", "ready")));
-    Fact late = new Fact.Evidence(at(90), "pending", 1, "ch_1");
+    Fact late = new Fact.Evidence(at(90), "accepted", 1, "ch_1");
     Fact conflict = new Event(at(90), "conflict", 0, null, "unexpected_effect");
     rule(
         Rule.CONTRADICTION_IS_A_CONFLICT,
@@ -343,7 +344,7 @@ class RuleTest {
   void completionCallbackWithWrongState_isReported() {
     assertThat(
             HistoryChecker.violations(
-                finished("failed").and(new Completion(at(70), "canceled")).history()))
+                finished("failed").and(new Completion(at(70), "canceled", "no")).history()))
         .extracting(Violation::rule)
         .containsExactly(Rule.COMPLETION_CALLBACK_RUNS_ONCE);
   }
@@ -353,10 +354,77 @@ class RuleTest {
     HistoryBuilder late =
         finished("failed")
             .and(
-                new Completion(at(70), "failed"),
+                new Completion(at(70), "failed", "no"),
                 new Event(at(80), "late_outcome", 1, "worker", null),
                 new Quiescent(at(900)));
     assertThat(Rule.COMPLETION_CALLBACK_RUNS_ONCE.violations(late.history())).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"no, yes, 80, false", "no, yes, 59, true", "yes, yes, 80, true"})
+  void secondCompletionCallback_needsALaterReportAndNeverRepeatsYes(
+      String firstEffect, String secondEffect, int reportedAt, boolean isViolation) {
+    HistoryBuilder job =
+        finished("failed")
+            .and(
+                new Completion(at(70), "failed", firstEffect),
+                new Event(at(reportedAt), "outcome", 0, "application", "succeeded"),
+                new Completion(at(90), "failed", secondEffect));
+
+    assertThat(violates(Rule.COMPLETION_CALLBACK_RUNS_ONCE, job)).isEqualTo(isViolation);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "provider_keyed, provider_keyed, unresolved, false",
+    "provider_keyed, idempotent, unresolved, true",
+    "manual_resolution, provider_keyed, unresolved, true",
+    "provider_keyed, manual_resolution, unresolved, true",
+    "provider_keyed, manual_resolution, no_effect, false",
+    "manual_resolution, manual_resolution, no_effect, true"
+  })
+  void repeat_needsTheSameSafetyInBothDeclarations(
+      String first, String second, String secondState, boolean isViolation) {
+    HistoryBuilder job =
+        ambiguous("idempotent")
+            .and(
+                new Fact.Declared(at(10), 1, first, null),
+                new Fact.Declared(at(160), 2, second, null))
+            .and(permit(2, 2, secondState, 160, 200));
+
+    assertThat(violates(Rule.AMBIGUOUS_EFFECT_IS_NOT_REPEATED, job)).isEqualTo(isViolation);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"5151, 5151, false", "5150, 9000, true", "9000, 5150, true"})
+  void repeat_mustFitBothWindows(int firstMillis, int secondMillis, boolean isViolation) {
+    HistoryBuilder job =
+        ambiguous("provider_keyed")
+            .and(
+                new Fact.Declared(at(10), 1, "provider_keyed", Duration.ofMillis(firstMillis)),
+                new Fact.Declared(at(160), 2, "provider_keyed", Duration.ofMillis(secondMillis)),
+                permit(2, 2, "unresolved", 160, 200));
+
+    assertThat(violates(Rule.REPEAT_FITS_THE_WINDOW, job)).isEqualTo(isViolation);
+  }
+
+  @Test
+  void successThatNoAttemptExplains_mustBeAConflict() {
+    Fact success = new Fact.Evidence(at(90), "applied", 0, "ch_1");
+
+    assertThat(violates(Rule.CONTRADICTION_IS_A_CONFLICT, ready("provider_keyed").and(success)))
+        .isTrue();
+    assertThat(violates(Rule.CONTRADICTION_IS_A_CONFLICT, succeeded("provider_keyed").and(success)))
+        .isFalse();
+  }
+
+  @Test
+  void jobOfAReplayPeriod_mayAwaitItsReview() {
+    HistoryBuilder job = ready("manual_resolution").and(new Fact.Failover(at(-1)));
+
+    assertThat(violates(Rule.REPEATED_ENQUEUE_IS_AMBIGUOUS, job)).isTrue();
+    assertThat(violates(Rule.REPEATED_ENQUEUE_IS_AMBIGUOUS, job.and(new Fact.AwaitsReview(at(0)))))
+        .isFalse();
   }
 
   /** A retried job finishes again and gets another callback. */
@@ -365,14 +433,16 @@ class RuleTest {
     HistoryBuilder retried =
         finished("failed")
             .and(
-                new Completion(at(70), "failed"),
+                new Completion(at(70), "failed", "no"),
                 command(80, "retry", "ready"),
                 new Quiescent(at(900)));
     assertThat(HistoryChecker.violations(retried.history()))
         .extracting(Violation::rule)
         .containsExactly(Rule.COMPLETION_CALLBACK_RUNS_ONCE);
 
-    assertThat(HistoryChecker.violations(retried.and(new Completion(at(90), "failed")).history()))
+    assertThat(
+            HistoryChecker.violations(
+                retried.and(new Completion(at(90), "failed", "no")).history()))
         .isEmpty();
   }
 
@@ -430,7 +500,7 @@ class RuleTest {
       String rejectedReference, int rejectedAt, boolean isViolation) {
     HistoryBuilder job =
         succeeded("manual_resolution")
-            .and(new Fact.Evidence(at(15), "pending", 0, "ch_1"))
+            .and(new Fact.Evidence(at(15), "accepted", 1, "ch_1"))
             .and(new Fact.Evidence(at(rejectedAt), "rejected", 0, rejectedReference));
 
     assertThat(violates(Rule.EVIDENCE_REFUSES_HANDOFFS, job)).isEqualTo(isViolation);
@@ -443,7 +513,8 @@ class RuleTest {
     HistoryBuilder job =
         succeeded("manual_resolution")
             .and(
-                new Fact.Evidence(at(15), "pending", 0, "ch_1"), command(20, name, resultingState));
+                new Fact.Evidence(at(15), "accepted", 1, "ch_1"),
+                command(20, name, resultingState));
 
     assertThat(violates(Rule.EVIDENCE_REFUSES_HANDOFFS, job)).isEqualTo(isViolation);
   }
@@ -458,7 +529,7 @@ class RuleTest {
       String safety, String finalState, boolean isViolation) {
     HistoryBuilder job =
         ready(safety)
-            .and(new Fact.Evidence(at(15), "pending", 0, "ch_1"))
+            .and(new Fact.Evidence(at(15), "accepted", 1, "ch_1"))
             .and(
                 new Event(at(20), finalState, 1, null, "card_declined"),
                 command(30, "retry", "ready"));
@@ -541,9 +612,9 @@ class RuleTest {
     HistoryBuilder job =
         finished("failed")
             .and(
-                new Completion(at(70), "failed"),
+                new Completion(at(70), "failed", "no"),
                 command(75, name, resultingState),
-                new Completion(at(80), "failed"));
+                new Completion(at(80), "failed", "no"));
 
     assertThat(violates(Rule.COMPLETION_CALLBACK_RUNS_ONCE, job)).isEqualTo(isViolation);
   }
