@@ -48,7 +48,8 @@ class AcceptedOperationTest {
     assertThat(shop.bank.requests(ORDER)).isOne();
     assertThat(shop.state(ORDER)).isEqualTo(PENDING);
     assertThat(shop.effect(ORDER)).isEqualTo(Effect.UNKNOWN);
-    assertThat(result.changed()).isOne();
+    // A keyed job that timed out is ready, and a bulk resolution examines only suspended jobs.
+    assertThat(result.changed()).isEqualTo(safety == ProviderSafety.PROVIDER_KEYED ? 0 : 1);
     assertThat(result.refused()).containsExactly(entry(Problem.OUTCOME_PENDING, 1L));
     assertThat(shop.webhook(shop.bank.first(ORDER).pay())).isEqualTo(OutcomeStatus.COMPLETED);
     assertThat(shop.conflicts(ORDER)).isEmpty();

@@ -168,7 +168,9 @@ class FeatureInteractionTest {
         };
     payment.timeOut();
     assertThat(payment.details().reference()).contains("pi_1");
-    payment.resolve(Evidence.notApplied());
+    payment.resolve(Evidence.rejected("expired"));
+    payment.resolve(Evidence.notApplied()); // rules out the other attempts that may have been lost
+    payment.retry();
 
     payment.attempt(key -> WorkExit.ambiguous("timeout"));
     payment.timeOut();
@@ -188,7 +190,8 @@ class FeatureInteractionTest {
     payment.operator.confirmNoDataLoss(1, Payment.AUDIT);
     payment.complete("pi_2", Evidence.rejected("declined"));
 
-    assertThat(payment.state()).isEqualTo(WorkState.SUSPENDED);
+    assertThat(payment.state()).isEqualTo(WorkState.PENDING);
+    assertThat(payment.work().reference()).contains("pi_1");
   }
 
   @Test
@@ -213,7 +216,7 @@ class FeatureInteractionTest {
     payment.runDue();
 
     assertThat(payment.details().permits()).isEmpty();
-    assertThat(state).isEqualTo("suspended/scope_disabled");
+    assertThat(state).isEqualTo("canceled");
     assertThat(payment.details().effect()).isEqualTo(Effect.NO);
   }
 
@@ -324,9 +327,8 @@ class FeatureInteractionTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"PROVIDER_KEYED, COMPLETED, FAILED", "RECONCILE_BEFORE_RETRY, RECORDED, SUSPENDED"})
-  void rejectionWebhookAfterALostClaim_endsThePendingState(
-      ProviderSafety safety, OutcomeStatus status, WorkState state) {
+  @EnumSource(names = {"PROVIDER_KEYED", "RECONCILE_BEFORE_RETRY"})
+  void rejectionWebhookAfterALostClaim_endsThePendingState(ProviderSafety safety) {
     Payment payment = new Payment(store, safety);
     Runnable respond = payment.blockInSend(Payment.pending("pi_1"));
     loseClaim();
@@ -334,8 +336,9 @@ class FeatureInteractionTest {
     payment.complete("other", Evidence.rejected("declined"));
     assertThat(payment.state()).isEqualTo(WorkState.PENDING);
 
-    assertThat(payment.complete("pi_1", Evidence.rejected("declined"))).isEqualTo(status);
-    assertThat(payment.state()).isEqualTo(state);
+    assertThat(payment.complete("pi_1", Evidence.rejected("declined")))
+        .isEqualTo(OutcomeStatus.RECORDED);
+    assertThat(payment.state()).isEqualTo(WorkState.SUSPENDED);
   }
 
   /** Simulates a failover to a standby that has the job but not its current claim. */

@@ -106,7 +106,16 @@ class OutcomeOrderTest {
                 ? List.of(WorkState.SUCCEEDED)
                 : List.of(WorkState.FAILED, WorkState.CANCELED));
     assertThat(payment.work().result()).isEqualTo(providerOutcome.result());
-    assertThat(payment.completions).containsExactly(payment.state());
+    // An operation that is named only after the reconciler has failed the job reopens the question.
+    boolean isReopened =
+        !providerOutcome.isApplied()
+            && order.contains(Step.RECONCILER)
+            && order.indexOf(Step.RECONCILER) < order.indexOf(Step.REPORT)
+            && order.indexOf(Step.REPORT) < order.indexOf(Step.WEBHOOK);
+    assertThat(payment.completions)
+        .as(description)
+        .containsOnly(payment.state())
+        .hasSize(isReopened ? 3 : 1);
     assertThat(payment.sends).hasValue(1);
   }
 

@@ -176,7 +176,7 @@ final class Payment {
   }
 
   CommandResult retry() {
-    return operator.retry(WorkFilter.byId(id), AUDIT);
+    return operator.retry(WorkFilter.byId(id).includingCanceled().includingRejected(), AUDIT);
   }
 
   Work<String, String> work() {

@@ -82,10 +82,11 @@ class PendingOutcomeTest {
   void staleRejection_doesNotFailALaterOperation() {
     Payment payment = new Payment(STORE, ProviderSafety.RECONCILE_BEFORE_RETRY);
     payment.attempt(key -> Payment.pending("pi_1"));
-    payment.resolve(Evidence.notApplied());
+    payment.resolve(Evidence.rejected("expired"));
+    payment.retry();
     Runnable respond = payment.blockInSend(Payment.pending("pi_2"));
     assertThat(payment.complete("pi_1", Evidence.rejected("no_funds")))
-        .isEqualTo(OutcomeStatus.RECORDED);
+        .isEqualTo(OutcomeStatus.DUPLICATE);
     respond.run();
     assertThat(payment.complete("pi_2", Evidence.applied("paid")))
         .isEqualTo(OutcomeStatus.COMPLETED);
@@ -116,7 +117,8 @@ class PendingOutcomeTest {
         payment.blockInSend(paid ? WorkExit.rejected("declined") : WorkExit.succeeded("paid"));
     payment.complete("pi_1", paid ? Evidence.applied("paid") : Evidence.rejected("declined"));
     respond.run();
-    assertThat(payment.work().result()).contains("paid");
+    assertThat(payment.state()).isEqualTo(WorkState.SUSPENDED);
+    assertThat(payment.work().effect()).isEqualTo(Effect.UNKNOWN);
     assertThat(payment.conflictKinds()).containsExactly(WorkConflict.Kind.REJECTED_EFFECT);
   }
 
@@ -197,8 +199,8 @@ class PendingOutcomeTest {
   @Test
   void details_reportAnEffectThatArrivesAfterTheFailure() {
     Payment job = new Payment(STORE, ProviderSafety.PROVIDER_KEYED);
-    job.attempt(key -> Payment.pending("op_1"));
-    job.complete("op_1", Evidence.rejected("declined"));
+    job.attempt(key -> WorkExit.reconcile("server_error"));
+    job.resolve(Evidence.rejected("declined"));
     assertDetails(job, WorkStatus.FAILED, Effect.NO, "Rejected");
     job.complete("op_1", Evidence.applied("ch_1"));
     assertThat(job.details().effect()).isEqualTo(Effect.YES);

@@ -37,8 +37,7 @@ class ProviderResponseTest {
     WorkFilter all = WorkFilter.all().withScope(payment.work().scope());
     assertThat(payment.operator.retry(all, Payment.AUDIT).refused())
         .containsOnlyKeys(Problem.NOT_REQUESTED);
-    assertThat(payment.operator.retry(all.withCode("card_declined"), Payment.AUDIT).changed())
-        .isOne();
+    assertThat(payment.operator.retry(all.includingRejected(), Payment.AUDIT).changed()).isOne();
   }
 
   @Test

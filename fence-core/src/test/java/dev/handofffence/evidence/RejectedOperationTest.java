@@ -36,17 +36,11 @@ class RejectedOperationTest {
   @CsvSource({"true, UNKNOWN", "false, YES"})
   void purging_doesNotHideTheEffectOfAFailedJob(boolean lostInFailover, Effect effect) {
     Payment payment = new Payment(store, ProviderSafety.PROVIDER_KEYED);
-    payment.attempt(key -> Payment.pending("pi_1"));
+    payment.attempt(key -> WorkExit.reconcile("server_error"));
+    payment.resolve(DECLINED);
     if (lostInFailover) {
-      loseCommits(
-          () -> {
-            payment.complete("pi_1", DECLINED);
-            payment.retry();
-            payment.attempt(key -> charge("pi_2", WorkExit.succeeded("pi_2")));
-          });
-    }
-    payment.complete("pi_1", DECLINED);
-    if (!lostInFailover) {
+      chargeAndLose(payment, "pi_2");
+    } else {
       ledger.add("pi_2");
       payment.complete("pi_2", Evidence.applied("pi_2"));
       payment.operator.acknowledge(payment.conflicts().get(0), Payment.AUDIT);
@@ -58,7 +52,7 @@ class RejectedOperationTest {
 
     assertThat(ledger).containsExactly("pi_2");
     assertThat(payment.work().isPurged()).isTrue();
-    assertThat(payment.details().effect()).isEqualTo(Effect.UNKNOWN);
+    assertThat(payment.details().effect()).isEqualTo(effect);
   }
 
   @Test

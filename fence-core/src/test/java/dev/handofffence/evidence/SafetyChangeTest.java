@@ -137,12 +137,12 @@ class SafetyChangeTest {
   /** The windows and the delay before the repeat are in hours. */
   @ParameterizedTest
   @CsvSource({
-    "24, 24, 2, 3, SUSPENDED",
-    "24, 2, 24, 3, SUSPENDED",
-    "24, 2, 2, 3, SUSPENDED",
-    "24, 24, 2, 1, SUCCEEDED",
-    "24, 2, 24, 1, SUCCEEDED",
-    "2, 24, 24, 3, SUCCEEDED"
+    "24, 24, 3, 4, SUSPENDED",
+    "24, 3, 24, 4, SUSPENDED",
+    "24, 3, 3, 4, SUSPENDED",
+    "24, 24, 3, 1, SUCCEEDED",
+    "24, 3, 24, 1, SUCCEEDED",
+    "3, 24, 24, 4, SUCCEEDED"
   })
   void repeat_mustFitTheWindowsOfBothAttempts(
       int enqueued, int first, int second, int delay, WorkState state) {

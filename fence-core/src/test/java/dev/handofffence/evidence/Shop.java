@@ -108,8 +108,8 @@ final class Shop implements AutoCloseable {
   Shop() {
     store.database.execute(
         """
-        CREATE TABLE public.callback (id bigint GENERATED ALWAYS AS IDENTITY, name text, state text, effect text);
-        GRANT INSERT ON public.callback TO PUBLIC
+        CREATE TABLE public.callback_log (id bigint GENERATED ALWAYS AS IDENTITY, name text, state text, effect text);
+        GRANT INSERT ON public.callback_log TO PUBLIC
         """);
   }
 
@@ -232,7 +232,7 @@ final class Shop implements AutoCloseable {
   /** Returns the completion callbacks that committed for an order, oldest first. */
   List<Callback> callbacks(String order) {
     return DSL.using(store.database.superuser(), SQLDialect.POSTGRES)
-        .fetch("SELECT state, effect FROM public.callback WHERE name = ? ORDER BY id", order)
+        .fetch("SELECT state, effect FROM public.callback_log WHERE name = ? ORDER BY id", order)
         .map(
             row ->
                 new Callback(
@@ -431,7 +431,7 @@ final class Shop implements AutoCloseable {
         DO $$ DECLARE t record; BEGIN
           FOR t IN SELECT c.oid::regclass AS name, c.relname, string_agg(quote_ident(a.attname), ', ') AS columns
                    FROM pg_class c JOIN pg_attribute a ON a.attrelid = c.oid
-                   WHERE (c.relnamespace = 'durable'::regnamespace OR c.oid = 'public.callback'::regclass)
+                   WHERE (c.relnamespace = 'durable'::regnamespace OR c.oid = 'public.callback_log'::regclass)
                      AND c.relkind = 'r' AND a.attnum > 0 AND NOT a.attisdropped AND a.attgenerated = ''
                    GROUP BY c.oid, c.relname
           LOOP %s END LOOP;
@@ -524,7 +524,7 @@ final class Shop implements AutoCloseable {
     @Override
     public void onCompletion(DSLContext tx, Work<String, String> work) {
       tx.execute(
-          "INSERT INTO public.callback (name, state, effect) VALUES (?, ?, ?)",
+          "INSERT INTO public.callback_log (name, state, effect) VALUES (?, ?, ?)",
           work.payload(),
           work.state().name(),
           work.effect().name());

@@ -428,13 +428,16 @@ final class Ledger {
 
   /** Returns the reported successes, except those that an operator has since ruled out. */
   private Stream<Fact> successes() {
-    int ruledOut =
-        outcomes.stream()
-            .filter(fact -> fact.source() == Source.OPERATOR && fact.rulesOutRequests())
-            .mapToInt(Fact::revision)
-            .max()
-            .orElse(-1);
-    return reports.stream().filter(fact -> fact.is(APPLIED) && fact.revision() > ruledOut);
+    return reports.stream()
+        .filter(fact -> fact.is(APPLIED))
+        .filter(success -> outcomes.stream().noneMatch(finding -> overrules(finding, success)));
+  }
+
+  private static boolean overrules(Fact finding, Fact success) {
+    return finding.source() == Source.OPERATOR
+        && finding.revision() > success.revision()
+        && (finding.rulesOutRequests()
+            || (finding.is(REJECTED) && isSameOperation(finding, success)));
   }
 
   private Stream<String> openOperations() {
