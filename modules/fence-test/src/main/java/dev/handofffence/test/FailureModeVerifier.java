@@ -54,7 +54,7 @@ final class FailureModeVerifier<P, R> implements Faults.OtherWorkers {
     storeTime.attach(provider);
     this.worker =
         applicationWorker.ignoringEarlyStops().register(RecordingExecutor.of(executor, () -> run));
-    this.faults = new Faults(queue, contract, storeTime.owner(), this);
+    this.faults = new Faults(queue, contract, storeTime, this);
   }
 
   /** Throws an {@link AssertionError} if any scenario reveals a mistake. */
@@ -103,10 +103,9 @@ final class FailureModeVerifier<P, R> implements Faults.OtherWorkers {
   }
 
   private boolean awaitsCompletion(Work<P, R> work) {
-    return contract.notifiesOnCompletion()
-        && storeTime
-            .owner()
-            .transactionResult(tx -> StoreFaultsSql.awaitsCompletion(tx.dsl(), work.id()));
+    return storeTime
+        .owner()
+        .transactionResult(tx -> StoreFaultsSql.awaitsCompletion(tx.dsl(), work.id()));
   }
 
   /**

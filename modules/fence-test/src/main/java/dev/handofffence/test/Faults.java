@@ -2,6 +2,8 @@ package dev.handofffence.test;
 
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkQueue;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.test.FaultScenario.Expectation;
 import java.io.UncheckedIOException;
 import java.net.SocketException;
@@ -39,6 +41,7 @@ final class Faults {
   private final WorkQueue queue;
   private final WorkContract<?, ?> contract;
   private final DSLContext owner;
+  private final WorkOperator operator;
   private final OtherWorkers otherWorkers;
 
   /** Actions of other processes during an attempt. */
@@ -55,10 +58,14 @@ final class Faults {
   }
 
   Faults(
-      WorkQueue queue, WorkContract<?, ?> contract, DSLContext owner, OtherWorkers otherWorkers) {
+      WorkQueue queue,
+      WorkContract<?, ?> contract,
+      StoreTime storeTime,
+      OtherWorkers otherWorkers) {
     this.queue = queue;
     this.contract = contract;
-    this.owner = owner;
+    this.owner = storeTime.owner();
+    this.operator = storeTime.operator();
     this.otherWorkers = otherWorkers;
   }
 
@@ -208,7 +215,8 @@ final class Faults {
   }
 
   private void disableScope(RecordedAttempt attempt) {
-    owner.transaction(tx -> StoreFaultsSql.disableScope(tx.dsl(), attempt.work().scope()));
+    operator.disableScope(
+        attempt.work().scope(), AuditInfo.reason("a test").actor("verifyFailureModes"));
   }
 
   private void cancel(RecordedAttempt attempt) {

@@ -1,6 +1,7 @@
 package dev.handofffence.test;
 
 import dev.handofffence.CancellationToken;
+import dev.handofffence.Effect;
 import dev.handofffence.Handoff;
 import dev.handofffence.HandoffFence;
 import dev.handofffence.WorkContext;
@@ -75,6 +76,11 @@ final class RecordingContext<P, R> implements WorkContext<P, R> {
   @Override
   public WorkState state() {
     return work.state();
+  }
+
+  @Override
+  public Effect effect() {
+    return work.effect();
   }
 
   @Override

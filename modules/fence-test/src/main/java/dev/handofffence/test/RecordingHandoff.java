@@ -25,6 +25,11 @@ record RecordingHandoff<T, R>(Handoff<T, R> handoff, RecordedAttempt attempt)
   }
 
   @Override
+  public Handoff<T, R> withReference(Function<? super R, String> reference) {
+    return new RecordingHandoff<>(handoff.withReference(reference), attempt);
+  }
+
+  @Override
   public WorkExit<R> thenSubmit(SendWith<T, WorkExit<R>> send) {
     attempt.enter(Phase.DECIDING);
     WorkExit<R> exit =

@@ -60,26 +60,6 @@ final class StoreFaultsSql {
     tx.execute("update durable.dispatch set has_outcome = true where work_id = ?", work);
   }
 
-  /** Disables a scope, suspending its jobs and clearing their leases. */
-  static void disableScope(DSLContext tx, String scope) {
-    StoreTimeSql.showAllScopes(tx);
-    tx.execute(
-        """
-        update durable.dispatch
-        set state = 'suspended', reason = 'scope_disabled', revision = revision + 1,
-            lease_owner = null, leased_at = null, lease_expires_at = null
-        where scope_key = durable.scope_key(?)
-        """,
-        scope);
-    tx.execute(
-        """
-        update durable.scope
-        set disabled_at = clock_timestamp(), disabled_by = 'verifyFailureModes', disable_reason = 'a test'
-        where scope_id = ?
-        """,
-        scope);
-  }
-
   /** Activates an epoch and returns the one that was active before. */
   static UUID activateEpoch(DSLContext tx, UUID epoch) {
     tx.fetch("select durable.lock_exclusively(durable.epoch_lock_key(), interval '30 seconds')");

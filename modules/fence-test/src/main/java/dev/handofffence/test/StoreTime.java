@@ -1,6 +1,7 @@
 package dev.handofffence.test;
 
 import dev.handofffence.WorkContract;
+import dev.handofffence.operator.WorkOperator;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -21,14 +22,20 @@ final class StoreTime {
   private static final ThreadLocal<StoreTime> CURRENT = new ThreadLocal<>();
 
   private final Set<FakeProvider<?>> providers = ConcurrentHashMap.newKeySet();
+  private final DataSource dataSource;
   private final DSLContext owner;
 
   StoreTime(DataSource owner) {
+    this.dataSource = owner;
     this.owner = DSL.using(owner, SQLDialect.POSTGRES);
   }
 
   DSLContext owner() {
     return owner;
+  }
+
+  WorkOperator operator() {
+    return WorkOperator.of(dataSource);
   }
 
   /** Removes the random jitter from retry delays, so that tests are repeatable. */

@@ -2,9 +2,11 @@ package dev.handofffence.test;
 
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.jooq.DSLContext;
 
 /**
@@ -15,9 +17,9 @@ import org.jooq.DSLContext;
 final class StoreTimeSql {
 
   /**
-   * A subquery of everything that a worker waits for, such as due times, deadlines and lease
-   * expirations. {@code at} is the time of the event. {@code changes} is a version counter for
-   * detecting whether a worker has processed the row.
+   * A subquery of everything that a worker waits for, such as due times, deadlines, lease
+   * expirations and reviews after a failover. {@code at} is the time of the event. {@code changes}
+   * is a version counter for detecting whether a worker has processed the row.
    */
   private static final String EVENTS =
       """
@@ -27,9 +29,46 @@ final class StoreTimeSql {
        union all select a.until, 0 from durable.provider_state s, durable.provider_allowance(s.provider, s.scope_key, false) a
        union all select lease_expires_at, revision from durable.dispatch where state = 'leased'
        union all select reconcile_at, revision from durable.dispatch where state = 'suspended'
+       union all select '-infinity', revision from durable.dispatch where failover_no < (select failover_no from durable.server)
+       union all select check_at, 0 from durable.unmatched_outcome
        union all select due_at, extract(epoch from next_at)::bigint from durable.schedule
        union all select due_at, attempts from durable.completion_event) as event
       """;
+
+  /** The timestamps that {@link #advance} shifts. Jobs are locked in the library's order. */
+  static final List<Times> TIMES =
+      List.of(
+          new Times("work", "enqueued_at finished_at deadline_at not_before cancel_requested_at"),
+          new Times(
+              "dispatch",
+              "due_at leased_at lease_expires_at deadline_at not_before retry_until repeat_until"
+                  + " reconcile_at cancel_requested_at open_window_start open_window_end"),
+          new Times("permit", "window_start window_end"),
+          new Times("outcome", "window_start window_end"),
+          new Times("unmatched_outcome", "recorded_at check_at window_start window_end"),
+          new Times("completion_event", "due_at"),
+          new Times("callback", "declared_at"),
+          new Times("provider_state", "charged_at held_until open_until switched_at"),
+          new Times("server", "switchover_until"),
+          new Times("failover", "lost_after detected_at acknowledged_at"));
+
+  /**
+   * Timestamp columns of one table.
+   *
+   * @param columns the names, separated by spaces
+   */
+  record Times(String table, String columns) {
+
+    private String shift() {
+      return Arrays.stream(columns.split(" "))
+          .map(column -> column + " = " + column + " - passed")
+          .collect(
+              Collectors.joining(
+                  ", ",
+                  "update durable." + table + " set ",
+                  " from (select ? * interval '1 microsecond') as time (passed)"));
+    }
+  }
 
   private StoreTimeSql() {}
 
@@ -86,7 +125,10 @@ final class StoreTimeSql {
     owner.execute("update durable.contract set retry_jitter = 0 where retry_jitter <> 0");
   }
 
-  /** Simulates the passing of time by moving stored timestamps into the past. */
+  /**
+   * Simulates the passing of time by moving stored timestamps into the past. It moves every time
+   * that a decision about a job depends on.
+   */
   static void advance(DSLContext tx, Duration time) {
     showAllScopes(tx);
     long micros = TimeUnit.MICROSECONDS.convert(time);
@@ -96,47 +138,10 @@ final class StoreTimeSql {
         from (select ? * interval '1 microsecond') as time (passed)
         """,
         micros);
-    tx.execute(
-        """
-        update durable.dispatch
-        set due_at = due_at - passed, leased_at = leased_at - passed,
-            lease_expires_at = lease_expires_at - passed, deadline_at = deadline_at - passed,
-            not_before = not_before - passed, retry_until = retry_until - passed,
-            repeat_until = repeat_until - passed, reconcile_at = reconcile_at - passed,
-            cancel_requested_at = cancel_requested_at - passed
-        from (select ? * interval '1 microsecond') as time (passed)
-        """,
-        micros);
-    tx.execute(
-        """
-        update durable.provider_state
-        set charged_at = charged_at - passed, held_until = held_until - passed,
-            open_until = open_until - passed, switched_at = switched_at - passed
-        from (select ? * interval '1 microsecond') as time (passed)
-        """,
-        micros);
+    for (Times times : TIMES) {
+      tx.execute(times.shift(), micros);
+    }
     advanceEpochs(tx, micros);
-    advancePendingOutcomes(tx, micros);
-    tx.execute(
-        """
-        update durable.work
-        set enqueued_at = enqueued_at - passed, finished_at = finished_at - passed,
-            deadline_at = deadline_at - passed, not_before = not_before - passed
-        from (select ? * interval '1 microsecond') as time (passed)
-        """,
-        micros);
-    tx.execute(
-        "update durable.server set switchover_until = switchover_until - ? * interval '1 microsecond'",
-        micros);
-    tx.execute(
-        """
-        update durable.failover set lost_after = lost_after - passed, detected_at = detected_at - passed
-        from (select ? * interval '1 microsecond') as time (passed)
-        """,
-        micros);
-    tx.execute(
-        "update durable.completion_event set due_at = due_at - ? * interval '1 microsecond'",
-        micros);
   }
 
   /**
@@ -153,27 +158,6 @@ final class StoreTimeSql {
         "update durable.epoch set activated_at = activated_at - ? * interval '1 microsecond'",
         micros);
     tx.execute("alter table durable.epoch enable trigger epoch_immutable_trg");
-  }
-
-  /**
-   * Shifts some timestamps of the {@code outcome} table into the past. The table holds outcomes
-   * from sources other than a job's current attempt, such as webhooks. A row is shifted if it
-   * reports a pending operation and was recorded before its job finished. {@link #advance} then
-   * shifts the job's finish time by the same amount, which preserves the order of the two
-   * timestamps. This method must run first, because it reads the original finish times.
-   *
-   * <p>Other {@code outcome} rows are not shifted, because the library compares their timestamps
-   * with those of permits and history entries, which are not shifted either.
-   */
-  private static void advancePendingOutcomes(DSLContext tx, long micros) {
-    tx.execute(
-        """
-        update durable.outcome o set recorded_at = recorded_at - ? * interval '1 microsecond'
-        from durable.work w
-        where w.scope_key = o.scope_key and w.work_id = o.work_id
-          and o.kind = 'pending' and o.recorded_at <= w.finished_at
-        """,
-        micros);
   }
 
   static Optional<Duration> nextEvent(DSLContext tx) {
@@ -208,13 +192,14 @@ final class StoreTimeSql {
     tx.execute("delete from durable.attempt_rollup");
     tx.execute("delete from durable.backlog_sample");
     tx.execute("delete from durable.dispatch");
-    // Deleting dispatch rows can create completion events, so the events are deleted afterward.
     tx.execute("delete from durable.completion_event");
     tx.execute("delete from durable.handoff");
     tx.execute("delete from durable.permit");
     tx.execute("delete from durable.attempt_error");
     tx.execute("delete from durable.work_event");
     tx.execute("delete from durable.outcome");
+    tx.execute("delete from durable.unmatched_outcome");
+    tx.execute("delete from durable.callback");
     tx.execute("delete from durable.work");
   }
 }

@@ -21,8 +21,7 @@ final class ChargeCard
         WorkCompletionHandler<ChargeCard.Charge, String> {
 
   static final WorkContract<Charge, String> CONTRACT =
-      WorkContract.of("charge-card", Charge.class, String.class, PROVIDER_KEYED)
-          .notifyOnCompletion();
+      WorkContract.of("charge-card", Charge.class, String.class, PROVIDER_KEYED);
 
   private final PaymentProvider provider;
 

@@ -338,22 +338,21 @@ final class FailureModesTest {
 
   @Test
   void retrySchedule_chargesTwiceOnlyIfTheWindowExceedsTheKeyLifetime() {
-    // The fake provider remembers a provider key for one day. The "unsafe" job wrongly declares an
-    // idempotency window of seven days.
-    var retriedAfterThreeDays =
-        CONTRACT.retryPolicy(RetryPolicy.schedule(List.of(Duration.ZERO, Duration.ofDays(3))));
+    // The fake provider remembers a provider key for one day. The "unsafe" contract wrongly
+    // declares an idempotency window of seven days.
+    RetryPolicy afterThreeDays = RetryPolicy.schedule(List.of(Duration.ZERO, Duration.ofDays(3)));
+    var safeContract = CONTRACT.retryPolicy(afterThreeDays);
+    var unsafeContract =
+        WorkContract.of("unsafe", String.class, String.class, ProviderSafety.PROVIDER_KEYED)
+            .retryPolicy(afterThreeDays)
+            .idempotencyWindow(Duration.ofDays(7));
     worker.register(
-        new Executor(retriedAfterThreeDays, work -> work.handOff(tx -> true).thenSend(bank::call)));
+        new Executor(safeContract, work -> work.handOff(tx -> true).thenSend(bank::call)),
+        new Executor(unsafeContract, work -> work.handOff(tx -> true).thenSend(bank::call)));
     bank.dropResponse();
     bank.dropResponse();
-    UUID safe = worker.run(retriedAfterThreeDays.request("safe", "a card")).providerKey();
-    UUID unsafe =
-        worker
-            .run(
-                retriedAfterThreeDays
-                    .idempotencyWindow(Duration.ofDays(7))
-                    .request("unsafe", "a card"))
-            .providerKey();
+    UUID safe = worker.run(safeContract.request("safe", "a card")).providerKey();
+    UUID unsafe = worker.run(unsafeContract.request("unsafe", "a card")).providerKey();
     worker.advance(Duration.ofDays(4));
     assertThat(bank.effects()).containsExactly(safe, unsafe, unsafe);
   }
@@ -374,8 +373,7 @@ final class FailureModesTest {
 
   @Test
   void failingCompletionCallback_isDetected() {
-    assertThatThrownBy(
-            () -> verifyFailureModes(new BrokenCallback(CONTRACT.notifyOnCompletion(), bank)))
+    assertThatThrownBy(() -> verifyFailureModes(new BrokenCallback(CONTRACT, bank)))
         .hasMessageContaining(Mistake.COMPLETION_FAILED.symptom())
         .hasStackTraceContaining("no such order");
   }

@@ -1,16 +1,23 @@
 package dev.handofffence.test;
 
+import static dev.handofffence.ProviderSafety.MANUAL_RESOLUTION;
 import static dev.handofffence.ProviderSafety.PROVIDER_KEYED;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.handofffence.Effect;
+import dev.handofffence.Evidence;
+import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExecutor;
+import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.store.WorkStore;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import javax.sql.DataSource;
 import org.jooq.DSLContext;
@@ -24,25 +31,18 @@ final class StoreTimeTest {
 
   private static final WorkContract<String, String> CONTRACT =
       WorkContract.of("send-mail", String.class, String.class, PROVIDER_KEYED);
-  private static final List<String> KEYS =
-      List.of("old-epoch", "new-epoch", "pending-before", "pending-after");
+  private static final List<String> KEYS = List.of("old-epoch", "new-epoch");
 
   /**
-   * Advancing the time must preserve the order of the store's timestamps, because a canceled job's
-   * reported effect depends on that order. The effect is unknown if one of two events was recorded
-   * after the job finished. The first is a pending outcome, because the provider's operation may
-   * still succeed. The second is an epoch rotation, which can indicate that a backup was restored.
-   * An operator may have retried the job after that backup, and the store would have no record of
-   * the retry.
+   * A job that was canceled before an epoch rotation has an unknown effect, because the rotation
+   * may have followed a restore that lost an operator's retry.
    */
   @Test
   void advance_doesNotChangeTheReportedEffectOfFinishedJobs(DataSource database, DSLContext db) {
     enqueueAndCancel(database, "old-epoch");
     WorkStore.of(database).rotateEpoch("olga", "restore");
-    KEYS.stream().skip(1).forEach(key -> enqueueAndCancel(database, key));
-    recordPending(db, "pending-before", -1);
-    recordPending(db, "pending-after", 1);
-    List<Effect> expected = List.of(Effect.UNKNOWN, Effect.NO, Effect.NO, Effect.UNKNOWN);
+    enqueueAndCancel(database, "new-epoch");
+    List<Effect> expected = List.of(Effect.UNKNOWN, Effect.NO);
     assertThat(effects(database)).isEqualTo(expected);
 
     new StoreTime(database).advance(Duration.ofDays(1));
@@ -52,21 +52,61 @@ final class StoreTimeTest {
         .hasMessageContaining("append-only");
   }
 
+  @Test
+  void advance_shiftsEveryTimestampOfItsTables_exceptThoseOfTheHistory(DSLContext db) {
+    List<String> unshifted = new ArrayList<>();
+    for (StoreTimeSql.Times times : StoreTimeSql.TIMES) {
+      unshifted.addAll(
+          db.fetch(
+                  """
+                  select table_name || '.' || column_name from information_schema.columns
+                  where table_schema = 'durable' and table_name = ? and udt_name = 'timestamptz'
+                    and column_name <> all (string_to_array(?, ' '))
+                  """,
+                  times.table(),
+                  times.columns())
+              .getValues(0, String.class));
+    }
+    assertThat(unshifted)
+        .containsExactlyInAnyOrder(
+            "permit.granted_at", "permit.settled_at", "permit.resolved_at", "outcome.recorded_at");
+  }
+
+  @Test
+  void advance_expiresEvidenceWithoutAJob(DataSource database, DSLContext db) {
+    WorkQueue queue = WorkQueue.of(database);
+    TestWorker worker = TestWorker.on(queue, database);
+    worker.register(new TimesOut(CONTRACT));
+    queue.complete(CONTRACT, "mail-1", Evidence.applied("sent"));
+
+    worker.advance(Duration.ofDays(6));
+    assertThat(db.fetch("select 1 from durable.unmatched_outcome")).hasSize(1);
+
+    worker.advance(Duration.ofDays(2));
+    assertThat(db.fetch("select 1 from durable.unmatched_outcome")).isEmpty();
+  }
+
+  @Test
+  void runDue_reviewsASuspendedJobAfterAFailover(DataSource database, DSLContext db) {
+    WorkQueue queue = WorkQueue.of(database);
+    TestWorker worker = TestWorker.on(queue, database);
+    WorkContract<String, String> manual =
+        WorkContract.of("send-letter", String.class, String.class, MANUAL_RESOLUTION);
+    worker.register(new TimesOut(manual));
+    worker.run(manual.request("letter-1", "hello"));
+    db.execute("update durable.server set system_id = 0");
+    db.fetch("select durable.check_server()");
+
+    worker.runDue();
+
+    assertThat(db.fetchValue("select failover_no from durable.dispatch")).isEqualTo(1);
+    WorkOperator.of(database).confirmNoDataLoss(1, AuditInfo.reason("for the next test"));
+  }
+
   private static void enqueueAndCancel(DataSource database, String key) {
     WorkQueue queue = WorkQueue.of(database);
     queue.enqueueAndCommit(CONTRACT.request(key, "hello"));
     assertThat(queue.cancel(CONTRACT, key)).isPresent();
-  }
-
-  private static void recordPending(DSLContext db, String key, int secondsAfterFinish) {
-    db.execute(
-        """
-        insert into durable.outcome (recorded_at, scope_key, work_id, entry, lease_generation, kind, source, reference)
-        select finished_at + ? * interval '1 second', scope_key, work_id, 1, 0, 'pending', 'attempt', 'mail-1'
-        from durable.work where idempotency_key = ?
-        """,
-        secondsAfterFinish,
-        key);
   }
 
   private static List<Effect> effects(DataSource database) {
@@ -74,5 +114,14 @@ final class StoreTimeTest {
     return KEYS.stream()
         .map(key -> operator.details(operator.list(WorkFilter.byKey(key), 1).get(0)).effect())
         .toList();
+  }
+
+  private record TimesOut(WorkContract<String, String> contract)
+      implements WorkExecutor<String, String> {
+
+    @Override
+    public WorkExit<String> execute(WorkContext<String, String> work) {
+      return work.handOff(tx -> true).thenSubmit(key -> WorkExit.ambiguous("timeout"));
+    }
   }
 }

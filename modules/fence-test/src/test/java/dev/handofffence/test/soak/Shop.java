@@ -155,7 +155,10 @@ final class Shop {
     if (order.charges() > 0 && job(order).state() != WorkState.LEASED) {
       OutcomeStatus status =
           queue.complete(
-              order.contract(), order.key, order.receipt(), Evidence.applied(order.receipt()));
+              order.contract(),
+              job(order).providerKey(),
+              order.receipt(),
+              Evidence.applied(order.receipt()));
       log(order.key + " gets a webhook: " + status);
       order.successReported = true;
       count("webhooks", 1);
