@@ -2,8 +2,9 @@ package dev.handofffence.benchmarks;
 
 import com.github.kagkarlsson.scheduler.Scheduler;
 import com.github.kagkarlsson.scheduler.SchedulerClient;
+import com.github.kagkarlsson.scheduler.task.CompletionHandler;
+import com.github.kagkarlsson.scheduler.task.Task;
 import com.github.kagkarlsson.scheduler.task.TaskInstance;
-import com.github.kagkarlsson.scheduler.task.helper.OneTimeTask;
 import com.github.kagkarlsson.scheduler.task.helper.Tasks;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -25,14 +26,16 @@ final class DbSchedulerQueue implements JobQueue {
   private static final ThreadLocal<Connection> TRANSACTION = new ThreadLocal<>();
 
   private final Shop shop;
-  private final OneTimeTask<String> task;
+  private final Task<String> task;
   private final SchedulerClient client;
 
   DbSchedulerQueue(Shop shop) {
     this.shop = shop;
     this.task =
-        Tasks.oneTime("charge", String.class)
-            .execute((job, context) -> shop.run(Integer.parseInt(job.getData())));
+        shop.workload == Workload.FAILING
+            ? Tasks.custom("charge", String.class).execute((job, context) -> fail(shop, job))
+            : Tasks.oneTime("charge", String.class)
+                .execute((job, context) -> shop.run(Integer.parseInt(job.getData())));
     DataSource transactionAware =
         new DelegatingDataSource(shop.pool) {
           @Override
@@ -42,6 +45,13 @@ final class DbSchedulerQueue implements JobQueue {
           }
         };
     this.client = SchedulerClient.Builder.create(transactionAware, task).build();
+  }
+
+  /** Reports the failure without an exception, as the executor in {@link FenceQueue} does. */
+  private static CompletionHandler<String> fail(Shop shop, TaskInstance<String> job) {
+    return shop.failAttempt(Integer.parseInt(job.getData()))
+        ? (attempt, operations) -> operations.reschedule(attempt, Instant.now().plusMillis(1))
+        : (attempt, operations) -> operations.remove();
   }
 
   @Override

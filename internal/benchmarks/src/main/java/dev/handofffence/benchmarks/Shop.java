@@ -41,6 +41,7 @@ final class Shop implements AutoCloseable {
   private final Map<Integer, Long> startNanos = new ConcurrentHashMap<>();
   private final Queue<Long> latencyNanos = new ConcurrentLinkedQueue<>();
   private final Queue<Integer> charges = new ConcurrentLinkedQueue<>();
+  private final Map<Integer, Integer> failures = new ConcurrentHashMap<>();
   private volatile long measurementStartNanos;
 
   Shop(Pools pools, Workload workload, int jobs) {
@@ -101,6 +102,19 @@ final class Shop implements AutoCloseable {
     } else if (workload.marksPaid()) {
       db.connection(connection -> markPaid(connection, order));
     }
+  }
+
+  /**
+   * Runs an attempt of a job that never succeeds, and returns whether to retry the job. The attempt
+   * executes no SQL, so that the workload measures how a library records failures.
+   */
+  boolean failAttempt(int order) {
+    startTimer(order);
+    boolean isFirst = failures.merge(order, 1, Integer::sum) == 1;
+    if (!isFirst) {
+      stopTimer(order);
+    }
+    return isFirst;
   }
 
   void authorize(Connection connection, int order) throws SQLException {
@@ -176,6 +190,10 @@ final class Shop implements AutoCloseable {
   void verify(int jobs) {
     int sent = workload.callsProvider() ? jobs : 0;
     require("charges", sent, charges.size());
+    require(
+        "failed attempts",
+        workload == Workload.FAILING ? 2L * jobs : 0,
+        failures.values().stream().mapToLong(Integer::longValue).sum());
     require("charged orders", sent, charges.stream().distinct().count());
     require("ledger rows", sent, db.fetchCount(DSL.table("ledger")));
     require("orders", jobs, db.fetchCount(DSL.table("orders")));

@@ -20,6 +20,7 @@ enum Workload {
   SPRING_HANDOFF("Handoff and send, Spring", 6_000),
   ENQUEUE("Enqueue in a transaction", 8_000),
   EMPTY("Empty jobs", 40_000),
+  FAILING("One retry, then a failure", 10_000),
   STEADY("Five payments per second", 50);
 
   final String title;
@@ -36,7 +37,7 @@ enum Workload {
   }
 
   boolean callsProvider() {
-    return this != ENQUEUE && this != EMPTY;
+    return this != ENQUEUE && this != EMPTY && this != FAILING;
   }
 
   boolean marksPaid() {
