@@ -33,7 +33,16 @@ final class ConflictCommands {
       List<WorkConflict> conflicts = operator().conflicts();
       Rows rows =
           Rows.of(
-              "key", "scope", "contract", "state", "kind", "source", "reference", "recorded", "id");
+              "key",
+              "scope",
+              "contract",
+              "state",
+              "effect",
+              "kind",
+              "source",
+              "reference",
+              "recorded",
+              "id");
       for (WorkConflict conflict : conflicts) {
         WorkView work = conflict.work();
         rows.add(
@@ -41,6 +50,7 @@ final class ConflictCommands {
             work.scope(),
             work.contractName(),
             work.status(),
+            work.effect(),
             conflict.kind(),
             conflict.source(),
             conflict.reference(),

@@ -1,8 +1,6 @@
 package dev.handofffence.cli;
 
 import dev.handofffence.operator.FailoverView;
-import dev.handofffence.operator.WorkStatistics.Period;
-import dev.handofffence.operator.WorkStatus;
 import dev.handofffence.store.WorkStore;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -37,15 +35,8 @@ final class FailoverCommands {
     public Integer call() {
       Rows rows =
           Rows.of(
-              "id",
-              "detected",
-              "kind",
-              "lossless",
-              "initiallyAmbiguous",
-              "ambiguous",
-              "acknowledged",
-              "actor",
-              "reason");
+              "id", "detected", "kind", "lossless", "ambiguous", "acknowledged", "actor", "reason");
+
       operator().pendingFailover().ifPresent(this::warnAboutUnrecordedFailover);
       Map<Integer, Long> ambiguous = operator().ambiguousJobsByFailover();
       for (FailoverView failover : operator().failovers()) {
@@ -54,7 +45,6 @@ final class FailoverCommands {
             failover.detectedAt(),
             failover.kind(),
             failover.lossless(),
-            failover.ambiguousJobs(),
             ambiguous.getOrDefault(failover.id(), 0L),
             failover.acknowledgedAt().orElse(null),
             failover.actor().orElse(null),
@@ -90,10 +80,10 @@ final class FailoverCommands {
     int execute() {
       operator().acknowledgeFailover(id, audit.toAuditInfo());
       Rows.of("acknowledged").add(id).printOne(out(), asJson);
-      long suspended = operator().statistics(Period.HOUR).count(WorkStatus.NEEDS_ATTENTION);
-      if (suspended > 0) {
-        err().println("Jobs that are still suspended: " + suspended + ".");
-        err().println("Run fence work list --state needs_attention to review them.");
+      long ambiguous = operator().ambiguousJobsByFailover().getOrDefault(id, 0L);
+      if (ambiguous > 0) {
+        err().println("Jobs that are still ambiguous: " + ambiguous + ".");
+        err().println("Run fence work list --effect unknown to review them.");
       }
       return ExitCode.OK;
     }

@@ -1,5 +1,6 @@
 package dev.handofffence.cli;
 
+import dev.handofffence.Effect;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkStatus;
@@ -39,6 +40,12 @@ final class FilterOptions {
       })
   private @Nullable WorkStatus state;
 
+  @Option(
+      names = "--effect",
+      paramLabel = "EFFECT",
+      description = "Filters by whether the effect happened: ${COMPLETION-CANDIDATES}.")
+  private @Nullable Effect effect;
+
   @Option(names = "--contract", paramLabel = "NAME", description = "Filters by contract name.")
   private @Nullable String contract;
 
@@ -63,6 +70,7 @@ final class FilterOptions {
     return keyPrefix != null
         || scope != null
         || state != null
+        || effect != null
         || contract != null
         || code != null
         || since != null;
@@ -86,6 +94,7 @@ final class FilterOptions {
     WorkFilter filter = WorkFilter.all();
     filter = scope == null ? filter : filter.withScope(scope);
     filter = state == null ? filter : filter.withStatus(state);
+    filter = effect == null ? filter : filter.withEffect(effect);
     filter = keyPrefix == null ? filter : filter.withKeyPrefix(keyPrefix);
     filter = contract == null ? filter : filter.withContract(contract);
     filter = code == null ? filter : filter.withCode(code);

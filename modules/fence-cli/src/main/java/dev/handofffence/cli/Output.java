@@ -1,5 +1,7 @@
 package dev.handofffence.cli;
 
+import dev.handofffence.Effect;
+import dev.handofffence.WorkState;
 import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.PermitView;
 import dev.handofffence.operator.SuspendReason;
@@ -25,8 +27,13 @@ final class Output {
             (problem, count) ->
                 refused.add(count, problem.code(), problem.message(), problem.fix()));
     if (command.asJson) {
-      Rows.of("changed", "dryRun", "refused")
-          .add(result.changed(), isDryRun, refused)
+      Rows consequences = Rows.of("count", "consequence", "description");
+      result
+          .preview()
+          .consequences()
+          .forEach((each, count) -> consequences.add(count, each, each.description()));
+      Rows.of("changed", "dryRun", "consequences", "refused")
+          .add(result.changed(), isDryRun, isDryRun ? consequences : null, refused)
           .printOne(command.out(), true);
     } else {
       command.out().printf("%,d %s%n", result.changed(), isDryRun ? "would change" : "changed");
@@ -47,38 +54,48 @@ final class Output {
     return result.changed() == 0 ? ExitCode.NO_MATCH : ExitCode.OK;
   }
 
-  /** Prints how many jobs a dry run would change, grouped by contract, status and code. */
+  /**
+   * Prints how many jobs a dry run would change, grouped by contract, status and code, and then by
+   * what the change means for their effect.
+   */
   static void printCounts(PrintWriter out, CommandResult result) {
     result
         .preview()
         .counts()
         .forEach((label, count) -> out.printf("  %,d %s%n", count, Rows.escape(label)));
+    result
+        .preview()
+        .consequences()
+        .forEach((each, count) -> out.printf("Jobs that %s: %,d%n", each.description(), count));
   }
 
   static Rows jobs(List<WorkView> jobs) {
     Rows rows =
-        Rows.of("key", "scope", "contract", "state", "code", "attempt", "changed", "due", "id");
+        Rows.of(
+            "key",
+            "scope",
+            "contract",
+            "state",
+            "effect",
+            "code",
+            "attempt",
+            "changed",
+            "due",
+            "id");
     for (WorkView work : jobs) {
       rows.add(
           work.key(),
           work.scope(),
           work.contractName(),
           work.status(),
-          reason(work),
+          work.effect(),
+          work.code(),
           work.attempt(),
           work.changedAt(),
           work.dueAt(),
           work.workId());
     }
     return rows;
-  }
-
-  /** Returns the suspend reason or the outcome code. */
-  static String reason(WorkView work) {
-    return work.suspendReason()
-        .map(reason -> reason.name().toLowerCase(java.util.Locale.ROOT))
-        .or(work::code)
-        .orElse("");
   }
 
   /**
@@ -90,34 +107,53 @@ final class Output {
     if (work.isPurged()) {
       return "none; the payload and history were purged";
     }
-    String retry = command("retry", work, "");
     return switch (work.state()) {
-      case READY, LEASED, PENDING, SUCCEEDED, CANCELED -> null;
-      case FAILED ->
-          work.rejected()
-              ? "the provider rejected the request; to try again, enqueue a job with a new key"
-              : "fix the cause, then run: " + retry;
-      case SUSPENDED -> work.suspendReason().map(reason -> nextStep(reason, work)).orElse(retry);
+      case READY, LEASED, PENDING -> null;
+      case SUCCEEDED, FAILED, CANCELED -> nextStepWhenFinished(work);
+      case SUSPENDED ->
+          work.suspendReason().map(reason -> nextStep(reason, work)).orElse(retry(work));
     };
+  }
+
+  private static @Nullable String nextStepWhenFinished(WorkView work) {
+    if (work.effect() == Effect.UNKNOWN) {
+      return resolve(work);
+    } else if (work.effect() == Effect.YES) {
+      return work.state() == WorkState.SUCCEEDED
+          ? null
+          : "the effect happened although the job did not succeed; see fence conflicts list";
+    } else if (work.state() != WorkState.FAILED || work.cancelRequestedAt().isPresent()) {
+      return null;
+    }
+    return work.rejected()
+        ? "the provider rejected the request; to try again, enqueue a job with a new key"
+        : "fix the cause, then run: " + retry(work);
   }
 
   private static String nextStep(SuspendReason reason, WorkView work) {
     return switch (reason) {
-      case AMBIGUOUS_OUTCOME, RECONCILIATION_REQUIRED, MANUAL_RESOLUTION, AWAITING_OUTCOME ->
-          work.ambiguous()
-              ? "check the provider, then resolve with --applied or --not-applied: "
-                  + command(
-                      "resolve",
-                      work,
-                      work.resultFormat().equals("none")
-                          ? " --applied"
-                          : " --applied --result RESULT")
-              : "the effect did not happen; cancel the job or run: " + command("retry", work, "");
+      case AMBIGUOUS_OUTCOME,
+          RECONCILIATION_REQUIRED,
+          MANUAL_RESOLUTION,
+          AWAITING_OUTCOME,
+          SCOPE_DISABLED ->
+          work.effect() == Effect.NO
+              ? "the effect did not happen; cancel the job or run: " + retry(work)
+              : resolve(work);
       case CONTRACT_UNAVAILABLE ->
-          "deploy a version that can decode the payload, then run: " + command("retry", work, "");
-      case SCOPE_DISABLED -> "the scope is disabled: " + command("cancel", work, "");
+          "deploy a version that can decode the payload, then run: " + retry(work);
       case EPOCH_CHANGED -> "fence epoch release --restored --reason \"...\"";
     };
+  }
+
+  private static String resolve(WorkView work) {
+    String result = work.resultFormat().equals("none") ? "" : " --result RESULT";
+    return "check the provider, then resolve with --applied, --not-applied or --rejected: "
+        + command("resolve", work, " --applied" + result);
+  }
+
+  private static String retry(WorkView work) {
+    return command("retry", work, "");
   }
 
   private static String command(String verb, WorkView work, String options) {

@@ -36,7 +36,10 @@ final class ScopeCommands {
 
   @Command(
       name = "disable",
-      description = "Permanently disables a scope: suspends its jobs and rejects new ones.")
+      description = {
+        "Permanently disables a scope and rejects new jobs.",
+        "Its jobs are canceled, or suspended if their effect is unknown."
+      })
   @SuppressWarnings("NullAway.Init") // picocli sets the fields
   static final class Disable extends StoreCommand {
 
@@ -51,18 +54,18 @@ final class ScopeCommands {
     public Integer call() {
       long affected = operator().dryRun().disableScope(scope, audit.toAuditInfo());
       if (confirmation.isDryRun) {
-        Rows.of("suspended", "dryRun").add(affected, true).printOne(out(), asJson);
+        Rows.of("changed", "dryRun").add(affected, true).printOne(out(), asJson);
         return ExitCode.OK;
       } else if (!confirmation.confirm(
           this,
-          "Permanently disable %s and suspend %s?".formatted(scope, Confirmation.jobs(affected)))) {
+          "Permanently disable %s and stop %s?".formatted(scope, Confirmation.jobs(affected)))) {
         return ExitCode.USAGE;
       }
-      long suspended = operator().disableScope(scope, audit.toAuditInfo());
+      long changed = operator().disableScope(scope, audit.toAuditInfo());
       if (asJson) {
-        Rows.of("suspended").add(suspended).printOne(out(), true);
+        Rows.of("changed").add(changed).printOne(out(), true);
       } else {
-        out().printf("%s is disabled; %,d suspended%n", scope, suspended);
+        out().printf("%s is disabled; %,d canceled or suspended%n", scope, changed);
       }
       return ExitCode.OK;
     }

@@ -112,12 +112,13 @@ final class StatsCommand extends StoreCommand {
   }
 
   private Rows jobs(WorkOperator operator) {
-    Rows rows = Rows.of("contract", "state", "code", "count", "oldest");
+    Rows rows = Rows.of("contract", "state", "effect", "code", "count", "oldest");
     for (WorkCount count : operator.counts()) {
       if (isSelected(count.contract())) {
         rows.add(
             count.contract(),
             count.status(),
+            count.effect(),
             count.code(),
             count.count(),
             count.status() == WorkStatus.RETRYING ? count.failingFor() : count.age());

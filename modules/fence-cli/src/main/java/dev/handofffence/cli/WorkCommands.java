@@ -1,6 +1,5 @@
 package dev.handofffence.cli;
 
-import dev.handofffence.Effect;
 import dev.handofffence.Evidence;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
@@ -12,7 +11,6 @@ import dev.handofffence.operator.WorkDetails;
 import dev.handofffence.operator.WorkError;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
-import dev.handofffence.operator.WorkStatus;
 import dev.handofffence.operator.WorkView;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -118,6 +116,7 @@ final class WorkCommands {
               "contract",
               "safety",
               "code",
+              "attemptCode",
               "attempt",
               "enqueued",
               "due",
@@ -131,7 +130,7 @@ final class WorkCommands {
       Rows history = Output.history(details);
       fields.add(
           work.key(),
-          details.effect(),
+          work.effect(),
           work.status(),
           explanation.text(),
           explanation.until(),
@@ -144,7 +143,8 @@ final class WorkCommands {
           work.scope(),
           work.contractName() + "/" + work.contractVersion(),
           work.providerSafety(),
-          Output.reason(work).isEmpty() ? null : Output.reason(work),
+          work.code(),
+          work.attemptCode().filter(code -> !work.code().equals(Optional.of(code))),
           work.attempt(),
           work.enqueuedAt(),
           work.dueAt(),
@@ -153,9 +153,7 @@ final class WorkCommands {
           work.cancelRequestedAt(),
           waiting.map(FlowCommands::reason),
           work.revision(),
-          details.effect() != Effect.NO && work.status() == WorkStatus.FAILED && !work.isPurged()
-              ? "the job may have had an effect; see fence conflicts list and fence failover list"
-              : Output.nextStep(work),
+          Output.nextStep(work),
           asJson ? history : null);
       fields.printOne(out(), asJson);
       if (!asJson) {
@@ -239,8 +237,7 @@ final class WorkCommands {
       name = "retry",
       description = {
         "Runs ready, suspended, failed or canceled jobs again.",
-        "A bulk retry skips canceled jobs unless you pass --state canceled.",
-        "It skips rejected jobs unless you pass --code with the rejection code.",
+        "Canceled and rejected jobs need their own option, even if you name them.",
         "The provider key does not change."
       })
   static final class Retry extends FilteredCommand {
@@ -250,9 +247,22 @@ final class WorkCommands {
         description = "Also starts ready jobs that are scheduled for later.")
     private boolean includesScheduled;
 
+    @Option(
+        names = "--include-canceled",
+        description = "Also retries canceled jobs, which withdraws their cancellation.")
+    private boolean includesCanceled;
+
+    @Option(
+        names = "--include-rejected",
+        description = "Also retries jobs that the provider has definitively rejected.")
+    private boolean includesRejected;
+
     @Override
     CommandResult execute(WorkOperator operator, WorkFilter filter, AuditInfo audit) {
-      return operator.retry(includesScheduled ? filter.includingScheduled() : filter, audit);
+      WorkFilter jobs = includesScheduled ? filter.includingScheduled() : filter;
+      jobs = includesCanceled ? jobs.includingCanceled() : jobs;
+      jobs = includesRejected ? jobs.includingRejected() : jobs;
+      return operator.retry(jobs, audit);
     }
   }
 
@@ -291,7 +301,12 @@ final class WorkCommands {
     }
   }
 
-  @Command(name = "resolve", description = "Records whether an ambiguous effect happened.")
+  @Command(
+      name = "resolve",
+      description = {
+        "Records whether an effect happened, for jobs whose effect is unknown.",
+        "A finished job keeps its state."
+      })
   @SuppressWarnings("NullAway.Init") // picocli sets the fields
   static final class Resolve extends FilteredCommand {
 
@@ -307,11 +322,19 @@ final class WorkCommands {
         })
     private @Nullable String result;
 
+    @Option(
+        names = "--reference",
+        paramLabel = "ID",
+        description = {
+          "The provider's ID of the operation. Requires --applied or --rejected, and one job.",
+          "With --rejected, only this operation is ruled out."
+        })
+    private @Nullable String reference;
+
     static final class Outcome {
       @Option(names = "--applied", description = "The effect happened. The job succeeds.")
       private boolean isApplied;
 
-      @SuppressWarnings("UnusedVariable") // declared so that the user must choose explicitly
       @Option(
           names = "--not-applied",
           description =
@@ -330,12 +353,19 @@ final class WorkCommands {
     CommandResult execute(WorkOperator operator, WorkFilter filter, AuditInfo audit) {
       if (result != null && !outcome.isApplied) {
         throw usageError("--result requires --applied.");
+      } else if (reference != null && outcome.isNotApplied) {
+        throw usageError("--reference requires --applied or --rejected.");
       }
-      if (outcome.rejectionCode != null) {
-        return operator.resolve(filter, Evidence.rejected(outcome.rejectionCode), audit);
-      }
+      Evidence<String> evidence = evidence();
       return operator.resolve(
-          filter, outcome.isApplied ? Evidence.applied(result) : Evidence.notApplied(), audit);
+          filter, reference == null ? evidence : evidence.withReference(reference), audit);
+    }
+
+    private Evidence<String> evidence() {
+      if (outcome.rejectionCode != null) {
+        return Evidence.rejected(outcome.rejectionCode);
+      }
+      return outcome.isApplied ? Evidence.applied(result) : Evidence.notApplied();
     }
   }
 }

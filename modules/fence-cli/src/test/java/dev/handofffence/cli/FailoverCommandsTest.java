@@ -44,20 +44,18 @@ class FailoverCommandsTest {
     enqueue("order-1");
     enqueue("order-2");
 
-    assertThat(run("list --json"))
-        .containsIgnoringWhitespaces("\"initiallyAmbiguous\":0,\"ambiguous\":2");
+    assertThat(run("list --json")).containsIgnoringWhitespaces("\"ambiguous\":2");
     run("no-data-loss 1 --reason replayed");
-    assertThat(run("list --json"))
-        .containsIgnoringWhitespaces("\"initiallyAmbiguous\":0,\"ambiguous\":0");
+    assertThat(run("list --json")).containsIgnoringWhitespaces("\"ambiguous\":0");
   }
 
   @Test
-  void acknowledge_warnsWhileJobsAreSuspended() {
+  void acknowledge_warnsWhileJobsAreAmbiguous() {
     initAndRestore();
     enqueue("order-1");
     String[] acknowledge = {"failover", "acknowledge", "1", "--reason", "compared"};
 
-    assertThat(shell.fence(acknowledge).err()).contains("Jobs that are still suspended: 1.");
+    assertThat(shell.fence(acknowledge).err()).contains("Jobs that are still ambiguous: 1.");
     run("no-data-loss 1 --reason replayed");
     assertThat(shell.fence(acknowledge).err()).isEmpty();
   }

@@ -135,8 +135,7 @@ class FenceTest {
       implements WorkExecutor<String, String>, WorkCompletionHandler<String, String> {
     @Override
     public WorkContract<String, String> contract() {
-      return WorkContract.of("mail", String.class, String.class, ProviderSafety.IDEMPOTENT)
-          .notifyOnCompletion();
+      return WorkContract.of("mail", String.class, String.class, ProviderSafety.IDEMPOTENT);
     }
 
     @Override
@@ -308,8 +307,10 @@ class FenceTest {
                 .out())
         .startsWith("1 changed");
 
-    assertThat(SHELL.fence((disable + " --yes").split(" ")).out()).contains("1 suspended");
-    SHELL.fence("work", "cancel", "order-30", "--reason", "tidy up");
+    assertThat(SHELL.fence((disable + " --yes").split(" ")).out())
+        .contains("1 canceled or suspended");
+    assertThat(SHELL.fence("work", "show", "order-30").out())
+        .contains("CANCELED", "scope_disabled");
   }
 
   @Test

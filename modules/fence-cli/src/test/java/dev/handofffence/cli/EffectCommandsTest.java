@@ -1,0 +1,163 @@
+package dev.handofffence.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.Effect;
+import dev.handofffence.Evidence;
+import dev.handofffence.OutcomeStatus;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.Work;
+import dev.handofffence.WorkContext;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExecutor;
+import dev.handofffence.WorkExit;
+import dev.handofffence.WorkQueue;
+import dev.handofffence.WorkState;
+import dev.handofffence.testing.PostgresServer;
+import dev.handofffence.worker.Worker;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests how the CLI shows effects, and that it changes them only when it is asked to. */
+class EffectCommandsTest {
+
+  private static final WorkContract<String, String> CHARGE =
+      WorkContract.of("charge-card", String.class, String.class, ProviderSafety.MANUAL_RESOLUTION);
+
+  @AutoClose private final Shell shell = new Shell();
+  private WorkQueue queue;
+
+  private record Charge(WorkContract<String, String> contract, WorkExit<String> exit)
+      implements WorkExecutor<String, String> {
+    @Override
+    public WorkExit<String> execute(WorkContext<String, String> work) {
+      return work.handOff(tx -> true).thenSubmit(key -> exit);
+    }
+  }
+
+  @BeforeEach
+  void init() {
+    assertThat(shell.fence("init", "--single-role").exit()).isZero();
+    queue = WorkQueue.of(PostgresServer.shared().superuser(shell.database));
+  }
+
+  @Test
+  void noFilterKeyOrId_retriesACanceledOrRejectedJob() {
+    createCanceledAndRejectedJobs();
+
+    for (String selection :
+        List.of(
+            "--all",
+            "--state canceled",
+            "--state failed",
+            "--code declined",
+            "--effect no",
+            "canceled",
+            "rejected",
+            "both",
+            job("canceled").providerKey().toString(),
+            job("rejected").providerKey().toString(),
+            "both --include-canceled",
+            "both --include-rejected",
+            "--all --include-scheduled")) {
+      Shell.Result result = change("retry " + selection + " --yes");
+      assertThat(result.exit()).as(selection).isEqualTo(ExitCode.PROBLEMS_FOUND);
+      assertThat(result.out())
+          .as(selection)
+          .startsWith("0 changed")
+          .contains("DUR131", "--include-canceled");
+    }
+  }
+
+  @Test
+  void retryOptions_arePreviewedAndSurviveTheConfirmation() {
+    createCanceledAndRejectedJobs();
+
+    assertThat(change("retry --all --include-canceled --dry-run --json").out())
+        .containsIgnoringWhitespaces("\"count\":1,\"consequence\":\"SENT_DESPITE_CANCELLATION\"");
+    assertThat(change("retry --all --include-rejected --dry-run").out())
+        .startsWith("1 would change")
+        .contains("although they were rejected: 1");
+    Shell.Result result =
+        Shell.run(
+            shell.environment(),
+            prompt -> "y",
+            "work retry --all --include-canceled --include-rejected --reason test".split(" "));
+
+    assertThat(result.err())
+        .contains("although they were canceled: 2", "although they were rejected: 1");
+    assertThat(result.out()).startsWith("3 changed");
+    assertThat(job("both").state()).isEqualTo(WorkState.READY);
+  }
+
+  @Test
+  void list_showsAndFiltersByEffect() {
+    run("paid", WorkExit.succeeded("ch_1"));
+    run("declined", WorkExit.rejected("card"));
+    run("lost", WorkExit.ambiguous("timeout"));
+
+    assertThat(listed("yes")).singleElement().asString().matches("paid .*SUCCEEDED +YES .*");
+    assertThat(listed("no")).singleElement().asString().matches("declined .*FAILED +NO .*");
+    assertThat(listed("unknown")).singleElement().asString().matches("lost .* UNKNOWN .*");
+    assertThat(shell.fence("work", "list", "--effect", "maybe").exit()).isEqualTo(ExitCode.USAGE);
+    assertThat(shell.fence("work", "show", "lost").out()).containsPattern("attemptCode +timeout");
+  }
+
+  @Test
+  void reference_isStoredForOneJob_andExposesADuplicate() {
+    run("lost-1", WorkExit.ambiguous("timeout"));
+    run("lost-2", WorkExit.ambiguous("timeout"));
+
+    assertThat(change("resolve lost-1 --not-applied --reference ch_1").exit())
+        .isEqualTo(ExitCode.USAGE);
+    assertThat(change("resolve --all --rejected card --reference ch_1 --yes").exit())
+        .isEqualTo(ExitCode.USAGE);
+    assertThat(change("resolve lost-1 --applied --result ok --reference ch_1").exit()).isZero();
+
+    assertThat(shell.fence("work", "show", "lost-1").out()).containsPattern("reference +ch_1");
+    assertThat(queue.complete(CHARGE, job("lost-1").providerKey(), "ch_2", Evidence.applied("ok")))
+        .isEqualTo(OutcomeStatus.CONFLICT);
+    assertThat(shell.fence("conflicts", "list").out()).contains("DUPLICATE_EFFECT");
+  }
+
+  @Test
+  void finishedJobWithAnUnknownEffect_isResolvedAndKeepsItsState() {
+    run("disputed", WorkExit.succeeded("ok", "ch_1"));
+    queue.complete(CHARGE, "ch_1", Evidence.rejected("reversed"));
+
+    assertThat(listed("unknown")).singleElement().asString().startsWith("disputed");
+    assertThat(shell.fence("work", "show", "disputed").out()).contains("fence work resolve");
+    assertThat(change("resolve disputed --rejected reversed --reference ch_1").exit()).isZero();
+
+    assertThat(job("disputed").state()).isEqualTo(WorkState.SUCCEEDED);
+    assertThat(job("disputed").effect()).isEqualTo(Effect.NO);
+  }
+
+  private void createCanceledAndRejectedJobs() {
+    run("rejected", WorkExit.rejected("declined"));
+    run("both", WorkExit.rejected("declined"));
+    queue.enqueueAndCommit(CHARGE.request("canceled", "a note"));
+    assertThat(change("cancel canceled").exit()).isZero();
+    assertThat(change("cancel both").exit()).isZero();
+  }
+
+  private void run(String key, WorkExit<String> exit) {
+    queue.enqueueAndCommit(CHARGE.request(key, "a note"));
+    Worker.builder(queue).register(new Charge(CHARGE, exit)).runOnce(1, Duration.ofMinutes(5));
+  }
+
+  private Work<String, String> job(String key) {
+    return queue.find(CHARGE, key).orElseThrow();
+  }
+
+  private List<String> listed(String effect) {
+    return shell.fence("work", "list", "--effect", effect).out().lines().skip(1).toList();
+  }
+
+  private Shell.Result change(String command) {
+    return shell.fence(("work " + command + " --reason test").split(" "));
+  }
+}
