@@ -1,9 +1,11 @@
 package dev.handofffence.console;
 
+import dev.handofffence.Effect;
 import dev.handofffence.Evidence;
-import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkState;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.Consequence;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkView;
@@ -14,7 +16,6 @@ import java.time.format.DateTimeParseException;
 import java.util.Arrays;
 import java.util.Locale;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /** The actions that an operator can apply to jobs, in display order. */
 enum Action {
@@ -37,6 +38,13 @@ enum Action {
     return Arrays.stream(values()).filter(action -> action.value().equals(value)).findAny();
   }
 
+  /**
+   * Returns false if the job is purged or is an undisputed success, so that nothing is left to do.
+   */
+  static boolean anyMayApplyTo(WorkView work) {
+    return !work.isPurged() && (work.state() != WorkState.SUCCEEDED || work.effect() != Effect.YES);
+  }
+
   /** Returns the value that identifies this action in a form. */
   String value() {
     return name().toLowerCase(Locale.ROOT);
@@ -50,45 +58,57 @@ enum Action {
     return bulkLabel;
   }
 
-  /**
-   * Executes the action.
-   *
-   * @param result the provider's result, or null if it is unknown
-   * @param runAt the new start time in UTC, such as {@code 2030-01-31T09:00}; used only by {@link
-   *     #RESCHEDULE}
-   */
   CommandResult execute(
-      WorkOperator operator,
-      WorkFilter filter,
-      @Nullable String result,
-      String runAt,
-      AuditInfo audit) {
+      WorkOperator operator, WorkFilter filter, ActionInput input, AuditInfo audit) {
     return switch (this) {
-      case RETRY -> operator.retry(filter, audit);
-      case RESCHEDULE -> operator.reschedule(filter, parseTime(runAt).orElseThrow(), audit);
-      case APPLIED -> operator.resolve(filter, Evidence.applied(result), audit);
+      case RETRY -> operator.retry(input.withRetryOptions(filter), audit);
+      case RESCHEDULE -> operator.reschedule(filter, parseTime(input.runAt()).orElseThrow(), audit);
+      case APPLIED -> operator.resolve(filter, input.applied(), audit);
       case NOT_APPLIED -> operator.resolve(filter, Evidence.notApplied(), audit);
-      case REJECTED -> operator.resolve(filter, Evidence.rejected("rejected"), audit);
+      case REJECTED -> operator.resolve(filter, input.rejected(), audit);
       case CANCEL -> operator.cancel(filter, audit);
     };
   }
 
-  /** Describes what the action would do to a job. */
-  String consequence(WorkView work) {
+  /** Describes what the action would do to a job, given the consequence that a dry run reported. */
+  String describe(WorkView work, Consequence consequence) {
+    boolean isFinished = work.state().isTerminal();
+    String outcome = isFinished ? "The job keeps its state." : describe(consequence);
     return switch (this) {
-      case RETRY -> "The job runs again with the same provider key. " + retryRisk(work);
+      case RETRY -> describe(consequence);
       case RESCHEDULE -> "Moves the next attempt to the time that you enter.";
-      case APPLIED -> "Marks the job as succeeded without calling the provider.";
+      case APPLIED ->
+          isFinished
+              ? "Records the effect without calling the provider. " + outcome
+              : "Marks the job as succeeded without calling the provider.";
       case NOT_APPLIED ->
-          "Choose this only if no earlier call can still reach the provider. "
-              + (work.providerSafety() == ProviderSafety.MANUAL_RESOLUTION
-                  ? "The job then waits until you retry or cancel it."
-                  : "The job is retried if it has attempts left, and fails otherwise.");
-      case REJECTED -> "Marks the job as failed, for example after a decline. It is not retried.";
-      case CANCEL ->
-          work.ambiguous() || work.leaseExpiresAt().isPresent()
-              ? "Requests cancellation. The job finishes once its outcome is known."
-              : "Cancels the job immediately without calling the provider.";
+          "Choose this only if no earlier call can still reach the provider. " + outcome;
+      case REJECTED ->
+          "Records a definitive rejection, such as a decline. "
+              + outcome
+              + " With an operation ID, only that operation is ruled out.";
+      case CANCEL -> {
+        if (isFinished) {
+          yield "Protects the job from being retried by accident. " + outcome;
+        }
+        yield consequence == Consequence.ENDED
+            ? "Cancels the job immediately without calling the provider."
+            : "Requests cancellation. The job finishes once its outcome is known.";
+      }
+    };
+  }
+
+  private static String describe(Consequence consequence) {
+    String runsAgain = "The job runs again with the same provider key";
+    return switch (consequence) {
+      case RESENT_SAFELY ->
+          runsAgain + ". An earlier call may have succeeded, but it is safe to repeat.";
+      case SENT -> runsAgain + ", and may have its effect now.";
+      case SENT_DESPITE_REJECTION -> runsAgain + ", although the provider has rejected it.";
+      case SENT_DESPITE_CANCELLATION -> runsAgain + ", although it was canceled.";
+      case MARKED_AS_APPLIED -> "The job is marked as having had its effect.";
+      case ENDED -> "The job ends without another attempt.";
+      case NOT_SENT -> "The job then waits, and is not sent.";
     };
   }
 
@@ -113,21 +133,5 @@ enum Action {
     } catch (DateTimeParseException e) {
       return Optional.empty();
     }
-  }
-
-  /** Tells the operator whether a retry could repeat the job's effect. */
-  private static String retryRisk(WorkView work) {
-    if (work.rejected()) {
-      return "The provider has rejected this request and will probably do so again.";
-    } else if (!work.ambiguous()) {
-      return "No earlier call has had an effect.";
-    }
-    return switch (work.providerSafety()) {
-      case PROVIDER_KEYED ->
-          "The provider deduplicates repeated calls within the idempotency window.";
-      case IDEMPOTENT -> "An earlier call may have succeeded, but the effect is idempotent.";
-      case RECONCILE_BEFORE_RETRY, MANUAL_RESOLUTION ->
-          "An earlier call may have reached the provider.";
-    };
   }
 }

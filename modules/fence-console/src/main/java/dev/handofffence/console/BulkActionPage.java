@@ -6,7 +6,6 @@ import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkRevision;
-import dev.handofffence.operator.WorkStatus;
 import dev.handofffence.operator.WorkView;
 import java.util.Arrays;
 import java.util.List;
@@ -28,12 +27,12 @@ final class BulkActionPage {
 
   private final PageContext context;
   private final SearchCriteria criteria;
-  private final String runAt;
+  private final ActionInput input;
 
   BulkActionPage(PageContext context) {
     this.context = context;
     this.criteria = SearchCriteria.of(context.request());
-    this.runAt = context.field("runAt");
+    this.input = ActionInput.forSeveralJobs(context.request());
   }
 
   static Html checkbox(WorkView work) {
@@ -43,9 +42,7 @@ final class BulkActionPage {
         PreviewedJobs.encode(
             List.of(new WorkRevision(work.scope(), work.workId(), work.revision()))),
         work.key(),
-        work.status() == WorkStatus.SUCCEEDED || work.isPurged()
-            ? Html.of(" disabled")
-            : Html.EMPTY);
+        Action.anyMayApplyTo(work) ? Html.EMPTY : Html.of(" disabled"));
   }
 
   private List<WorkRevision> selectedRows() {
@@ -72,7 +69,7 @@ final class BulkActionPage {
         <form class="actions" id="actions" method="post" action="{}">
         <fieldset><legend>Bulk action</legend>
         {}{}{}</fieldset>
-        {}<label>Reason<input name="reason" required maxlength="2000"></label>
+        {}{}{}<label>Reason<input name="reason" required maxlength="2000"></label>
         <div class="buttons"><button class="strong" name="rows" value="selected">Preview selected jobs</button>{}</div>
         </form>
         """,
@@ -81,6 +78,9 @@ final class BulkActionPage {
         context.token(previewSubject()),
         actions,
         Action.timeField(""),
+        ActionInput.checkbox(ActionInput.INCLUDE_CANCELED, "Also retry canceled jobs"),
+        ActionInput.checkbox(
+            ActionInput.INCLUDE_REJECTED, "Also retry jobs that the provider rejected"),
         criteria.isEmpty() ? Html.EMPTY : Html.of("<button>Preview all matches</button>"));
   }
 
@@ -94,10 +94,10 @@ final class BulkActionPage {
 
   /**
    * Returns the text that is signed to create the confirmation form's CSRF token. The token is then
-   * valid only for the previewed action and jobs.
+   * valid only for the previewed action, options and jobs.
    */
   private String confirmationSubject(Action action, String jobs) {
-    return "confirm " + criteria.query() + " " + action.value() + " " + runAt + " " + jobs;
+    return "confirm " + criteria.query() + " " + action.value() + " " + input + " " + jobs;
   }
 
   /**
@@ -117,14 +117,14 @@ final class BulkActionPage {
                     ? confirmationSubject(action.get(), jobs.get())
                     : previewSubject())) {
       return ErrorPage.of(request, 403, ErrorPage.STALE_FORM);
-    } else if (action.get().lacksTime(runAt)) {
+    } else if (action.get().lacksTime(input.runAt())) {
       return ErrorPage.of(request, 400, ErrorPage.TIME_REQUIRED);
     }
     AuditInfo audit = context.audit();
     WorkOperator operator = context.operator();
     if (jobs.isPresent()) {
       WorkFilter previewed = WorkFilter.exactly(PreviewedJobs.decode(jobs.get()));
-      return resultPage(action.get().execute(operator, previewed, null, runAt, audit));
+      return resultPage(action.get().execute(operator, previewed, input, audit));
     }
     // Only the "Preview selected jobs" button submits the "rows" parameter.
     WorkFilter filter =
@@ -138,8 +138,7 @@ final class BulkActionPage {
           "Preview",
           Html.of("{}{}", Layout.messageBox("bad", "Select at least one job."), backLink()));
     }
-    return preview(
-        action.get(), action.get().execute(operator.dryRun(), filter, null, runAt, audit));
+    return preview(action.get(), action.get().execute(operator.dryRun(), filter, input, audit));
   }
 
   private Html confirmation(Action action, String jobs) {
@@ -153,7 +152,7 @@ final class BulkActionPage {
             """
                 <form class="actions" method="post" action="{}">
                 {}{}
-                <input type="hidden" name="runAt" value="{}">
+                {}
                 <input type="hidden" name="jobs" value="{}">
                 <input type="hidden" name="action" value="{}">
                 <input type="hidden" name="reason" value="{}">
@@ -163,7 +162,7 @@ final class BulkActionPage {
             context.path("/work"),
             criteria.hidden(),
             context.token(confirmationSubject(action, jobs)),
-            runAt,
+            Html.hidden(input.fields()),
             jobs,
             action.value(),
             context.field("reason"),
@@ -185,17 +184,31 @@ final class BulkActionPage {
         "Preview",
         Html.of(
             """
-            <section><h2>{}: {}</h2><dl>{}{}<dt>Reason</dt><dd>{}</dd>{}</dl>{}</section>
+            <section><h2>{}: {}</h2><dl>{}{}<dt>Reason</dt><dd>{}</dd>{}</dl>{}{}</section>
             {}{}""",
             action.bulkLabel(),
             Labels.count(result.changed(), "job would change", "jobs would change"),
             criteria.describe(),
-            action == Action.RESCHEDULE ? Layout.detail("New start time (UTC)", runAt) : Html.EMPTY,
+            action == Action.RESCHEDULE
+                ? Layout.detail("New start time (UTC)", input.runAt())
+                : Html.EMPTY,
             context.field("reason"),
             counts,
+            consequences(result),
             confirmation(action, PreviewedJobs.encode(result.preview().jobs())),
             refused(result),
             backLink()));
+  }
+
+  private static List<Html> consequences(CommandResult result) {
+    return result.preview().consequences().entrySet().stream()
+        .map(
+            group ->
+                Html.of(
+                    "<p>Jobs that {}: <strong>{}</strong></p>\n",
+                    group.getKey().description(),
+                    Labels.count(group.getValue())))
+        .toList();
   }
 
   private ConsoleResponse resultPage(CommandResult result) {
@@ -231,7 +244,7 @@ final class BulkActionPage {
     return List.of(
         Labels.count(refused.getValue(), "job", "jobs"),
         problem.message(),
-        problem.fix(),
+        Labels.fix(problem),
         problem.code());
   }
 }

@@ -30,7 +30,7 @@ final class ConflictSection {
     return Html.of(
         """
     <section class="alert"><h2>Conflicting outcome</h2>
-    <p>{}. Correct this at the provider, for example with a refund, then acknowledge the conflict. The job's state does not change.</p>
+    <p>{}. Check with the provider and correct the effect if necessary, for example with a refund, then acknowledge the conflict. The job's state does not change.</p>
     <dl>{}{}{}{}</dl>{}</section>
     """,
         Labels.conflict(conflict.kind()),

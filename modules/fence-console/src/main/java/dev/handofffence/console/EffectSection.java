@@ -35,17 +35,17 @@ record EffectSection(
     <p>{} {}</p>
     <dl><dt>State</dt><dd class="situation">{} {} {}</dd>{}{}{}</dl></section>
     """,
-        Labels.lower(details.effect()),
-        Labels.capitalized(details.effect()),
+        Labels.lower(work.effect()),
+        Labels.capitalized(work.effect()),
         describeEffect(),
-        work.suspendReason().map(reason -> Labels.nextStep(reason, work.ambiguous())),
+        work.suspendReason().map(reason -> Labels.nextStep(reason, work.effect())),
         Labels.status(work.status()),
         details
             .runningAttempt()
             .filter(attempt -> work.status() == WorkStatus.RUNNING)
             .map(Labels::running)
             .orElseGet(() -> Labels.explanation(Explanation.of(work, flowWait))),
-        work.code().map(Labels::code),
+        Labels.outcomeCode(work),
         Layout.detail("Provider key", Labels.code(work.providerKey())),
         details.reference().map(reference -> Layout.detail("Reference", Labels.code(reference))),
         result());
@@ -64,9 +64,9 @@ record EffectSection(
   private String describeEffect() {
     WorkState state = details.work().state();
     if (details.work().isPurged()) {
-      return "The payload and history were purged. Only the final state remains.";
+      return "The payload and history were purged. Only the final state and the effect remain.";
     }
-    return switch (details.effect()) {
+    return switch (details.work().effect()) {
       case YES ->
           state == WorkState.SUCCEEDED
               ? "The effect is confirmed."
@@ -81,10 +81,9 @@ record EffectSection(
             case PENDING -> "The provider accepted the request and will report the outcome later.";
             case READY, SUSPENDED -> "A request may have reached the provider.";
             case FAILED, CANCELED ->
-                "A failover or restore may have lost the record of an attempt, or the provider"
-                    + " reported a pending operation after the job finished. Check with the provider.";
+                "A late report, a failover or a restore has put the job's outcome in doubt. Check with the provider, then record the outcome.";
             case SUCCEEDED ->
-                "A later outcome contradicts the job's state. Check with the provider.";
+                "A later outcome contradicts the job's state. Check with the provider, then record the outcome.";
           };
     };
   }

@@ -1,8 +1,10 @@
 package dev.handofffence.console;
 
 import dev.handofffence.operator.FailoverView;
+import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkStatus;
 import java.util.List;
+import java.util.Map;
 
 /** The part of the Store page that lists failovers and restores, with forms to acknowledge them. */
 final class FailoverSection {
@@ -26,26 +28,28 @@ final class FailoverSection {
     }
     return Html.of(
         "{}{}",
-        Layout.section("Failovers", table(failovers)),
+        Layout.section("Failovers", table(context.operator(), failovers)),
         failovers.stream()
             .filter(each -> context.canOperate() && each.acknowledgedAt().isEmpty())
             .map(this::form)
             .toList());
   }
 
-  static Html table(List<FailoverView> failovers) {
+  static Html table(WorkOperator operator, List<FailoverView> failovers) {
+    Map<Integer, Long> ambiguous =
+        failovers.isEmpty() ? Map.of() : operator.ambiguousJobsByFailover();
     return Layout.table(
         "Failovers",
-        List.of("Failover", "Detected", "Data loss", "Initially affected jobs", "Review"),
-        failovers.stream().map(FailoverSection::row).toList());
+        List.of("Failover", "Detected", "Data loss", "Ambiguous jobs", "Review"),
+        failovers.stream().map(each -> row(each, ambiguous.getOrDefault(each.id(), 0L))).toList());
   }
 
-  private static List<Object> row(FailoverView failover) {
+  private static List<Object> row(FailoverView failover, long ambiguousJobs) {
     return List.of(
         Labels.capitalized(failover.kind()) + " #" + failover.id(),
         Labels.timestamp(failover.detectedAt()),
         failover.lossless() ? "None" : "Possible",
-        Labels.count(failover.ambiguousJobs()),
+        Labels.count(ambiguousJobs),
         failover.acknowledgedAt().isEmpty()
             ? Labels.status(WorkStatus.NEEDS_ATTENTION)
             : failover.actor().map(actor -> actor + ": ").orElse("")

@@ -1,5 +1,7 @@
 package dev.handofffence.console;
 
+import dev.handofffence.Effect;
+import dev.handofffence.Problem;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.operator.ErrorSource;
 import dev.handofffence.operator.Explanation;
@@ -14,6 +16,7 @@ import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.Arrays;
 import java.util.Locale;
+import java.util.Optional;
 
 /** Display text for states, reasons and times. */
 final class Labels {
@@ -30,6 +33,22 @@ final class Labels {
 
   static Html status(WorkStatus status) {
     return badge(lower(status), lower(status).replace('_', ' '));
+  }
+
+  static Html effect(Effect effect) {
+    return badge(effect == Effect.YES ? "succeeded" : lower(effect), lower(effect));
+  }
+
+  /** Returns the fix for a problem, in terms of the console's forms where they have an option. */
+  static String fix(Problem problem) {
+    return switch (problem) {
+      case NOT_REQUESTED ->
+          "To retry a canceled or rejected job, select the checkbox for it. To change a scheduled"
+              + " job, select its row or search for scheduled jobs.";
+      case CANCELLATION_REQUESTED ->
+          "Record the outcome, or select the checkbox that retries a canceled job.";
+      default -> problem.fix();
+    };
   }
 
   static Html explanation(Explanation explanation) {
@@ -50,6 +69,14 @@ final class Labels {
     return Html.of("<code>{}</code>", text);
   }
 
+  /**
+   * Renders a job's code. A suspend reason is explained in words, so the attempt's code replaces
+   * it.
+   */
+  static Optional<Html> outcomeCode(WorkView work) {
+    return (work.suspendReason().isPresent() ? work.attemptCode() : work.code()).map(Labels::code);
+  }
+
   static String source(ErrorSource source) {
     return source == ErrorSource.CALLBACK ? "Completion callback" : capitalized(source);
   }
@@ -57,9 +84,11 @@ final class Labels {
   static String conflict(WorkConflict.Kind kind) {
     return switch (kind) {
       case UNEXPECTED_EFFECT ->
-          "The provider accepted a request that was recorded as having no effect";
+          "The provider accepted a request that was recorded as having no effect or as never sent";
       case DUPLICATE_EFFECT -> "The provider accepted a second operation for this job";
-      case REJECTED_EFFECT -> "The provider rejected an operation that was recorded as applied";
+      case REJECTED_EFFECT -> "The same operation was reported as both applied and rejected";
+      case POSSIBLE_DUPLICATE ->
+          "The effect happened, and an attempt that got no answer may have repeated it";
     };
   }
 
@@ -126,7 +155,8 @@ final class Labels {
   }
 
   /** Tells the operator what to do with a suspended job. */
-  static String nextStep(SuspendReason reason, boolean isAmbiguous) {
+  static String nextStep(SuspendReason reason, Effect effect) {
+    boolean isAmbiguous = effect == Effect.UNKNOWN;
     return switch (reason) {
       case AMBIGUOUS_OUTCOME, RECONCILIATION_REQUIRED, AWAITING_OUTCOME ->
           isAmbiguous ? "Look up the provider key at the provider, then record the outcome." : "";
@@ -135,8 +165,7 @@ final class Labels {
               ? "Check the job's history and the provider's records, then record the outcome."
               : "";
       case CONTRACT_UNAVAILABLE -> "Deploy a compatible version, then retry.";
-      case SCOPE_DISABLED ->
-          isAmbiguous ? "Record the outcome, then cancel the job." : "Cancel the job.";
+      case SCOPE_DISABLED -> isAmbiguous ? "Record the outcome." : "Cancel the job.";
       case EPOCH_CHANGED -> "Release it on the Store page.";
     };
   }

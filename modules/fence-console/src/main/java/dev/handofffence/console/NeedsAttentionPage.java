@@ -1,5 +1,6 @@
 package dev.handofffence.console;
 
+import dev.handofffence.Effect;
 import dev.handofffence.operator.FailingCall;
 import dev.handofffence.operator.FailoverView;
 import dev.handofffence.operator.PauseView;
@@ -19,8 +20,8 @@ final class NeedsAttentionPage {
 
   /**
    * The threshold for the "Long-running" and "Overdue" sections. Jobs are grouped by contract,
-   * status and code. A group is listed if its oldest job has been running or due for longer than
-   * this.
+   * status, code and effect. A group is listed if its oldest job has been running or due for longer
+   * than this.
    */
   private static final Duration LATE_AFTER = Duration.ofMinutes(5);
 
@@ -39,6 +40,10 @@ final class NeedsAttentionPage {
     List<WorkCount> counts = context.operator().counts();
     addFailovers();
     addConflicts();
+    addJobs(
+        "Finished with an unknown effect",
+        "Check with the provider, then record the outcome.",
+        counts.stream().filter(NeedsAttentionPage::isFinishedButUnknown));
     addJobs(
         "Retrying",
         "Attempts keep failing. Many jobs with one code usually indicate an outage.",
@@ -64,11 +69,16 @@ final class NeedsAttentionPage {
     addJobs(
         FAILED_TITLE,
         Html.of(
-            "After an outage, retry the {}. A bulk retry skips jobs that the provider rejected.",
+            "After an outage, retry the {}. By default, a retry skips canceled and rejected jobs.",
             context.link("/work?state=failed&since=hour", "failures of the last hour")),
-        counts.stream().filter(count -> count.status() == WorkStatus.FAILED));
+        counts.stream()
+            .filter(count -> count.status() == WorkStatus.FAILED && !isFinishedButUnknown(count)));
     return context.page(
         "/attention", "Needs attention", Html.of("<div class=\"attention\">{}</div>", sections));
+  }
+
+  private static boolean isFinishedButUnknown(WorkCount count) {
+    return count.state().isTerminal() && count.effect() == Effect.UNKNOWN;
   }
 
   private static Stream<WorkCount> late(List<WorkCount> counts, WorkStatus status) {
@@ -85,7 +95,7 @@ final class NeedsAttentionPage {
         advice,
         Layout.table(
             title,
-            List.of("Contract", "Reason", "Jobs", isRetrying ? "Failing for" : "Oldest"),
+            List.of("Contract", "Reason", "Effect", "Jobs", isRetrying ? "Failing for" : "Oldest"),
             counts.stream().map(this::row).toList()));
   }
 
@@ -93,9 +103,11 @@ final class NeedsAttentionPage {
     return List.of(
         count.contract(),
         count.code().map(Labels::reason).orElse(Labels.status(count.status())),
+        Labels.effect(count.effect()),
         context.link(
             "/work?"
                 + SearchCriteria.of(count.contract(), count.status(), count.code().orElse(""))
+                    .with(SearchCriteria.EFFECT, Labels.lower(count.effect()))
                     .query(),
             Labels.count(count.count(), "job", "jobs")),
         Labels.duration(count.status() == WorkStatus.RETRYING ? count.failingFor() : count.age()));
@@ -110,7 +122,7 @@ final class NeedsAttentionPage {
         "Database failovers",
         unacknowledged.size(),
         Html.of("Commits may have been lost. {}.", context.link("/store", "Review the failover")),
-        FailoverSection.table(unacknowledged));
+        FailoverSection.table(context.operator(), unacknowledged));
   }
 
   private void addConflicts() {

@@ -1,5 +1,6 @@
 package dev.handofffence.console;
 
+import dev.handofffence.Effect;
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.operator.WorkFilter;
@@ -27,6 +28,7 @@ record SearchCriteria(Map<String, String> fields) {
   static final String KEY = "q";
   static final String SCOPE = "scope";
   static final String STATE = "state";
+  static final String EFFECT = "effect";
   static final String CONTRACT = "contract";
   static final String CODE = "code";
   static final String SINCE = "since";
@@ -39,11 +41,13 @@ record SearchCriteria(Map<String, String> fields) {
           KEY, "Key or ID",
           SCOPE, "Scope",
           STATE, "State",
+          EFFECT, "Effect",
           CONTRACT, "Contract",
           CODE, "Code or reason",
           SINCE, "Changed");
 
-  private static final List<String> NAMES = List.of(KEY, SCOPE, STATE, CONTRACT, CODE, SINCE);
+  private static final List<String> NAMES =
+      List.of(KEY, SCOPE, STATE, EFFECT, CONTRACT, CODE, SINCE);
 
   private static Map<String, Duration> periods() {
     Map<String, Duration> periods = new LinkedHashMap<>();
@@ -125,7 +129,8 @@ record SearchCriteria(Map<String, String> fields) {
       filter =
           switch (field.getKey()) {
             case SCOPE -> filter.withScope(value);
-            case STATE -> filter.withStatus(state(value));
+            case STATE -> filter.withStatus(parse(STATE, WorkStatus.values(), value));
+            case EFFECT -> filter.withEffect(parse(EFFECT, Effect.values(), value));
             case CONTRACT -> filter.withContract(value);
             case CODE -> filter.withCode(value);
             case SINCE -> filter.changedSince(Instant.now().minus(period(value)));
@@ -135,14 +140,14 @@ record SearchCriteria(Map<String, String> fields) {
     return filter;
   }
 
-  private static WorkStatus state(String value) {
-    for (WorkStatus state : WorkStatus.values()) {
-      if (state.name().equals(value.toUpperCase(Locale.ROOT))) {
-        return state;
+  private static <E extends Enum<E>> E parse(String name, E[] constants, String value) {
+    for (E constant : constants) {
+      if (constant.name().equals(value.toUpperCase(Locale.ROOT))) {
+        return constant;
       }
     }
     throw new FenceException(
-        Problem.INVALID_REQUEST, "state must be one of " + List.of(WorkStatus.values()));
+        Problem.INVALID_REQUEST, name + " must be one of " + List.of(constants));
   }
 
   private static Duration period(String value) {

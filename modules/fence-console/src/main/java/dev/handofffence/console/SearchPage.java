@@ -1,5 +1,6 @@
 package dev.handofffence.console;
 
+import dev.handofffence.Effect;
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.WorkState;
@@ -28,7 +29,7 @@ final class SearchPage {
   private static final String SHOW_MORE_PARAMETER = "more";
 
   private static final List<String> COLUMNS =
-      List.of("Key", "Contract", "State", "Details", "Attempt", "Changed");
+      List.of("Key", "Contract", "State", "Effect", "Details", "Attempt", "Changed");
 
   private final PageContext context;
   private final SearchCriteria criteria;
@@ -88,6 +89,7 @@ final class SearchPage {
         <label>Contract<input name="contract" value="{}"></label>
         <input type="hidden" name="state" value="{}">
         <label>Code or reason<input name="code" value="{}"></label>
+        <label>Effect<select name="effect">{}</select></label>
         <label>Changed<select name="since">{}</select></label>
         <button>Find</button>
         </form>
@@ -98,6 +100,7 @@ final class SearchPage {
         criteria.get(SearchCriteria.CONTRACT),
         criteria.get(SearchCriteria.STATE),
         criteria.get(SearchCriteria.CODE),
+        effects(),
         periods());
   }
 
@@ -121,16 +124,26 @@ final class SearchPage {
         label);
   }
 
+  private List<Html> effects() {
+    return options(
+        SearchCriteria.EFFECT, Arrays.stream(Effect.values()).map(Labels::lower), "any", "");
+  }
+
   private List<Html> periods() {
-    String selected = criteria.get(SearchCriteria.SINCE);
-    return Stream.concat(Stream.of(""), SearchCriteria.PERIODS.keySet().stream())
+    return options(
+        SearchCriteria.SINCE, SearchCriteria.PERIODS.keySet().stream(), "at any time", "last ");
+  }
+
+  /** Renders the options of a field, starting with one that does not restrict the search. */
+  private List<Html> options(String field, Stream<String> values, String anyLabel, String prefix) {
+    return Stream.concat(Stream.of(""), values)
         .map(
             value ->
                 Html.of(
                     "<option value=\"{}\"{}>{}</option>",
                     value,
-                    value.equals(selected) ? Html.of(" selected") : Html.EMPTY,
-                    value.isEmpty() ? "at any time" : "last " + value))
+                    value.equalsIgnoreCase(criteria.get(field)) ? Html.of(" selected") : Html.EMPTY,
+                    value.isEmpty() ? anyLabel : prefix + value))
         .toList();
   }
 
@@ -181,7 +194,7 @@ final class SearchPage {
             : Optional.empty();
     return Html.of(
         "{}<span class=\"why\">{}</span>",
-        work.code().map(Labels::code),
+        Labels.outcomeCode(work),
         Labels.explanation(Explanation.of(work, wait)));
   }
 
@@ -194,6 +207,7 @@ final class SearchPage {
             work.scope()),
         work.contractName(),
         Labels.status(work.status()),
+        Labels.effect(work.effect()),
         details(work),
         Labels.attempts(work),
         Labels.timestamp(work.changedAt()));

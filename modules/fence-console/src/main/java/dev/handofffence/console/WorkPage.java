@@ -5,17 +5,17 @@ import dev.handofffence.WorkState;
 import dev.handofffence.console.ConsoleUser.Permission;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.Consequence;
 import dev.handofffence.operator.WorkContent;
 import dev.handofffence.operator.WorkDetails;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkHistoryEntry;
 import dev.handofffence.operator.WorkOperator;
-import dev.handofffence.operator.WorkStatus;
 import dev.handofffence.operator.WorkView;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -120,22 +120,26 @@ final class WorkPage {
 
   /** Renders the actions for a job. A dry run of each action determines whether it is available. */
   private Html choices(WorkView work) {
-    if (work.isPurged() || work.status() == WorkStatus.SUCCEEDED) {
+    if (!Action.anyMayApplyTo(work)) {
       return Html.EMPTY;
     }
     List<Html> choices = new ArrayList<>();
     List<Html> parts = new ArrayList<>();
-    Map<Action, Optional<Problem>> refusals = new EnumMap<>(Action.class);
+
     for (Action action : Action.values()) {
       if (action == Action.RESCHEDULE && work.state() != WorkState.READY) {
         continue; // only ready jobs can be rescheduled, so no dry run is needed
+      } else if (action == Action.CANCEL && work.state() == WorkState.SUCCEEDED) {
+        continue; // a succeeded job is never retried, so a cancellation would change nothing
       }
-      // Resolving a job as rejected has the same preconditions as resolving it as not applied, so
-      // one dry run covers both actions.
-      Action checked = action == Action.REJECTED ? Action.NOT_APPLIED : action;
-      Optional<Problem> refusal = refusals.computeIfAbsent(checked, key -> refusal(key, work));
+      CommandResult dryRun = dryRun(action, work);
+      Optional<Problem> refusal = dryRun.refused().keySet().stream().findAny();
       if (refusal.isEmpty()) {
-        choices.add(choice(action, work));
+        dryRun
+            .preview()
+            .consequences()
+            .keySet()
+            .forEach(each -> choices.add(choice(action, work, each)));
       } else if (!NOT_APPLICABLE.contains(refusal.get())) {
         parts.add(
             Html.of(
@@ -161,7 +165,7 @@ final class WorkPage {
         {}<input type="hidden" name="revision" value="{}">
         <fieldset><legend class="sr-only">Choose one</legend>
         {}</fieldset>
-        {}{}<label>Reason<input name="reason" value="{}" required maxlength="2000"></label>
+        {}{}{}{}<label>Reason<input name="reason" value="{}" required maxlength="2000"></label>
         <button class="strong">Apply</button>
         </form>
         """,
@@ -169,9 +173,34 @@ final class WorkPage {
         context.token(subject(work.workId().toString(), String.valueOf(work.revision()))),
         work.revision(),
         choices,
+        retryOptions(work),
         resultField(work.resultFormat()),
+        referenceField(),
         work.state() == WorkState.READY ? Action.timeField(submitted("runAt")) : Html.EMPTY,
         submitted("reason"));
+  }
+
+  private static List<Html> retryOptions(WorkView work) {
+    List<Html> options = new ArrayList<>();
+    if (work.cancelRequestedAt().isPresent() || work.state() == WorkState.CANCELED) {
+      options.add(
+          ActionInput.checkbox(
+              ActionInput.INCLUDE_CANCELED, "Retry although the job was canceled"));
+    }
+    if (work.rejected()) {
+      options.add(
+          ActionInput.checkbox(
+              ActionInput.INCLUDE_REJECTED, "Retry although the provider rejected the job"));
+    }
+    return options;
+  }
+
+  /** Renders a field that CSS shows only for the actions that can name an operation. */
+  private Html referenceField() {
+    return Html.of(
+        "<label class=\"reference\">Operation ID at the provider (optional)"
+            + "<input name=\"reference\" value=\"{}\" maxlength=\"255\"></label>\n",
+        submitted(ActionInput.REFERENCE));
   }
 
   /**
@@ -206,28 +235,30 @@ final class WorkPage {
   }
 
   /**
-   * Returns the problem that would prevent an action, if any. This method makes a dry run of the
-   * action with placeholders for the result, start time, reason and actor.
+   * Makes a dry run of an action with every option selected, and with placeholders for the result,
+   * start time, reason and actor.
    */
-  private Optional<Problem> refusal(Action action, WorkView work) {
-    WorkFilter filter = WorkFilter.byId(work.workId()).withScope(work.scope());
-    String result = work.resultFormat().equals("none") ? null : "0"; // valid as text and JSON
-    CommandResult outcome =
-        action.execute(
-            context.operator().dryRun(),
-            filter,
-            result,
-            "2000-01-01T00:00",
-            AuditInfo.reason("-").actor("-"));
-    return outcome.refused().keySet().stream().findAny();
+  private CommandResult dryRun(Action action, WorkView work) {
+    Map<String, String> fields = new HashMap<>();
+    fields.put(ActionInput.RUN_AT, "2000-01-01T00:00");
+    fields.put(ActionInput.INCLUDE_CANCELED, ActionInput.CHECKED);
+    fields.put(ActionInput.INCLUDE_REJECTED, ActionInput.CHECKED);
+    if (!work.resultFormat().equals("none")) {
+      fields.put(ActionInput.RESULT, "0"); // valid as text and JSON
+    }
+    return action.execute(
+        context.operator().dryRun(),
+        WorkFilter.byId(work.workId()).withScope(work.scope()),
+        new ActionInput(fields),
+        AuditInfo.reason("-").actor("-"));
   }
 
-  private Html choice(Action action, WorkView work) {
+  private Html choice(Action action, WorkView work, Consequence consequence) {
     if (!context.canOperate()) {
       return Html.of(
           "<li><strong>{}</strong><span>{}</span></li>\n",
           action.label(),
-          action.consequence(work));
+          action.describe(work, consequence));
     }
     return Html.of(
         "<label class=\"choice\"><input type=\"radio\" name=\"action\" value=\"{}\" required{}>"
@@ -235,7 +266,7 @@ final class WorkPage {
         action.value(),
         isChosen(action, work) ? Html.of(" checked") : Html.EMPTY,
         action.label(),
-        action.consequence(work));
+        action.describe(work, consequence));
   }
 
   private static String reason(Problem problem) {
@@ -270,8 +301,7 @@ final class WorkPage {
             .execute(
                 operator,
                 WorkFilter.byId(UUID.fromString(id)).withRevision(Long.parseLong(revision)),
-                request.parameter("result").orElse(null),
-                context.field("runAt"),
+                ActionInput.forOneJob(request),
                 context.audit());
     if (outcome.changed() == 1) {
       return ConsoleResponse.redirect(context.path(PATH + id) + "?done=1");
@@ -289,7 +319,7 @@ final class WorkPage {
     }
     return refused.keySet().stream()
         .findAny()
-        .map(problem -> "Nothing was changed. " + problem.message() + " " + problem.fix())
+        .map(problem -> "Nothing was changed. " + problem.message() + " " + Labels.fix(problem))
         .orElse("Nothing was changed: the job no longer exists.");
   }
 

@@ -197,9 +197,9 @@ final class ConsoleFixture implements AutoCloseable {
 
     @Override
     public WorkExit<String> execute(WorkContext<String, String> work) {
-      return exit instanceof WorkExit.Succeeded<String> success
-          ? work.handOff(tx -> true).thenSend(key -> success.result())
-          : exit;
+      boolean needsHandoff =
+          exit instanceof WorkExit.Succeeded || exit instanceof WorkExit.Rejected;
+      return needsHandoff ? work.handOff(tx -> true).thenSubmit(key -> exit) : exit;
     }
   }
 

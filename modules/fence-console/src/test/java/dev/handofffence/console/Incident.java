@@ -25,8 +25,7 @@ final class Incident
     implements WorkExecutor<String, String>, WorkCompletionHandler<String, String> {
 
   static final WorkContract<String, String> PAYOUT =
-      WorkContract.of("send-payout", String.class, String.class, ProviderSafety.PROVIDER_KEYED)
-          .notifyOnCompletion();
+      WorkContract.of("send-payout", String.class, String.class, ProviderSafety.PROVIDER_KEYED);
 
   static void create(ConsoleFixture fixture) {
     WorkQueue queue = fixture.queue();
@@ -42,7 +41,11 @@ final class Incident
     queue.enqueueAndCommit(PAYOUT.request("payout-recent-decline", "declined"));
     worker.runOnce(6, Duration.ofMinutes(5));
     // The provider rejected payout-conflict above, so reporting it as applied creates a conflict.
-    queue.complete(PAYOUT, "payout-conflict", "po_82", Evidence.applied("po_82"));
+    queue.complete(
+        PAYOUT,
+        queue.find(PAYOUT, "payout-conflict").orElseThrow().providerKey(),
+        "po_82",
+        Evidence.applied("po_82"));
     queue.enqueueAndCommit(PAYOUT.request("payout-later", "paid").delay(Duration.ofDays(1)));
   }
 

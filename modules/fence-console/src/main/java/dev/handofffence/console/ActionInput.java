@@ -1,0 +1,81 @@
+package dev.handofffence.console;
+
+import dev.handofffence.Evidence;
+import dev.handofffence.operator.WorkFilter;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * What an operator has entered for an {@link Action}, apart from the reason.
+ *
+ * @param fields the non-empty values of the form, by field name
+ */
+record ActionInput(Map<String, String> fields) {
+
+  static final String RESULT = "result";
+  static final String REFERENCE = "reference";
+
+  /** The new start time in UTC, such as {@code 2030-01-31T09:00}. */
+  static final String RUN_AT = "runAt";
+
+  static final String INCLUDE_CANCELED = "includeCanceled";
+  static final String INCLUDE_REJECTED = "includeRejected";
+
+  /** The value of a selected checkbox. */
+  static final String CHECKED = "yes";
+
+  static ActionInput forOneJob(ConsoleRequest request) {
+    return of(request, List.of(RESULT, REFERENCE, RUN_AT, INCLUDE_CANCELED, INCLUDE_REJECTED));
+  }
+
+  /** Omits the result and the reference, which can be true of only one job. */
+  static ActionInput forSeveralJobs(ConsoleRequest request) {
+    return of(request, List.of(RUN_AT, INCLUDE_CANCELED, INCLUDE_REJECTED));
+  }
+
+  private static ActionInput of(ConsoleRequest request, List<String> names) {
+    Map<String, String> fields = new LinkedHashMap<>();
+    names.forEach(name -> request.parameter(name).ifPresent(value -> fields.put(name, value)));
+    return new ActionInput(fields);
+  }
+
+  String runAt() {
+    return fields.getOrDefault(RUN_AT, "");
+  }
+
+  boolean isChecked(String name) {
+    return CHECKED.equals(fields.get(name));
+  }
+
+  /** Adds the options of a retry that the operator has selected. */
+  WorkFilter withRetryOptions(WorkFilter filter) {
+    WorkFilter jobs = isChecked(INCLUDE_CANCELED) ? filter.includingCanceled() : filter;
+    return isChecked(INCLUDE_REJECTED) ? jobs.includingRejected() : jobs;
+  }
+
+  Evidence<String> applied() {
+    return withReference(Evidence.applied(fields.get(RESULT)));
+  }
+
+  Evidence<String> rejected() {
+    return withReference(Evidence.rejected("rejected"));
+  }
+
+  private Evidence<String> withReference(Evidence<String> evidence) {
+    return Optional.ofNullable(fields.get(REFERENCE)).map(evidence::withReference).orElse(evidence);
+  }
+
+  /**
+   * Renders an option of a retry. It is never preselected. CSS shows it only while {@link
+   * Action#RETRY} is selected.
+   */
+  static Html checkbox(String name, String label) {
+    return Html.of(
+        "<label class=\"retry-option\"><input type=\"checkbox\" name=\"{}\" value=\"{}\"> {}</label>\n",
+        name,
+        CHECKED,
+        label);
+  }
+}
