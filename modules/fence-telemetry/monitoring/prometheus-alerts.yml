@@ -5,7 +5,7 @@ groups:
   - name: handoff-fence
     rules:
       - alert: FenceProviderErrors
-        expr: max by (contract, code) (fence_work_retrying) > 5
+        expr: sum by (contract, code) (max by (contract, code, effect) (fence_work_retrying)) > 5
         for: 30s
         labels:
           severity: page
@@ -37,7 +37,7 @@ groups:
           summary: "The oldest {{ $labels.contract }} job has been due for {{ $value | humanizeDuration }}"
           description: "Workers are too few or lack an executor for this contract, or a pause or limit applies (fence flow status)."
       - alert: FenceWorkSuspended
-        expr: max by (contract, code) (fence_work_suspended) > 0
+        expr: sum by (contract, code) (max by (contract, code, effect) (fence_work_suspended)) > 0
         for: 10m
         labels:
           severity: ticket

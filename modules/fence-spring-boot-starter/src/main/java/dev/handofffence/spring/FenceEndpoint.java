@@ -74,6 +74,7 @@ final class FenceEndpoint {
     Map<String, Object> details = new LinkedHashMap<>();
     details.put("contract", count.contract());
     count.code().ifPresent(code -> details.put("code", code));
+    details.put("effect", count.effect().name());
     details.put("count", count.count());
     details.put("oldest", count.age().toString());
     return details;

@@ -43,7 +43,7 @@ class ErrorReportingTest {
       implements WorkCompletionHandler<String, String> {
     @Override
     public WorkContract<String, String> contract() {
-      return CONTRACT.notifyOnCompletion();
+      return CONTRACT;
     }
 
     @Override

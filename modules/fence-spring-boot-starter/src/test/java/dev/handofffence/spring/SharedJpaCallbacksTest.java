@@ -34,8 +34,7 @@ class SharedJpaCallbacksTest {
   private static final int JOBS = 100;
 
   private static final WorkContract<String, String> CONTRACT =
-      WorkContract.of("deposit", String.class, String.class, ProviderSafety.IDEMPOTENT)
-          .notifyOnCompletion();
+      WorkContract.of("deposit", String.class, String.class, ProviderSafety.IDEMPOTENT);
 
   @Entity(name = "balance")
   static class Balance {

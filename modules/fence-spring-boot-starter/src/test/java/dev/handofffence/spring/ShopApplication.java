@@ -58,8 +58,7 @@ class ShopApplication {
         WorkContract.of("charge-card", Charge.class, String.class, ProviderSafety.PROVIDER_KEYED)
             .retryPolicy(
                 RetryPolicy.during(Duration.ofDays(1))
-                    .backoff(Duration.ofMillis(100), Duration.ofSeconds(1)))
-            .notifyOnCompletion();
+                    .backoff(Duration.ofMillis(100), Duration.ofSeconds(1)));
 
     private final Bank bank;
 

@@ -186,11 +186,12 @@ final class StoreGauges implements AutoCloseable {
     return counts.stream().mapToLong(each -> each.age().toMillis()).max().orElse(0) / 1000.0;
   }
 
-  /** Sets a gauge to the number of matching jobs, by contract and code. */
+  /** Sets a gauge to the number of matching jobs, by contract, code and effect. */
   private void setJobs(CountGauge gauge, List<WorkCount> counts, Predicate<WorkCount> filter) {
     gauge.set(
         counts.stream().filter(filter),
-        each -> Tags.of("contract", each.contract(), "code", codeTag.apply(each.code())),
+        each ->
+            tags(each.contract(), "effect", each.effect()).and("code", codeTag.apply(each.code())),
         WorkCount::count);
   }
 

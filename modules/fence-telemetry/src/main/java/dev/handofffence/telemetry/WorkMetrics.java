@@ -31,7 +31,7 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
   /** Gauge: seconds since the oldest ready job became due. */
   public static final String QUEUE_LAG = "fence.queue.lag";
 
-  /** Gauge: jobs waiting for a retry. */
+  /** Gauge: jobs waiting for a retry, by contract, code and effect (yes, no or unknown). */
   public static final String RETRYING = "fence.work.retrying";
 
   /**
@@ -54,7 +54,7 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
    */
   public static final String SCHEDULES = "fence.schedules";
 
-  /** Gauge: jobs waiting for a reconciler or an operator. */
+  /** Gauge: jobs waiting for a reconciler or an operator, by contract, code and effect. */
   public static final String SUSPENDED = "fence.work.suspended";
 
   /**
@@ -70,8 +70,8 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
   public static final String FAILING_CALLS = "fence.calls.failing";
 
   /**
-   * Gauge: pending jobs, by contract and code. A job is pending if its provider will report the
-   * outcome later.
+   * Gauge: pending jobs, by contract, code and effect. A job is pending if its provider will report
+   * the outcome later.
    */
   public static final String PENDING = "fence.work.pending";
 

@@ -2,6 +2,7 @@ package dev.handofffence.telemetry;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.handofffence.Effect;
 import dev.handofffence.Limit;
 import dev.handofffence.Problem;
 import dev.handofffence.operator.ErrorSource;
@@ -127,6 +128,7 @@ class WorkMetricsTest {
                   "charge-card",
                   WorkStatus.QUEUED,
                   Optional.empty(),
+                  Effect.NO,
                   3,
                   Duration.ofSeconds(90),
                   Duration.ZERO),
@@ -134,13 +136,23 @@ class WorkMetricsTest {
                   "charge-card",
                   WorkStatus.RETRYING,
                   Optional.of("provider_503"),
+                  Effect.NO,
                   2,
+                  Duration.ofSeconds(5),
+                  Duration.ZERO),
+              new WorkCount(
+                  "charge-card",
+                  WorkStatus.RETRYING,
+                  Optional.of("provider_503"),
+                  Effect.UNKNOWN,
+                  4,
                   Duration.ofSeconds(5),
                   Duration.ZERO),
               new WorkCount(
                   "charge-card",
                   WorkStatus.NEEDS_ATTENTION,
                   Optional.of("ambiguous_outcome"),
+                  Effect.UNKNOWN,
                   1,
                   Duration.ofDays(1),
                   Duration.ZERO),
@@ -148,6 +160,7 @@ class WorkMetricsTest {
                   "charge-card",
                   WorkStatus.FAILED,
                   Optional.of("declined"),
+                  Effect.NO,
                   7,
                   Duration.ofDays(2),
                   Duration.ZERO)));
@@ -160,8 +173,9 @@ class WorkMetricsTest {
     assertThat(registry.scrape())
         .contains(
             "fence_queue_lag_seconds{contract=\"charge-card\"} 90.0",
-            "fence_work_retrying{code=\"provider_503\",contract=\"charge-card\"} 2.0",
-            "fence_work_suspended{code=\"ambiguous_outcome\",contract=\"charge-card\"} 1.0",
+            "fence_work_retrying{code=\"provider_503\",contract=\"charge-card\",effect=\"no\"} 2.0",
+            "fence_work_retrying{code=\"provider_503\",contract=\"charge-card\",effect=\"unknown\"} 4.0",
+            "fence_work_suspended{code=\"ambiguous_outcome\",contract=\"charge-card\",effect=\"unknown\"} 1.0",
             "fence_worker_healthy 1.0",
             "fence_calls_failing{contract=\"charge-card\",source=\"callback\"} 4.0",
             "fence_worker_utilization 0.25",
