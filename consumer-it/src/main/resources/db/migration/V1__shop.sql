@@ -14,5 +14,5 @@ CREATE TABLE orders
     PRIMARY KEY (id, customer_id)
 );
 
-COMMENT ON COLUMN orders.payment IS 'The final state of the payment; null while it is in progress.';
+COMMENT ON COLUMN orders.payment IS 'Whether the customer was charged: YES, NO or UNKNOWN; null while the payment is in progress.';
 COMMENT ON COLUMN orders.reference IS 'The ID of the charge at the payment provider.';

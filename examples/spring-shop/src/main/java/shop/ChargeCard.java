@@ -24,8 +24,7 @@ record ChargeCard(StripeGateway stripe, Orders orders)
 
   static final WorkContract<Charge, String> CONTRACT =
       WorkContract.of("charge-card", Charge.class, String.class, PROVIDER_KEYED)
-          .provider(StripeGateway.PROVIDER)
-          .notifyOnCompletion();
+          .provider(StripeGateway.PROVIDER);
 
   @Override
   public WorkContract<Charge, String> contract() {

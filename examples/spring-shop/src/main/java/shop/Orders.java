@@ -1,5 +1,6 @@
 package shop;
 
+import dev.handofffence.Effect;
 import dev.handofffence.Work;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkState;
@@ -70,13 +71,15 @@ class Orders {
 
   void recordPayment(Work<Charge, String> work) {
     ShopOrder order = lock(work.payload().orderId());
-    if (work.state() != WorkState.SUCCEEDED) {
+    if (work.effect() == Effect.UNKNOWN) {
+      return; // The order keeps its status until an operator or new evidence resolves the job.
+    } else if (work.effect() == Effect.NO) {
       order.payment =
           work.state() == WorkState.CANCELED ? "canceled" : work.code().orElse("failed");
       return;
     }
     order.payment = "paid";
-    order.reference = work.result().or(work::reference).orElse(null);
+    order.reference = work.reference().or(work::result).orElse(null);
     if (order.canceled) {
       refund(order);
     } else {
@@ -85,8 +88,10 @@ class Orders {
     }
   }
 
-  void recordRefund(UUID id, boolean succeeded) {
-    lock(id).payment = succeeded ? "refunded" : "refund_failed";
+  void recordRefund(UUID id, Effect effect) {
+    if (effect != Effect.UNKNOWN) {
+      lock(id).payment = effect == Effect.YES ? "refunded" : "refund_failed";
+    }
   }
 
   private void refund(ShopOrder order) {

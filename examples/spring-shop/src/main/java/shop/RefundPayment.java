@@ -13,7 +13,6 @@ import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkReconciler;
-import dev.handofffence.WorkState;
 import java.time.Duration;
 import java.util.UUID;
 import org.jooq.DSLContext;
@@ -30,8 +29,7 @@ record RefundPayment(StripeGateway stripe, Orders orders)
 
   static final WorkContract<String, String> CONTRACT =
       WorkContract.of("refund-payment", String.class, String.class, PROVIDER_KEYED)
-          .provider(StripeGateway.PROVIDER)
-          .notifyOnCompletion();
+          .provider(StripeGateway.PROVIDER);
 
   @Override
   public WorkContract<String, String> contract() {
@@ -47,8 +45,8 @@ record RefundPayment(StripeGateway stripe, Orders orders)
 
   private static WorkExit<String> exit(Refund refund) {
     return switch (refund.getStatus()) {
-      case "succeeded" -> WorkExit.succeeded(refund.getId());
-      case "failed", "canceled" -> WorkExit.rejected(refund.getStatus());
+      case "succeeded" -> WorkExit.succeeded(refund.getId(), refund.getId());
+      case "failed", "canceled" -> WorkExit.rejected(refund.getStatus(), refund.getId());
       default -> WorkExit.pending(refund.getId(), Duration.ofDays(1));
     };
   }
@@ -61,7 +59,7 @@ record RefundPayment(StripeGateway stripe, Orders orders)
     }
     Refund refund = stripe.retrieveRefund(work.reference().get());
     return switch (refund.getStatus()) {
-      case "succeeded" -> Evidence.applied(refund.getId());
+      case "succeeded" -> Evidence.applied(refund.getId()).withReference(refund.getId());
       case "failed", "canceled" -> Evidence.rejected(refund.getStatus());
       default -> Evidence.unknown();
     };
@@ -69,6 +67,6 @@ record RefundPayment(StripeGateway stripe, Orders orders)
 
   @Override
   public void onCompletion(DSLContext tx, Work<String, String> work) {
-    orders.recordRefund(UUID.fromString(work.key()), work.state() == WorkState.SUCCEEDED);
+    orders.recordRefund(UUID.fromString(work.key()), work.effect());
   }
 }

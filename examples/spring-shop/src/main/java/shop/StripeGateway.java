@@ -29,12 +29,12 @@ class StripeGateway {
   }
 
   PaymentIntent charge(UUID key, Charge charge) throws StripeException {
-    return client.v1().paymentIntents().create(charge.toParams(), options(key));
+    return client.v1().paymentIntents().create(charge.toParams(key), options(key));
   }
 
   /**
    * Finds a job's payment by the PaymentIntent ID that is stored as the job's reference. If the job
-   * has no reference, searches for a successful payment of the order instead. Stripe's search is
+   * has no reference, searches for a successful payment with its provider key. Stripe's search is
    * eventually consistent, so such a payment may exist even if the result is empty. For the same
    * reason, the search ignores failed payments: a later attempt may have succeeded.
    */
@@ -42,7 +42,7 @@ class StripeGateway {
     if (work.reference().isPresent()) {
       return Optional.of(client.v1().paymentIntents().retrieve(work.reference().get()));
     }
-    String query = "metadata['order']:'" + work.payload().orderId() + "' AND status:'succeeded'";
+    String query = "metadata['provider_key']:'" + work.providerKey() + "' AND status:'succeeded'";
     var search = PaymentIntentSearchParams.builder().setQuery(query).build();
     return client.v1().paymentIntents().search(search).getData().stream().findFirst();
   }

@@ -9,6 +9,7 @@ import dev.handofffence.WorkExit;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.UUID;
 
 /**
  * Maps Stripe's responses to a {@link WorkExit} for executors, or to {@link Evidence} for webhooks
@@ -20,9 +21,10 @@ final class StripeOutcomes {
 
   static WorkExit<String> ofPayment(PaymentIntent payment) {
     return switch (payment.getStatus()) {
-      case "succeeded" -> WorkExit.succeeded(payment.getId());
+      case "succeeded" -> WorkExit.succeeded(payment.getId(), payment.getId());
       case "processing" -> WorkExit.pending(payment.getId(), Duration.ofDays(14));
-      case "canceled", "requires_payment_method" -> WorkExit.rejected(payment.getStatus());
+      case "canceled", "requires_payment_method" ->
+          WorkExit.rejected(payment.getStatus(), payment.getId());
       default -> WorkExit.reconcile(payment.getStatus());
     };
   }
@@ -37,16 +39,32 @@ final class StripeOutcomes {
     return switch (status) {
       case 400, 404 -> WorkExit.failedWithoutEffect(code);
       case 401, 403 -> WorkExit.retryBeforeEffect(code);
-      case 402 -> WorkExit.rejected(code);
+      case 402 -> declined(code, e);
       case 429 -> WorkExit.throttled(code, retryAfter(e));
       default -> isReplay(e) ? WorkExit.reconcile(code) : WorkExit.ambiguous(code);
     };
   }
 
+  private static WorkExit<String> declined(String code, StripeException e) {
+    return Optional.ofNullable(e.getStripeError())
+        .map(StripeError::getPaymentIntent)
+        .map(payment -> WorkExit.<String>rejected(code, payment.getId()))
+        .orElseGet(() -> WorkExit.rejected(code));
+  }
+
+  /** Returns the provider key of the job that created a payment, or empty if no job did. */
+  static Optional<UUID> providerKey(PaymentIntent payment) {
+    try {
+      return Optional.ofNullable(payment.getMetadata().get("provider_key")).map(UUID::fromString);
+    } catch (IllegalArgumentException e) {
+      return Optional.empty();
+    }
+  }
+
   static Evidence<String> evidence(PaymentIntent payment) {
     StripeError error = payment.getLastPaymentError();
     return switch (payment.getStatus()) {
-      case "succeeded" -> Evidence.applied(payment.getId());
+      case "succeeded" -> Evidence.applied(payment.getId()).withReference(payment.getId());
       case "canceled" -> Evidence.rejected("canceled");
       // Both new and failed payments have this status. Only a failed payment has an error.
       case "requires_payment_method" ->

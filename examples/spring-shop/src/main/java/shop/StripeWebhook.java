@@ -8,6 +8,8 @@ import com.stripe.model.PaymentIntent;
 import com.stripe.net.Webhook;
 import dev.handofffence.Evidence;
 import dev.handofffence.WorkQueue;
+import java.util.Optional;
+import java.util.UUID;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.http.HttpStatus;
 import org.springframework.web.bind.annotation.ExceptionHandler;
@@ -27,10 +29,10 @@ record StripeWebhook(WorkQueue queue, @Value("${stripe.webhook-secret}") String 
     Event event = Webhook.constructEvent(body, signature, secret);
     // getObject() would be empty for an event of another API version.
     if (event.getDataObjectDeserializer().deserializeUnsafe() instanceof PaymentIntent payment) {
-      String order = payment.getMetadata().get("order");
+      Optional<UUID> key = StripeOutcomes.providerKey(payment);
       Evidence<String> evidence = StripeOutcomes.evidence(payment);
-      if (order != null && !evidence.isUnknown()) {
-        return queue.complete(ChargeCard.CONTRACT, order, payment.getId(), evidence).name();
+      if (key.isPresent() && !evidence.isUnknown()) {
+        return queue.complete(ChargeCard.CONTRACT, key.get(), payment.getId(), evidence).name();
       }
     }
     return "IGNORED";

@@ -86,9 +86,9 @@ final class FakeStripe implements AutoCloseable {
   }
 
   /** Adds a declined PaymentIntent whose idempotency key has expired. */
-  synchronized void addDeclinedPayment(UUID order) {
+  synchronized void addDeclinedPayment(UUID providerKey) {
     Map<String, Object> payment = create("pi_", "payment_intent", "requires_payment_method");
-    payment.put("metadata", Map.of("order", order.toString()));
+    payment.put("metadata", Map.of("provider_key", providerKey.toString()));
     payment.put("last_payment_error", Map.of("code", "card_declined"));
   }
 
@@ -203,9 +203,18 @@ final class FakeStripe implements AutoCloseable {
           default -> method.replaceFirst("^pm_", "");
         };
     Map<String, Object> payment = create("pi_", "payment_intent", status);
-    payment.put("metadata", Map.of("order", params.getOrDefault("metadata[order]", "")));
+    payment.put(
+        "metadata",
+        Map.of(
+            "order",
+            params.getOrDefault("metadata[order]", ""),
+            "provider_key",
+            params.getOrDefault("metadata[provider_key]", "")));
     return switch (method) {
-      case "pm_declined" -> error(402, Map.of("type", "card_error", "code", "card_declined"));
+      case "pm_declined" ->
+          error(
+              402,
+              Map.of("type", "card_error", "code", "card_declined", "payment_intent", payment));
       case "pm_500" -> error(500, Map.of("type", "api_error"));
       default -> ok(payment);
     };
@@ -237,7 +246,7 @@ final class FakeStripe implements AutoCloseable {
     };
   }
 
-  /** Searches PaymentIntents by order and status. Clauses can be combined with AND. */
+  /** Searches PaymentIntents by provider key and status. Clauses can be combined with AND. */
   private Response search(String query) {
     List<String> clauses = List.of(query.split(" AND ", -1));
     var found =
@@ -249,9 +258,9 @@ final class FakeStripe implements AutoCloseable {
   }
 
   private static boolean matches(Map<String, Object> payment, String clause) {
-    String order = clause.replaceFirst("metadata\\['order']:'(.*)'", "$1");
+    Map<?, ?> metadata = (Map<?, ?>) payment.getOrDefault("metadata", Map.of());
     return clause.equals("status:'" + payment.get("status") + "'")
-        || Map.of("order", order).equals(payment.get("metadata"));
+        || clause.equals("metadata['provider_key']:'" + metadata.get("provider_key") + "'");
   }
 
   private static Map<String, String> parse(String form) {
@@ -271,7 +280,7 @@ final class FakeStripe implements AutoCloseable {
     return error(404, Map.of("type", "invalid_request_error", "code", "resource_missing"));
   }
 
-  private static Response error(int status, Map<String, String> error) {
+  private static Response error(int status, Map<String, ?> error) {
     return new Response(status, JSON.toJson(Map.of("error", error)));
   }
 

@@ -35,7 +35,7 @@ final class Incident {
           .backoff(Duration.ofMinutes(1), Duration.ofMinutes(4));
 
   private static final WorkContract<Integer, String> CHARGE =
-      contract("charge-card", ProviderSafety.PROVIDER_KEYED).notifyOnCompletion();
+      contract("charge-card", ProviderSafety.PROVIDER_KEYED);
   private static final WorkContract<Integer, String> RECEIPT =
       contract("send-receipt", ProviderSafety.IDEMPOTENT);
   private static final WorkContract<Integer, String> SHIPMENT =
@@ -110,7 +110,9 @@ final class Incident {
     if (!recovered && minutesAgo <= OUTAGE_MINUTES) {
       throw new HttpException(503, "Service Unavailable: POST /v1/payment_intents");
     }
-    return order % 13 == 0 ? WorkExit.rejected("card_declined") : WorkExit.succeeded("pi_" + order);
+    return order % 13 == 0
+        ? WorkExit.rejected("card_declined")
+        : WorkExit.succeeded("pi_" + order, "pi_" + order);
   }
 
   private WorkExit<String> ship(int order) throws HttpException {

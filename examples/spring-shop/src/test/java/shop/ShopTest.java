@@ -193,6 +193,46 @@ class ShopTest {
     assertThat(deliver(stripe.update("pi_1", status))).isEqualTo("DUPLICATE");
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "'', IGNORED",
+    "of-another-system, IGNORED",
+    "7d0f5c1e-93b2-4a68-b1d4-52e8a06c3f97, NOT_FOUND"
+  })
+  void foreignPaymentWithTheSameOrderId_doesNotPayTheOrder(String key, String status)
+      throws Exception {
+    pay("pm_processing");
+    Map<String, Object> metadata =
+        key.isEmpty() ? Map.of("order", order) : Map.of("order", order, "provider_key", key);
+    Map<String, Object> foreign =
+        Map.of(
+            "object", "payment_intent", "id", "pi_9", "status", "succeeded", "metadata", metadata);
+    assertThat(deliver(FakeStripe.event("payment_intent.succeeded", foreign))).isEqualTo(status);
+    runJobs();
+    assertThat(payment()).isEqualTo("open");
+  }
+
+  @Test
+  void secondPaymentOfAJob_isAConflict() throws Exception {
+    pay("pm_card_visa");
+    assertThat(job().reference()).contains("pi_1");
+    assertThat(deliver(stripe.update("pi_1", "succeeded").replace("pi_1", "pi_2")))
+        .isEqualTo("CONFLICT");
+    runJobs();
+    assertThat(smtp.effects()).hasSize(1);
+  }
+
+  @Test
+  void paymentThatSucceedsAfterTheJobFailed_paysTheOrder() throws Exception {
+    stripe.failNextPost(400, "invalid_request_error");
+    pay("pm_card_visa");
+    stripe.addDeclinedPayment(job().providerKey());
+    assertThat(deliver(stripe.update("pi_1", "succeeded"))).isEqualTo("CONFLICT");
+    runJobs();
+    assertThat(job().state()).isEqualTo(WorkState.FAILED);
+    assertThat(payment()).isEqualTo("paid");
+  }
+
   @Test
   void forgedOrStaleWebhook_isRejected() throws Exception {
     pay("pm_processing");
@@ -217,7 +257,7 @@ class ShopTest {
             "status",
             "requires_payment_method",
             "metadata",
-            Map.of("order", order));
+            Map.of("provider_key", job().providerKey()));
     assertThat(deliver(FakeStripe.event("payment_intent.created", created))).isEqualTo("IGNORED");
     assertThat(deliver(FakeStripe.event("customer.created", Map.of("object", "customer"))))
         .isEqualTo("IGNORED");
@@ -228,7 +268,7 @@ class ShopTest {
   @CsvSource({"1, open", "2, paid"})
   void earlierDecline_doesNotHideACharge(int indexedPayments, String payment) {
     order = orders.create(1, "pm_500", 1999);
-    stripe.addDeclinedPayment(order);
+    stripe.addDeclinedPayment(job().providerKey());
     stripe.limitSearchIndex(indexedPayments);
     runJobs();
     assertLedger(2, 1);

@@ -18,8 +18,7 @@ record ChargeCard(PaymentProvider provider)
     implements WorkExecutor<Charge, String>, WorkCompletionHandler<Charge, String> {
 
   static final WorkContract<Charge, String> CONTRACT =
-      WorkContract.of("charge-card", Charge.class, String.class, PROVIDER_KEYED)
-          .notifyOnCompletion();
+      WorkContract.of("charge-card", Charge.class, String.class, PROVIDER_KEYED);
 
   @Override
   public WorkContract<Charge, String> contract() {
@@ -31,6 +30,7 @@ record ChargeCard(PaymentProvider provider)
     return work.handOff(tx -> mayCharge(tx, work.payload().customerId()))
         .ifDenied(failedWithoutEffect("not_authorized"))
         .ifThrown(CardDeclined.class, e -> failedWithoutEffect("card_declined"))
+        .withReference(chargeId -> chargeId)
         .thenSend(key -> provider.charge(key, work.payload()));
   }
 
@@ -54,8 +54,8 @@ record ChargeCard(PaymentProvider provider)
   @Override
   public void onCompletion(DSLContext tx, Work<Charge, String> work) {
     tx.update(ORDERS)
-        .set(ORDERS.PAYMENT, work.state().name())
-        .set(ORDERS.REFERENCE, work.result().orElse(null))
+        .set(ORDERS.PAYMENT, work.effect().name())
+        .set(ORDERS.REFERENCE, work.reference().orElse(null))
         .where(ORDERS.ID.eq(work.payload().orderId()))
         .and(ORDERS.CUSTOMER_ID.eq(work.payload().customerId()))
         .returning(ORDERS.ID)

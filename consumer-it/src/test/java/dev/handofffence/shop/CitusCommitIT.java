@@ -73,7 +73,12 @@ class CitusCommitIT {
                     .thenSubmit(id -> WorkExit.pending("ch_1", Duration.ofHours(1)))));
 
     assertAtomic(
-        queue -> queue.complete(ChargeCard.CONTRACT, key, "ch_1", Evidence.applied("ch_1")),
+        queue ->
+            queue.complete(
+                ChargeCard.CONTRACT,
+                queue.find(ChargeCard.CONTRACT, key).orElseThrow().providerKey(),
+                "ch_1",
+                Evidence.applied("ch_1")),
         "durable.outcome");
   }
 
@@ -134,7 +139,7 @@ class CitusCommitIT {
     shop.recover();
     shop.runOnce(shop.chargeCard);
 
-    assertThat(shop.payments()).containsExactly("SUCCEEDED");
+    assertThat(shop.payments()).containsExactly("YES");
     assertThat(shop.charges.values()).singleElement().matches(calls -> calls.size() == 1);
   }
 
@@ -149,7 +154,7 @@ class CitusCommitIT {
     shop.runOnce(shop.chargeCard);
 
     assertThat(shop.charges).hasSize(1);
-    assertThat(shop.payments()).containsExactly("SUCCEEDED");
+    assertThat(shop.payments()).containsExactly("YES");
   }
 
   @Test
@@ -171,7 +176,7 @@ class CitusCommitIT {
     run.join();
     shop.runOnce(executor);
 
-    assertThat(shop.payments()).containsExactly("SUCCEEDED");
+    assertThat(shop.payments()).containsExactly("YES");
   }
 
   /**

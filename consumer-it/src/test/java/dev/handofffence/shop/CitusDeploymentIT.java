@@ -131,6 +131,6 @@ class CitusDeploymentIT {
     assertThat(shop.store.check()).isEmpty();
     assertThat(diagnosis()).doesNotContainIgnoringCase("citus");
     shop.runOnce(shop.chargeCard);
-    assertThat(shop.payments()).containsExactly("SUCCEEDED");
+    assertThat(shop.payments()).containsExactly("YES");
   }
 }

@@ -115,7 +115,7 @@ class CitusLoadIT {
 
   private void assertLedgers() {
     List<UUID> orders = ids("id FROM orders");
-    List<UUID> paid = ids("id FROM orders WHERE payment = 'SUCCEEDED'");
+    List<UUID> paid = ids("id FROM orders WHERE payment = 'YES'");
     assertThat(orders)
         .containsAll(confirmedOrders)
         .containsExactlyInAnyOrderElementsOf(

@@ -231,6 +231,6 @@ class CitusLocksIT {
     assertThat(isRevoked).isTrue();
     shop.runOnce(shop.chargeCard);
     assertThat(shop.charges).isEmpty();
-    assertThat(shop.payments()).containsExactly("FAILED");
+    assertThat(shop.payments()).containsExactly("NO");
   }
 }

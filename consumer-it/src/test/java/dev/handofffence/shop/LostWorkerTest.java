@@ -37,7 +37,7 @@ class LostWorkerTest {
     shop.takeOver(order, bank);
 
     assertThat(bank.charges()).isOne();
-    assertThat(shop.completions(order)).containsExactly("SUCCEEDED");
+    assertThat(shop.completions(order)).containsExactly("YES");
   }
 
   /**
@@ -56,6 +56,6 @@ class LostWorkerTest {
     }
 
     assertThat(bank.calls()).isOne();
-    assertThat(shop.completions(order)).containsExactly("SUCCEEDED");
+    assertThat(shop.completions(order)).containsExactly("YES");
   }
 }

@@ -178,6 +178,6 @@ class PlainFlywayTest {
     Worker.builder(queue).register(new ChargeCard(bank)).runOnce(100, Duration.ofMinutes(5));
 
     assertThat(bank.calls()).isOne();
-    assertThat(db.fetchValue(ORDERS.PAYMENT, ORDERS.ID.eq(order))).isEqualTo("SUCCEEDED");
+    assertThat(db.fetchValue(ORDERS.PAYMENT, ORDERS.ID.eq(order))).isEqualTo("YES");
   }
 }

@@ -51,7 +51,7 @@ class ShopTest {
 
     shop.runOnce(bank);
 
-    assertThat(shop.completions(order)).containsExactly("SUCCEEDED");
+    assertThat(shop.completions(order)).containsExactly("YES");
     assertThat(shop.reference(order)).startsWith("ch_");
     assertThat(bank.calls()).isOne();
   }
@@ -84,7 +84,7 @@ class ShopTest {
 
     shop.runOnce(bank);
 
-    assertThat(shop.completions(order)).containsExactly("FAILED");
+    assertThat(shop.completions(order)).containsExactly("NO");
     assertThat(bank.calls()).isZero();
   }
 
@@ -97,7 +97,7 @@ class ShopTest {
           throw new CardDeclined();
         });
 
-    assertThat(shop.completions(order)).containsExactly("FAILED");
+    assertThat(shop.completions(order)).containsExactly("NO");
     assertThat(shop.queue.find(ChargeCard.CONTRACT, "order-" + order).orElseThrow().code())
         .contains("card_declined");
   }
@@ -116,7 +116,7 @@ class ShopTest {
 
     assertThat(bank.calls()).isEqualTo(2);
     assertThat(bank.charges()).isOne();
-    assertThat(shop.completions(order)).containsExactly("SUCCEEDED");
+    assertThat(shop.completions(order)).containsExactly("YES");
   }
 
   @Test
