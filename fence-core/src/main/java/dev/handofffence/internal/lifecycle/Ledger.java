@@ -273,6 +273,11 @@ final class Ledger {
     };
   }
 
+  /** Returns what an attempt has reported or, failing that, what was assumed about it. */
+  Optional<Fact.Kind> reportOf(int generation) {
+    return lateReport(generation).or(() -> permit(generation).map(Permit::report)).map(Fact::kind);
+  }
+
   /** Whether a failover or restore may have lost commits after the given claim. */
   boolean hasLossAfter(int generation) {
     return requests.stream().anyMatch(each -> each.isLoss() && each.generation() > generation);

@@ -4,7 +4,6 @@ import static dev.handofffence.internal.lifecycle.Instants.earliest;
 import static dev.handofffence.internal.lifecycle.Instants.latest;
 import static dev.handofffence.internal.lifecycle.Instants.reaches;
 
-import dev.handofffence.Effect;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkState;
 import dev.handofffence.internal.lifecycle.Timeline.Failover;
@@ -29,6 +28,13 @@ final class Losses {
   private final Job job;
   private final JobRow row;
   private final Declaration declared;
+
+  /**
+   * A job with a reported success sends nothing, so it has no attempt to lose. A loss would also
+   * seem to explain a disputed success that was stored before it.
+   */
+  private final boolean hasSuccess;
+
   private final List<Fact> facts = new ArrayList<>();
   private int generation;
   private @Nullable Instant endedAt;
@@ -36,7 +42,9 @@ final class Losses {
   Losses(Job job) {
     this.job = job;
     this.row = job.row;
-    this.declared = job.ledger(job.facts.permits(), List.of()).present();
+    Ledger stored = job.ledger(job.facts.permits(), List.of());
+    this.declared = stored.present();
+    this.hasSuccess = stored.hasSuccess();
     this.generation = Math.max(row.generation, row.lostGeneration);
   }
 
@@ -66,7 +74,7 @@ final class Losses {
 
   /** Adds the loss of a restore, which is assumed to have preceded an epoch rotation. */
   void addRotation() {
-    if (job.hasOldEpoch() && row.effect != Effect.YES) {
+    if (job.hasOldEpoch() && !hasSuccess) {
       add(Fact.Kind.LOST, declared.startingAt(job.identity.enqueuedAt()), 0, job.now());
     }
   }
@@ -91,7 +99,7 @@ final class Losses {
   /** Applies to a job that existed before the failover. */
   private void addIfItCouldHaveRun(Failover failover) {
     boolean couldHaveRun;
-    if (row.effect == Effect.YES || row.reason == SuspendReason.SCOPE_DISABLED) {
+    if (hasSuccess || row.reason == SuspendReason.SCOPE_DISABLED) {
       couldHaveRun = false;
     } else if (job.isFinished() || row.is(WorkState.LEASED)) {
       couldHaveRun = true; // a finished job may have been retried
