@@ -1,0 +1,333 @@
+package dev.handofffence.internal.lifecycle;
+
+import static dev.handofffence.internal.lifecycle.Fact.Kind.ABSENT;
+import static dev.handofffence.internal.lifecycle.Fact.Kind.ACCEPTED;
+import static dev.handofffence.internal.lifecycle.Fact.Kind.APPLIED;
+import static dev.handofffence.internal.lifecycle.Fact.Kind.LOST;
+import static dev.handofffence.internal.lifecycle.Fact.Kind.NOT_SENT;
+import static dev.handofffence.internal.lifecycle.Fact.Kind.REJECTED;
+import static dev.handofffence.internal.lifecycle.Fact.Kind.UNANSWERED;
+import static dev.handofffence.internal.lifecycle.MemoryJob.concat;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.fail;
+
+import dev.handofffence.Effect;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkState;
+import dev.handofffence.operator.PermitState;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/**
+ * Tries every set of up to four reports in every order of arrival (protocol section 5).
+ *
+ * <p>Some reports have an order of their own, which is part of what they say. A lookup or an answer
+ * covers only the requests that had ended before it, and an operator has seen everything that came
+ * before. All other orders must give the same effect and the same open operation.
+ */
+@Tag("slow")
+class ArrivalOrderTest {
+  private static final int MAX_REPORTS = 4;
+
+  private enum Type {
+    /** An attempt is claimed and commits its handoff. */
+    START,
+    ON_TIME,
+    EXPIRY,
+    /** The report of an attempt whose lease has expired. */
+    LATE,
+    LOSS,
+    WEBHOOK,
+    RECONCILER,
+    OPERATOR
+  }
+
+  /**
+   * Something that arrives.
+   *
+   * @param attempt the number of the attempt, from 1; 0 if the step belongs to none
+   */
+  private record Step(Type type, int attempt, Fact.Kind kind, @Nullable String reference) {
+    boolean isOrdered() {
+      return type != Type.WEBHOOK && (type != Type.LATE || kind == UNANSWERED);
+    }
+
+    Fact evidence() {
+      Fact.Source source =
+          type == Type.WEBHOOK ? Fact.Source.APPLICATION : Fact.Source.valueOf(type.name());
+      return Fact.reported(kind, source, reference, null, null);
+    }
+
+    /** Returns a number that identifies the step. */
+    char code() {
+      int operation = reference == null ? 0 : reference.charAt(0) - 'a' + 1;
+      return (char) (((type.ordinal() * 8 + attempt) * 8 + kind.ordinal()) * 4 + operation);
+    }
+  }
+
+  private record Answer(Effect effect, Optional<String> openOperation) {}
+
+  private interface Subject {
+    /** Returns null if the step cannot happen now. */
+    @Nullable Subject then(Step step);
+
+    Answer answer();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void ledger_givesOneAnswerInEveryOrder(ProviderSafety safety) {
+    new Search(/* countsExpiries= */ true).verify(Facts.of(safety));
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void transition_givesOneAnswerInEveryOrder_andEndsNoAmbiguousJob(ProviderSafety safety) {
+    new Search(/* countsExpiries= */ true).verify(Transitions.of(safety));
+  }
+
+  @Tag("scale")
+  @ParameterizedTest
+  @EnumSource
+  void bothRules_giveOneAnswerIfAllFourReportsCanBeLate(ProviderSafety safety) {
+    new Search(/* countsExpiries= */ false).verify(Facts.of(safety));
+    new Search(/* countsExpiries= */ false).verify(Transitions.of(safety));
+  }
+
+  private static final class Search {
+    private final Map<String, Answer> answers = new HashMap<>();
+    private final List<Step> steps = new ArrayList<>();
+
+    /** Whether an expired lease and its late report count as two reports, instead of one. */
+    private final boolean countsExpiries;
+
+    private int comparisons;
+
+    Search(boolean countsExpiries) {
+      this.countsExpiries = countsExpiries;
+    }
+
+    void verify(Subject subject) {
+      visit(subject, 0);
+
+      assertThat(comparisons).isGreaterThan(10_000);
+    }
+
+    private void visit(Subject subject, int reports) {
+      for (Step step : nextSteps(reports < MAX_REPORTS)) {
+        steps.add(step);
+        Subject next = subject.then(step);
+        if (next != null) {
+          compare(next.answer());
+          boolean counts =
+              switch (step.type) {
+                case ON_TIME, EXPIRY -> false; // counted when the attempt started
+                case LATE -> countsExpiries;
+                default -> true;
+              };
+          visit(next, counts ? reports + 1 : reports);
+        }
+        steps.remove(steps.size() - 1);
+      }
+    }
+
+    private void compare(Answer answer) {
+      Answer other = answers.putIfAbsent(reportsInTheirOwnOrder(), answer);
+      comparisons += other == null ? 0 : 1;
+      if (other != null && !other.equals(answer)) {
+        fail("%s gives %s, but another order gives %s", steps, answer, other);
+      }
+    }
+
+    /** Returns a key that is the same for all orders that must give the same answer. */
+    private String reportsInTheirOwnOrder() {
+      StringBuilder key = new StringBuilder();
+      List<Character> unordered = new ArrayList<>();
+      for (Step step : steps) {
+        if (step.type == Type.OPERATOR) {
+          unordered.stream().sorted().forEach(key::append);
+          unordered.clear();
+        }
+        if (step.isOrdered()) {
+          key.append(step.code());
+        } else {
+          unordered.add(step.code());
+        }
+      }
+      unordered.stream().sorted().forEach(key::append);
+      return key.toString();
+    }
+
+    private List<Step> nextSteps(boolean mayAddReport) {
+      List<Step> next = new ArrayList<>();
+      int attempts = (int) steps.stream().filter(step -> step.type == Type.START).count();
+      boolean isRunning =
+          attempts > 0 && !has(Type.ON_TIME, attempts) && !has(Type.EXPIRY, attempts);
+      if (isRunning) {
+        addExits(next, Type.ON_TIME, attempts);
+        next.add(new Step(Type.EXPIRY, attempts, UNANSWERED, null));
+      }
+      for (int attempt = 1; attempt <= attempts; attempt++) {
+        if ((mayAddReport || !countsExpiries)
+            && has(Type.EXPIRY, attempt)
+            && !has(Type.LATE, attempt)) {
+          addExits(next, Type.LATE, attempt);
+        }
+      }
+      if (mayAddReport) {
+        next.add(new Step(Type.LOSS, 0, LOST, null));
+        for (String operation : List.of("a", "b")) {
+          next.add(new Step(Type.WEBHOOK, 0, APPLIED, operation));
+          next.add(new Step(Type.WEBHOOK, 0, REJECTED, operation));
+        }
+      }
+      if (mayAddReport && !isRunning) {
+        next.add(new Step(Type.START, attempts + 1, UNANSWERED, null));
+        for (Fact.Kind kind : List.of(APPLIED, REJECTED, ABSENT)) {
+          next.add(new Step(Type.RECONCILER, 0, kind, null));
+          next.add(new Step(Type.OPERATOR, 0, kind, null));
+        }
+      }
+      return next;
+    }
+
+    /** The names of operations are interchangeable, so the first attempt needs only one. */
+    private static void addExits(List<Step> next, Type type, int attempt) {
+      for (Fact.Kind kind : List.of(NOT_SENT, UNANSWERED, APPLIED, REJECTED)) {
+        next.add(new Step(type, attempt, kind, null));
+      }
+      for (String operation : attempt == 1 ? List.of("a") : List.of("a", "b")) {
+        for (Fact.Kind kind : List.of(ACCEPTED, APPLIED, REJECTED)) {
+          next.add(new Step(type, attempt, kind, operation));
+        }
+      }
+    }
+
+    private boolean has(Type type, int attempt) {
+      return steps.stream().anyMatch(step -> step.type == type && step.attempt == attempt);
+    }
+  }
+
+  /** Gives the facts straight to a ledger, also in orders that the other rules would prevent. */
+  private record Facts(
+      Declaration declared, List<Permit> permits, List<Fact> outcomes, int revision)
+      implements Subject {
+    private static final UUID WORKER = new UUID(0, 0);
+
+    static Facts of(ProviderSafety safety) {
+      return new Facts(
+          MemoryJob.declaration(safety, MemoryJob.ENQUEUED_AT), List.of(), List.of(), 1);
+    }
+
+    @Override
+    public Subject then(Step step) {
+      List<Permit> attempts = new ArrayList<>(permits);
+      List<Fact> added = new ArrayList<>();
+      switch (step.type) {
+        case START ->
+            attempts.add(new Permit(revision, WORKER, declared, true, PermitState.ADMITTED, null));
+        case ON_TIME, EXPIRY ->
+            attempts.set(step.attempt - 1, permits.get(step.attempt - 1).settled(request(step)));
+        case LATE, LOSS -> added.add(request(step));
+        case WEBHOOK, RECONCILER, OPERATOR -> added.add(step.evidence().at(revision));
+      }
+      return new Facts(declared, attempts, concat(outcomes, added), revision + 1);
+    }
+
+    private Fact request(Step step) {
+      boolean isLoss = step.type == Type.LOSS;
+      return new Fact(
+          step.kind,
+          isLoss ? Fact.Source.STORE : Fact.Source.WORKER,
+          isLoss ? revision : permits.get(step.attempt - 1).generation(),
+          revision,
+          step.reference,
+          null,
+          null,
+          declared,
+          0);
+    }
+
+    @Override
+    public Answer answer() {
+      Ledger ledger = new Ledger(permits, outcomes, declared);
+      return new Answer(ledger.effect(), ledger.openOperation());
+    }
+  }
+
+  /** Takes a job through the steps. An operator retries it whenever an attempt needs that. */
+  private record Transitions(MemoryJob stored) implements Subject {
+    static Transitions of(ProviderSafety safety) {
+      return new Transitions(MemoryJob.enqueue(safety, 10, null));
+    }
+
+    @Override
+    public @Nullable Subject then(Step step) {
+      MemoryJob next =
+          switch (step.type) {
+            case START -> start();
+            case ON_TIME, LATE -> stored.apply(report(step));
+            case EXPIRY -> stored.expireLease();
+            case LOSS -> lose();
+            case WEBHOOK -> stored.apply(new Cause.Reported(step.evidence()));
+            case RECONCILER, OPERATOR -> resolve(step);
+          };
+      if (next == null) {
+        return null;
+      }
+      JobRow row = next.row();
+      if (!stored.job().isFinished() && (row.is(WorkState.FAILED) || row.is(WorkState.CANCELED))) {
+        assertThat(next.job().ledger().effect()).isEqualTo(Effect.NO);
+      }
+      return new Transitions(next);
+    }
+
+    private @Nullable MemoryJob start() {
+      Cause retry = new Cause.Retry();
+      MemoryJob ready =
+          stored.isClaimable() || stored.refusal(retry) != null ? stored : stored.apply(retry);
+      return ready.isClaimable() ? ready.claim(stored.job().policy().safety()).handOff() : null;
+    }
+
+    /** A job with a reported success has no attempt to lose. */
+    private @Nullable MemoryJob lose() {
+      return stored.job().ledger().hasSuccess() ? null : stored.failOver().review();
+    }
+
+    /** A rejection says something else if whoever found it was shown an open operation. */
+    private @Nullable MemoryJob resolve(Step step) {
+      Cause cause = new Cause.Resolved(step.evidence());
+      boolean isOtherReport =
+          step.type == Type.RECONCILER
+              && step.kind == REJECTED
+              && answer().openOperation.isPresent();
+      return isOtherReport || stored.refusal(cause) != null ? null : stored.apply(cause);
+    }
+
+    private Cause report(Step step) {
+      Exit exit =
+          switch (step.kind) {
+            case NOT_SENT -> Exit.RETRY;
+            case ACCEPTED -> Exit.PENDING;
+            case APPLIED -> Exit.SUCCEEDED;
+            case REJECTED -> Exit.REJECTED;
+            default -> Exit.UNKNOWN;
+          };
+      Permit permit = stored.job().facts.permits().get(step.attempt - 1);
+      return stored.report(permit.generation(), exit, step.reference);
+    }
+
+    @Override
+    public Answer answer() {
+      return new Answer(stored.row().effect, stored.job().ledger().openOperation());
+    }
+  }
+}
