@@ -72,7 +72,7 @@ class EveryProblemTest {
       case CALLBACK_VIOLATION -> fixture.callbackThatRuns("SET LOCAL search_path = elsewhere");
       case TRANSACTION_STATE_UNKNOWN -> fixture.callbackThatRuns("ROLLBACK");
       case HANDOFF_NOT_COMMITTED -> fixture.handoffThatIsRolledBack();
-      case EFFECT_CONFIRMED -> fixture.fenceAfter("dispatch", "confirmed = true");
+      case EFFECT_CONFIRMED -> fixture.fenceAfter("dispatch", "may_send = false");
       case EXIT_CONTRADICTS_SEND -> fixture.failureAfterASend();
       case OUTCOME_PENDING -> fixture.retryPendingJob();
       case SCHEMA_MISSING -> fixture.schemaAfter("ALTER SCHEMA durable RENAME TO elsewhere");

@@ -148,8 +148,7 @@ final class ProblemFixture implements AutoCloseable {
   }
 
   Problem retryAmbiguousJob() {
-    enqueue();
-    updateAll("dispatch", "ambiguous = true");
+    suspendedByAnExecutorThatThrows();
     return refused(operator().retry(WorkFilter.all(), TICKET));
   }
 
@@ -171,8 +170,11 @@ final class ProblemFixture implements AutoCloseable {
   }
 
   Problem retryPastTheWindow() {
-    UUID work = enqueue();
-    updateAll("dispatch", "ambiguous = true, repeat_until = clock_timestamp()");
+    WorkContract<String, String> keyed = Store.testContract(ProviderSafety.PROVIDER_KEYED);
+    UUID work = queue().enqueueAndCommit(keyed.request("c", "a note")).workId();
+    worker(Body.jdbcExecutor(keyed, database.runtime(), attempt -> WorkExit.ambiguous("timeout")))
+        .runOnce(1, TIMEOUT);
+    updateAll("permit", "window_end = clock_timestamp()");
     return refused(operator().retry(jobFilter(SCOPE, work), TICKET));
   }
 
@@ -183,7 +185,7 @@ final class ProblemFixture implements AutoCloseable {
           attempt.handOff(tx -> true).thenSend(key -> "sent");
           return WorkExit.failedWithoutEffect("bookkeeping");
         });
-    return byCode(operator().list(jobFilter(SCOPE, work), 1).get(0).code().orElseThrow());
+    return byCode(operator().list(jobFilter(SCOPE, work), 1).get(0).attemptCode().orElseThrow());
   }
 
   Problem retryPendingJob() {
