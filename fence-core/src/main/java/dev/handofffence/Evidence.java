@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Whether an effect occurred, as reported by a webhook, a reconciler or an operator (protocol
- * section 7). Immutable.
+ * section 5). Immutable.
  *
  * @param <R> the result type
  */

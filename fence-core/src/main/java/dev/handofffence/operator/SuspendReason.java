@@ -2,7 +2,7 @@ package dev.handofffence.operator;
 
 import dev.handofffence.Problem;
 
-/** The reason why a job is suspended (protocol section 1). */
+/** The reason why a job is suspended (protocol section 5). */
 public enum SuspendReason {
   /** An earlier attempt may have had an effect, and no further attempt is allowed. */
   AMBIGUOUS_OUTCOME(Problem.AMBIGUOUS_OUTCOME),

@@ -4,7 +4,7 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * An outcome that contradicts what the store has recorded for the job (protocol section 7).
+ * An outcome that contradicts what the store has recorded for the job (protocol section 5).
  *
  * @param work a current snapshot of the job
  * @param number identifies the conflict within the job

@@ -276,9 +276,9 @@ final class JobSql {
   }
 
   /**
-   * Withdraws the acceptance of jobs whose attempt has committed a handoff since they were read.
-   * This must follow the lock in a statement of its own, whose snapshot includes every handoff that
-   * can commit.
+   * Drops the accepted jobs whose attempt has committed a handoff since they were read. This must
+   * follow the lock in a statement of its own, whose snapshot includes every handoff that can
+   * commit.
    */
   private static Statement dropHandedOff() {
     Field<UUID> id = WITHOUT_HANDOFF.get(HANDOFF.WORK_ID);

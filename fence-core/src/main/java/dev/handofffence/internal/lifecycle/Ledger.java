@@ -516,7 +516,9 @@ final class Ledger {
         && requests.stream().noneMatch(this::mayHaveEffect);
   }
 
-  /** Returns the smallest number of operations that explains the successes and acceptances. */
+  /**
+   * Returns the smallest number of operations that explains the successes and accepted requests.
+   */
   private long countEffects() {
     if (!requests.isEmpty() && allRequestsAre(ProviderSafety.IDEMPOTENT)) {
       return 0;

@@ -16,7 +16,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Derives which of a job's attempts a failover or restore may have lost (protocol section 6).
+ * Derives which of a job's attempts a failover or restore may have lost (protocol section 4).
  *
  * <p>Recording a failover changes no job. Every change to a job first adds the losses of the
  * failovers that the job has not been reviewed for. Until then, its row is as the failover left it.

@@ -15,7 +15,7 @@ import java.time.Instant;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
-/** Decides whether a command may change a job (protocol section 8). A pure function. */
+/** Decides whether a command may change a job (protocol section 7). A pure function. */
 public final class Preconditions {
   private final Job job;
   private final JobRow row;

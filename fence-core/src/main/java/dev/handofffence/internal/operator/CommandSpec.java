@@ -16,7 +16,7 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A command that changes the state of jobs, with its arguments (protocol section 8). {@link
+ * A command that changes the state of jobs, with its arguments (protocol section 7). {@link
  * CommandBatch} executes it.
  *
  * @param kind the name of the command in the audit records

@@ -88,7 +88,7 @@ enum Rule {
   CANCELLATION_KEEPS_START_TIME("The start time survives cancellation.", START_TIME),
   DISABLING_SUSPENDS("Disabling a scope suspends its jobs in the same commit."),
 
-  // Section 5: attempt outcomes
+  // Section 5: facts and transitions
   EXIT_IS_CHECKED("If an executor sends but reports that it did not, the outcome is ambiguous."),
   AMBIGUOUS_IS_SUSPENDED("An ambiguous outcome suspends a job that is not safe to repeat."),
   REPEAT_WITHIN_WINDOW("An ambiguous job is not repeated after its idempotency window."),

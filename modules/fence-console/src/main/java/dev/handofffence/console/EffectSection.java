@@ -81,7 +81,7 @@ record EffectSection(
             case PENDING -> "The provider accepted the request and will report the outcome later.";
             case READY, SUSPENDED -> "A request may have reached the provider.";
             case FAILED, CANCELED ->
-                "A late report, a failover or a restore has put the job's outcome in doubt. Check with the provider, then record the outcome.";
+                "A late report, a failover or a restore has made the job's outcome ambiguous. Check with the provider, then record the outcome.";
             case SUCCEEDED ->
                 "A later outcome contradicts the job's state. Check with the provider, then record the outcome.";
           };

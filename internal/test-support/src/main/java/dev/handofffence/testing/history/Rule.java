@@ -466,7 +466,7 @@ public enum Rule {
     }
   },
 
-  // Section 5: attempt outcomes
+  // Section 5: facts and transitions
 
   /** Detects an ambiguous job that was claimed again although its effect is unsafe to repeat. */
   AMBIGUOUS_EFFECT_IS_NOT_REPEATED(
