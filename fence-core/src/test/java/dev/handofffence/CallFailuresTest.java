@@ -14,6 +14,7 @@ import dev.handofffence.operator.FailingCall;
 import dev.handofffence.operator.WorkError;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.testing.history.Fact.Event;
 import dev.handofffence.worker.Worker;
 import dev.handofffence.worker.WorkerHealth;
 import java.io.IOException;
@@ -268,7 +269,9 @@ class CallFailuresTest {
 
   @Test
   void overdueCallbackWithoutAWorker_isListedAsFailing() {
-    UUID work = store.enqueue(new Handler((tx, job) -> {}).contract);
+    Handler handler = new Handler((tx, job) -> {});
+    store.builder().register(handler).runOnce(1, Duration.ofMinutes(5)); // declares the callback
+    UUID work = store.enqueue(handler.contract);
     operator.cancel(WorkFilter.byId(work), AUDIT);
     assertThat(failingCalls(work)).isEmpty();
 

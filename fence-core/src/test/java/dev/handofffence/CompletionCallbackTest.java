@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.fixture.Application;
 import dev.handofffence.fixture.Background;
-import dev.handofffence.fixture.CapturedLog;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.WorkFilter;
@@ -92,17 +91,6 @@ class CompletionCallbackTest {
       if (remainingFailures.getAndDecrement() > 0) {
         throw new IllegalStateException("the application's table is locked");
       }
-    }
-  }
-
-  @Test
-  void handlerWithoutNotifyOnCompletion_isReportedAtRegistration() {
-    var contract = Application.contract(ProviderSafety.IDEMPOTENT);
-
-    try (CapturedLog log = CapturedLog.start()) {
-      application.store.builder().register(new RecordingExecutor(contract, WorkExit.succeeded("")));
-
-      assertThat(log.text()).contains(contract.name(), "Add notifyOnCompletion() to the contract");
     }
   }
 

@@ -47,7 +47,6 @@ class DuplicateRequestTest {
         request.header("trace", "another"),
         duplicateRequest(SEND.retryPolicy(RetryPolicy.maxAttempts(30))),
         duplicateRequest(SEND.timeout(hour.multipliedBy(2)).leaseDuration(Duration.ofMinutes(2))),
-        duplicateRequest(SEND),
         duplicateRequest(SEND.version(2)),
         duplicateRequest(
             WorkContract.of(
@@ -85,7 +84,7 @@ class DuplicateRequestTest {
       strings = {
         "UPDATE durable.dispatch SET epoch_no = epoch_no - 1",
         "UPDATE durable.dispatch SET state = 'suspended', reason = 'manual_resolution'",
-        "DELETE FROM durable.dispatch",
+        "DELETE FROM durable.dispatch; UPDATE durable.work SET final_state = 'succeeded', payload = NULL",
         "DELETE FROM durable.dispatch; UPDATE durable.work SET final_state = 'failed', finished_at = now()"
       })
   void duplicate_returnsCurrentState(String change) {

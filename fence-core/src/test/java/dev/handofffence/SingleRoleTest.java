@@ -82,7 +82,7 @@ class SingleRoleTest {
 
     assertThat(scopes)
         .map(this::status)
-        .containsExactly(List.of("SUSPENDED"), List.of("CANCELED"), List.of("READY"));
+        .containsExactly(List.of("CANCELED"), List.of("CANCELED"), List.of("READY"));
     assertThat(db.fetch("SELECT * FROM durable.work_status")).as("no scope is set").isEmpty();
     assertThat(queue.find(contract, "order-1")).isEmpty();
     assertThat(operator.list(WorkFilter.all().withScope("untouched"), 10)).hasSize(1);

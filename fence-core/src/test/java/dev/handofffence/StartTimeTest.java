@@ -49,7 +49,7 @@ class StartTimeTest {
     billing.queue().enqueueAndCommit(contract.request("order", "x").delay(ofDays(30)));
     store.operator().cancel(billing.all(), AUDIT);
 
-    store.operator().retry(billing.all().withKey("order"), AUDIT);
+    store.operator().retry(billing.all().withKey("order").includingCanceled(), AUDIT);
 
     assertRunsAfter(ofDays(30), contract);
   }

@@ -48,10 +48,10 @@ class StoredRequestTest {
     assertThat(
             storedColumns(
                 work,
-                "name, version, payload_format, result_format, payload, provider_safety, rank,"
-                    + " max_attempts, contract.notify_on_completion, dispatch.notify_on_completion, headers"))
+                "name, version, payload_format, result_format, payload, provider_safety, dispatch.rank,"
+                    + " max_attempts,  headers"))
         .isEqualTo(
-            "(invoices.print,11,bytes,text,\"\\\\x0001ff\",reconcile_before_retry,0,7,t,t,\"{trace,\"\"a\\\\\"\"b\"\"}\")");
+            "(invoices.print,11,bytes,text,\"\\\\x0001ff\",reconcile_before_retry,0,7,\"{trace,\"\"a\\\\\"\"b\"\"}\")");
     // Intervals must not use days or months, whose length varies.
     assertThat(
             storedColumns(

@@ -63,14 +63,14 @@ class EntryAgreementTest extends HandoffFixture {
 
   @Test
   void confirmedEffect_isRefusedByBoth() throws Exception {
-    work.update(Row.DISPATCH, "confirmed = true");
+    work.update(Row.DISPATCH, "may_send = false");
 
     assertBothRefuse(Problem.EFFECT_CONFIRMED);
   }
 
   @Test
-  void pendingOutcomeOfAJobThatIsSafeToRepeat_isAllowedByBoth() throws Exception {
-    work.update(Row.DISPATCH, "has_outcome = true, ambiguous = true");
+  void unknownEffectThatIsSafeToRepeat_isAllowedByBoth() throws Exception {
+    work.update(Row.DISPATCH, "has_outcome = true, effect = 'unknown'");
 
     assertThat(callFence((tx, token) -> true).orElseThrow().handoffPrepared()).isTrue();
     caller.connection().rollback();

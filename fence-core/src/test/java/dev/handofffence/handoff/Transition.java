@@ -24,7 +24,7 @@ enum Transition {
           disable_reason = 'test' WHERE scope_key = %2$s;
       SELECT 1 FROM durable.dispatch WHERE %1$s FOR UPDATE;
       UPDATE durable.dispatch SET state = 'suspended', reason = 'scope_disabled', lease_owner = NULL,
-          revision = revision + 1, ambiguous = true WHERE %1$s;
+          revision = revision + 1, effect = 'unknown' WHERE %1$s;
       UPDATE durable.permit SET state = 'unresolved', settled_at = clock_timestamp() WHERE %1$s
       """),
 

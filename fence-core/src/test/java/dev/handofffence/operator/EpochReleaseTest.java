@@ -84,7 +84,7 @@ class EpochReleaseTest {
 
     for (UUID work : List.of(one, two)) {
       assertThat(fixture.store.state(work)).isEqualTo(state);
-      assertThat(fixture.store.dispatch(work, "ambiguous")).isEqualTo("t");
+      assertThat(fixture.store.dispatch(work, "effect")).isEqualTo("unknown");
       assertThat(fixture.store.dispatch(work, "reconcile_at IS NOT NULL"))
           .isEqualTo(safety == ProviderSafety.RECONCILE_BEFORE_RETRY ? "t" : "f");
     }

@@ -85,7 +85,7 @@ class RetryTest {
     assertChangedOne(fixture.retry(scope, work));
 
     assertThat(fixture.store.dispatch(work, "due_at <= clock_timestamp()")).isEqualTo("t");
-    assertThat(fixture.store.dispatch(work, "ambiguous")).isEqualTo("t");
+    assertThat(fixture.store.dispatch(work, "effect")).isEqualTo("unknown");
   }
 
   @Test

@@ -77,7 +77,7 @@ final class WorkViewSql {
   /** The declaration of the last attempt, or else the one with which the job was enqueued. */
   private static final Field<dev.handofffence.generated.enums.ProviderSafety> PROVIDER_SAFETY =
       coalesce(
-              fromLatestPermit(PERMIT.PROVIDER_SAFETY, PERMIT.PROVIDER_SAFETY.isNotNull()),
+              fromLatestPermit(PERMIT.PROVIDER_SAFETY, PERMIT.LEASE_OWNER.isNotNull()),
               CONTRACT.PROVIDER_SAFETY)
           .as(CONTRACT.PROVIDER_SAFETY);
 
