@@ -14,7 +14,6 @@ import dev.handofffence.operator.FailingCall;
 import dev.handofffence.operator.WorkError;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
-import dev.handofffence.testing.history.Fact.Event;
 import dev.handofffence.worker.Worker;
 import dev.handofffence.worker.WorkerHealth;
 import java.io.IOException;
