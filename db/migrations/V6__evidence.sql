@@ -73,7 +73,7 @@ CREATE TABLE durable.conflict
     entry     integer NOT NULL,
     work_id   uuid    NOT NULL,
     kind      text    NOT NULL,
-    CONSTRAINT conflict_pk PRIMARY KEY (scope_key, work_id, entry),
+    CONSTRAINT conflict_pk PRIMARY KEY (scope_key, work_id, entry, kind),
     CONSTRAINT conflict_outcome_fk FOREIGN KEY (scope_key, work_id, entry) REFERENCES durable.outcome ON DELETE CASCADE
 );
 

@@ -108,10 +108,14 @@ public final class Change {
   public OutcomeStatus status() {
     if (conflict != null) {
       return OutcomeStatus.CONFLICT;
-    } else if (row.state.isTerminal() && !job.isFinished()) {
+    } else if (finishesJob()) {
       return OutcomeStatus.COMPLETED;
     }
     return isRepeat ? OutcomeStatus.DUPLICATE : OutcomeStatus.RECORDED;
+  }
+
+  public boolean finishesJob() {
+    return row.state.isTerminal() && !job.isFinished();
   }
 
   /** Returns what the change means for the provider and the customer. */

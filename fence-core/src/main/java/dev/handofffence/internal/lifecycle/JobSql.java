@@ -136,8 +136,11 @@ final class JobSql {
       script(NEW_PERMITS.insert(isAccepted(NEW_PERMITS, PERMIT)));
   private static final Script INSERT_OUTCOMES =
       script(OUTCOMES.insert(isAccepted(OUTCOMES, OUTCOME)));
+
+  /** An attempt that ends on time adds no outcome, so its conflict may already be listed. */
   private static final Script INSERT_CONFLICTS =
-      script(CONFLICTS.insert(isAccepted(CONFLICTS, CONFLICT)));
+      script(CONFLICTS.insert(isAccepted(CONFLICTS, CONFLICT)).onConflictDoNothing());
+
   private static final Script DELETE_MATCHED = script(MATCHED.delete(isAccepted(MATCHED, WORK)));
   private static final Script INSERT_EVENTS = script(EVENTS.insert(isAccepted(EVENTS, WORK_EVENT)));
   private static final Script INSERT_CALLBACKS =

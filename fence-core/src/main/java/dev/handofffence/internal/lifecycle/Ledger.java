@@ -313,13 +313,13 @@ final class Ledger {
       Standing standing = standing(success);
       if (standing == Standing.CONTRADICTED) {
         conflicts.add(new Conflict(REJECTED_EFFECT, operation));
-      } else if (standing == Standing.UNEXPLAINED || hadBeenRuledOut(success)) {
+      } else if (standing == Standing.UNEXPLAINED || isUnexpected(success)) {
         conflicts.add(new Conflict(UNEXPECTED_EFFECT, operation));
       }
     }
     attempts()
         .filter(attempt -> attempt.is(ACCEPTED) && mayHaveEffect(attempt))
-        .filter(this::hadBeenRuledOut)
+        .filter(this::isUnexpected)
         .forEach(late -> conflicts.add(new Conflict(UNEXPECTED_EFFECT, subject(late))));
     long effects = countEffects();
     if (effects > 1) {
@@ -496,6 +496,13 @@ final class Ledger {
       return Standing.CONFIRMED;
     }
     return rejections().findAny().isPresent() ? Standing.CONTRADICTED : Standing.UNEXPLAINED;
+  }
+
+  /** An idempotent effect that has happened anyway is no surprise, whichever request caused it. */
+  private boolean isUnexpected(Fact fact) {
+    return hadBeenRuledOut(fact)
+        && !(allRequestsAre(ProviderSafety.IDEMPOTENT)
+            && successes().anyMatch(other -> !other.equals(fact)));
   }
 
   /** Whether every request that can be the origin of a fact was thought to have had no effect. */

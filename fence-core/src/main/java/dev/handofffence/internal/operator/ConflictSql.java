@@ -38,6 +38,9 @@ final class ConflictSql {
   /** The position of the conflict's outcome among those of its job. */
   static final Param<Integer> ENTRY = param("entry", SQLDataType.INTEGER);
 
+  /** One outcome can be part of several conflicts. */
+  static final Param<String> CONFLICT_KIND = param("conflict_kind", SQLDataType.CLOB);
+
   /** The unacknowledged conflicts of all scopes, oldest job first. */
   private static final Table<?> OLDEST =
       select(
@@ -103,6 +106,7 @@ final class ConflictSql {
                 deleteFrom(CONFLICT)
                     .where(isBoundJob(CONFLICT))
                     .and(CONFLICT.ENTRY.eq(ENTRY))
+                    .and(CONFLICT.KIND.eq(CONFLICT_KIND))
                     .returning(
                         CONFLICT.WORK_ID, CONFLICT.KIND, inline(0).as(DISPATCH.LEASE_GENERATION)));
     Field<String> kind = column(deleted, CONFLICT.KIND);

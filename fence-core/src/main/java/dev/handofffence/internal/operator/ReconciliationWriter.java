@@ -1,7 +1,6 @@
 package dev.handofffence.internal.operator;
 
 import dev.handofffence.Evidence;
-import dev.handofffence.OutcomeStatus;
 import dev.handofffence.Problem;
 import dev.handofffence.WorkContract;
 import dev.handofffence.internal.lifecycle.Fact;
@@ -93,8 +92,7 @@ public record ReconciliationWriter(StoreIdentity store, DataSource runtime) {
           StoreCheck.verify(StoreSql.store(results.of(StoreSql.READ)), store);
           Optional<Job> job =
               Jobs.lock(transaction, JobKey.of(ScopeKey.of(work.scope()), work.workId()));
-          return job.isPresent()
-              && report.record(transaction, job.get()) == OutcomeStatus.COMPLETED;
+          return job.isPresent() && report.apply(transaction, job.get()).finishesJob();
         });
   }
 }

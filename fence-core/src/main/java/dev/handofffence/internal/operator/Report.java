@@ -6,6 +6,7 @@ import dev.handofffence.WorkContract;
 import dev.handofffence.internal.codec.PayloadCodecs;
 import dev.handofffence.internal.lifecycle.Addressee;
 import dev.handofffence.internal.lifecycle.Cause;
+import dev.handofffence.internal.lifecycle.Change;
 import dev.handofffence.internal.lifecycle.Fact;
 import dev.handofffence.internal.lifecycle.Job;
 import dev.handofffence.internal.lifecycle.Jobs;
@@ -66,17 +67,17 @@ public record Report(Fact fact, String resultFormat) {
       addressee.keep(transaction, fact, resultFormat);
       return OutcomeStatus.NOT_FOUND;
     }
-    return record(transaction, job.get());
+    return apply(transaction, job.get()).status();
   }
 
   /** Adds the outcome to a locked job. */
-  OutcomeStatus record(Connection transaction, Job job) throws SQLException {
+  Change apply(Connection transaction, Job job) throws SQLException {
     String format = job.policy().resultFormat();
     boolean storesResult =
         fact.result() != null && !job.isPurged() && !format.equals(PayloadCodecs.NONE);
     if (storesResult && !format.equals(resultFormat)) {
       throw Arguments.invalid("the result must have the job's format " + format);
     }
-    return Jobs.apply(transaction, job, new Cause.Reported(fact)).status();
+    return Jobs.apply(transaction, job, new Cause.Reported(fact));
   }
 }

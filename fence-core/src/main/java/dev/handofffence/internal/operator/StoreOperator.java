@@ -187,11 +187,18 @@ public final class StoreOperator implements WorkOperator {
     UUID id = conflict.work().workId();
     if (context.dryRun()) {
       return conflicts().stream()
-          .anyMatch(open -> open.work().workId().equals(id) && open.number() == conflict.number());
+          .anyMatch(
+              open ->
+                  open.work().workId().equals(id)
+                      && open.number() == conflict.number()
+                      && open.kind() == conflict.kind());
     }
     Binds binds =
         context.command("acknowledge", audit).bindJobs(conflict.work().scope(), List.of(id));
-    binds.set(WORK_ID, id).set(ConflictSql.ENTRY, conflict.number());
+    binds
+        .set(WORK_ID, id)
+        .set(ConflictSql.ENTRY, conflict.number())
+        .set(ConflictSql.CONFLICT_KIND, Enums.text(conflict.kind()));
     return tryUpdate("Acknowledging a conflict", CommandSql.BEGIN, ConflictSql.ACKNOWLEDGE, binds);
   }
 
