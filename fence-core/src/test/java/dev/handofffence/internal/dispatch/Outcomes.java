@@ -19,7 +19,11 @@ public final class Outcomes {
   }
 
   public static AttemptOutcome pending(Claim claim) {
+    return pending(claim, "pi_1");
+  }
+
+  public static AttemptOutcome pending(Claim claim, String reference) {
     return new AttemptOutcome(
-        ClaimedWorkFixture.of(claim), Exit.PENDING, "pending", null, Duration.ofDays(1), "pi_1");
+        ClaimedWorkFixture.of(claim), Exit.PENDING, "pending", null, Duration.ofDays(1), reference);
   }
 }

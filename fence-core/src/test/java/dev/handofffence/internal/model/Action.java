@@ -1,6 +1,8 @@
 package dev.handofffence.internal.model;
 
 import dev.handofffence.internal.model.Tables.Dispatch;
+import dev.handofffence.internal.model.Tables.Permit;
+import dev.handofffence.internal.model.Tables.Webhook;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
@@ -21,13 +23,18 @@ enum Action {
   REPORT_AMBIGUOUS(Exit.UNKNOWN),
   REJECT(Exit.REJECTED),
   REPORT_PENDING(Exit.PENDING),
-  /** A webhook reports a success. */
+  THROW(Exit.THREW),
+  /** A webhook reports a success: of the open operation, or else of one that nobody has named. */
   COMPLETE,
-  /** The most recent claim has become stale, and its worker reports that nothing was sent. */
-  REPORT_LATE,
-  /** A worker reports a success after its lost lease was recovered. */
+  /** A webhook reports that the provider rejected the open operation. */
+  DECLINE,
+  /** A worker reports that nothing was sent after its claim has become stale. */
+  NOT_SENT_LATE,
+  /** A worker reports that it got no answer after its claim has become stale. */
+  UNKNOWN_LATE,
+  /** A worker reports a success after its claim has become stale. */
   SUCCEED_LATE,
-  /** A worker reports a pending outcome after its lost lease was recovered. */
+  /** A worker reports a pending outcome after its claim has become stale. */
   PENDING_LATE,
   /** A webhook reports that the provider rejected an operation that had already succeeded. */
   REVERSE,
@@ -41,7 +48,10 @@ enum Action {
   CANCEL,
   RESOLVE_APPLIED,
   RESOLVE_NOT_APPLIED,
+  /** A retry that includes canceled and rejected jobs. */
   OPERATOR_RETRY,
+  /** A retry without that option. */
+  PLAIN_RETRY,
   /** An operator releases the job after a restore or after decoding failures. */
   RELEASE,
   /** An operator releases the scope's jobs after an epoch rotation that involved no restore. */
@@ -70,20 +80,58 @@ enum Action {
   }
 
   /** Returns whether the action can be attempted in this state. */
-  boolean isPossible(Tables tables) {
-    boolean isClaimed = tables.dispatch == Dispatch.LEASED && !tables.isOfOlderEpoch();
+  boolean isPossible(Tables tables, Transitions transitions) {
+    boolean isRunning =
+        tables.dispatch == Dispatch.LEASED && tables.permits[tables.generation] == Permit.ADMITTED;
+    boolean expectsWebhook =
+        !transitions.hasSuccess(tables) && !tables.conflict && !tables.possibleDuplicate;
+    boolean hasOneRequest =
+        tables.lastPermit() - tables.count(permit -> permit == Permit.NOT_SENT) == 1
+            && !tables.hadLoss;
+    return !tables.reversed
+        && switch (this) {
+          case HAND_OFF -> tables.lastPermit() > 0;
+          case LEASE_EXPIRES -> tables.dispatch == Dispatch.LEASED && !tables.leaseExpired;
+          case DEADLINE_PASSES -> !tables.isFinished() && !tables.deadlinePassed;
+          case ROTATE_EPOCH ->
+              !tables.isOfOlderEpoch() && !(tables.isFinished() && transitions.isApplied(tables));
+          case DISABLE_SCOPE -> !tables.scopeDisabled;
+          case COMPLETE ->
+              expectsWebhook && (tables.has(Permit.ACCEPTED) || tables.webhook == Webhook.NONE);
+          case DECLINE -> expectsWebhook && tables.has(Permit.ACCEPTED);
+          case NOT_SENT_LATE, UNKNOWN_LATE, SUCCEED_LATE, PENDING_LATE ->
+              staleGeneration(tables) > 0;
+          case REVERSE ->
+              tables.hasSucceeded()
+                  && !tables.conflict
+                  && hasOneRequest
+                  && transitions.isApplied(tables);
+          case START_TIME_ARRIVES -> tables.isScheduled();
+          case PLAIN_RETRY -> transitions.isCanceled(tables) || tables.rejected;
+          default -> exit == null || (isRunning && !tables.isOfOlderEpoch());
+        };
+  }
+
+  /** Returns the generation of a stale claim whose worker has not reported yet, or 0. */
+  static int staleGeneration(Tables tables) {
+    boolean isSendingInOlderEpoch =
+        tables.dispatch == Dispatch.LEASED
+            && tables.permits[tables.generation] == Permit.ADMITTED
+            && tables.isOfOlderEpoch()
+            && tables.hasHandoff();
+    return tables.unreportedGeneration == 0 && isSendingInOlderEpoch
+        ? tables.generation
+        : tables.unreportedGeneration;
+  }
+
+  /** Returns the outcome that a stale claim reports in this action. */
+  Exit lateExit() {
     return switch (this) {
-      case HAND_OFF -> tables.lastPermit() > 0;
-      case REPORT_LATE -> tables.lastPermit() > 0 && !isClaimed;
-      case LEASE_EXPIRES -> tables.dispatch == Dispatch.LEASED && !tables.leaseExpired;
-      case DEADLINE_PASSES -> !tables.isFinished() && !tables.deadlinePassed;
-      case ROTATE_EPOCH -> !tables.isOfOlderEpoch();
-      case DISABLE_SCOPE -> !tables.scopeDisabled;
-      case COMPLETE -> !tables.hasSucceeded() && !tables.effectConfirmed;
-      case SUCCEED_LATE, PENDING_LATE -> tables.unreportedGeneration > 0;
-      case REVERSE -> tables.hasSucceeded() && !tables.conflict;
-      case START_TIME_ARRIVES -> tables.isScheduled();
-      default -> exit == null || isClaimed;
+      case NOT_SENT_LATE -> Exit.RETRY;
+      case UNKNOWN_LATE -> Exit.UNKNOWN;
+      case SUCCEED_LATE -> Exit.SUCCEEDED;
+      case PENDING_LATE -> Exit.PENDING;
+      default -> throw new IllegalStateException(name());
     };
   }
 
@@ -92,9 +140,25 @@ enum Action {
    * return, such as the job's new state or the number of changed jobs.
    */
   String applyTo(Tables tables, Transitions transitions) {
+    boolean wasFinished = tables.isFinished();
+    int running =
+        tables.dispatch == Dispatch.LEASED && tables.permits[tables.generation] == Permit.ADMITTED
+            ? tables.generation
+            : 0;
+    String result = apply(tables, transitions);
+    if (tables.isFinished() && !wasFinished) {
+      tables.finalPermits = tables.permitStates();
+    }
+    if (running > 0 && exit == null && tables.dispatch != Dispatch.LEASED) {
+      tables.unreportedGeneration = running;
+    }
+    return result;
+  }
+
+  private String apply(Tables tables, Transitions transitions) {
     if (exit != null) {
       transitions.endClaim(tables, exit);
-      return tables.reason == Tables.Reason.AWAITING_OUTCOME ? "pending" : state(tables);
+      return state(tables);
     }
     switch (this) {
       case CLAIM -> {
@@ -102,7 +166,7 @@ enum Action {
           return NOTHING;
         }
         transitions.claim(tables);
-        return "claim %d, attempt %d".formatted(tables.generation, tables.attempt);
+        return "attempt " + tables.attempt;
       }
       case HAND_OFF -> {
         String result = handOff(tables, transitions);
@@ -111,38 +175,39 @@ enum Action {
         }
         return result;
       }
-      case REPORT_LATE -> {
-        transitions.reportLate(tables, tables.lastPermit(), Exit.RETRY);
+      case NOT_SENT_LATE, UNKNOWN_LATE, SUCCEED_LATE, PENDING_LATE -> {
+        transitions.reportLate(tables, staleGeneration(tables), lateExit());
         tables.unreportedGeneration = 0;
         return "late";
       }
-      case SUCCEED_LATE, PENDING_LATE -> {
-        transitions.reportLate(
-            tables,
-            tables.unreportedGeneration,
-            this == SUCCEED_LATE ? Exit.SUCCEEDED : Exit.PENDING);
-        tables.unreportedGeneration = 0;
-        return "late";
-      }
-      case COMPLETE -> {
-        transitions.complete(tables);
-        if (tables.isFailedOrCanceled()) {
+      case COMPLETE, DECLINE -> {
+        boolean wasFinished = tables.isFinished();
+        if (this == COMPLETE) {
+          transitions.complete(tables);
+        } else {
+          transitions.decline(tables);
+        }
+        if (tables.conflict || tables.possibleDuplicate) {
           return "conflict";
         }
-        return tables.isFinished() ? "completed" : "recorded";
+        return tables.isFinished() && !wasFinished ? "completed" : "recorded";
       }
       case REVERSE -> {
+        tables.dispatchEpoch = tables.epoch;
+        tables.reversed = true;
         tables.conflict = true;
+        tables.revision++;
         return "conflict";
+      }
+      case PLAIN_RETRY -> {
+        return REFUSED;
       }
       case START_TIME_ARRIVES -> tables.beforeStartTime = false;
       case RECOVER_OVERDUE -> {
         if (!transitions.isOverdue(tables)) {
           return NOTHING;
         }
-        if (tables.dispatch == Dispatch.LEASED) {
-          tables.unreportedGeneration = tables.generation;
-        }
+
         transitions.recoverOverdue(tables);
         return state(tables);
       }
@@ -156,10 +221,9 @@ enum Action {
         return "1";
       }
       case DISABLE_SCOPE -> {
-        boolean isSuspended =
-            tables.dispatch == Dispatch.READY || tables.dispatch == Dispatch.LEASED;
+        int revision = tables.revision;
         transitions.disableScope(tables);
-        return isSuspended && !tables.effectConfirmed ? "1" : "0";
+        return tables.revision == revision ? "0" : "1";
       }
       case ROTATE_EPOCH -> tables.epoch++;
       case LEASE_EXPIRES -> tables.leaseExpired = true;
@@ -201,7 +265,8 @@ enum Action {
         switch (this) {
           case CANCEL -> transitions.mayCancel(tables);
           case RESCHEDULE -> transitions.mayReschedule(tables);
-          case RESOLVE_APPLIED, RESOLVE_NOT_APPLIED -> transitions.mayResolve(tables);
+          case RESOLVE_APPLIED -> transitions.mayResolve(tables);
+          case RESOLVE_NOT_APPLIED -> transitions.mayRuleOut(tables);
           case OPERATOR_RETRY -> transitions.mayRetry(tables);
           default -> transitions.mayRelease(tables);
         };
@@ -220,9 +285,7 @@ enum Action {
   }
 
   private static String state(Tables tables) {
-    if (tables.hasSucceeded()) {
-      return "succeeded";
-    }
+
     Enum<?> state = tables.isFinished() ? tables.work : tables.dispatch;
     return state.name().toLowerCase(Locale.ROOT);
   }

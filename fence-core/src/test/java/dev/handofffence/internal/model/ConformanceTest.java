@@ -64,6 +64,9 @@ class ConformanceTest {
             REJECT,
             CANCEL,
             OPERATOR_RETRY,
+            Action.DECLINE,
+            Action.NOT_SENT_LATE,
+            Action.UNKNOWN_LATE,
             SUCCEED_LATE,
             PENDING_LATE),
         STEPS + 1);
@@ -87,7 +90,8 @@ class ConformanceTest {
       pairs.add(first);
       while (!pairs.isEmpty()) {
         Pair from = pairs.remove();
-        for (Action action : possible(from.tables).stream().filter(actions::contains).toList()) {
+        for (Action action :
+            possible(from.tables, transitions).stream().filter(actions::contains).toList()) {
           Pair to =
               new Pair(from.tables.copy(), library.copy(from.job), append(from.history, action));
           perform(action, to, library, transitions);
@@ -108,7 +112,7 @@ class ConformanceTest {
     try (Library library = new Library(contract)) {
       Pair pair = enqueue(library, transitions);
       for (int i = 0; i < LONG_HISTORY_STEPS; i++) {
-        List<Action> actions = possible(pair.tables);
+        List<Action> actions = possible(pair.tables, transitions);
         Action action = actions.get(random.nextInt(actions.size()));
         pair = new Pair(pair.tables, pair.job, append(pair.history, action));
         try {
@@ -129,9 +133,9 @@ class ConformanceTest {
     return new Pair(tables, library.enqueue(), List.of());
   }
 
-  private static List<Action> possible(Tables tables) {
+  private static List<Action> possible(Tables tables, Transitions transitions) {
     return EnumSet.allOf(Action.class).stream()
-        .filter(action -> action.isPossible(tables))
+        .filter(action -> action.isPossible(tables, transitions))
         .toList();
   }
 
@@ -144,10 +148,30 @@ class ConformanceTest {
   private static void perform(Action action, Pair pair, Library library, Transitions transitions)
       throws Exception {
     String before = pair.tables.toString();
+    int modelRevision = pair.tables.revision;
+    int revision = library.read(pair.job).revision();
     String actual = library.perform(action, pair.job, pair.tables.copy());
     String expected = action.applyTo(pair.tables, transitions);
-    assertThat(actual + ": " + library.read(pair.job))
+    Library.Stored stored = library.read(pair.job);
+
+    assertThat("%s: %s effect %s".formatted(actual, stored.rows(), stored.effect()))
         .as("after %s, from %s", pair.history, before)
-        .isEqualTo(expected + ": " + pair.tables);
+        .isEqualTo(
+            "%s: %s effect %s".formatted(expected, pair.tables, effect(pair.tables, transitions)));
+    // Disabling a scope also stores what a rotation had only implied.
+    if (action != Action.DISABLE_SCOPE || !pair.tables.isOfOlderEpoch()) {
+      assertThat(stored.revision() - revision)
+          .as("the change of the revision after %s", pair.history)
+          .isEqualTo(pair.tables.revision - modelRevision);
+    }
+  }
+
+  private static String effect(Tables tables, Transitions transitions) {
+    if (tables.isOfOlderEpoch()) {
+      return "older_epoch";
+    } else if (transitions.isApplied(tables)) {
+      return "yes";
+    }
+    return transitions.isAmbiguous(tables) ? "unknown" : "no";
   }
 }

@@ -30,7 +30,7 @@ final class EnvironmentSteps extends Steps {
       step(ENVIRONMENT, "the deadline passes", (next, self) -> next.tables.deadlinePassed = true);
     }
     if (setup.has(Feature.KEY_EXPIRY)
-        && current.tables.ambiguous
+        && transitions.isAmbiguous(current.tables)
         && !current.tables.windowPassed
         && !canSend()) {
       step(
@@ -111,12 +111,11 @@ final class EnvironmentSteps extends Steps {
           "the store is restored from a backup taken just after the first lease was recovered",
           tables -> {
             transitions.claim(tables);
-            tables.ledger = current.tables.ledger & (1 << tables.generation);
             // Model only the ambiguous case. An unambiguous job would become ready again, and
             // the first restore in this method already covers a ready job.
-            tables.ambiguous = true;
-
+            tables.ledger = 1 << tables.generation;
             transitions.endClaim(tables, Exit.LOST);
+            tables.ledger &= current.tables.ledger;
           });
     }
     if (current.wasRetried) {
@@ -137,8 +136,8 @@ final class EnvironmentSteps extends Steps {
 
   /**
    * Adds one step for each possible failover. A sequence of steps contains at most one failover.
-   * The library recovers from a failover before it runs any other transaction, so the recovery is
-   * part of the same step.
+   * The library records a failover before it runs any other transaction, so that is part of the
+   * same step. A worker reviews the job in a later step.
    */
   private void failOver() {
     if (setup.has(Feature.LOSSLESS_FAILOVER)
@@ -150,7 +149,7 @@ final class EnvironmentSteps extends Steps {
           (next, self) -> {
             crash(next);
             next.hadLosslessFailover = true;
-            transitions.recoverFromFailover(next.tables);
+            transitions.recordFailover(next.tables);
             next.flush();
           });
     }
@@ -184,7 +183,7 @@ final class EnvironmentSteps extends Steps {
         description,
         next -> {
           restorePoint.applyTo(next.tables);
-          transitions.recoverFromFailover(next.tables);
+          transitions.recordFailover(next.tables);
         });
   }
 

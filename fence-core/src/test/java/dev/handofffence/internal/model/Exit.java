@@ -6,30 +6,32 @@ import dev.handofffence.internal.model.Tables.Permit;
 enum Exit {
   SUCCEEDED("reports a success", Permit.APPLIED, false),
   /** No effect; the job may be retried. */
-  RETRY("reports a retryable failure that had no effect", Permit.NO_EFFECT, false),
-  NO_EFFECT("reports a permanent failure that had no effect", Permit.NO_EFFECT, false),
+  RETRY("reports a retryable failure that had no effect", Permit.NOT_SENT, false),
+  NO_EFFECT("reports a permanent failure that had no effect", Permit.NOT_SENT, false),
   /** The attempt never started because no slot was free. */
-  CLAIM_RELEASED("releases an unstarted claim", Permit.NO_EFFECT, true),
+  CLAIM_RELEASED("releases an unstarted claim", Permit.NOT_SENT, true),
   /**
    * The attempt never started because the same worker is still running an earlier attempt of this
    * job.
    */
   POSTPONED(
       "releases its claim because it is still running an earlier attempt of the job",
-      Permit.NO_EFFECT,
+      Permit.NOT_SENT,
       true),
   /** The worker cannot read the payload or build the executor. */
-  UNAVAILABLE("releases a job that it cannot decode", Permit.NO_EFFECT, true),
-  REJECTED("reports a final rejection", Permit.NO_EFFECT, false),
-  PENDING("reports a pending outcome", Permit.UNRESOLVED, false),
-  UNKNOWN("reports an ambiguous outcome", Permit.UNRESOLVED, false),
+  UNAVAILABLE("releases a job that it cannot decode", Permit.NOT_SENT, true),
+  REJECTED("reports a final rejection", Permit.REJECTED, false),
+  PENDING("reports a pending outcome", Permit.ACCEPTED, false),
+  UNKNOWN("reports an ambiguous outcome", Permit.UNANSWERED, false),
+  /** The executor threw an exception. */
+  THREW("reports an exception", Permit.UNANSWERED, false),
   /** The lease expired without an outcome. */
-  LOST("records no outcome", Permit.UNRESOLVED, false);
+  LOST("records no outcome", Permit.UNANSWERED, false);
 
   /** The description used in the model checker's counterexamples. */
   final String text;
 
-  /** The resulting permit state. */
+  /** What the exit says about the attempt, unless the handoff record shows otherwise. */
   final Permit permit;
 
   /**
@@ -42,6 +44,16 @@ enum Exit {
     this.text = text;
     this.permit = permit;
     this.isRelease = isRelease;
+  }
+
+  /** Returns whether only the handoff record can tell if the attempt sent anything. */
+  boolean isSilent() {
+    return this == THREW || this == LOST;
+  }
+
+  /** Returns whether the retry policy decides about another attempt. */
+  boolean allowsRetry() {
+    return !isAccepted() && this != NO_EFFECT && this != REJECTED;
   }
 
   /** Returns whether the provider accepted the request. */

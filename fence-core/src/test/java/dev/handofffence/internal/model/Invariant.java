@@ -1,7 +1,6 @@
 package dev.handofffence.internal.model;
 
 import dev.handofffence.internal.model.Tables.Dispatch;
-import dev.handofffence.internal.model.Tables.Permit;
 import dev.handofffence.internal.model.Tables.Work;
 import org.jspecify.annotations.Nullable;
 
@@ -12,11 +11,11 @@ import org.jspecify.annotations.Nullable;
 enum Invariant {
   PERMIT_BEFORE_EFFECT("an effect without a durable permit"),
   NO_SECOND_EFFECT("a second effect of a job that must not be repeated"),
-  NO_EFFECT_IS_ACCURATE("an effect whose permit is settled as no_effect"),
+  NO_EFFECT_IS_ACCURATE("an effect although its attempt or job shows that there is none"),
   HANDOFF_IS_CURRENT("a handoff committed although its claim was stale"),
   EFFECT_HAS_COMMITTED_HANDOFF("an effect without a committed handoff"),
   FAILED_OR_CANCELED_HAS_NO_EFFECT("a failed or canceled job has an effect"),
-  SUCCEEDED_WITH_EFFECT("a succeeded job does not have exactly one effect and one applied permit"),
+  SUCCEEDED_WITH_EFFECT("a succeeded job has no effect"),
   EVIDENCE_IS_KEPT("a reported success or pending outcome was discarded"),
   NO_HANDOFF_AFTER_EVIDENCE("a handoff committed although evidence of an effect had been recorded"),
   CONTRADICTION_IS_REPORTED("contradictory evidence without a conflict"),
@@ -41,34 +40,47 @@ enum Invariant {
   }
 
   /** Returns the invariant that the state violates, or null. */
-  static @Nullable Invariant violatedIn(State state) {
+  static @Nullable Invariant violatedIn(State state, Transitions transitions) {
     Tables tables = state.tables;
     // A data loss can undo an operator's retry that had an effect. The job then appears failed or
     // canceled, which is acceptable only if its rows show that data may have been lost.
     boolean lostRetry = state.isRestored && state.wasRetried;
-    boolean showsDataLoss = lostRetry && (tables.isOfOlderEpoch() || tables.markedByFailover);
+    boolean showsNoEffect = !transitions.isAmbiguous(tables) && !transitions.isApplied(tables);
+    boolean showsDataLoss = lostRetry && !showsNoEffect;
     if (tables.isFailedOrCanceled() && state.effects > 0 && !showsDataLoss && !state.hasMistake) {
       return FAILED_OR_CANCELED_HAS_NO_EFFECT;
     }
-    if (tables.isFailedOrCanceled() && state.hasEvidence && !tables.conflict) {
+    if (showsNoEffect
+        && tables.dispatch != Dispatch.LEASED
+        && state.effects > 0
+        && !state.hasMistake) {
+      return NO_EFFECT_IS_ACCURATE;
+    }
+    if (tables.isFailedOrCanceled()
+        && state.reportedSuccesses > 0
+        && !tables.conflict
+        && !tables.resolvedAsApplied) {
       return CONTRADICTION_IS_REPORTED;
     }
     if (tables.conflict && !state.hasMistake && !lostRetry) {
       return CONFLICT_IS_REAL;
     }
-    if (!keepsEvidence(state)) {
+    boolean showsSuccess =
+        transitions.isApplied(tables)
+            && (tables.isFinished() || tables.dispatch == Dispatch.LEASED);
+    if ((state.hasEvidence && showsNoEffect) || (state.reportedSuccesses > 0 && !showsSuccess)) {
       return EVIDENCE_IS_KEPT;
     }
 
     if (tables.work == Work.FAILED && !state.hasStarted && !tables.deadlinePassed) {
       return ATTEMPTED_BEFORE_FAILING;
     }
-    if (tables.hasSucceeded() && (state.effects == 0 || appliedPermits(tables) != 1)) {
+    if (tables.hasSucceeded() && state.effects == 0) {
       return SUCCEEDED_WITH_EFFECT;
     }
     if (tables.scopeDisabled
         && (tables.dispatch == Dispatch.READY || tables.dispatch == Dispatch.LEASED)
-        && !tables.effectConfirmed) {
+        && !transitions.isApplied(tables)) {
       return DISABLED_DOES_NOT_RUN;
     }
     boolean acknowledgmentsHold =
@@ -77,22 +89,5 @@ enum Invariant {
             && (!state.ackedDisable || tables.scopeDisabled)
             && (!state.ackedRotation || tables.epoch > 0);
     return acknowledgmentsHold ? null : ACKNOWLEDGED_IS_DURABLE;
-  }
-
-  /** Returns whether the job's rows reflect any success or pending outcome that was reported. */
-  private static boolean keepsEvidence(State state) {
-    return !state.hasEvidence
-        || state.tables.isFinished()
-        || (state.reportedSuccesses == 0
-            ? state.tables.ambiguous
-            : state.tables.effectConfirmed && state.tables.dispatch == Dispatch.LEASED);
-  }
-
-  private static int appliedPermits(Tables tables) {
-    int appliedPermits = 0;
-    for (Permit permit : tables.permits) {
-      appliedPermits += permit == Permit.APPLIED ? 1 : 0;
-    }
-    return appliedPermits;
   }
 }

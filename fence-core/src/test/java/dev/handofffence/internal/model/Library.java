@@ -116,26 +116,39 @@ final class Library implements AutoCloseable {
     return copy;
   }
 
-  /** Returns the job's rows in the format of {@link Tables#toString}. */
-  String read(Job job) {
-    return store.database.queryValue(
-        """
-        SELECT concat_ws(' ',
-            CASE WHEN d.work_id IS NOT NULL THEN concat_ws(' ', d.state, d.reason, 'revision', d.revision,
-                    'claim', d.lease_generation, 'attempt', d.attempt, 'lost', d.lost_lease_count, 'decode_failures', d.decode_failure_count,
-                    'older_epoch', (d.epoch_no < s.epoch_no)::text, 'canceled', (d.cancel_requested_at IS NOT NULL)::text,
-                    'ambiguous', d.ambiguous::text)
-                 WHEN w.final_state IS NOT NULL THEN concat_ws(' ', w.final_state, 'revision', w.revision)
-                 ELSE 'succeeded' END,
-            (SELECT string_agg(lease_generation || ':' || state, ' ' ORDER BY lease_generation)
-             FROM durable.permit p WHERE p.scope_key = w.scope_key),
-            'scheduled', ((coalesce(d.not_before, w.not_before) > now()) IS TRUE)::text,
-            'conflict', (EXISTS (SELECT FROM durable.conflict c WHERE c.scope_key = w.scope_key))::text)
+  /**
+   * What is stored about a job.
+   *
+   * @param rows in the format of {@link Tables#toString}
+   * @param effect yes, no or unknown; or "older_epoch", because a rotation writes to no job
+   */
+  record Stored(String rows, String effect, int revision) {}
+
+  Stored read(Job job) {
+    String[] columns =
+        store
+            .database
+            .queryValue(
+                """
+        SELECT concat_ws('|', concat_ws(' ',
+                coalesce(d.state::text, w.final_state::text, 'succeeded'), d.reason,
+                (SELECT concat('[', string_agg(state::text, ' ' ORDER BY lease_generation), ']')
+                 FROM durable.permit p WHERE p.scope_key = w.scope_key),
+                'attempt ' || d.attempt, 'lost ' || d.lost_lease_count, 'decode_failures ' || d.decode_failure_count,
+                'canceled', (coalesce(d.cancel_requested_at, w.cancel_requested_at) IS NOT NULL)::text,
+                'rejected', (coalesce(d.rejected, w.rejected AND w.final_state IS NOT NULL, false))::text,
+                'scheduled', ((coalesce(d.not_before, CASE WHEN w.final_state IS NOT NULL THEN w.not_before END)
+                               > now() + interval '6 hours') IS TRUE)::text,
+                'conflict', (EXISTS (SELECT FROM durable.conflict c WHERE c.scope_key = w.scope_key))::text),
+            CASE WHEN coalesce(d.epoch_no, w.epoch_no) < s.epoch_no THEN 'older_epoch' ELSE coalesce(d.effect, w.effect, 'yes')::text END,
+            coalesce(d.revision, w.revision, (SELECT max(revision) FROM durable.permit p WHERE p.scope_key = w.scope_key)))
         FROM durable.store s, durable.work w
                  LEFT JOIN durable.dispatch d ON d.scope_key = w.scope_key AND d.work_id = w.work_id
         WHERE w.scope_key = %d
         """
-            .formatted(job.scopeKey()));
+                    .formatted(job.scopeKey()))
+            .split("\\|", -1);
+    return new Stored(columns[0], columns[1], Integer.parseInt(columns[2]));
   }
 
   /**
@@ -145,7 +158,7 @@ final class Library implements AutoCloseable {
    */
   String perform(Action action, Job job, Tables tables) throws Exception {
     if (action.exit != null) {
-      return recordOutcome(outcome(job, tables.generation, action.exit));
+      return recordOutcome(outcome(job, tables, tables.generation, action.exit));
     }
     switch (action) {
       case CLAIM -> {
@@ -154,17 +167,16 @@ final class Library implements AutoCloseable {
       case HAND_OFF -> {
         return handOff(claimOf(job, tables.lastPermit()));
       }
-      case REPORT_LATE -> {
-        return reportLate(job, tables.lastPermit(), Exit.RETRY);
-      }
-      case SUCCEED_LATE -> {
-        return reportLate(job, tables.unreportedGeneration, Exit.SUCCEEDED);
-      }
-      case PENDING_LATE -> {
-        return reportLate(job, tables.unreportedGeneration, Exit.PENDING);
+      case NOT_SENT_LATE, UNKNOWN_LATE, SUCCEED_LATE, PENDING_LATE -> {
+        AttemptOutcome late =
+            outcome(job, tables, Action.staleGeneration(tables), action.lateExit());
+        return text(leases.finishOne(runtime, late, TIMEOUT));
       }
       case COMPLETE -> {
-        return complete(job, "webhook", Evidence.applied("a receipt"));
+        return complete(job, openOperation(tables), Evidence.applied("a receipt"));
+      }
+      case DECLINE -> {
+        return complete(job, openOperation(tables), Evidence.rejected("declined"));
       }
       case REVERSE -> {
         return complete(job, appliedReference(job), Evidence.rejected("returned"));
@@ -187,12 +199,13 @@ final class Library implements AutoCloseable {
       case ROTATE_EPOCH -> {
         // Other jobs share the store, so move only this job to the older epoch.
         store.change("dispatch", job.id, "epoch_no = epoch_no - 1");
-        store.change("work", job.id, "finished_at = '2000-01-01'");
+        store.change("work", job.id, "epoch_no = epoch_no - 1");
       }
       case DEADLINE_PASSES -> store.passDeadline(job.id);
       case LEASE_EXPIRES -> {} // handled after the switch
       default -> {
-        return describeResult(runCommand(action, job, tables), read(job).split(" ", 2)[0]);
+        CommandResult result = runCommand(action, job);
+        return describeResult(result, read(job).rows().split(" ", 2)[0]);
       }
     }
     if (tables.dispatch == Dispatch.LEASED && action != Action.ROTATE_EPOCH) {
@@ -201,8 +214,17 @@ final class Library implements AutoCloseable {
     return "";
   }
 
-  private String reportLate(Job job, int generation, Exit exit) throws SQLException {
-    return text(leases.finishOne(runtime, outcome(job, generation, exit), TIMEOUT));
+  /** Returns the open operation's reference, or else one that no attempt has named. */
+  private String openOperation(Tables tables) {
+    int generation = tables.last(permit -> permit == Tables.Permit.ACCEPTED);
+    return generation == 0 ? "webhook" : reference(tables, generation);
+  }
+
+  /** A provider answers keyed requests with the same operation until it has declined that one. */
+  private String reference(Tables tables, int generation) {
+    return definition.providerSafety() == ProviderSafety.PROVIDER_KEYED
+        ? "operation-" + tables.count(permit -> permit == Tables.Permit.DECLINED)
+        : "operation-" + generation;
   }
 
   private String complete(Job job, String reference, Evidence<String> evidence) {
@@ -245,10 +267,16 @@ final class Library implements AutoCloseable {
       return Action.NOTHING;
     }
     Claim claim = claimed.get(0).claim();
-    return "claim %d, attempt %d".formatted(claim.leaseGeneration(), claim.attempt());
+    return "attempt " + claim.attempt();
   }
 
-  private Claim claimOf(Job job, int generation) {
+  /** Returns the job's nth claim. Unlike the model, the library skips some lease generations. */
+  private Claim claimOf(Job job, int number) {
+    int generation =
+        Integer.parseInt(
+            store.database.queryValue(
+                "SELECT lease_generation FROM durable.permit WHERE scope_key = %d ORDER BY 1 OFFSET %d LIMIT 1"
+                    .formatted(job.scopeKey(), number - 1)));
     return new Claim(job.scope, job.scopeKey(), job.id, generation, 1, owner);
   }
 
@@ -272,10 +300,10 @@ final class Library implements AutoCloseable {
     }
   }
 
-  private AttemptOutcome outcome(Job job, int generation, Exit exit) {
+  private AttemptOutcome outcome(Job job, Tables tables, int generation, Exit exit) {
     Claim claim = claimOf(job, generation);
     if (exit == Exit.PENDING) {
-      return Outcomes.pending(claim);
+      return Outcomes.pending(claim, reference(tables, generation));
     }
     return exit == Exit.SUCCEEDED
         ? Outcomes.succeeded(claim, new byte[] {1})
@@ -295,14 +323,16 @@ final class Library implements AutoCloseable {
     return text(next == null ? leases.finishOne(runtime, outcome, TIMEOUT) : next);
   }
 
-  private CommandResult runCommand(Action action, Job job, Tables tables) {
+  private CommandResult runCommand(Action action, Job job) {
     WorkFilter filter = jobFilter(job.scope, job.id);
-    WorkFilter revisionFilter = filter.withRevision(tables.revision);
+    WorkFilter revisionFilter = filter.withRevision(operator.list(filter, 1).get(0).revision());
     return switch (action) {
       case RESCHEDULE ->
           operator.reschedule(revisionFilter, Instant.now().plus(Duration.ofHours(12)), TICKET);
       case CANCEL -> operator.cancel(filter, TICKET);
-      case OPERATOR_RETRY -> operator.retry(revisionFilter, TICKET);
+      case OPERATOR_RETRY ->
+          operator.retry(revisionFilter.includingCanceled().includingRejected(), TICKET);
+      case PLAIN_RETRY -> operator.retry(revisionFilter, TICKET);
       case RELEASE -> operator.releaseAfterRestore(revisionFilter, TICKET);
       case RESOLVE_APPLIED ->
           operator.resolve(revisionFilter, Evidence.applied("a receipt"), TICKET);
@@ -319,7 +349,11 @@ final class Library implements AutoCloseable {
     return commandResult.refused().isEmpty() ? successText : Action.REFUSED;
   }
 
+  /** The model has no clock, and calls a job suspended even while its outcome is not yet due. */
   private static String text(@Nullable NextState next) {
+    if (next == NextState.PENDING) {
+      return "suspended";
+    }
     return next == null ? Action.NOTHING : next.name().toLowerCase(Locale.ROOT);
   }
 

@@ -56,8 +56,8 @@ final class OperatorSteps extends Steps {
         "cancels the job",
         (setup.has(Feature.COMMANDS) || current.tables.scopeDisabled)
             && transitions.mayCancel(current.tables)
-            && (!current.tables.cancelRequested
-                || (current.tables.scopeDisabled && !current.tables.ambiguous))
+            && !current.tables.cancelRequested
+            && !current.tables.hasSucceeded()
             && (lockRule || current.tables.dispatch == Dispatch.READY),
         (next, self) -> {
           if (!lockRule) {
@@ -71,10 +71,10 @@ final class OperatorSteps extends Steps {
 
   /**
    * Reads the job's {@code work} row, leaving the dispatch row for a later step. This happens only
-   * if the test disables {@link Rule#STATE_IN_ONE_STATEMENT}.
+   * if the test disables {@link Rule#SUCCESS_IS_STORED}.
    */
   private void readWork() {
-    if (!has(Rule.STATE_IN_ONE_STATEMENT) && current.tables.dispatch != Dispatch.ABSENT) {
+    if (!has(Rule.SUCCESS_IS_STORED) && current.tables.dispatch != Dispatch.ABSENT) {
       step(
           State.APPLICATION,
           "reads the work row and sees that the job has not failed",
@@ -122,8 +122,7 @@ final class OperatorSteps extends Steps {
         State.OPERATOR,
         Transaction.CONFIRM_NO_DATA_LOSS,
         "confirms that no data was lost",
-        (current.hadLosslessFailover || setup.has(Feature.MISTAKES))
-            && transitions.isClearedByNoDataLoss(current.tables),
+        (current.hadLosslessFailover || setup.has(Feature.MISTAKES)) && current.tables.failoverLoss,
         (next, self) -> {
           next.hasMistake |= !next.hadLosslessFailover;
           transitions.confirmNoDataLoss(next.tables);
@@ -139,7 +138,9 @@ final class OperatorSteps extends Steps {
 
   /** Queries the provider outside a transaction, so the evidence can be stale when it is used. */
   private void queryProvider(int actorId) {
-    if (!transitions.mayResolve(current.tables)) {
+    // Only an operator can resolve a finished job.
+    if (!transitions.mayResolve(current.tables)
+        || (actorId == State.APPLICATION && current.tables.isFinished())) {
       return;
     }
     if (current.effects > 0) {
@@ -147,7 +148,8 @@ final class OperatorSteps extends Steps {
     }
     boolean effectIsRuledOut =
         current.effects == 0 && (!canStillSend() || !has(Rule.NOT_APPLIED_IS_FINAL));
-    if (effectIsRuledOut || (setup.has(Feature.MISTAKES) && !current.hasEvidence)) {
+    if (transitions.mayRuleOut(current.tables)
+        && (effectIsRuledOut || setup.has(Feature.MISTAKES))) {
       observe(actorId, Finding.NOT_APPLIED);
     }
   }
@@ -185,7 +187,11 @@ final class OperatorSteps extends Steps {
         actor.epoch == current.tables.epoch && actor.revision == current.tables.revision;
     boolean isAllowed =
         (isCurrent || !has(Rule.COMMAND_CHECKS_REVISION))
-            && (evidence == Finding.NONE ? mayRetry() : transitions.mayResolve(current.tables));
+            && switch (evidence) {
+              case NONE -> mayRetry();
+              case APPLIED -> transitions.mayResolve(current.tables);
+              case NOT_APPLIED -> transitions.mayRuleOut(current.tables);
+            };
     if (!isAllowed && actor.unlockedRead == null) {
       step(
           actorId,
@@ -212,9 +218,10 @@ final class OperatorSteps extends Steps {
                   next.tables.beforeStartTime
                       && next.tables.dispatch == Dispatch.READY
                       && !next.tables.isOfOlderEpoch();
+              // An operator who sees a cancellation must override it explicitly.
+              next.ackedCancel &= !transitions.isCanceled(next.tables);
               transitions.retry(next.tables);
               next.ackedOutcome = false;
-              next.ackedCancel = false;
             }
           }
         },

@@ -36,7 +36,8 @@ enum Rule {
   ENQUEUE_READS_LOCKED_SCOPE("Enqueueing reads the scope while holding the scope lock."),
   CLAIM_CHECKS_LOCKED_ROW("Claiming checks the dispatch row that it has locked."),
   OUTCOME_CHECKS_LOCKED_ROW("Recording an outcome checks the dispatch row that it has locked."),
-  RECOVERY_CHECKS_LOCKED_ROW("Lease recovery checks the dispatch row that it has locked."),
+  RECOVERY_CHECKS_LOCKED_ROW(
+      "Lease recovery reads without a lock, and writes only if the locked row is unchanged."),
   CANCEL_CHECKS_LOCKED_ROW("A cancellation checks the dispatch row that it has locked."),
   COMMAND_CHECKS_LOCKED_ROW("A command checks scope and dispatch row while it holds their locks."),
   ENQUEUE_IS_FLUSHED("Enqueueing is flushed before it is acknowledged."),
@@ -59,13 +60,15 @@ enum Rule {
   LOST_LEASE_USES_NO_ATTEMPT(
       "A lost claim does not count as an attempt, because the executor may not have started."),
   EXPIRED_LEASE_IS_RECOVERED("Any worker recovers expired leases."),
-  LATE_OUTCOME_KEEPS_AMBIGUITY(
-      "A late outcome without an effect settles only its own permit; the job stays ambiguous."),
+  LATE_OUTCOME_KEEPS_AMBIGUITY("A late outcome without an effect rules out only its own attempt."),
   FAILOVER_MARKS_DUE_JOBS("After a failover, leased and due jobs are ambiguous."),
   FAILOVER_SKIPS_GENERATIONS(
       "A claim after a failover never reuses the lease generation of a lost claim.", FAILOVER),
-  FAILOVER_MARKS_RETRIED_JOBS(
-      "A job that finished before a failover is ambiguous if it is retried.", FAILOVER, COMMANDS),
+  FAILOVER_MARKS_FINISHED_JOBS(
+      "After a failover, a failed or canceled job is ambiguous, because it may have been retried.",
+      FAILOVER,
+      COMMANDS),
+  CLAIM_WAITS_FOR_REVIEW("After a failover, a job is claimed only once it is reviewed.", FAILOVER),
   REPEATED_ENQUEUE_IS_AMBIGUOUS(
       "A job that is enqueued in the replay period is ambiguous.", FAILOVER),
   REPEATED_ENQUEUE_INHERITS_WINDOW(
@@ -86,11 +89,13 @@ enum Rule {
   SUSPENSION_KEEPS_START_TIME(
       "The start time survives suspension, release and resolution.", START_TIME),
   CANCELLATION_KEEPS_START_TIME("The start time survives cancellation.", START_TIME),
-  DISABLING_SUSPENDS("Disabling a scope suspends its jobs in the same commit."),
+  DISABLING_STOPS_JOBS("Disabling a scope cancels or suspends its jobs in the same commit."),
+  CANCELLATION_IS_ALWAYS_STORED("A cancellation is stored even if the job has finished.", COMMANDS),
 
   // Section 5: facts and transitions
   EXIT_IS_CHECKED("If an executor sends but reports that it did not, the outcome is ambiguous."),
   AMBIGUOUS_IS_SUSPENDED("An ambiguous outcome suspends a job that is not safe to repeat."),
+  AMBIGUOUS_DOES_NOT_FINISH("A job does not fail and is not canceled while it is ambiguous."),
   REPEAT_WITHIN_WINDOW("An ambiguous job is not repeated after its idempotency window."),
   AMBIGUITY_PERSISTS(
       "A later attempt without an effect does not clear the ambiguity of an earlier one."),
@@ -104,20 +109,21 @@ enum Rule {
   COMMIT_IS_VERIFIED("A handoff counts as committed only if its handoff record is visible."),
   RECORDED_HANDOFF_IS_AMBIGUOUS("A lost claim with a handoff record may have had an effect."),
   MISSING_RECORD_IS_NO_EFFECT("A lost claim without a handoff record is settled as no_effect."),
-  RECORD_IS_READ_AFTER_LOCK("Recovery reads the handoff record after it has locked the job."),
+  RECORD_IS_READ_AFTER_LOCK(
+      "Recovery that found no handoff record looks again after it has locked the job."),
   RECOVERY_LOCKS_DISPATCH_ROW_FIRST(
-      "Recovery locks the dispatch row, and not only the job, before it reads the handoff record."),
+      "Recovery locks the dispatch row, and not only the job, before it looks again."),
   RECORD_CAN_BE_LOST(
       "A missing handoff record proves nothing after a failover or restore.", FAILOVER),
   SUCCESS_REFUSES_HANDOFF("The fence refuses handoffs after a late success.", MISTAKES),
-  PENDING_REFUSES_HANDOFF(
-      "The fence refuses handoffs after a late pending outcome, unless repeating is safe.",
-      MISTAKES),
+  PENDING_REFUSES_HANDOFF("The fence refuses handoffs after a late pending outcome.", MISTAKES),
   IDEMPOTENT_NEEDS_NO_HANDOFF("A missing handoff record proves nothing for an idempotent job."),
 
   // Section 7: operator commands and reconciliation
   COMMAND_CHECKS_REVISION("A command names the epoch and the revision that it expects."),
   NOT_APPLIED_IS_FINAL("\"Not applied\" also means that no earlier attempt can still send."),
+  OPEN_OPERATION_IS_NOT_RULED_OUT(
+      "\"Not applied\" is refused while an operation is open.", MISTAKES),
   RETRY_ONLY_IF_SAFE("An operator can retry an ambiguous job only if repeating is safe."),
   RETRY_KEEPS_GENERATION("A retried job continues the lease generation from its last permit."),
   RESTORED_IS_AMBIGUOUS("Jobs in a restored store are ambiguous."),
@@ -131,15 +137,10 @@ enum Rule {
       "If the current attempt succeeds after a late success, that is a conflict.",
       FAILOVER,
       MISTAKES),
-  SUCCESS_REFUSES_RETRY(
-      "A finished job with an applied outcome cannot be retried.", MISTAKES, COMMANDS),
-  RETRY_AFTER_PENDING_IS_AMBIGUOUS(
-      "A finished job with a late pending outcome is ambiguous if it is retried.",
-      MISTAKES,
-      COMMANDS),
 
   // The view work_state
-  STATE_IN_ONE_STATEMENT("The state of a job is read by one statement.");
+  SUCCESS_IS_STORED(
+      "A job has succeeded if that is stored, and not because its dispatch row is gone.");
 
   final String text;
 

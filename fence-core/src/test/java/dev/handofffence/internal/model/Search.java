@@ -53,6 +53,7 @@ final class Search implements Steps.Listener {
   private static final int STATES_PER_CHUNK = 1 << 16;
 
   private final Protocol protocol;
+  private final Transitions transitions;
   private final State from;
   private final State to;
   private final long[] packed = new long[State.WORDS];
@@ -86,6 +87,7 @@ final class Search implements Steps.Listener {
 
   Search(Setup setup, Set<Rule> rules) {
     protocol = new Protocol(setup, rules, this);
+    transitions = new Transitions(setup.contract(), rules);
     from = new State(setup);
     to = new State(setup);
   }
@@ -133,7 +135,7 @@ final class Search implements Steps.Listener {
       }
       return;
     }
-    violated = to.violated == null ? Invariant.violatedIn(to) : to.violated;
+    violated = to.violated == null ? Invariant.violatedIn(to, transitions) : to.violated;
     if (violated != null) {
       violatingStep = new TraceStep(actor, description + suffix, false);
       return;

@@ -3,17 +3,16 @@ package dev.handofffence.internal.model;
 import java.util.Arrays;
 import java.util.Locale;
 import java.util.StringJoiner;
+import java.util.function.Predicate;
 
 /** The database in the protocol model: the rows of a single job, its scope and the store. */
 final class Tables {
 
-  /**
-   * The {@code work} row. Success is not stored: an {@code ENQUEUED} job without a dispatch row has
-   * succeeded.
-   */
+  /** Whether the job exists, and its final state. */
   enum Work {
     ABSENT,
     ENQUEUED,
+    SUCCEEDED,
     FAILED,
     CANCELED
   }
@@ -37,13 +36,56 @@ final class Tables {
     SCOPE_DISABLED
   }
 
-  /** A row of {@code permit}. */
+  /** What is known about one attempt. */
   enum Permit {
     ABSENT,
+    /** The attempt has reported nothing yet. */
     ADMITTED,
-    NO_EFFECT,
-    APPLIED,
-    UNRESOLVED
+    NOT_SENT,
+    /** The attempt may have sent a request, and got no answer. */
+    UNANSWERED,
+    /** Unanswered, but a later request with the same key was accepted. */
+    SHARED,
+    /** Unanswered, but a later request with the same key was rejected. */
+    COVERED,
+    /** Unanswered, but a lookup has since found no effect. */
+    RULED_OUT,
+    /** The provider accepted an operation, whose outcome is missing. */
+    ACCEPTED,
+    /** Accepted, and a webhook has reported the operation's success. */
+    COMPLETED,
+    /** Accepted, and a webhook has reported the operation's rejection. */
+    DECLINED,
+    REJECTED,
+    APPLIED;
+
+    boolean mayHaveEffect() {
+      return this == UNANSWERED || this == SHARED || this == ACCEPTED || isSuccess();
+    }
+
+    boolean isSuccess() {
+      return this == APPLIED || this == COMPLETED;
+    }
+
+    boolean isRejection() {
+      return this == REJECTED || this == DECLINED;
+    }
+
+    /** Whether the attempt may have created an operation that it did not name. */
+    boolean mayExplainASuccess() {
+      return switch (this) {
+        case UNANSWERED, SHARED, COVERED, RULED_OUT, APPLIED -> true;
+        default -> false;
+      };
+    }
+  }
+
+  /** A webhook's success for an operation that no attempt has named. */
+  enum Webhook {
+    NONE,
+    REPORTED,
+    /** An operator has since found no effect. */
+    RULED_OUT
   }
 
   private static final Work[] WORK_STATES = Work.values();
@@ -70,30 +112,49 @@ final class Tables {
 
   int decodeFailures;
   boolean cancelRequested;
-  boolean ambiguous;
+
+  /** The provider has rejected the job's last request, and no operator has retried the job. */
+  boolean rejected;
+
+  /** A failover may have lost attempts, and nothing has ruled them out. */
+  boolean failoverLoss;
 
   /**
-   * A webhook or a stale claim reported a success, either while the job was leased or after the job
-   * had failed or been canceled.
+   * Like {@link #failoverLoss}, for a restore. A job of an older epoch has this loss implicitly.
    */
-  boolean effectConfirmed;
+  boolean restoreLoss;
 
-  /**
-   * A stale claim reported a pending operation, and no later evidence has shown that the operation
-   * had no effect.
-   */
-  boolean latePending;
+  /** The job has had a loss, even one that was ruled out. */
+  boolean hadLoss;
 
-  /**
-   * An attempt (not a webhook) reported a success. If another attempt does so too, the effect has
-   * happened twice. Never set if the job is safe to repeat.
-   */
-  boolean attemptSucceeded;
+  /** The number of claims that preceded the last loss. */
+  int claimsBeforeLoss;
 
+  /** The job is ready, but no worker has reviewed it since a failover. */
+  boolean needsReview;
+
+  boolean resolvedAsApplied;
+
+  /** An operator has found no effect, and no attempt has ended since. */
+  boolean ruledOutByOperator;
+
+  /** The facts have contradicted each other. */
   boolean conflict;
 
-  /** A failover made the job ambiguous, or occurred after the job had finished. */
-  boolean markedByFailover;
+  /** An attempt got no answer although another one succeeded. Not part of the packed state. */
+  boolean possibleDuplicate;
+
+  /** Set only in {@link ConformanceTest}. */
+  Webhook webhook = Webhook.NONE;
+
+  /** The operation that had succeeded was rejected. Set only in {@link ConformanceTest}. */
+  boolean reversed;
+
+  /**
+   * The states of a finished job's permits, which later facts do not change. Set only in {@link
+   * ConformanceTest}.
+   */
+  String finalPermits = "";
 
   /**
    * The idempotency window that the library has stored ends later than the provider's actual
@@ -110,12 +171,6 @@ final class Tables {
   int unreportedGeneration;
 
   /**
-   * The job is {@code PROVIDER_KEYED}, and it finished because the provider rejected it. Set only
-   * in {@link ConformanceTest}.
-   */
-  boolean keyRejected;
-
-  /**
    * Whether the lease has expired. This flag and the next three represent the clock instead of
    * stored data, so a server crash does not revert them.
    */
@@ -125,7 +180,7 @@ final class Tables {
   boolean windowPassed;
   boolean beforeStartTime;
 
-  /** Indexed by lease generation; index 0 is unused. */
+  /** Indexed by lease generation. Index 0 has the late reports of claims that were lost. */
   final Permit[] permits;
 
   /**
@@ -137,13 +192,12 @@ final class Tables {
   private final int maxClaims;
 
   /**
-   * Creates empty tables for a job that is claimed at most {@code maxClaims} times. The permit
-   * array is larger than that, because an operator's retry skips a lease generation, and because
-   * resolving a job can add a permit.
+   * Creates empty tables for a job that is claimed at most {@code maxClaims} times. There is room
+   * for one more claim, which can happen if the test disables a rule.
    */
   Tables(int maxClaims) {
     this.maxClaims = maxClaims;
-    permits = new Permit[2 * maxClaims + 2];
+    permits = new Permit[maxClaims + 2];
     Arrays.fill(permits, Permit.ABSENT);
   }
 
@@ -162,17 +216,24 @@ final class Tables {
     copy.lostLeases = lostLeases;
     copy.decodeFailures = decodeFailures;
     copy.cancelRequested = cancelRequested;
-    copy.ambiguous = ambiguous;
-    copy.effectConfirmed = effectConfirmed;
-    copy.latePending = latePending;
-    copy.attemptSucceeded = attemptSucceeded;
+    copy.rejected = rejected;
+    copy.failoverLoss = failoverLoss;
+    copy.restoreLoss = restoreLoss;
+    copy.hadLoss = hadLoss;
+    copy.needsReview = needsReview;
+    copy.resolvedAsApplied = resolvedAsApplied;
+    copy.ruledOutByOperator = ruledOutByOperator;
     copy.conflict = conflict;
-    copy.markedByFailover = markedByFailover;
+    copy.claimsBeforeLoss = claimsBeforeLoss;
+    copy.possibleDuplicate = possibleDuplicate;
+    copy.webhook = webhook;
+    copy.reversed = reversed;
+    copy.finalPermits = finalPermits;
     copy.windowIsTooLong = windowIsTooLong;
     copy.hasStartTime = hasStartTime;
     copy.beforeStartTime = beforeStartTime;
     copy.unreportedGeneration = unreportedGeneration;
-    copy.keyRejected = keyRejected;
+
     copy.leaseExpired = leaseExpired;
     copy.deadlinePassed = deadlinePassed;
     copy.ledger = ledger;
@@ -190,7 +251,7 @@ final class Tables {
   void packOrUnpack(Bits bits) {
     epoch = bits.number(epoch, 1);
     scopeDisabled = bits.flag(scopeDisabled);
-    work = bits.constant(work, WORK_STATES, 2);
+    work = bits.constant(work, WORK_STATES, 3);
     dispatch = bits.constant(dispatch, DISPATCH_STATES, 2);
     boolean isUnavailable = bits.flag(reason == Reason.CONTRACT_UNAVAILABLE);
     Reason other =
@@ -201,22 +262,25 @@ final class Tables {
     attempt = bits.number(attempt, 3);
     lastAttempt = bits.number(lastAttempt, 3);
     cancelRequested = bits.flag(cancelRequested);
-    ambiguous = bits.flag(ambiguous);
-    effectConfirmed = bits.flag(effectConfirmed);
-    latePending = bits.flag(latePending);
-    attemptSucceeded = bits.flag(attemptSucceeded);
+    rejected = bits.flag(rejected);
+    failoverLoss = bits.flag(failoverLoss);
+    restoreLoss = bits.flag(restoreLoss);
+    hadLoss = bits.flag(hadLoss);
+    needsReview = bits.flag(needsReview);
+    resolvedAsApplied = bits.flag(resolvedAsApplied);
+    ruledOutByOperator = bits.flag(ruledOutByOperator);
     conflict = bits.flag(conflict);
-    markedByFailover = bits.flag(markedByFailover);
+    claimsBeforeLoss = bits.number(claimsBeforeLoss, 3);
     windowIsTooLong = bits.flag(windowIsTooLong);
     hasStartTime = bits.flag(hasStartTime);
-    for (int i = 1; i < permits.length; i++) {
-      permits[i] = bits.constant(permits[i], PERMIT_STATES, 3);
+    for (int i = 0; i < permits.length; i++) {
+      permits[i] = bits.constant(permits[i], PERMIT_STATES, 4);
     }
     ledger = bits.number(ledger, permits.length);
   }
 
   boolean hasSucceeded() {
-    return work == Work.ENQUEUED && dispatch == Dispatch.ABSENT;
+    return work == Work.SUCCEEDED;
   }
 
   boolean isFinished() {
@@ -261,20 +325,61 @@ final class Tables {
 
   /** Returns whether the job has had fewer than the maximum number of claims. */
   boolean hasClaimsLeft() {
-    int used = 0;
+    return lastPermit() < maxClaims;
+  }
+
+  int count(Predicate<Permit> condition) {
+    int count = 0;
     for (Permit permit : permits) {
-      used += permit == Permit.ABSENT ? 0 : 1;
+      count += condition.test(permit) ? 1 : 0;
     }
-    return used < maxClaims;
+    return count;
+  }
+
+  boolean has(Permit expected) {
+    return count(permit -> permit == expected) > 0;
+  }
+
+  /** Replaces what is known about the attempts before the given generation. */
+  void replace(Permit from, Permit to, int beforeGeneration) {
+    for (int i = 0; i < beforeGeneration; i++) {
+      permits[i] = permits[i] == from ? to : permits[i];
+    }
+  }
+
+  void replace(Permit from, Permit to) {
+    replace(from, to, permits.length);
+  }
+
+  /** Returns the last generation whose attempt meets the condition, or 0. */
+  int last(Predicate<Permit> condition) {
+    int last = permits.length - 1;
+    while (last > 0 && !condition.test(permits[last])) {
+      last--;
+    }
+    return last;
   }
 
   /** Returns the last lease generation that has a permit. */
   int lastPermit() {
-    int last = permits.length - 1;
-    while (last > 0 && permits[last] == Permit.ABSENT) {
-      last--;
+    return last(permit -> permit != Permit.ABSENT);
+  }
+
+  /** Returns the stored states of the permits. A job that has succeeded has one applied permit. */
+  String permitStates() {
+    int applied =
+        last(Permit::isSuccess) > 0 ? last(Permit::isSuccess) : last(Permit::mayHaveEffect);
+    StringJoiner text = new StringJoiner(" ");
+    for (int i = 1; i <= lastPermit(); i++) {
+      if (dispatch == Dispatch.LEASED && i == generation) {
+        text.add("admitted");
+      } else if (hasSucceeded() && i == applied) {
+        text.add("applied");
+      } else {
+        text.add(permits[i].mayHaveEffect() ? "unresolved" : "no_effect");
+      }
     }
-    return last;
+    return (hasSucceeded() && applied == 0 ? text.add("applied") : text).toString();
   }
 
   /** Formats the job's rows for comparison with {@link Library#read}. */
@@ -282,35 +387,33 @@ final class Tables {
   public String toString() {
     StringJoiner text = new StringJoiner(" ");
     if (isFinished()) {
-      text.add(hasSucceeded() ? "succeeded" : "%s revision %d".formatted(work, revision));
+      text.add("%s [%s]".formatted(work, finalPermits));
     } else {
       text.add(dispatch + (reason == Reason.NONE ? "" : " " + reason));
-      text.add("revision %d claim %d".formatted(revision, generation));
+      text.add("[%s]".formatted(permitStates()));
       text.add(
           "attempt %d lost %d decode_failures %d".formatted(attempt, lostLeases, decodeFailures));
-      text.add(
-          "older_epoch %s canceled %s ambiguous %s"
-              .formatted(isOfOlderEpoch(), cancelRequested, ambiguous));
     }
-    for (int i = 1; i < permits.length; i++) {
-      if (permits[i] != Permit.ABSENT) {
-        text.add(i + ":" + permits[i]);
-      }
-    }
-    text.add("scheduled %s conflict %s".formatted(isScheduled() && !hasSucceeded(), conflict));
+    text.add("canceled %s rejected %s".formatted(cancelRequested, rejected && !hasSucceeded()));
+    text.add("scheduled " + (isScheduled() && !hasSucceeded()));
+    text.add("conflict " + (conflict || possibleDuplicate));
     return text.toString().toLowerCase(Locale.ROOT);
   }
 
   /** Returns a key that is equal for states with the same future behavior. */
   String stateKey() {
-    String rows = toString().replaceFirst(" revision \\d+", "");
-    return rows
+    return toString()
+        + Arrays.asList(permits).subList(1, lastPermit() + 1)
         + unreportedGeneration
-        + keyRejected
-        + latePending
-        + attemptSucceeded
+        + isOfOlderEpoch()
+        + restoreLoss
+        + hadLoss
+        + claimsBeforeLoss
+        + webhook
+        + reversed
+        + resolvedAsApplied
+        + ruledOutByOperator
         + hasHandoff()
-        + effectConfirmed
         + leaseExpired
         + deadlinePassed
         + scopeDisabled;

@@ -9,14 +9,16 @@ import dev.handofffence.internal.model.Contract.Safety;
 import dev.handofffence.internal.model.Tables.Dispatch;
 import dev.handofffence.internal.model.Tables.Permit;
 import dev.handofffence.internal.model.Tables.Reason;
+import dev.handofffence.internal.model.Tables.Webhook;
 import dev.handofffence.internal.model.Tables.Work;
-import java.util.Arrays;
 import java.util.Set;
 
 /**
  * The preconditions and writes of each transaction in the protocol model (protocol sections 4, 5
  * and 7). The methods assume that the rows are locked. A test can disable any {@link Rule} to show
  * that the protocol fails without it.
+ *
+ * <p>The model shares no code with the library, so that {@link ConformanceTest} can compare them.
  */
 final class Transitions {
 
@@ -26,6 +28,15 @@ final class Transitions {
   /** The maximum number of lost leases that do not count as attempts. */
   static final int MAX_LOST_LEASES = 100;
 
+  /** The kinds of change that the state rule distinguishes. */
+  private enum Cause {
+    /** An attempt ended or reported late, a webhook arrived, or a worker reviewed the job. */
+    REPORT,
+    COMMAND,
+    RESOLUTION,
+    RETRY
+  }
+
   private final Contract contract;
   private final Set<Rule> rules;
 
@@ -33,6 +44,138 @@ final class Transitions {
     this.contract = contract;
     this.rules = rules;
   }
+
+  // What the facts mean
+
+  /** Returns whether the effect is known to have happened. */
+  boolean isApplied(Tables tables) {
+    return !tables.reversed
+        && (tables.resolvedAsApplied
+            || tables.count(Permit::isSuccess) > 0
+            || (tables.webhook == Webhook.REPORTED && explainsWebhook(tables)));
+  }
+
+  /** Returns whether the effect is unknown. An attempt that is still running does not count. */
+  boolean isAmbiguous(Tables tables) {
+    return !isApplied(tables) && (hasSuccess(tables) || mayHaveEffect(tables));
+  }
+
+  /** Returns whether anyone has reported a success, even a doubtful one. */
+  boolean hasSuccess(Tables tables) {
+    return tables.resolvedAsApplied
+        || tables.webhook == Webhook.REPORTED
+        || tables.count(Permit::isSuccess) > 0;
+  }
+
+  private boolean mayHaveEffect(Tables tables) {
+    return tables.count(Permit::mayHaveEffect) > 0
+        || tables.failoverLoss
+        || tables.restoreLoss
+        || mayBeRestored(tables);
+  }
+
+  /** A job with a reported success sends nothing, so it has no attempt to lose. */
+  private boolean mayBeRestored(Tables tables) {
+    return tables.isOfOlderEpoch() && !hasSuccess(tables) && has(Rule.RESTORED_IS_AMBIGUOUS);
+  }
+
+  private boolean explainsWebhook(Tables tables) {
+    return tables.count(Permit::mayExplainASuccess) > 0
+        || tables.hadLoss
+        || mayBeRestored(tables)
+        || isSending(tables);
+  }
+
+  private boolean isSending(Tables tables) {
+    return tables.dispatch == LEASED
+        && tables.permits[tables.generation] == Permit.ADMITTED
+        && (tables.hasHandoff() || contract.safety() == Safety.IDEMPOTENT);
+  }
+
+  /** Returns whether a webhook reports a success that no request was expected to have. */
+  private boolean isWebhookUnexpected(Tables tables) {
+    return tables.webhook == Webhook.REPORTED
+        && !tables.resolvedAsApplied
+        && (!explainsWebhook(tables) || !(mayHaveEffect(tables) || isSending(tables)));
+  }
+
+  /** Returns how many operations the provider must have, to explain what it has reported. */
+  private int operations(Tables tables) {
+    // After a loss, an operation may look open only because its rejection was lost.
+    boolean hasLoss = tables.hadLoss || mayBeRestored(tables);
+    int named =
+        tables.count(each -> each == Permit.COMPLETED || (each == Permit.ACCEPTED && !hasLoss));
+    int webhooks = tables.webhook == Webhook.REPORTED ? 1 : 0;
+    return switch (contract.safety()) {
+      case IDEMPOTENT -> 0;
+      case PROVIDER_KEYED -> Math.min(1, named) + webhooks;
+      default -> named + Math.max(webhooks, tables.count(each -> each == Permit.APPLIED));
+    };
+  }
+
+  private int possibleDuplicates(Tables tables) {
+    return contract.isRepeatable() || !hasSuccess(tables) || tables.count(Permit::mayHaveEffect) < 2
+        ? 0
+        : tables.count(permit -> permit == Permit.UNANSWERED);
+  }
+
+  /** Adds facts that no operator supplied, and records the conflicts that they cause. */
+  private void addFacts(Tables tables, Rule duplicateIsConflict, Runnable facts) {
+    boolean wasApplied = isApplied(tables);
+    boolean wasUnexpected = isWebhookUnexpected(tables);
+    int operations = Math.max(1, operations(tables));
+    int possibleDuplicates = possibleDuplicates(tables);
+    int lastRequest = lastRequest(tables);
+    boolean mayBeRestored = mayBeRestored(tables);
+    facts.run();
+    if (mayBeRestored && hasSuccess(tables)) {
+      addRestoreLoss(tables);
+    }
+    tables.conflict |= operations(tables) > operations && has(duplicateIsConflict);
+    tables.conflict |= isWebhookUnexpected(tables) && !wasUnexpected;
+    tables.conflict |=
+        tables.isFailedOrCanceled()
+            && isApplied(tables)
+            && !wasApplied
+            && has(Rule.UNEXPECTED_EFFECT_IS_CONFLICT);
+    tables.possibleDuplicate |= possibleDuplicates(tables) > possibleDuplicates;
+    tables.rejected =
+        tables.permits[lastRequest(tables)].isRejection()
+            && (tables.rejected || lastRequest(tables) != lastRequest);
+  }
+
+  private static int lastRequest(Tables tables) {
+    return tables.last(
+        permit ->
+            permit != Permit.ABSENT && permit != Permit.ADMITTED && permit != Permit.NOT_SENT);
+  }
+
+  /** Stores an attempt's report. The answer to a keyed request also answers the earlier ones. */
+  private void setReport(Tables tables, int generation, Permit report) {
+    tables.permits[generation] = report;
+
+    boolean isAnswer = report == Permit.ACCEPTED || report == Permit.REJECTED;
+    if (isAnswer && contract.safety() == Safety.PROVIDER_KEYED) {
+      Permit earlier = report == Permit.ACCEPTED ? Permit.SHARED : Permit.COVERED;
+      tables.replace(Permit.UNANSWERED, earlier, generation);
+      if (generation > tables.claimsBeforeLoss) {
+        tables.failoverLoss = false;
+        tables.restoreLoss = false;
+      }
+      if (report == Permit.ACCEPTED && tables.has(Permit.COMPLETED)) {
+        tables.permits[generation] = Permit.COMPLETED; // the same operation
+      }
+    }
+  }
+
+  private static void ruleOutRequests(Tables tables) {
+    tables.replace(Permit.UNANSWERED, Permit.RULED_OUT);
+    tables.replace(Permit.COVERED, Permit.RULED_OUT);
+    tables.failoverLoss = false;
+    tables.restoreLoss = false;
+  }
+
+  // Workers and webhooks
 
   void enqueue(Tables tables) {
     tables.work = Work.ENQUEUED;
@@ -48,6 +191,7 @@ final class Transitions {
         && tables.dispatchEpoch == epoch
         && !tables.isScheduled()
         && !missesWindow(tables)
+        && !(tables.needsReview && has(Rule.CLAIM_WAITS_FOR_REVIEW))
         && !(tables.deadlinePassed && has(Rule.CLAIM_BEFORE_DEADLINE));
   }
 
@@ -63,20 +207,15 @@ final class Transitions {
 
   /** Ends the current claim. */
   void endClaim(Tables tables, Exit exit) {
-
-    Permit permit = exit.permit;
-    if (exit == Exit.LOST) {
-      permit = lostPermit(tables);
+    int generation = tables.generation;
+    Permit report = exit.isSilent() ? assumedReport(tables, generation) : exit.permit;
+    // An attempt of an older epoch may have reported already.
+    if (exit != Exit.LOST || tables.permits[generation] == Permit.ADMITTED) {
+      addFacts(
+          tables, Rule.CURRENT_DUPLICATE_IS_CONFLICT, () -> setReport(tables, generation, report));
     }
-    tables.permits[tables.generation] = permit;
-    if (permit == Permit.APPLIED) {
-      recordSuccess(tables, Rule.CURRENT_DUPLICATE_IS_CONFLICT);
-      removeDispatch(tables);
-      return;
-    } else if (tables.effectConfirmed) {
-      tables.conflict |= exit == Exit.REJECTED;
-      resolveApplied(tables);
-      return;
+    if (report == Permit.NOT_SENT && !has(Rule.AMBIGUITY_PERSISTS)) {
+      ruleOutRequests(tables);
     }
     boolean isUncountedLoss =
         exit == Exit.LOST
@@ -86,181 +225,180 @@ final class Transitions {
     tables.attempt -= isUncountedLoss || isReleased ? 1 : 0;
     tables.lostLeases += isUncountedLoss ? 1 : 0;
     tables.decodeFailures = exit == Exit.UNAVAILABLE ? tables.decodeFailures + 1 : 0;
-    tables.ambiguous =
-        permit == Permit.UNRESOLVED || (tables.ambiguous && has(Rule.AMBIGUITY_PERSISTS));
-    if (exit == Exit.REJECTED && contract.safety() == Safety.PROVIDER_KEYED) {
-      settleAllAsNoEffect(tables);
-    }
-    if (exit == Exit.PENDING) {
-      writeDispatch(tables, SUSPENDED, Reason.AWAITING_OUTCOME);
-    } else {
-      applyTransition(tables, exit != Exit.NO_EFFECT && exit != Exit.REJECTED);
-    }
-    tables.keyRejected = exit == Exit.REJECTED && contract.safety() == Safety.PROVIDER_KEYED;
+    tables.ruledOutByOperator = false;
+    tables.revision++;
+    decide(tables, Cause.REPORT, exit.allowsRetry() && tables.attempt < contract.attempts());
   }
 
-  /**
-   * Returns whether the fence refuses a handoff because there is evidence of an effect (DUR140).
-   */
+  /** Returns what to assume about an attempt that ends without saying what it sent. */
+  private Permit assumedReport(Tables tables, int generation) {
+    boolean isRecorded =
+        (tables.ledger >> generation & 1) == 1 && has(Rule.RECORDED_HANDOFF_IS_AMBIGUOUS);
+    boolean needsNoHandoff =
+        contract.safety() == Safety.IDEMPOTENT && has(Rule.IDEMPOTENT_NEEDS_NO_HANDOFF);
+    boolean mayBeLost =
+        (mayBeRestored(tables) || generation <= tables.claimsBeforeLoss)
+            && has(Rule.RECORD_CAN_BE_LOST);
+    return isRecorded || needsNoHandoff || mayBeLost || !has(Rule.MISSING_RECORD_IS_NO_EFFECT)
+        ? Permit.UNANSWERED
+        : Permit.NOT_SENT;
+  }
+
+  /** Returns whether the fence refuses a handoff because of other facts (DUR140). */
   boolean refusesHandoff(Tables tables) {
-    return (tables.effectConfirmed && has(Rule.SUCCESS_REFUSES_HANDOFF))
-        || (tables.latePending && !contract.isRepeatable() && has(Rule.PENDING_REFUSES_HANDOFF));
+    return (hasSuccess(tables) && has(Rule.SUCCESS_REFUSES_HANDOFF))
+        || (tables.has(Permit.ACCEPTED) && has(Rule.PENDING_REFUSES_HANDOFF))
+        || (tables.has(Permit.UNANSWERED) && !contract.isRepeatable());
   }
 
-  /**
-   * Records a success that a webhook reports. The report belongs to no claim, so it uses lease
-   * generation 0.
-   */
+  /** Records a webhook's success: for the open operation, or else for one that nobody has named. */
   void complete(Tables tables) {
-    recordEvidence(tables, 0, Exit.SUCCEEDED);
+    addEvidence(
+        tables,
+        () -> {
+          if (tables.has(Permit.ACCEPTED)) {
+            endOperation(tables, Permit.COMPLETED);
+          } else {
+            tables.webhook = Webhook.REPORTED;
+          }
+        });
+  }
+
+  /** Records a webhook's rejection of the open operation. */
+  void decline(Tables tables) {
+    addEvidence(
+        tables,
+        () -> {
+          tables.rejected |= tables.last(each -> each == Permit.ACCEPTED) == lastRequest(tables);
+          endOperation(tables, Permit.DECLINED);
+          tables.replace(Permit.SHARED, Permit.COVERED);
+        });
+  }
+
+  private void endOperation(Tables tables, Permit outcome) {
+    if (contract.safety() == Safety.PROVIDER_KEYED) {
+      tables.replace(Permit.ACCEPTED, outcome);
+    } else {
+      tables.permits[tables.last(permit -> permit == Permit.ACCEPTED)] = outcome;
+    }
   }
 
   /**
-   * Records the outcome of a stale claim.
+   * Records the outcome of a stale claim. It replaces what was assumed when the lease ended.
    *
    * @param generation the claim's lease generation, or 0 if a failover or restore lost its permit
    */
   void reportLate(Tables tables, int generation, Exit exit) {
-    if (exit == Exit.SUCCEEDED) {
-      recordSuccess(tables, Rule.LATE_DUPLICATE_IS_CONFLICT);
-    }
-    if (exit.isAccepted()) {
-      recordEvidence(tables, generation, exit);
-    } else if (exit.permit == Permit.NO_EFFECT) {
-      if (tables.permits[generation] == Permit.UNRESOLVED) {
-        tables.permits[generation] = Permit.NO_EFFECT;
+    Permit report = exit.isSilent() ? assumedReport(tables, generation) : exit.permit;
+    Permit assumed = tables.permits[generation];
+    if (generation == 0) {
+      // Two lost claims share one entry, which keeps the stronger report.
+      tables.conflict |=
+          assumed == Permit.APPLIED
+              && report == Permit.APPLIED
+              && !contract.isRepeatable()
+              && has(Rule.LATE_DUPLICATE_IS_CONFLICT);
+      if (report == Permit.NOT_SENT
+          || assumed == Permit.APPLIED
+          || (assumed == Permit.ACCEPTED && report != Permit.APPLIED)) {
+        return;
       }
-      tables.ambiguous &= has(Rule.LATE_OUTCOME_KEEPS_AMBIGUITY);
+    } else if (exit.isAccepted() && (assumed == Permit.NOT_SENT || assumed == Permit.RULED_OUT)) {
+      boolean isHarmless = contract.safety() == Safety.IDEMPOTENT && hasSuccess(tables);
+      tables.conflict |= !isHarmless && has(Rule.UNEXPECTED_EFFECT_IS_CONFLICT);
     }
+    addEvidence(
+        tables,
+        () -> {
+          setReport(tables, generation, report);
+          if (report == Permit.NOT_SENT && !has(Rule.LATE_OUTCOME_KEEPS_AMBIGUITY)) {
+            ruleOutRequests(tables);
+          }
+        });
   }
 
-  private void recordSuccess(Tables tables, Rule duplicateIsConflict) {
-    tables.conflict |= tables.attemptSucceeded && has(duplicateIsConflict);
-    tables.attemptSucceeded = !contract.isRepeatable();
-  }
-
-  private void recordEvidence(Tables tables, int generation, Exit exit) {
-    boolean wasRuledOut =
-        tables.isFailedOrCanceled() || tables.permits[generation] == Permit.NO_EFFECT;
-    boolean isHarmless =
-        (contract.safety() == Safety.IDEMPOTENT
-                && (tables.hasSucceeded() || tables.effectConfirmed))
-            || (exit == Exit.PENDING && tables.keyRejected);
-    tables.conflict |= wasRuledOut && !isHarmless && has(Rule.UNEXPECTED_EFFECT_IS_CONFLICT);
-    if (tables.hasSucceeded()) {
-      return;
-    }
-    tables.effectConfirmed |= exit == Exit.SUCCEEDED;
-    tables.latePending |= exit == Exit.PENDING;
+  private void addEvidence(Tables tables, Runnable facts) {
     if (tables.isFinished()) {
-      return;
-    }
-    tables.ambiguous = true;
-    tables.revision++;
-    if (tables.permits[generation] == Permit.NO_EFFECT) {
-      tables.permits[generation] = Permit.UNRESOLVED;
-    }
-    if (tables.dispatch != LEASED && tables.effectConfirmed) {
-      resolveApplied(tables);
-    } else if (tables.dispatch != LEASED) {
       moveToActiveEpoch(tables, true);
-      tables.decodeFailures = 0;
-      writeDispatch(tables, SUSPENDED, Reason.AWAITING_OUTCOME);
     }
-  }
-
-  private static void settleAllAsNoEffect(Tables tables) {
-    for (int generation = 1; generation <= tables.generation; generation++) {
-      if (tables.permits[generation] == Permit.UNRESOLVED) {
-        tables.permits[generation] = Permit.NO_EFFECT;
-      }
-    }
-    tables.ambiguous = false;
-    tables.latePending = false;
-    tables.markedByFailover = false;
-  }
-
-  /** Returns the permit state of a claim that ends without an outcome. */
-  private Permit lostPermit(Tables tables) {
-    boolean isRecorded = tables.hasHandoff() && has(Rule.RECORDED_HANDOFF_IS_AMBIGUOUS);
-    boolean needsNoHandoff =
-        contract.safety() == Safety.IDEMPOTENT && has(Rule.IDEMPOTENT_NEEDS_NO_HANDOFF);
-    boolean mayBeLost = isAmbiguous(tables) && has(Rule.RECORD_CAN_BE_LOST);
-    return isRecorded || needsNoHandoff || mayBeLost || !has(Rule.MISSING_RECORD_IS_NO_EFFECT)
-        ? Permit.UNRESOLVED
-        : Permit.NO_EFFECT;
+    addFacts(tables, Rule.LATE_DUPLICATE_IS_CONFLICT, facts);
+    update(tables, Cause.REPORT);
   }
 
   /**
-   * Returns whether the job is overdue, so that a worker must decide its next state. A leased job
-   * is overdue when its lease has expired. A ready job is overdue when its deadline or idempotency
-   * window has passed.
+   * Returns whether a worker must review the job. A leased job is overdue when its lease has
+   * expired. A ready job is overdue after a failover, and when its deadline or idempotency window
+   * has passed.
    */
   boolean isOverdue(Tables tables) {
     return !tables.isOfOlderEpoch()
         && ((tables.dispatch == LEASED && tables.leaseExpired)
-            || (tables.dispatch == READY && (tables.deadlinePassed || missesWindow(tables))));
+            || (tables.dispatch == READY
+                && (tables.needsReview || tables.deadlinePassed || missesWindow(tables))));
   }
 
   void recoverOverdue(Tables tables) {
     if (tables.dispatch == LEASED) {
       endClaim(tables, Exit.LOST);
     } else {
-      tables.decodeFailures = 0;
-      applyTransition(tables, true);
+      update(tables, Cause.REPORT);
     }
   }
+
+  // Failovers
 
   /**
-   * Marks an unfinished job as ambiguous if a failover may have lost one of the job's claims. For a
-   * finished job, only notes the failover, so that a later retry makes the job ambiguous.
+   * Records a failover. The job's effect becomes unknown if the job could have run, but the job
+   * keeps its state until it is reviewed.
    */
-  void recoverFromFailover(Tables tables) {
-    if (tables.isFinished()) {
-      tables.markedByFailover = true;
-    } else if (!tables.isScheduled()
-        && !tables.scopeDisabled
-        && has(Rule.FAILOVER_MARKS_DUE_JOBS)) {
-      markAmbiguous(tables);
+  void recordFailover(Tables tables) {
+    boolean couldHaveRun =
+        tables.isFinished()
+            ? has(Rule.FAILOVER_MARKS_FINISHED_JOBS)
+            : (!tables.isScheduled() || tables.generation > 0)
+                && !tables.scopeDisabled
+                && has(Rule.FAILOVER_MARKS_DUE_JOBS);
+    if (couldHaveRun && !hasSuccess(tables)) {
+      addFailoverLoss(tables);
     }
   }
 
-  /** Marks a job as ambiguous because it was enqueued during the replay period. */
+  /** Adds the loss of a job that was enqueued during the replay period. */
   void markRepeatedEnqueue(Tables tables) {
     tables.windowIsTooLong = !has(Rule.REPEATED_ENQUEUE_INHERITS_WINDOW);
     if (has(Rule.REPEATED_ENQUEUE_IS_AMBIGUOUS)) {
-      markAmbiguous(tables);
+      addFailoverLoss(tables);
     }
   }
 
-  private void markAmbiguous(Tables tables) {
-    tables.markedByFailover =
-        !tables.ambiguous && !(tables.isOfOlderEpoch() && has(Rule.NO_LOSS_KEEPS_RESTORED));
-    tables.ambiguous = true;
+  private static void addFailoverLoss(Tables tables) {
+    tables.failoverLoss = true;
+    tables.hadLoss = true;
+    tables.claimsBeforeLoss = tables.generation;
+    tables.needsReview = tables.dispatch == READY;
     tables.revision++;
-    if (tables.dispatch == READY && !contract.isRepeatable()) {
-      writeDispatch(tables, SUSPENDED, contract.safety().suspendReason);
-    }
   }
 
-  /** Returns whether a failover is the only cause of the job's ambiguity. */
-  boolean isClearedByNoDataLoss(Tables tables) {
-    boolean isUnresolved = Arrays.asList(tables.permits).contains(Permit.UNRESOLVED);
-    return tables.markedByFailover
-        && tables.ambiguous
-        && !(isUnresolved && has(Rule.NO_LOSS_KEEPS_UNRESOLVED))
-        && !((tables.effectConfirmed || tables.latePending) && has(Rule.NO_LOSS_KEEPS_EVIDENCE));
-  }
-
+  /** Withdraws the failover's loss. Every other fact remains. */
   void confirmNoDataLoss(Tables tables) {
-    tables.ambiguous = false;
-    tables.markedByFailover = false;
-    tables.windowPassed = false;
-    tables.revision++;
-    if (tables.dispatch == SUSPENDED && tables.reason != Reason.CONTRACT_UNAVAILABLE) {
-      resetAndTransition(tables, true);
+    tables.failoverLoss = false;
+    if (!has(Rule.NO_LOSS_KEEPS_RESTORED)) {
+      moveToActiveEpoch(tables, false);
     }
+    if (!has(Rule.NO_LOSS_KEEPS_UNRESOLVED)) {
+      tables.replace(Permit.UNANSWERED, Permit.RULED_OUT);
+    }
+    if (!has(Rule.NO_LOSS_KEEPS_EVIDENCE)) {
+      tables.replace(Permit.ACCEPTED, Permit.RULED_OUT);
+    }
+    if (!tables.restoreLoss) {
+      tables.hadLoss = false;
+      tables.claimsBeforeLoss = 0;
+    }
+    update(tables, Cause.REPORT);
   }
+
+  // Commands
 
   boolean mayReschedule(Tables tables) {
     return tables.dispatch == READY && !tables.isOfOlderEpoch() && !tables.deadlinePassed;
@@ -270,34 +408,34 @@ final class Transitions {
   void reschedule(Tables tables) {
     tables.hasStartTime = true;
     tables.beforeStartTime = true;
-    resetAndTransition(tables, true);
+    update(tables, Cause.COMMAND);
   }
 
   boolean mayCancel(Tables tables) {
-    return tables.dispatch != ABSENT;
+    return tables.work != Work.ABSENT && !(tables.isFinished() && isCanceled(tables));
+  }
+
+  boolean isCanceled(Tables tables) {
+    return tables.cancelRequested || tables.work == Work.CANCELED;
   }
 
   void cancel(Tables tables) {
-    tables.cancelRequested = true;
+    tables.cancelRequested |= !tables.isFinished() || has(Rule.CANCELLATION_IS_ALWAYS_STORED);
     moveToActiveEpoch(tables, true);
-    if (tables.dispatch == LEASED || tables.reason == Reason.AWAITING_OUTCOME) {
-      tables.revision++;
-    } else {
-      resetAndTransition(tables, false);
-    }
+    update(tables, Cause.COMMAND);
   }
 
   void disableScope(Tables tables) {
     tables.scopeDisabled = true;
-    if (tables.effectConfirmed) {
+    if (!has(Rule.DISABLING_STOPS_JOBS) || isApplied(tables)) {
       return;
     }
     if (tables.dispatch == LEASED) {
-      tables.permits[tables.generation] = lostPermit(tables);
-      tables.ambiguous = tables.permits[tables.generation] == Permit.UNRESOLVED;
-    }
-    if ((tables.dispatch == READY || tables.dispatch == LEASED) && has(Rule.DISABLING_SUSPENDS)) {
-      writeDispatch(tables, SUSPENDED, Reason.SCOPE_DISABLED);
+      endClaim(tables, Exit.LOST);
+    } else if (tables.dispatch != ABSENT) {
+      Reason reason = tables.reason;
+      decide(tables, Cause.REPORT, false);
+      tables.revision += tables.dispatch == SUSPENDED && tables.reason == reason ? 0 : 1;
     }
   }
 
@@ -315,115 +453,146 @@ final class Transitions {
    */
   void release(Tables tables, boolean isRestored) {
     moveToActiveEpoch(tables, isRestored);
-    if (tables.dispatch == READY || tables.reason == Reason.CONTRACT_UNAVAILABLE) {
-      resetAndTransition(tables, true);
-    } else {
-      tables.revision++;
-    }
+    update(tables, Cause.COMMAND);
   }
 
-  /** Returns whether the job can be resolved. */
+  /** Returns whether the job can be resolved as applied. */
   boolean mayResolve(Tables tables) {
-    return isAmbiguous(tables) && (tables.dispatch == SUSPENDED || tables.dispatch == READY);
+    return tables.work != Work.ABSENT && tables.dispatch != LEASED && isAmbiguous(tables);
   }
 
-  /** Records the effect on the last unresolved permit, or on a new permit if none is unresolved. */
+  /** Returns whether the job can be resolved as not applied. */
+  boolean mayRuleOut(Tables tables) {
+    return mayResolve(tables)
+        && !(tables.has(Permit.ACCEPTED) && has(Rule.OPEN_OPERATION_IS_NOT_RULED_OUT));
+  }
+
   void resolveApplied(Tables tables) {
-    int generation = tables.generation;
-    while (generation > 0 && tables.permits[generation] != Permit.UNRESOLVED) {
-      generation--;
-    }
-    tables.permits[generation > 0 ? generation : tables.generation + 1] = Permit.APPLIED;
-    removeDispatch(tables);
+    moveToActiveEpoch(tables, true);
+    tables.resolvedAsApplied = true;
+    update(tables, Cause.RESOLUTION);
   }
 
   /** Records that the effect did not happen and can no longer happen. */
   void resolveNotApplied(Tables tables) {
-    tables.windowPassed = false;
-    settleAllAsNoEffect(tables);
-    tables.dispatchEpoch = tables.epoch;
-    if (contract.safety() == Safety.MANUAL_RESOLUTION
-        && !tables.scopeDisabled
-        && !tables.cancelRequested) {
-      tables.decodeFailures = 0;
-      writeDispatch(tables, SUSPENDED, Reason.MANUAL_RESOLUTION);
-    } else {
-      resetAndTransition(tables, true);
-    }
+    moveToActiveEpoch(tables, true);
+    ruleOutRequests(tables);
+    tables.replace(Permit.ACCEPTED, Permit.RULED_OUT); // only if the test disables a rule
+    tables.webhook = tables.webhook == Webhook.NONE ? Webhook.NONE : Webhook.RULED_OUT;
+    tables.ruledOutByOperator = contract.safety() == Safety.MANUAL_RESOLUTION;
+    update(tables, Cause.RESOLUTION);
   }
 
+  /** Returns whether a retry is allowed that includes canceled and rejected jobs. */
   boolean mayRetry(Tables tables) {
     boolean isWaiting =
-        tables.dispatch == READY
-            || (tables.dispatch == SUSPENDED && tables.reason != Reason.AWAITING_OUTCOME);
-    boolean isRepeatable = contract.isRepeatable() || !has(Rule.RETRY_ONLY_IF_SAFE);
+        (tables.dispatch == READY || tables.dispatch == SUSPENDED) && !tables.has(Permit.ACCEPTED);
+    boolean isSafe =
+        !isAmbiguous(tables) || contract.isRepeatable() || !has(Rule.RETRY_ONLY_IF_SAFE);
     return !tables.scopeDisabled
         && !tables.deadlinePassed
-        && !missesWindow(tables)
-        && !(tables.effectConfirmed && has(Rule.SUCCESS_REFUSES_RETRY))
-        && (tables.isFailedOrCanceled()
-            || (isWaiting && !tables.cancelRequested && (isRepeatable || !isAmbiguous(tables))));
+        && !hasSuccess(tables)
+        && (tables.isFailedOrCanceled() || (isWaiting && isSafe && !missesWindow(tables)));
   }
 
   /** Grants one additional attempt. */
   void retry(Tables tables) {
     tables.hasStartTime &= tables.dispatch != READY || tables.isOfOlderEpoch();
-    if (tables.isFailedOrCanceled()) {
-      tables.ambiguous =
-          (tables.markedByFailover && has(Rule.FAILOVER_MARKS_RETRIED_JOBS))
-              || (tables.latePending && has(Rule.RETRY_AFTER_PENDING_IS_AMBIGUOUS));
-      tables.work = Work.ENQUEUED;
-      tables.attempt = tables.lastAttempt;
-      tables.keyRejected = false;
-      tables.generation = has(Rule.RETRY_KEEPS_GENERATION) ? tables.lastPermit() + 1 : 0;
-    }
     moveToActiveEpoch(tables, true);
+    if (tables.isFinished()) {
+      tables.work = Work.ENQUEUED;
+      tables.dispatch = SUSPENDED;
+      tables.attempt = tables.lastAttempt;
+      tables.generation = has(Rule.RETRY_KEEPS_GENERATION) ? tables.generation : 0;
+    }
+    tables.cancelRequested = false;
+    tables.rejected = false;
     tables.attempt = Math.min(tables.attempt, contract.attempts() - 1);
-    if (has(Rule.RETRY_ONLY_IF_SAFE)) {
-      resetAndTransition(tables, true);
-    } else {
+    update(tables, Cause.RETRY);
+    if (!has(Rule.RETRY_ONLY_IF_SAFE)) {
       writeDispatch(tables, READY, Reason.NONE);
     }
   }
 
-  /** Moves the job to the active epoch. */
+  /** Moves the job to the active epoch, and keeps the loss of a restore. */
   private void moveToActiveEpoch(Tables tables, boolean isRestored) {
-    tables.ambiguous |= isRestored && tables.isOfOlderEpoch() && has(Rule.RESTORED_IS_AMBIGUOUS);
+    if (isRestored && mayBeRestored(tables)) {
+      addRestoreLoss(tables);
+    }
     tables.dispatchEpoch = tables.epoch;
   }
 
-  /**
-   * Returns whether the job is marked as ambiguous, or belongs to an older epoch. In the latter
-   * case, a restore may have lost the record of its effect.
-   */
-  private boolean isAmbiguous(Tables tables) {
-    return tables.ambiguous || (tables.isOfOlderEpoch() && has(Rule.RESTORED_IS_AMBIGUOUS));
+  private static void addRestoreLoss(Tables tables) {
+    tables.restoreLoss = true;
+    tables.hadLoss = true;
+    tables.claimsBeforeLoss = tables.generation;
   }
 
-  private void resetAndTransition(Tables tables, boolean wantsRetry) {
-    tables.decodeFailures = 0;
-    applyTransition(tables, wantsRetry);
+  // The next state
+
+  /** Completes a change that ends no attempt. A leased or finished job keeps its state. */
+  private void update(Tables tables, Cause cause) {
+    tables.revision++;
+    if (cause != Cause.REPORT) {
+      tables.decodeFailures = 0;
+    }
+    tables.windowPassed &= isAmbiguous(tables) || isApplied(tables);
+    if (tables.dispatch == READY || tables.dispatch == SUSPENDED) {
+      boolean wasWaitingForEvidence =
+          tables.dispatch == SUSPENDED && tables.reason != Reason.CONTRACT_UNAVAILABLE;
+      decide(tables, cause, !wasWaitingForEvidence || tables.attempt < contract.attempts());
+    }
   }
 
   /** Applies the first matching transition of protocol section 5. */
-  private void applyTransition(Tables tables, boolean wantsRetry) {
-    boolean canRetry =
-        tables.attempt < contract.attempts() && !tables.deadlinePassed && !tables.cancelRequested;
-    boolean isSafe =
-        !tables.ambiguous || contract.isRepeatable() || !has(Rule.AMBIGUOUS_IS_SUSPENDED);
-    if (tables.scopeDisabled && !tables.cancelRequested) {
+  private void decide(Tables tables, Cause cause, boolean hasAttempt) {
+    boolean isAmbiguous = isAmbiguous(tables);
+    boolean maySend =
+        !missesWindow(tables)
+            && (!isAmbiguous || contract.isRepeatable() || !has(Rule.AMBIGUOUS_IS_SUSPENDED));
+    boolean isUndecodable =
+        tables.decodeFailures >= MAX_DECODE_FAILURES
+            || (tables.reason == Reason.CONTRACT_UNAVAILABLE && cause == Cause.REPORT);
+    if (isApplied(tables)) {
+      finish(tables, Work.SUCCEEDED);
+    } else if (hasSuccess(tables)) {
+      writeDispatch(tables, SUSPENDED, Reason.MANUAL_RESOLUTION);
+    } else if (tables.has(Permit.ACCEPTED)) {
+      writeDispatch(tables, SUSPENDED, Reason.AWAITING_OUTCOME);
+    } else if (tables.cancelRequested || tables.rejected) {
+      stop(tables, cause, tables.cancelRequested ? Work.CANCELED : Work.FAILED);
+    } else if (tables.scopeDisabled && isAmbiguous) {
       writeDispatch(tables, SUSPENDED, Reason.SCOPE_DISABLED);
-    } else if (tables.decodeFailures >= MAX_DECODE_FAILURES && !tables.cancelRequested) {
+    } else if (tables.scopeDisabled) {
+      finish(tables, Work.CANCELED);
+    } else if (isUndecodable) {
       writeDispatch(tables, SUSPENDED, Reason.CONTRACT_UNAVAILABLE);
-    } else if (missesWindow(tables)) {
-      writeDispatch(tables, SUSPENDED, Reason.RECONCILIATION_REQUIRED);
-    } else if (wantsRetry && canRetry && isSafe) {
+    } else if (isAmbiguous && staysSuspended(tables, cause)) {
+      stop(tables, cause, Work.FAILED);
+    } else if (tables.ruledOutByOperator
+        && (cause == Cause.RESOLUTION || staysSuspended(tables, cause))) {
+      writeDispatch(tables, SUSPENDED, Reason.MANUAL_RESOLUTION);
+    } else if (hasAttempt && maySend && !tables.deadlinePassed) {
       writeDispatch(tables, READY, Reason.NONE);
-    } else if (tables.ambiguous) {
-      writeDispatch(tables, SUSPENDED, contract.safety().suspendReason);
     } else {
-      tables.work = tables.cancelRequested ? Work.CANCELED : Work.FAILED;
-      removeDispatch(tables);
+      stop(tables, cause, Work.FAILED);
+    }
+  }
+
+  private static boolean staysSuspended(Tables tables, Cause cause) {
+    return tables.dispatch == SUSPENDED
+        && tables.reason != Reason.CONTRACT_UNAVAILABLE
+        && cause != Cause.RETRY;
+  }
+
+  /** Ends a job that will not be attempted again, unless its effect is unknown. */
+  private void stop(Tables tables, Cause cause, Work state) {
+    if (!isAmbiguous(tables) || !has(Rule.AMBIGUOUS_DOES_NOT_FINISH)) {
+      finish(tables, state);
+    } else if (tables.reason != Reason.SCOPE_DISABLED || cause != Cause.REPORT) {
+      Reason reason =
+          missesWindow(tables) ? Reason.RECONCILIATION_REQUIRED : contract.safety().suspendReason;
+      writeDispatch(tables, SUSPENDED, reason);
     }
   }
 
@@ -432,27 +601,22 @@ final class Transitions {
     tables.dispatch = state;
     tables.reason = reason;
     tables.leaseExpired = false;
-    tables.revision++;
+    tables.needsReview = false;
   }
 
-  private void removeDispatch(Tables tables) {
+  private void finish(Tables tables, Work state) {
     writeDispatch(tables, ABSENT, Reason.NONE);
-    tables.generation = 0;
+    tables.work = state;
     tables.attempt = 0;
     tables.lostLeases = 0;
     tables.decodeFailures = 0;
-    tables.cancelRequested = false;
-    tables.effectConfirmed = false;
-    tables.latePending = false;
-    tables.markedByFailover = false;
     tables.hasStartTime &= has(Rule.CANCELLATION_KEEPS_START_TIME);
-    tables.ambiguous = false;
   }
 
   /** Returns whether the job is ambiguous and its idempotency window has passed. */
   private boolean missesWindow(Tables tables) {
-    return tables.ambiguous
-        && tables.windowPassed
+    return tables.windowPassed
+        && isAmbiguous(tables)
         && !tables.windowIsTooLong
         && has(Rule.REPEAT_WITHIN_WINDOW);
   }

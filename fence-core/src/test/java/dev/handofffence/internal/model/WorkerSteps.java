@@ -80,6 +80,11 @@ final class WorkerSteps extends Steps {
     worker.step = Step.CLAIMED;
   }
 
+  /**
+   * Recovery reads the job without a lock. It then locks the job, and writes only if the dispatch
+   * row is unchanged and a missing handoff record is still missing. With both checks, that equals
+   * one atomic step. Without either, the read is a step of its own.
+   */
   private void recoverOverdue(int workerId) {
     if (recoveryCanMissHandoff()
         && current.tables.dispatch == Dispatch.LEASED
@@ -96,14 +101,16 @@ final class WorkerSteps extends Steps {
         (next, self) -> {
           next.expect(self.epoch == next.tables.epoch, Invariant.OLD_EPOCH_WRITES_NOTHING);
           boolean mayHaveSent =
-              next.tables.ambiguous
+              transitions.isAmbiguous(next.tables)
                   || next.tables.hasHandoff()
                   || setup.contract().safety() == Contract.Safety.IDEMPOTENT;
           int records = next.tables.ledger;
           next.tables.ledger = self.sawNoHandoffRecord ? 0 : records;
           transitions.recoverOverdue(next.tables);
           next.tables.ledger = records;
-          next.expect(mayHaveSent || !next.tables.ambiguous, Invariant.AMBIGUITY_HAS_A_CAUSE);
+          next.expect(
+              mayHaveSent || !transitions.isAmbiguous(next.tables),
+              Invariant.AMBIGUITY_HAS_A_CAUSE);
         });
   }
 
@@ -150,9 +157,7 @@ final class WorkerSteps extends Steps {
         "commits its handoff",
         (next, self) -> {
           next.expect(next.tables.allowsEffect(self), Invariant.HANDOFF_IS_CURRENT);
-          next.expect(
-              setup.contract().isRepeatable() ? next.reportedSuccesses == 0 : !next.hasEvidence,
-              Invariant.NO_HANDOFF_AFTER_EVIDENCE);
+          next.expect(!next.hasEvidence, Invariant.NO_HANDOFF_AFTER_EVIDENCE);
           next.tables.ledger |= 1 << self.generation;
         },
         advanceTo(Step.PREPARED),
@@ -162,6 +167,7 @@ final class WorkerSteps extends Steps {
   private void verifyCommit(int workerId) {
     Actor worker = current.actors[workerId];
     step(workerId, "cannot tell whether its handoff committed", exitWith(Exit.UNKNOWN));
+    step(workerId, "throws because the commit of its handoff failed", exitWith(Exit.THREW));
     // After a crash, another transaction can get the handoff's transaction ID and then commit.
     // A worker that checks only the status of that ID would conclude that its handoff committed.
     if (current.tables.isInLedger(worker)
@@ -193,6 +199,11 @@ final class WorkerSteps extends Steps {
         ", but the response is lost",
         (next, self) -> applyEffect(next, self, Exit.UNKNOWN));
     fault(
+        workerId,
+        "sends, and the effect happens",
+        ", but the executor throws",
+        (next, self) -> applyEffect(next, self, Exit.THREW));
+    fault(
         workerId, "sends, but the request does not reach the provider", "", exitWith(Exit.UNKNOWN));
   }
 
@@ -203,7 +214,9 @@ final class WorkerSteps extends Steps {
     if (!self.claimLost) {
       Permit permit = next.tables.permits[self.generation];
       next.expect(permit != Permit.ABSENT, Invariant.PERMIT_BEFORE_EFFECT);
-      next.expect(permit != Permit.NO_EFFECT || next.hasMistake, Invariant.NO_EFFECT_IS_ACCURATE);
+      next.expect(
+          (permit != Permit.NOT_SENT && permit != Permit.RULED_OUT) || next.hasMistake,
+          Invariant.NO_EFFECT_IS_ACCURATE);
       next.expect(
           next.tables.isInLedger(self) || self.handoffRecordLost || !setup.has(Feature.FENCE),
           Invariant.EFFECT_HAS_COMMITTED_HANDOFF);
@@ -237,7 +250,7 @@ final class WorkerSteps extends Steps {
           workerId,
           "reports its outcome again, which changes nothing",
           (next, self) -> self.resetToIdle());
-    } else if (!isActiveEpoch(workerId) && !exit.isAccepted()) {
+    } else if (!isActiveEpoch(workerId) && !exit.permit.mayHaveEffect()) {
       step(
           workerId,
           "cannot record its outcome after the rotation",
@@ -254,7 +267,7 @@ final class WorkerSteps extends Steps {
             self.resetToIdle();
           },
           (next, self) -> self.unlockedRead = null);
-    } else if (!exit.isAccepted() || tryLock(workerId, Transaction.RECORD_OUTCOME)) {
+    } else if (tryLock(workerId, Transaction.RECORD_OUTCOME)) {
       step(workerId, exit.text + " after its claim has ended", this::reportLate);
     }
   }
@@ -272,8 +285,8 @@ final class WorkerSteps extends Steps {
   }
 
   private void countEvidence(State next, Actor self, Exit exit) {
+    self.hasReported = true;
     if (exit.isAccepted()) {
-      self.hasReported = true;
       next.hasEvidence = true;
       next.reportedSuccesses =
           Math.min(2, next.reportedSuccesses + (exit == Exit.SUCCEEDED ? 1 : 0));
