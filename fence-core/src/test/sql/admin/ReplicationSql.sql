@@ -40,7 +40,7 @@ set
   synchronous = :enabled;
 
 -- ReplicationSql.UNACKNOWLEDGED
-select durable.failover.failover_id, durable.failover.kind, durable.failover.detected_at, durable.failover.ambiguous_jobs
+select durable.failover.failover_id, durable.failover.kind, durable.failover.detected_at
 from durable.failover
 where durable.failover.acknowledged_at is null
 order by durable.failover.failover_id;

@@ -83,6 +83,11 @@ with
                 and durable.store.min_writer_version <= durable.store.schema_version
               )
             )
+            and r.failover_no = (
+              select durable.server.failover_no
+              from durable.server
+              where durable.server.singleton
+            )
             and r.contract_key = part.contract_key
             and r.scope_key = part.scope_key
             and r.rank = part.rank
@@ -121,7 +126,10 @@ with
       durable.dispatch.due_at,
       durable.dispatch.leased_at,
       durable.dispatch.lease_expires_at,
-      durable.dispatch.lease_owner
+      durable.dispatch.lease_owner,
+      durable.dispatch.open_safety,
+      durable.dispatch.open_window_start,
+      durable.dispatch.open_window_end
   ),
   granted as (
     insert into durable.permit (
@@ -131,7 +139,10 @@ with
       attempt,
       epoch_no,
       work_id,
-      lease_owner
+      lease_owner,
+      provider_safety,
+      window_start,
+      window_end
     )
     select
       leased.leased_at,
@@ -140,7 +151,33 @@ with
       leased.attempt,
       leased.epoch_no,
       leased.work_id,
-      leased.lease_owner
+      leased.lease_owner,
+      cast(
+        (cast(
+          :safeties
+          as text[]
+        ))[pg_catalog.array_position(cast(
+          :part_contract_key
+          as bigint[]
+        ), leased.contract_key)]
+        as durable.provider_safety
+      ),
+      case
+        when (cast(
+          :windows
+          as bigint[]
+        ))[pg_catalog.array_position(cast(
+          :part_contract_key
+          as bigint[]
+        ), leased.contract_key)] is not null then leased.leased_at
+      end,
+      (leased.leased_at + ((cast(
+        :windows
+        as bigint[]
+      ))[pg_catalog.array_position(cast(
+        :part_contract_key
+        as bigint[]
+      ), leased.contract_key)] * interval '1 microsecond'))
     from leased
     returning durable.permit.work_id
   )
@@ -151,6 +188,10 @@ select
   leased.attempt,
   leased.contract_key,
   leased.rank,
+  leased.leased_at,
+  leased.open_safety,
+  leased.open_window_start,
+  leased.open_window_end,
   pg_catalog.date_part('epoch', leased.due_at) as due_seconds,
   pg_catalog.date_part(
     'epoch',
@@ -161,6 +202,7 @@ select
   job.idempotency_key,
   job.provider_key,
   job.headers,
+  job.has_unmatched,
   pg_catalog.date_part(
     'epoch',
     (leased.leased_at - leased.due_at)
@@ -173,7 +215,16 @@ from
       durable.work.fingerprint,
       durable.work.idempotency_key,
       durable.work.provider_key,
-      durable.work.headers
+      durable.work.headers,
+      ((
+        select 1 as one
+        from durable.unmatched_outcome
+        where (
+          durable.unmatched_outcome.scope_key = durable.work.scope_key
+          and durable.unmatched_outcome.provider_key = durable.work.provider_key
+        )
+        fetch next 1 rows only
+      ) is not null) as has_unmatched
     from durable.work
     where (
       durable.work.scope_key = leased.scope_key

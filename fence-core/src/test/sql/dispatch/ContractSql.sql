@@ -5,8 +5,8 @@ select
   durable.contract.version,
   durable.contract.payload_format,
   durable.contract.result_format,
-  durable.contract.provider_safety,
-  durable.contract.lease_duration
+  durable.contract.lease_duration,
+  durable.contract.attempt_timeout
 from durable.contract
 where durable.contract.contract_key = any (
   cast(

@@ -18,7 +18,10 @@ select
 
 -- PollSql.OVERDUE
 (
-  select p.scope_key, p.work_id, p.lease_generation
+  select
+    p.scope_key,
+    p.work_id,
+    false as is_fact
   from durable.dispatch_queue as p
   where (
     p.state = cast('leased' as durable.dispatch_state)
@@ -34,11 +37,21 @@ select
         and durable.store.min_writer_version <= durable.store.schema_version
       )
     )
-    and p.lease_expires_at <= pg_catalog.now()
+    and (((
+      p.lease_expires_at <= pg_catalog.now()
+      or p.failover_no < (
+        select durable.server.failover_no
+        from durable.server
+        where durable.server.singleton
+      )
+    )) is true)
   )
 )
 union all (
-  select p.scope_key, p.work_id, p.lease_generation
+  select
+    p.scope_key,
+    p.work_id,
+    false as is_fact
   from durable.dispatch_queue as p
   where (
     p.state = cast('ready' as durable.dispatch_state)
@@ -57,6 +70,71 @@ union all (
     and p.expires_at <= pg_catalog.now()
   )
   order by p.expires_at
+  fetch next :limit rows only
+)
+union all (
+  select
+    p.scope_key,
+    p.work_id,
+    false as is_fact
+  from durable.dispatch_queue as p
+  where (
+    p.state = cast('ready' as durable.dispatch_state)
+    and p.epoch_no = (
+      select durable.store.epoch_no
+      from durable.store
+      where (
+        durable.store.store_id = cast(:store_id as uuid)
+        and durable.store.active_epoch = cast(:epoch as uuid)
+        and durable.store.schema_version >= 1
+        and durable.store.min_writer_version <= 1
+        and durable.store.min_reader_version <= durable.store.min_writer_version
+        and durable.store.min_writer_version <= durable.store.schema_version
+      )
+    )
+    and p.failover_no < (
+      select durable.server.failover_no
+      from durable.server
+      where durable.server.singleton
+    )
+  )
+  order by p.failover_no
+  fetch next :limit rows only
+)
+union all (
+  select
+    p.scope_key,
+    p.work_id,
+    false as is_fact
+  from durable.dispatch_queue as p
+  where (
+    p.state = cast('suspended' as durable.dispatch_state)
+    and p.epoch_no = (
+      select durable.store.epoch_no
+      from durable.store
+      where (
+        durable.store.store_id = cast(:store_id as uuid)
+        and durable.store.active_epoch = cast(:epoch as uuid)
+        and durable.store.schema_version >= 1
+        and durable.store.min_writer_version <= 1
+        and durable.store.min_reader_version <= durable.store.min_writer_version
+        and durable.store.min_writer_version <= durable.store.schema_version
+      )
+    )
+    and p.failover_no < (
+      select durable.server.failover_no
+      from durable.server
+      where durable.server.singleton
+    )
+  )
+  order by p.failover_no
+  fetch next :limit rows only
+)
+union all (
+  select durable.due_unmatched_outcome.scope_key, durable.due_unmatched_outcome.id, true
+  from durable.due_unmatched_outcome
+  where durable.due_unmatched_outcome.check_at <= pg_catalog.now()
+  order by durable.due_unmatched_outcome.check_at
   fetch next :limit rows only
 )
 fetch next :limit rows only;
@@ -103,6 +181,11 @@ with recursive
               and durable.store.min_writer_version <= durable.store.schema_version
             )
           )
+          and p.failover_no = (
+            select durable.server.failover_no
+            from durable.server
+            where durable.server.singleton
+          )
           and (p.contract_key, p.scope_key, p.rank) < (
             part.contract_key,
             case
@@ -141,6 +224,11 @@ select
               and durable.store.min_reader_version <= durable.store.min_writer_version
               and durable.store.min_writer_version <= durable.store.schema_version
             )
+          )
+          and p.failover_no = (
+            select durable.server.failover_no
+            from durable.server
+            where durable.server.singleton
           )
           and p.contract_key = part.contract_key
           and p.scope_key = part.scope_key

@@ -39,6 +39,7 @@ select
     else pg_catalog.set_config('synchronous_commit', 'on', true)
   end || pg_catalog.set_config('client_min_messages', 'warning', true)),
   pg_catalog.set_config('lock_timeout', :lock_timeout, true),
+  pg_catalog.set_config('idle_in_transaction_session_timeout', '10s', true),
   durable.check_server();
 
 -- PreambleSql.ENTER_WITHOUT_FLUSH

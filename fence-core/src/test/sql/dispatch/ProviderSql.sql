@@ -66,8 +66,7 @@ do update
 set
   provider = :provider;
 
--- ProviderSql.RECORD_RESPONSES[0]: PreambleSql.ENTER
--- ProviderSql.RECORD_RESPONSES[1]
+-- ProviderSql.RECORD_RESPONSES[0]
 select durable.record_responses(
   cast(
     :response_scope_key

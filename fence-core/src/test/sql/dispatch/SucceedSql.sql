@@ -3,25 +3,40 @@ with
   deleted as (
     delete from durable.dispatch
     using (
-      select r.scope_key, r.work_id, success.result, success.ordinality
+      select
+        r.scope_key,
+        r.work_id,
+        success.result,
+        success.reference,
+        success.ordinality
       from
-        unnest(cast(
-          :success_scope_key
-          as bigint[]
-        ), cast(
-          :success_work_id
-          as uuid[]
-        ), cast(
-          :success_generation
-          as int[]
-        ), cast(
-          :success_result
-          as bytea[]
-        )) with ordinality as success (
+        unnest(
+          cast(
+            :success_scope_key
+            as bigint[]
+          ),
+          cast(
+            :success_work_id
+            as uuid[]
+          ),
+          cast(
+            :success_generation
+            as int[]
+          ),
+          cast(
+            :success_result
+            as bytea[]
+          ),
+          cast(
+            :success_reference
+            as text[]
+          )
+        ) with ordinality as success (
           scope_key,
           work_id,
           generation,
           result,
+          reference,
           ordinality
         ),
         lateral (
@@ -46,8 +61,15 @@ with
             and (((
               r.state = cast('leased' as durable.dispatch_state)
               and r.lease_owner = cast(:owner as uuid)
+              and r.effect = cast('no' as durable.effect)
+              and not (r.has_outcome)
+              and r.cancel_requested_at is null
+              and r.failover_no = (
+                select durable.server.failover_no
+                from durable.server
+                where durable.server.singleton
+              )
             )) is true)
-            and ((r.has_outcome) is not true)
           )
           for update skip locked
         ) as r
@@ -62,8 +84,7 @@ with
       durable.dispatch.lease_generation,
       durable.dispatch.contract_key,
       durable.dispatch.revision,
-      durable.dispatch.ambiguous,
-      durable.dispatch.notify_on_completion,
+      locked.reference,
       locked.result,
       locked.ordinality
   ),
@@ -71,6 +92,9 @@ with
     update durable.permit
     set
       state = cast('applied' as durable.permit_state),
+      report = cast('applied' as durable.fact_kind),
+      revision = (deleted.revision + 1),
+      reference = deleted.reference,
       settled_at = pg_catalog.clock_timestamp(),
       result = deleted.result
     from deleted
@@ -91,38 +115,57 @@ with
       revision
     )
     select
-      pg_catalog.clock_timestamp() + interval '1 second',
-      1,
+      (pg_catalog.clock_timestamp() + make_interval(secs => case
+        when deleted.work_id = any (
+          cast(
+            :events_to_claim
+            as uuid[]
+          )
+        ) then 1
+        else 0
+      end)),
+      case
+        when deleted.work_id = any (
+          cast(
+            :events_to_claim
+            as uuid[]
+          )
+        ) then 1
+        else 0
+      end,
       deleted.scope_key,
       deleted.work_id,
       deleted.contract_key,
-      deleted.revision
+      (deleted.revision + 1)
     from deleted
     where (
-      deleted.notify_on_completion
-      and not (deleted.ambiguous)
-      and deleted.work_id = any (
+      deleted.work_id = any (
         cast(
           :events_to_claim
           as uuid[]
         )
       )
+      or (((
+        select (durable.callback.declared_at is null)
+        from durable.callback
+        where durable.callback.contract_name = (
+          select durable.contract.name
+          from durable.contract
+          where durable.contract.contract_key = deleted.contract_key
+        )
+      )) is not true)
     )
     returning durable.completion_event.work_id
   )
 select
   deleted.ordinality,
   case
-    when (
-      deleted.notify_on_completion
-      and not (deleted.ambiguous)
-      and deleted.work_id = any (
-        cast(
-          :events_to_claim
-          as uuid[]
-        )
+    when deleted.work_id = any (
+      cast(
+        :events_to_claim
+        as uuid[]
       )
-    ) then deleted.revision
+    ) then (deleted.revision + 1)
   end as event_revision,
   (
     select cast(

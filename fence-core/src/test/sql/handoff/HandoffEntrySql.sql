@@ -102,7 +102,7 @@ select
     when d.matches_claim = false then 'CLAIM_LOST'
     when p.state is null then 'PERMIT_ABSENT'
     when p.state <> cast('admitted' as durable.permit_state) then 'PERMIT_SETTLED'
-    when d.was_accepted then 'EFFECT_CONFIRMED'
+    when d.may_send = false then 'EFFECT_CONFIRMED'
     when d.cancel_requested_at is not null then 'CANCELLATION_REQUESTED'
     when d.lease_expires_at <= pg_catalog.clock_timestamp() then 'LEASE_EXPIRED'
     when d.deadline_at <= pg_catalog.clock_timestamp() then 'DEADLINE_PASSED'
@@ -143,20 +143,7 @@ from (
         and durable.dispatch.lease_owner is not distinct from cast(:lease_owner as uuid)
         and cast(durable.dispatch.epoch_no as varchar) = pg_catalog.current_setting('durable.handoff')
       ) as matches_claim,
-      (
-        durable.dispatch.confirmed
-        or (
-          durable.dispatch.has_outcome
-          and durable.dispatch.ambiguous
-          and (
-            select durable.contract.provider_safety
-            from durable.contract
-            where durable.contract.contract_key = durable.dispatch.contract_key
-          ) in (
-            cast('reconcile_before_retry' as durable.provider_safety), cast('manual_resolution' as durable.provider_safety)
-          )
-        )
-      ) as was_accepted,
+      durable.dispatch.may_send,
       durable.dispatch.cancel_requested_at,
       durable.dispatch.lease_expires_at,
       durable.dispatch.deadline_at

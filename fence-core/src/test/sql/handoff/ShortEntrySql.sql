@@ -96,7 +96,7 @@ where (
     )
     and durable.dispatch.cancel_requested_at is null
     and not (durable.dispatch.has_outcome)
-    and not (durable.dispatch.confirmed)
+    and durable.dispatch.may_send
     and durable.dispatch.lease_expires_at > pg_catalog.clock_timestamp()
     and (
       durable.dispatch.deadline_at is null

@@ -6,6 +6,7 @@ with
       durable.conflict.scope_key = :scope_key
       and durable.conflict.work_id = cast(:work_id as uuid)
       and durable.conflict.entry = :entry
+      and durable.conflict.kind = :conflict_kind
     )
     returning
       durable.conflict.work_id,
@@ -60,7 +61,9 @@ select
   job.status,
   job.is_due,
   job.reason,
+  job.effect,
   job.code,
+  job.attempt_code,
   job.revision,
   job.attempt,
   job.ambiguous,
@@ -89,7 +92,20 @@ from
       durable.work_state.purged,
       durable.contract.name,
       durable.contract.version,
-      durable.contract.provider_safety,
+      coalesce(
+        (
+          select durable.permit.provider_safety
+          from durable.permit
+          where (
+            durable.permit.scope_key = durable.work_state.scope_key
+            and durable.permit.work_id = durable.work_state.work_id
+            and durable.permit.lease_owner is not null
+          )
+          order by durable.permit.lease_generation desc
+          fetch next 1 rows only
+        ),
+        durable.contract.provider_safety
+      ) as provider_safety,
       durable.contract.result_format,
       durable.contract.max_attempts,
       durable.work_state.state,
@@ -106,22 +122,9 @@ from
       end as status,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
       durable.work_state.reason,
-      case
-        when durable.work_state.state <> 'succeeded' then coalesce(
-          durable.work_state.code,
-          (
-            select durable.permit.code
-            from durable.permit
-            where (
-              durable.permit.scope_key = durable.work_state.scope_key
-              and durable.permit.work_id = durable.work_state.work_id
-              and durable.permit.code is not null
-            )
-            order by durable.permit.lease_generation desc
-            fetch next 1 rows only
-          )
-        )
-      end as code,
+      durable.work_state.effect,
+      durable.work_state.code,
+      durable.work_state.attempt_code,
       durable.work_state.revision,
       durable.work_state.attempt,
       durable.work_state.ambiguous,
@@ -146,12 +149,12 @@ from
       ) as changed_at,
       durable.work_state.due_at,
       durable.work_state.not_before,
-      case
-        when durable.work_state.ambiguous then coalesce(
-          durable.work_state.repeat_until,
-          (durable.work_state.enqueued_at + make_interval(secs => (pg_catalog.date_part('epoch', durable.contract.idempotency_window) - pg_catalog.date_part('epoch', durable.contract.attempt_timeout))))
-        )
-      end as repeat_until,
+      coalesce(
+        durable.work_state.repeat_until,
+        case
+          when durable.work_state.ambiguous then (durable.work_state.enqueued_at + durable.contract.idempotency_window - durable.contract.attempt_timeout)
+        end
+      ) as repeat_until,
       durable.work_state.lease_expires_at,
       durable.work_state.deadline_at,
       durable.work_state.cancel_requested_at

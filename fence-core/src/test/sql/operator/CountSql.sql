@@ -3,6 +3,7 @@ select
   durable.contract.name,
   state,
   code,
+  effect,
   cast(
     count(*)
     as bigint
@@ -16,118 +17,81 @@ from
   )) as batch (scope_key),
   lateral (
     select
-      durable.dispatch.contract_key,
+      durable.unfinished_work.contract_key,
       case
-        when case
-          when durable.dispatch.epoch_no <> (
-            select durable.store.epoch_no
-            from durable.store
-          ) then 'suspended'
-          when (
-            durable.dispatch.reason = cast('awaiting_outcome' as durable.suspend_reason)
-            and durable.dispatch.due_at > pg_catalog.clock_timestamp()
-          ) then 'pending'
-          else cast(durable.dispatch.state as text)
-        end = 'leased' then 'running'
-        when case
-          when durable.dispatch.epoch_no <> (
-            select durable.store.epoch_no
-            from durable.store
-          ) then 'suspended'
-          when (
-            durable.dispatch.reason = cast('awaiting_outcome' as durable.suspend_reason)
-            and durable.dispatch.due_at > pg_catalog.clock_timestamp()
-          ) then 'pending'
-          else cast(durable.dispatch.state as text)
-        end = 'suspended' then 'needs_attention'
-        when case
-          when durable.dispatch.epoch_no <> (
-            select durable.store.epoch_no
-            from durable.store
-          ) then 'suspended'
-          when (
-            durable.dispatch.reason = cast('awaiting_outcome' as durable.suspend_reason)
-            and durable.dispatch.due_at > pg_catalog.clock_timestamp()
-          ) then 'pending'
-          else cast(durable.dispatch.state as text)
-        end <> 'ready' then case
-          when durable.dispatch.epoch_no <> (
-            select durable.store.epoch_no
-            from durable.store
-          ) then 'suspended'
-          when (
-            durable.dispatch.reason = cast('awaiting_outcome' as durable.suspend_reason)
-            and durable.dispatch.due_at > pg_catalog.clock_timestamp()
-          ) then 'pending'
-          else cast(durable.dispatch.state as text)
-        end
-        when durable.dispatch.not_before > pg_catalog.statement_timestamp() then 'scheduled'
+        when durable.unfinished_work.state = 'leased' then 'running'
+        when durable.unfinished_work.state = 'suspended' then 'needs_attention'
+        when durable.unfinished_work.state <> 'ready' then durable.unfinished_work.state
+        when durable.unfinished_work.not_before > pg_catalog.statement_timestamp() then 'scheduled'
         when (
-          durable.dispatch.attempt > 0
-          or durable.dispatch.due_at > pg_catalog.statement_timestamp()
+          durable.unfinished_work.attempt > 0
+          or durable.unfinished_work.due_at > pg_catalog.statement_timestamp()
         ) then 'retrying'
         else 'queued'
       end as state,
-      case
-        when durable.dispatch.state = cast('suspended' as durable.dispatch_state) then cast(durable.dispatch.reason as text)
-        when durable.dispatch.epoch_no < (
-          select durable.store.epoch_no
-          from durable.store
-        ) then 'epoch_changed'
-        when durable.dispatch.attempt > 0 then (
-          select durable.permit.code
-          from durable.permit
-          where (
-            durable.permit.scope_key = durable.dispatch.scope_key
-            and durable.permit.work_id = durable.dispatch.work_id
-            and durable.permit.code is not null
+      coalesce(
+        durable.unfinished_work.reason,
+        case
+          when durable.unfinished_work.lease_generation > 0 then (
+            select durable.permit.code
+            from durable.permit
+            where (
+              durable.permit.scope_key = durable.unfinished_work.scope_key
+              and durable.permit.work_id = durable.unfinished_work.work_id
+              and durable.permit.code is not null
+            )
+            order by durable.permit.lease_generation desc
+            fetch next 1 rows only
           )
-          order by durable.permit.lease_generation desc
-          fetch next 1 rows only
-        )
-      end as code,
-      coalesce(durable.dispatch.leased_at, durable.dispatch.due_at) as since,
+        end
+      ) as code,
+      durable.unfinished_work.effect,
+      coalesce(durable.unfinished_work.leased_at, durable.unfinished_work.due_at) as since,
       case
         when (
-          not (durable.dispatch.state = cast('suspended' as durable.dispatch_state))
-          and durable.dispatch.lease_generation > 0
+          durable.unfinished_work.reason is null
+          and durable.unfinished_work.lease_generation > 0
         ) then (
           select durable.permit.settled_at
           from durable.permit
           where (
-            durable.permit.scope_key = durable.dispatch.scope_key
-            and durable.permit.work_id = durable.dispatch.work_id
+            durable.permit.scope_key = durable.unfinished_work.scope_key
+            and durable.permit.work_id = durable.unfinished_work.work_id
             and durable.permit.code is not null
           )
           order by durable.permit.lease_generation asc
           fetch next 1 rows only
         )
       end as first_failure
-    from durable.dispatch
-    where durable.dispatch.scope_key = batch.scope_key
+    from durable.unfinished_work
+    where durable.unfinished_work.scope_key = batch.scope_key
     union all
     select
-      durable.work.contract_key,
-      cast(durable.work.final_state as text),
-      durable.work.code,
-      durable.work.finished_at,
-      durable.work.finished_at
-    from durable.work
+      durable.finished_work.contract_key,
+      coalesce(
+        cast(durable.finished_work.final_state as text),
+        'succeeded'
+      ),
+      durable.finished_work.code,
+      durable.finished_work.effect,
+      coalesce(durable.finished_work.finished_at, durable.finished_work.enqueued_at),
+      coalesce(durable.finished_work.finished_at, durable.finished_work.enqueued_at)
+    from durable.finished_work
     where (
-      durable.work.scope_key = batch.scope_key
-      and durable.work.final_state is not null
-      and durable.work.payload is not null
+      durable.finished_work.scope_key = batch.scope_key
+      and durable.finished_work.unsuccessful
     )
   ) as jobs
     join durable.contract
       on durable.contract.contract_key = jobs.contract_key
-group by durable.contract.name, state, code;
+group by durable.contract.name, state, code, effect;
 
 -- CountSql.UNFINISHED
 select
   durable.contract.name,
   state,
   code,
+  effect,
   cast(
     count(*)
     as bigint
@@ -141,96 +105,55 @@ from
   )) as batch (scope_key),
   lateral (
     select
-      durable.dispatch.contract_key,
+      durable.unfinished_work.contract_key,
       case
-        when case
-          when durable.dispatch.epoch_no <> (
-            select durable.store.epoch_no
-            from durable.store
-          ) then 'suspended'
-          when (
-            durable.dispatch.reason = cast('awaiting_outcome' as durable.suspend_reason)
-            and durable.dispatch.due_at > pg_catalog.clock_timestamp()
-          ) then 'pending'
-          else cast(durable.dispatch.state as text)
-        end = 'leased' then 'running'
-        when case
-          when durable.dispatch.epoch_no <> (
-            select durable.store.epoch_no
-            from durable.store
-          ) then 'suspended'
-          when (
-            durable.dispatch.reason = cast('awaiting_outcome' as durable.suspend_reason)
-            and durable.dispatch.due_at > pg_catalog.clock_timestamp()
-          ) then 'pending'
-          else cast(durable.dispatch.state as text)
-        end = 'suspended' then 'needs_attention'
-        when case
-          when durable.dispatch.epoch_no <> (
-            select durable.store.epoch_no
-            from durable.store
-          ) then 'suspended'
-          when (
-            durable.dispatch.reason = cast('awaiting_outcome' as durable.suspend_reason)
-            and durable.dispatch.due_at > pg_catalog.clock_timestamp()
-          ) then 'pending'
-          else cast(durable.dispatch.state as text)
-        end <> 'ready' then case
-          when durable.dispatch.epoch_no <> (
-            select durable.store.epoch_no
-            from durable.store
-          ) then 'suspended'
-          when (
-            durable.dispatch.reason = cast('awaiting_outcome' as durable.suspend_reason)
-            and durable.dispatch.due_at > pg_catalog.clock_timestamp()
-          ) then 'pending'
-          else cast(durable.dispatch.state as text)
-        end
-        when durable.dispatch.not_before > pg_catalog.statement_timestamp() then 'scheduled'
+        when durable.unfinished_work.state = 'leased' then 'running'
+        when durable.unfinished_work.state = 'suspended' then 'needs_attention'
+        when durable.unfinished_work.state <> 'ready' then durable.unfinished_work.state
+        when durable.unfinished_work.not_before > pg_catalog.statement_timestamp() then 'scheduled'
         when (
-          durable.dispatch.attempt > 0
-          or durable.dispatch.due_at > pg_catalog.statement_timestamp()
+          durable.unfinished_work.attempt > 0
+          or durable.unfinished_work.due_at > pg_catalog.statement_timestamp()
         ) then 'retrying'
         else 'queued'
       end as state,
-      case
-        when durable.dispatch.state = cast('suspended' as durable.dispatch_state) then cast(durable.dispatch.reason as text)
-        when durable.dispatch.epoch_no < (
-          select durable.store.epoch_no
-          from durable.store
-        ) then 'epoch_changed'
-        when durable.dispatch.attempt > 0 then (
-          select durable.permit.code
-          from durable.permit
-          where (
-            durable.permit.scope_key = durable.dispatch.scope_key
-            and durable.permit.work_id = durable.dispatch.work_id
-            and durable.permit.code is not null
+      coalesce(
+        durable.unfinished_work.reason,
+        case
+          when durable.unfinished_work.lease_generation > 0 then (
+            select durable.permit.code
+            from durable.permit
+            where (
+              durable.permit.scope_key = durable.unfinished_work.scope_key
+              and durable.permit.work_id = durable.unfinished_work.work_id
+              and durable.permit.code is not null
+            )
+            order by durable.permit.lease_generation desc
+            fetch next 1 rows only
           )
-          order by durable.permit.lease_generation desc
-          fetch next 1 rows only
-        )
-      end as code,
-      coalesce(durable.dispatch.leased_at, durable.dispatch.due_at) as since,
+        end
+      ) as code,
+      durable.unfinished_work.effect,
+      coalesce(durable.unfinished_work.leased_at, durable.unfinished_work.due_at) as since,
       case
         when (
-          not (durable.dispatch.state = cast('suspended' as durable.dispatch_state))
-          and durable.dispatch.lease_generation > 0
+          durable.unfinished_work.reason is null
+          and durable.unfinished_work.lease_generation > 0
         ) then (
           select durable.permit.settled_at
           from durable.permit
           where (
-            durable.permit.scope_key = durable.dispatch.scope_key
-            and durable.permit.work_id = durable.dispatch.work_id
+            durable.permit.scope_key = durable.unfinished_work.scope_key
+            and durable.permit.work_id = durable.unfinished_work.work_id
             and durable.permit.code is not null
           )
           order by durable.permit.lease_generation asc
           fetch next 1 rows only
         )
       end as first_failure
-    from durable.dispatch
-    where durable.dispatch.scope_key = batch.scope_key
+    from durable.unfinished_work
+    where durable.unfinished_work.scope_key = batch.scope_key
   ) as jobs
     join durable.contract
       on durable.contract.contract_key = jobs.contract_key
-group by durable.contract.name, state, code;
+group by durable.contract.name, state, code, effect;

@@ -9,43 +9,39 @@ where (
   and durable.failover.acknowledged_at is null
 );
 
--- FailoverSql.AMBIGUOUS
-select jobs_ambiguous_only_by.scope_id, jobs_ambiguous_only_by.work_id, jobs_ambiguous_only_by.revision
-from durable.jobs_ambiguous_only_by(:failover_id);
-
 -- FailoverSql.CONFIRM_NO_DATA_LOSS
-select durable.confirm_no_data_loss(
-  id := :failover_id,
-  confirmed_by := :actor,
-  justification := :reason
-) as cleared;
-
--- FailoverSql.COUNT_AMBIGUOUS
-select cast(
-  count(*)
-  as bigint
-) as row_count
-from durable.jobs_ambiguous_only_by(:failover_id);
+select durable.confirm_no_data_loss(:failover_id, :actor, :reason);
 
 -- FailoverSql.COUNT_BY_FAILOVER
 select
-  durable.dispatch.failover_id,
+  durable.unfinished_work.failover_id,
   cast(
     count(*)
     as bigint
   ) as row_count
-from durable.dispatch
+from durable.unfinished_work
 where (
-  durable.dispatch.scope_key = any (
+  durable.unfinished_work.scope_key = any (
     cast(
       :scope_keys
       as bigint[]
     )
   )
-  and durable.dispatch.ambiguous
-  and durable.dispatch.failover_id is not null
+  and durable.unfinished_work.failover_id is not null
 )
-group by durable.dispatch.failover_id;
+group by durable.unfinished_work.failover_id;
+
+-- FailoverSql.FINISHED_IN_DOUBT
+select durable.work.work_id
+from durable.work
+where (
+  durable.work.scope_key = :scope_key
+  and durable.work.work_id > cast(:work_id as uuid)
+  and durable.work.effect = cast('unknown' as durable.effect)
+  and durable.work.payload is not null
+)
+order by durable.work.work_id
+fetch next :limit rows only;
 
 -- FailoverSql.LIST
 select
@@ -54,7 +50,7 @@ select
   durable.failover.detected_at,
   durable.failover.kind,
   durable.failover.lossless,
-  durable.failover.ambiguous_jobs,
+  durable.failover.claims_paused,
   durable.failover.acknowledged_at,
   durable.failover.actor,
   durable.failover.reason
@@ -74,3 +70,21 @@ select (case
   ) then pg_catalog.current_setting('synchronous_commit')
   else pg_catalog.set_config('synchronous_commit', 'on', true)
 end || pg_catalog.set_config('client_min_messages', 'warning', true));
+
+-- FailoverSql.UNFINISHED_IN_DOUBT
+select durable.dispatch.work_id
+from durable.dispatch
+where (
+  durable.dispatch.scope_key = :scope_key
+  and durable.dispatch.work_id > cast(:work_id as uuid)
+  and (
+    durable.dispatch.effect = cast('unknown' as durable.effect)
+    or durable.dispatch.failover_no <> (
+      select durable.server.failover_no
+      from durable.server
+      where durable.server.singleton
+    )
+  )
+)
+order by durable.dispatch.work_id
+fetch next :limit rows only;

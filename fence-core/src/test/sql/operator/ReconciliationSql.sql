@@ -81,65 +81,7 @@ returning
   durable.work.idempotency_key,
   durable.work.provider_key,
   durable.work.headers,
-  coalesce(
-    (
-      select durable.permit.reference
-      from durable.permit
-      where (
-        durable.permit.scope_key = :scope_key
-        and durable.permit.work_id = cast(:work_id as uuid)
-        and durable.permit.state = cast('unresolved' as durable.permit_state)
-        and durable.permit.reference is not null
-        and durable.permit.reference not in (
-          select rejection.reference
-          from durable.outcome as rejection
-          where (
-            rejection.scope_key = :scope_key
-            and rejection.work_id = cast(:work_id as uuid)
-            and rejection.kind = 'rejected'
-          )
-        )
-      )
-      order by durable.permit.lease_generation desc
-      fetch next 1 rows only
-    ),
-    (
-      select durable.outcome.reference
-      from durable.outcome
-      where (
-        durable.outcome.scope_key = :scope_key
-        and durable.outcome.work_id = cast(:work_id as uuid)
-        and durable.outcome.kind = 'pending'
-        and durable.outcome.reference not in (
-          select durable.permit.reference
-          from durable.permit
-          where (
-            durable.permit.scope_key = :scope_key
-            and durable.permit.work_id = cast(:work_id as uuid)
-            and durable.permit.reference is not null
-          )
-        )
-        and (not exists (select durable.permit.work_id
-        from durable.permit
-        where (
-          durable.permit.scope_key = :scope_key
-          and durable.permit.work_id = cast(:work_id as uuid)
-          and durable.permit.granted_at > durable.outcome.recorded_at
-        )))
-        and durable.outcome.reference not in (
-          select rejection.reference
-          from durable.outcome as rejection
-          where (
-            rejection.scope_key = :scope_key
-            and rejection.work_id = cast(:work_id as uuid)
-            and rejection.kind = 'rejected'
-          )
-        )
-      )
-      order by durable.outcome.entry desc
-      fetch next 1 rows only
-    )
-  ) as reference,
+  durable.dispatch.reference,
   durable.dispatch.attempt,
   durable.dispatch.reconcile_count,
   durable.dispatch.revision;

@@ -23,7 +23,14 @@ select
     and (
       :code = ''
       or job.code = :code
-      or job.reason = :code
+      or (
+        job.reason is not null
+        and job.attempt_code = :code
+      )
+    )
+    and (
+      :effect = ''
+      or job.effect = :effect
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   ) as matches,
@@ -41,7 +48,9 @@ select
   job.status,
   job.is_due,
   job.reason,
+  job.effect,
   job.code,
+  job.attempt_code,
   job.revision,
   job.attempt,
   job.ambiguous,
@@ -127,7 +136,20 @@ from (
       durable.work_state.purged,
       durable.contract.name,
       durable.contract.version,
-      durable.contract.provider_safety,
+      coalesce(
+        (
+          select durable.permit.provider_safety
+          from durable.permit
+          where (
+            durable.permit.scope_key = durable.work_state.scope_key
+            and durable.permit.work_id = durable.work_state.work_id
+            and durable.permit.lease_owner is not null
+          )
+          order by durable.permit.lease_generation desc
+          fetch next 1 rows only
+        ),
+        durable.contract.provider_safety
+      ) as provider_safety,
       durable.contract.result_format,
       durable.contract.max_attempts,
       durable.work_state.state,
@@ -144,22 +166,9 @@ from (
       end as status,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
       durable.work_state.reason,
-      case
-        when durable.work_state.state <> 'succeeded' then coalesce(
-          durable.work_state.code,
-          (
-            select durable.permit.code
-            from durable.permit
-            where (
-              durable.permit.scope_key = durable.work_state.scope_key
-              and durable.permit.work_id = durable.work_state.work_id
-              and durable.permit.code is not null
-            )
-            order by durable.permit.lease_generation desc
-            fetch next 1 rows only
-          )
-        )
-      end as code,
+      durable.work_state.effect,
+      durable.work_state.code,
+      durable.work_state.attempt_code,
       durable.work_state.revision,
       durable.work_state.attempt,
       durable.work_state.ambiguous,
@@ -184,12 +193,12 @@ from (
       ) as changed_at,
       durable.work_state.due_at,
       durable.work_state.not_before,
-      case
-        when durable.work_state.ambiguous then coalesce(
-          durable.work_state.repeat_until,
-          (durable.work_state.enqueued_at + make_interval(secs => (pg_catalog.date_part('epoch', durable.contract.idempotency_window) - pg_catalog.date_part('epoch', durable.contract.attempt_timeout))))
-        )
-      end as repeat_until,
+      coalesce(
+        durable.work_state.repeat_until,
+        case
+          when durable.work_state.ambiguous then (durable.work_state.enqueued_at + durable.contract.idempotency_window - durable.contract.attempt_timeout)
+        end
+      ) as repeat_until,
       durable.work_state.lease_expires_at,
       durable.work_state.deadline_at,
       durable.work_state.cancel_requested_at
@@ -227,7 +236,14 @@ where (
     and (
       :code = ''
       or job.code = :code
-      or job.reason = :code
+      or (
+        job.reason is not null
+        and job.attempt_code = :code
+      )
+    )
+    and (
+      :effect = ''
+      or job.effect = :effect
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   )
@@ -260,7 +276,14 @@ select
     and (
       :code = ''
       or job.code = :code
-      or job.reason = :code
+      or (
+        job.reason is not null
+        and job.attempt_code = :code
+      )
+    )
+    and (
+      :effect = ''
+      or job.effect = :effect
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   ) as matches,
@@ -278,7 +301,9 @@ select
   job.status,
   job.is_due,
   job.reason,
+  job.effect,
   job.code,
+  job.attempt_code,
   job.revision,
   job.attempt,
   job.ambiguous,
@@ -340,7 +365,20 @@ from (
       durable.work_state.purged,
       durable.contract.name,
       durable.contract.version,
-      durable.contract.provider_safety,
+      coalesce(
+        (
+          select durable.permit.provider_safety
+          from durable.permit
+          where (
+            durable.permit.scope_key = durable.work_state.scope_key
+            and durable.permit.work_id = durable.work_state.work_id
+            and durable.permit.lease_owner is not null
+          )
+          order by durable.permit.lease_generation desc
+          fetch next 1 rows only
+        ),
+        durable.contract.provider_safety
+      ) as provider_safety,
       durable.contract.result_format,
       durable.contract.max_attempts,
       durable.work_state.state,
@@ -357,22 +395,9 @@ from (
       end as status,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
       durable.work_state.reason,
-      case
-        when durable.work_state.state <> 'succeeded' then coalesce(
-          durable.work_state.code,
-          (
-            select durable.permit.code
-            from durable.permit
-            where (
-              durable.permit.scope_key = durable.work_state.scope_key
-              and durable.permit.work_id = durable.work_state.work_id
-              and durable.permit.code is not null
-            )
-            order by durable.permit.lease_generation desc
-            fetch next 1 rows only
-          )
-        )
-      end as code,
+      durable.work_state.effect,
+      durable.work_state.code,
+      durable.work_state.attempt_code,
       durable.work_state.revision,
       durable.work_state.attempt,
       durable.work_state.ambiguous,
@@ -397,12 +422,12 @@ from (
       ) as changed_at,
       durable.work_state.due_at,
       durable.work_state.not_before,
-      case
-        when durable.work_state.ambiguous then coalesce(
-          durable.work_state.repeat_until,
-          (durable.work_state.enqueued_at + make_interval(secs => (pg_catalog.date_part('epoch', durable.contract.idempotency_window) - pg_catalog.date_part('epoch', durable.contract.attempt_timeout))))
-        )
-      end as repeat_until,
+      coalesce(
+        durable.work_state.repeat_until,
+        case
+          when durable.work_state.ambiguous then (durable.work_state.enqueued_at + durable.contract.idempotency_window - durable.contract.attempt_timeout)
+        end
+      ) as repeat_until,
       durable.work_state.lease_expires_at,
       durable.work_state.deadline_at,
       durable.work_state.cancel_requested_at
@@ -440,7 +465,14 @@ where (
     and (
       :code = ''
       or job.code = :code
-      or job.reason = :code
+      or (
+        job.reason is not null
+        and job.attempt_code = :code
+      )
+    )
+    and (
+      :effect = ''
+      or job.effect = :effect
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   )
@@ -473,7 +505,14 @@ select
     and (
       :code = ''
       or job.code = :code
-      or job.reason = :code
+      or (
+        job.reason is not null
+        and job.attempt_code = :code
+      )
+    )
+    and (
+      :effect = ''
+      or job.effect = :effect
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   ) as matches,
@@ -491,7 +530,9 @@ select
   job.status,
   job.is_due,
   job.reason,
+  job.effect,
   job.code,
+  job.attempt_code,
   job.revision,
   job.attempt,
   job.ambiguous,
@@ -540,7 +581,20 @@ from (
       durable.work_state.purged,
       durable.contract.name,
       durable.contract.version,
-      durable.contract.provider_safety,
+      coalesce(
+        (
+          select durable.permit.provider_safety
+          from durable.permit
+          where (
+            durable.permit.scope_key = durable.work_state.scope_key
+            and durable.permit.work_id = durable.work_state.work_id
+            and durable.permit.lease_owner is not null
+          )
+          order by durable.permit.lease_generation desc
+          fetch next 1 rows only
+        ),
+        durable.contract.provider_safety
+      ) as provider_safety,
       durable.contract.result_format,
       durable.contract.max_attempts,
       durable.work_state.state,
@@ -557,22 +611,9 @@ from (
       end as status,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
       durable.work_state.reason,
-      case
-        when durable.work_state.state <> 'succeeded' then coalesce(
-          durable.work_state.code,
-          (
-            select durable.permit.code
-            from durable.permit
-            where (
-              durable.permit.scope_key = durable.work_state.scope_key
-              and durable.permit.work_id = durable.work_state.work_id
-              and durable.permit.code is not null
-            )
-            order by durable.permit.lease_generation desc
-            fetch next 1 rows only
-          )
-        )
-      end as code,
+      durable.work_state.effect,
+      durable.work_state.code,
+      durable.work_state.attempt_code,
       durable.work_state.revision,
       durable.work_state.attempt,
       durable.work_state.ambiguous,
@@ -597,12 +638,12 @@ from (
       ) as changed_at,
       durable.work_state.due_at,
       durable.work_state.not_before,
-      case
-        when durable.work_state.ambiguous then coalesce(
-          durable.work_state.repeat_until,
-          (durable.work_state.enqueued_at + make_interval(secs => (pg_catalog.date_part('epoch', durable.contract.idempotency_window) - pg_catalog.date_part('epoch', durable.contract.attempt_timeout))))
-        )
-      end as repeat_until,
+      coalesce(
+        durable.work_state.repeat_until,
+        case
+          when durable.work_state.ambiguous then (durable.work_state.enqueued_at + durable.contract.idempotency_window - durable.contract.attempt_timeout)
+        end
+      ) as repeat_until,
       durable.work_state.lease_expires_at,
       durable.work_state.deadline_at,
       durable.work_state.cancel_requested_at
@@ -640,7 +681,14 @@ where (
     and (
       :code = ''
       or job.code = :code
-      or job.reason = :code
+      or (
+        job.reason is not null
+        and job.attempt_code = :code
+      )
+    )
+    and (
+      :effect = ''
+      or job.effect = :effect
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   )
@@ -673,7 +721,14 @@ select
     and (
       :code = ''
       or job.code = :code
-      or job.reason = :code
+      or (
+        job.reason is not null
+        and job.attempt_code = :code
+      )
+    )
+    and (
+      :effect = ''
+      or job.effect = :effect
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   ) as matches,
@@ -691,7 +746,9 @@ select
   job.status,
   job.is_due,
   job.reason,
+  job.effect,
   job.code,
+  job.attempt_code,
   job.revision,
   job.attempt,
   job.ambiguous,
@@ -740,7 +797,20 @@ from (
       durable.work_state.purged,
       durable.contract.name,
       durable.contract.version,
-      durable.contract.provider_safety,
+      coalesce(
+        (
+          select durable.permit.provider_safety
+          from durable.permit
+          where (
+            durable.permit.scope_key = durable.work_state.scope_key
+            and durable.permit.work_id = durable.work_state.work_id
+            and durable.permit.lease_owner is not null
+          )
+          order by durable.permit.lease_generation desc
+          fetch next 1 rows only
+        ),
+        durable.contract.provider_safety
+      ) as provider_safety,
       durable.contract.result_format,
       durable.contract.max_attempts,
       durable.work_state.state,
@@ -757,22 +827,9 @@ from (
       end as status,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
       durable.work_state.reason,
-      case
-        when durable.work_state.state <> 'succeeded' then coalesce(
-          durable.work_state.code,
-          (
-            select durable.permit.code
-            from durable.permit
-            where (
-              durable.permit.scope_key = durable.work_state.scope_key
-              and durable.permit.work_id = durable.work_state.work_id
-              and durable.permit.code is not null
-            )
-            order by durable.permit.lease_generation desc
-            fetch next 1 rows only
-          )
-        )
-      end as code,
+      durable.work_state.effect,
+      durable.work_state.code,
+      durable.work_state.attempt_code,
       durable.work_state.revision,
       durable.work_state.attempt,
       durable.work_state.ambiguous,
@@ -797,12 +854,12 @@ from (
       ) as changed_at,
       durable.work_state.due_at,
       durable.work_state.not_before,
-      case
-        when durable.work_state.ambiguous then coalesce(
-          durable.work_state.repeat_until,
-          (durable.work_state.enqueued_at + make_interval(secs => (pg_catalog.date_part('epoch', durable.contract.idempotency_window) - pg_catalog.date_part('epoch', durable.contract.attempt_timeout))))
-        )
-      end as repeat_until,
+      coalesce(
+        durable.work_state.repeat_until,
+        case
+          when durable.work_state.ambiguous then (durable.work_state.enqueued_at + durable.contract.idempotency_window - durable.contract.attempt_timeout)
+        end
+      ) as repeat_until,
       durable.work_state.lease_expires_at,
       durable.work_state.deadline_at,
       durable.work_state.cancel_requested_at
@@ -840,7 +897,14 @@ where (
     and (
       :code = ''
       or job.code = :code
-      or job.reason = :code
+      or (
+        job.reason is not null
+        and job.attempt_code = :code
+      )
+    )
+    and (
+      :effect = ''
+      or job.effect = :effect
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   )
@@ -873,7 +937,14 @@ select
     and (
       :code = ''
       or job.code = :code
-      or job.reason = :code
+      or (
+        job.reason is not null
+        and job.attempt_code = :code
+      )
+    )
+    and (
+      :effect = ''
+      or job.effect = :effect
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   ) as matches,
@@ -891,7 +962,9 @@ select
   job.status,
   job.is_due,
   job.reason,
+  job.effect,
   job.code,
+  job.attempt_code,
   job.revision,
   job.attempt,
   job.ambiguous,
@@ -941,7 +1014,20 @@ from (
       durable.work_state.purged,
       durable.contract.name,
       durable.contract.version,
-      durable.contract.provider_safety,
+      coalesce(
+        (
+          select durable.permit.provider_safety
+          from durable.permit
+          where (
+            durable.permit.scope_key = durable.work_state.scope_key
+            and durable.permit.work_id = durable.work_state.work_id
+            and durable.permit.lease_owner is not null
+          )
+          order by durable.permit.lease_generation desc
+          fetch next 1 rows only
+        ),
+        durable.contract.provider_safety
+      ) as provider_safety,
       durable.contract.result_format,
       durable.contract.max_attempts,
       durable.work_state.state,
@@ -958,22 +1044,9 @@ from (
       end as status,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
       durable.work_state.reason,
-      case
-        when durable.work_state.state <> 'succeeded' then coalesce(
-          durable.work_state.code,
-          (
-            select durable.permit.code
-            from durable.permit
-            where (
-              durable.permit.scope_key = durable.work_state.scope_key
-              and durable.permit.work_id = durable.work_state.work_id
-              and durable.permit.code is not null
-            )
-            order by durable.permit.lease_generation desc
-            fetch next 1 rows only
-          )
-        )
-      end as code,
+      durable.work_state.effect,
+      durable.work_state.code,
+      durable.work_state.attempt_code,
       durable.work_state.revision,
       durable.work_state.attempt,
       durable.work_state.ambiguous,
@@ -998,12 +1071,12 @@ from (
       ) as changed_at,
       durable.work_state.due_at,
       durable.work_state.not_before,
-      case
-        when durable.work_state.ambiguous then coalesce(
-          durable.work_state.repeat_until,
-          (durable.work_state.enqueued_at + make_interval(secs => (pg_catalog.date_part('epoch', durable.contract.idempotency_window) - pg_catalog.date_part('epoch', durable.contract.attempt_timeout))))
-        )
-      end as repeat_until,
+      coalesce(
+        durable.work_state.repeat_until,
+        case
+          when durable.work_state.ambiguous then (durable.work_state.enqueued_at + durable.contract.idempotency_window - durable.contract.attempt_timeout)
+        end
+      ) as repeat_until,
       durable.work_state.lease_expires_at,
       durable.work_state.deadline_at,
       durable.work_state.cancel_requested_at
@@ -1041,7 +1114,14 @@ where (
     and (
       :code = ''
       or job.code = :code
-      or job.reason = :code
+      or (
+        job.reason is not null
+        and job.attempt_code = :code
+      )
+    )
+    and (
+      :effect = ''
+      or job.effect = :effect
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   )
@@ -1074,7 +1154,14 @@ select
     and (
       :code = ''
       or job.code = :code
-      or job.reason = :code
+      or (
+        job.reason is not null
+        and job.attempt_code = :code
+      )
+    )
+    and (
+      :effect = ''
+      or job.effect = :effect
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   ) as matches,
@@ -1092,7 +1179,9 @@ select
   job.status,
   job.is_due,
   job.reason,
+  job.effect,
   job.code,
+  job.attempt_code,
   job.revision,
   job.attempt,
   job.ambiguous,
@@ -1141,7 +1230,20 @@ from (
       durable.work_state.purged,
       durable.contract.name,
       durable.contract.version,
-      durable.contract.provider_safety,
+      coalesce(
+        (
+          select durable.permit.provider_safety
+          from durable.permit
+          where (
+            durable.permit.scope_key = durable.work_state.scope_key
+            and durable.permit.work_id = durable.work_state.work_id
+            and durable.permit.lease_owner is not null
+          )
+          order by durable.permit.lease_generation desc
+          fetch next 1 rows only
+        ),
+        durable.contract.provider_safety
+      ) as provider_safety,
       durable.contract.result_format,
       durable.contract.max_attempts,
       durable.work_state.state,
@@ -1158,22 +1260,9 @@ from (
       end as status,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
       durable.work_state.reason,
-      case
-        when durable.work_state.state <> 'succeeded' then coalesce(
-          durable.work_state.code,
-          (
-            select durable.permit.code
-            from durable.permit
-            where (
-              durable.permit.scope_key = durable.work_state.scope_key
-              and durable.permit.work_id = durable.work_state.work_id
-              and durable.permit.code is not null
-            )
-            order by durable.permit.lease_generation desc
-            fetch next 1 rows only
-          )
-        )
-      end as code,
+      durable.work_state.effect,
+      durable.work_state.code,
+      durable.work_state.attempt_code,
       durable.work_state.revision,
       durable.work_state.attempt,
       durable.work_state.ambiguous,
@@ -1198,12 +1287,12 @@ from (
       ) as changed_at,
       durable.work_state.due_at,
       durable.work_state.not_before,
-      case
-        when durable.work_state.ambiguous then coalesce(
-          durable.work_state.repeat_until,
-          (durable.work_state.enqueued_at + make_interval(secs => (pg_catalog.date_part('epoch', durable.contract.idempotency_window) - pg_catalog.date_part('epoch', durable.contract.attempt_timeout))))
-        )
-      end as repeat_until,
+      coalesce(
+        durable.work_state.repeat_until,
+        case
+          when durable.work_state.ambiguous then (durable.work_state.enqueued_at + durable.contract.idempotency_window - durable.contract.attempt_timeout)
+        end
+      ) as repeat_until,
       durable.work_state.lease_expires_at,
       durable.work_state.deadline_at,
       durable.work_state.cancel_requested_at
@@ -1241,7 +1330,14 @@ where (
     and (
       :code = ''
       or job.code = :code
-      or job.reason = :code
+      or (
+        job.reason is not null
+        and job.attempt_code = :code
+      )
+    )
+    and (
+      :effect = ''
+      or job.effect = :effect
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   )
@@ -1274,7 +1370,14 @@ select
     and (
       :code = ''
       or job.code = :code
-      or job.reason = :code
+      or (
+        job.reason is not null
+        and job.attempt_code = :code
+      )
+    )
+    and (
+      :effect = ''
+      or job.effect = :effect
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   ) as matches,
@@ -1292,7 +1395,9 @@ select
   job.status,
   job.is_due,
   job.reason,
+  job.effect,
   job.code,
+  job.attempt_code,
   job.revision,
   job.attempt,
   job.ambiguous,
@@ -1338,7 +1443,20 @@ from (
       durable.work_state.purged,
       durable.contract.name,
       durable.contract.version,
-      durable.contract.provider_safety,
+      coalesce(
+        (
+          select durable.permit.provider_safety
+          from durable.permit
+          where (
+            durable.permit.scope_key = durable.work_state.scope_key
+            and durable.permit.work_id = durable.work_state.work_id
+            and durable.permit.lease_owner is not null
+          )
+          order by durable.permit.lease_generation desc
+          fetch next 1 rows only
+        ),
+        durable.contract.provider_safety
+      ) as provider_safety,
       durable.contract.result_format,
       durable.contract.max_attempts,
       durable.work_state.state,
@@ -1355,22 +1473,9 @@ from (
       end as status,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
       durable.work_state.reason,
-      case
-        when durable.work_state.state <> 'succeeded' then coalesce(
-          durable.work_state.code,
-          (
-            select durable.permit.code
-            from durable.permit
-            where (
-              durable.permit.scope_key = durable.work_state.scope_key
-              and durable.permit.work_id = durable.work_state.work_id
-              and durable.permit.code is not null
-            )
-            order by durable.permit.lease_generation desc
-            fetch next 1 rows only
-          )
-        )
-      end as code,
+      durable.work_state.effect,
+      durable.work_state.code,
+      durable.work_state.attempt_code,
       durable.work_state.revision,
       durable.work_state.attempt,
       durable.work_state.ambiguous,
@@ -1395,12 +1500,12 @@ from (
       ) as changed_at,
       durable.work_state.due_at,
       durable.work_state.not_before,
-      case
-        when durable.work_state.ambiguous then coalesce(
-          durable.work_state.repeat_until,
-          (durable.work_state.enqueued_at + make_interval(secs => (pg_catalog.date_part('epoch', durable.contract.idempotency_window) - pg_catalog.date_part('epoch', durable.contract.attempt_timeout))))
-        )
-      end as repeat_until,
+      coalesce(
+        durable.work_state.repeat_until,
+        case
+          when durable.work_state.ambiguous then (durable.work_state.enqueued_at + durable.contract.idempotency_window - durable.contract.attempt_timeout)
+        end
+      ) as repeat_until,
       durable.work_state.lease_expires_at,
       durable.work_state.deadline_at,
       durable.work_state.cancel_requested_at
@@ -1438,7 +1543,14 @@ where (
     and (
       :code = ''
       or job.code = :code
-      or job.reason = :code
+      or (
+        job.reason is not null
+        and job.attempt_code = :code
+      )
+    )
+    and (
+      :effect = ''
+      or job.effect = :effect
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   )
@@ -1471,7 +1583,14 @@ select
     and (
       :code = ''
       or job.code = :code
-      or job.reason = :code
+      or (
+        job.reason is not null
+        and job.attempt_code = :code
+      )
+    )
+    and (
+      :effect = ''
+      or job.effect = :effect
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   ) as matches,
@@ -1489,7 +1608,9 @@ select
   job.status,
   job.is_due,
   job.reason,
+  job.effect,
   job.code,
+  job.attempt_code,
   job.revision,
   job.attempt,
   job.ambiguous,
@@ -1557,7 +1678,20 @@ from (
       durable.work_state.purged,
       durable.contract.name,
       durable.contract.version,
-      durable.contract.provider_safety,
+      coalesce(
+        (
+          select durable.permit.provider_safety
+          from durable.permit
+          where (
+            durable.permit.scope_key = durable.work_state.scope_key
+            and durable.permit.work_id = durable.work_state.work_id
+            and durable.permit.lease_owner is not null
+          )
+          order by durable.permit.lease_generation desc
+          fetch next 1 rows only
+        ),
+        durable.contract.provider_safety
+      ) as provider_safety,
       durable.contract.result_format,
       durable.contract.max_attempts,
       durable.work_state.state,
@@ -1574,22 +1708,9 @@ from (
       end as status,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
       durable.work_state.reason,
-      case
-        when durable.work_state.state <> 'succeeded' then coalesce(
-          durable.work_state.code,
-          (
-            select durable.permit.code
-            from durable.permit
-            where (
-              durable.permit.scope_key = durable.work_state.scope_key
-              and durable.permit.work_id = durable.work_state.work_id
-              and durable.permit.code is not null
-            )
-            order by durable.permit.lease_generation desc
-            fetch next 1 rows only
-          )
-        )
-      end as code,
+      durable.work_state.effect,
+      durable.work_state.code,
+      durable.work_state.attempt_code,
       durable.work_state.revision,
       durable.work_state.attempt,
       durable.work_state.ambiguous,
@@ -1614,12 +1735,12 @@ from (
       ) as changed_at,
       durable.work_state.due_at,
       durable.work_state.not_before,
-      case
-        when durable.work_state.ambiguous then coalesce(
-          durable.work_state.repeat_until,
-          (durable.work_state.enqueued_at + make_interval(secs => (pg_catalog.date_part('epoch', durable.contract.idempotency_window) - pg_catalog.date_part('epoch', durable.contract.attempt_timeout))))
-        )
-      end as repeat_until,
+      coalesce(
+        durable.work_state.repeat_until,
+        case
+          when durable.work_state.ambiguous then (durable.work_state.enqueued_at + durable.contract.idempotency_window - durable.contract.attempt_timeout)
+        end
+      ) as repeat_until,
       durable.work_state.lease_expires_at,
       durable.work_state.deadline_at,
       durable.work_state.cancel_requested_at
@@ -1657,7 +1778,14 @@ where (
     and (
       :code = ''
       or job.code = :code
-      or job.reason = :code
+      or (
+        job.reason is not null
+        and job.attempt_code = :code
+      )
+    )
+    and (
+      :effect = ''
+      or job.effect = :effect
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   )
@@ -1690,7 +1818,14 @@ select
     and (
       :code = ''
       or job.code = :code
-      or job.reason = :code
+      or (
+        job.reason is not null
+        and job.attempt_code = :code
+      )
+    )
+    and (
+      :effect = ''
+      or job.effect = :effect
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   ) as matches,
@@ -1708,7 +1843,9 @@ select
   job.status,
   job.is_due,
   job.reason,
+  job.effect,
   job.code,
+  job.attempt_code,
   job.revision,
   job.attempt,
   job.ambiguous,
@@ -1760,7 +1897,20 @@ from (
       durable.work_state.purged,
       durable.contract.name,
       durable.contract.version,
-      durable.contract.provider_safety,
+      coalesce(
+        (
+          select durable.permit.provider_safety
+          from durable.permit
+          where (
+            durable.permit.scope_key = durable.work_state.scope_key
+            and durable.permit.work_id = durable.work_state.work_id
+            and durable.permit.lease_owner is not null
+          )
+          order by durable.permit.lease_generation desc
+          fetch next 1 rows only
+        ),
+        durable.contract.provider_safety
+      ) as provider_safety,
       durable.contract.result_format,
       durable.contract.max_attempts,
       durable.work_state.state,
@@ -1777,22 +1927,9 @@ from (
       end as status,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
       durable.work_state.reason,
-      case
-        when durable.work_state.state <> 'succeeded' then coalesce(
-          durable.work_state.code,
-          (
-            select durable.permit.code
-            from durable.permit
-            where (
-              durable.permit.scope_key = durable.work_state.scope_key
-              and durable.permit.work_id = durable.work_state.work_id
-              and durable.permit.code is not null
-            )
-            order by durable.permit.lease_generation desc
-            fetch next 1 rows only
-          )
-        )
-      end as code,
+      durable.work_state.effect,
+      durable.work_state.code,
+      durable.work_state.attempt_code,
       durable.work_state.revision,
       durable.work_state.attempt,
       durable.work_state.ambiguous,
@@ -1817,12 +1954,12 @@ from (
       ) as changed_at,
       durable.work_state.due_at,
       durable.work_state.not_before,
-      case
-        when durable.work_state.ambiguous then coalesce(
-          durable.work_state.repeat_until,
-          (durable.work_state.enqueued_at + make_interval(secs => (pg_catalog.date_part('epoch', durable.contract.idempotency_window) - pg_catalog.date_part('epoch', durable.contract.attempt_timeout))))
-        )
-      end as repeat_until,
+      coalesce(
+        durable.work_state.repeat_until,
+        case
+          when durable.work_state.ambiguous then (durable.work_state.enqueued_at + durable.contract.idempotency_window - durable.contract.attempt_timeout)
+        end
+      ) as repeat_until,
       durable.work_state.lease_expires_at,
       durable.work_state.deadline_at,
       durable.work_state.cancel_requested_at
@@ -1860,7 +1997,14 @@ where (
     and (
       :code = ''
       or job.code = :code
-      or job.reason = :code
+      or (
+        job.reason is not null
+        and job.attempt_code = :code
+      )
+    )
+    and (
+      :effect = ''
+      or job.effect = :effect
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   )
@@ -1893,7 +2037,14 @@ select
     and (
       :code = ''
       or job.code = :code
-      or job.reason = :code
+      or (
+        job.reason is not null
+        and job.attempt_code = :code
+      )
+    )
+    and (
+      :effect = ''
+      or job.effect = :effect
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   ) as matches,
@@ -1911,7 +2062,9 @@ select
   job.status,
   job.is_due,
   job.reason,
+  job.effect,
   job.code,
+  job.attempt_code,
   job.revision,
   job.attempt,
   job.ambiguous,
@@ -1960,7 +2113,20 @@ from (
       durable.work_state.purged,
       durable.contract.name,
       durable.contract.version,
-      durable.contract.provider_safety,
+      coalesce(
+        (
+          select durable.permit.provider_safety
+          from durable.permit
+          where (
+            durable.permit.scope_key = durable.work_state.scope_key
+            and durable.permit.work_id = durable.work_state.work_id
+            and durable.permit.lease_owner is not null
+          )
+          order by durable.permit.lease_generation desc
+          fetch next 1 rows only
+        ),
+        durable.contract.provider_safety
+      ) as provider_safety,
       durable.contract.result_format,
       durable.contract.max_attempts,
       durable.work_state.state,
@@ -1977,22 +2143,9 @@ from (
       end as status,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
       durable.work_state.reason,
-      case
-        when durable.work_state.state <> 'succeeded' then coalesce(
-          durable.work_state.code,
-          (
-            select durable.permit.code
-            from durable.permit
-            where (
-              durable.permit.scope_key = durable.work_state.scope_key
-              and durable.permit.work_id = durable.work_state.work_id
-              and durable.permit.code is not null
-            )
-            order by durable.permit.lease_generation desc
-            fetch next 1 rows only
-          )
-        )
-      end as code,
+      durable.work_state.effect,
+      durable.work_state.code,
+      durable.work_state.attempt_code,
       durable.work_state.revision,
       durable.work_state.attempt,
       durable.work_state.ambiguous,
@@ -2017,12 +2170,12 @@ from (
       ) as changed_at,
       durable.work_state.due_at,
       durable.work_state.not_before,
-      case
-        when durable.work_state.ambiguous then coalesce(
-          durable.work_state.repeat_until,
-          (durable.work_state.enqueued_at + make_interval(secs => (pg_catalog.date_part('epoch', durable.contract.idempotency_window) - pg_catalog.date_part('epoch', durable.contract.attempt_timeout))))
-        )
-      end as repeat_until,
+      coalesce(
+        durable.work_state.repeat_until,
+        case
+          when durable.work_state.ambiguous then (durable.work_state.enqueued_at + durable.contract.idempotency_window - durable.contract.attempt_timeout)
+        end
+      ) as repeat_until,
       durable.work_state.lease_expires_at,
       durable.work_state.deadline_at,
       durable.work_state.cancel_requested_at
@@ -2060,7 +2213,14 @@ where (
     and (
       :code = ''
       or job.code = :code
-      or job.reason = :code
+      or (
+        job.reason is not null
+        and job.attempt_code = :code
+      )
+    )
+    and (
+      :effect = ''
+      or job.effect = :effect
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   )
@@ -2093,7 +2253,14 @@ select
     and (
       :code = ''
       or job.code = :code
-      or job.reason = :code
+      or (
+        job.reason is not null
+        and job.attempt_code = :code
+      )
+    )
+    and (
+      :effect = ''
+      or job.effect = :effect
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   ) as matches,
@@ -2111,7 +2278,9 @@ select
   job.status,
   job.is_due,
   job.reason,
+  job.effect,
   job.code,
+  job.attempt_code,
   job.revision,
   job.attempt,
   job.ambiguous,
@@ -2168,6 +2337,15 @@ from (
           and (exists (select 1
           from
             durable.epoch,
+            pg_catalog.generate_series(-(
+              select durable.server.failover_no
+              from durable.server
+              where durable.server.singleton
+            ), (
+              select durable.server.failover_no
+              from durable.server
+              where durable.server.singleton
+            )) as failovers (failover_number),
             durable.contract,
             lateral (
               select 1 as found
@@ -2175,6 +2353,7 @@ from (
               where (
                 durable.dispatch.state = cast('ready' as durable.dispatch_state)
                 and durable.dispatch.epoch_no = durable.epoch.epoch_no
+                and durable.dispatch.failover_no = failover_number
                 and durable.dispatch.contract_key = durable.contract.contract_key
                 and durable.dispatch.scope_key = batch.scope_key
               )
@@ -2212,7 +2391,20 @@ from (
       durable.work_state.purged,
       durable.contract.name,
       durable.contract.version,
-      durable.contract.provider_safety,
+      coalesce(
+        (
+          select durable.permit.provider_safety
+          from durable.permit
+          where (
+            durable.permit.scope_key = durable.work_state.scope_key
+            and durable.permit.work_id = durable.work_state.work_id
+            and durable.permit.lease_owner is not null
+          )
+          order by durable.permit.lease_generation desc
+          fetch next 1 rows only
+        ),
+        durable.contract.provider_safety
+      ) as provider_safety,
       durable.contract.result_format,
       durable.contract.max_attempts,
       durable.work_state.state,
@@ -2229,22 +2421,9 @@ from (
       end as status,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
       durable.work_state.reason,
-      case
-        when durable.work_state.state <> 'succeeded' then coalesce(
-          durable.work_state.code,
-          (
-            select durable.permit.code
-            from durable.permit
-            where (
-              durable.permit.scope_key = durable.work_state.scope_key
-              and durable.permit.work_id = durable.work_state.work_id
-              and durable.permit.code is not null
-            )
-            order by durable.permit.lease_generation desc
-            fetch next 1 rows only
-          )
-        )
-      end as code,
+      durable.work_state.effect,
+      durable.work_state.code,
+      durable.work_state.attempt_code,
       durable.work_state.revision,
       durable.work_state.attempt,
       durable.work_state.ambiguous,
@@ -2269,12 +2448,12 @@ from (
       ) as changed_at,
       durable.work_state.due_at,
       durable.work_state.not_before,
-      case
-        when durable.work_state.ambiguous then coalesce(
-          durable.work_state.repeat_until,
-          (durable.work_state.enqueued_at + make_interval(secs => (pg_catalog.date_part('epoch', durable.contract.idempotency_window) - pg_catalog.date_part('epoch', durable.contract.attempt_timeout))))
-        )
-      end as repeat_until,
+      coalesce(
+        durable.work_state.repeat_until,
+        case
+          when durable.work_state.ambiguous then (durable.work_state.enqueued_at + durable.contract.idempotency_window - durable.contract.attempt_timeout)
+        end
+      ) as repeat_until,
       durable.work_state.lease_expires_at,
       durable.work_state.deadline_at,
       durable.work_state.cancel_requested_at
@@ -2312,7 +2491,248 @@ where (
     and (
       :code = ''
       or job.code = :code
-      or job.reason = :code
+      or (
+        job.reason is not null
+        and job.attempt_code = :code
+      )
+    )
+    and (
+      :effect = ''
+      or job.effect = :effect
+    )
+    and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
+  )
+  or examined.number = :page_size
+)
+order by examined.id desc;
+
+-- SearchSql.QUERIES[UNCONFIRMED]
+select
+  examined.id,
+  examined.number,
+  (
+    (
+      :state = ''
+      or job.state = :state
+    )
+    and (
+      :status = ''
+      or job.status = :status
+    )
+    and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
+    and (
+      :scope_id = ''
+      or job.scope_id = :scope_id
+    )
+    and (
+      :contract = ''
+      or job.name = :contract
+    )
+    and (
+      :code = ''
+      or job.code = :code
+      or (
+        job.reason is not null
+        and job.attempt_code = :code
+      )
+    )
+    and (
+      :effect = ''
+      or job.effect = :effect
+    )
+    and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
+  ) as matches,
+  job.work_id,
+  job.provider_key,
+  job.scope_id,
+  job.idempotency_key,
+  job.purged,
+  job.name,
+  job.version,
+  job.provider_safety,
+  job.result_format,
+  job.max_attempts,
+  job.state,
+  job.status,
+  job.is_due,
+  job.reason,
+  job.effect,
+  job.code,
+  job.attempt_code,
+  job.revision,
+  job.attempt,
+  job.ambiguous,
+  job.rejected,
+  job.enqueued_at,
+  job.changed_at,
+  job.due_at,
+  job.not_before,
+  job.repeat_until,
+  job.lease_expires_at,
+  job.deadline_at,
+  job.cancel_requested_at
+from (
+  select
+    source.scope_key,
+    source.id,
+    row_number() over (order by source.id desc) as number
+  from (
+    select batch.scope_key, newest.work_id
+    from
+      unnest(cast(
+        :scope_keys
+        as bigint[]
+      )) as batch (scope_key),
+      lateral (
+        select durable.dispatch.work_id
+        from durable.dispatch
+        where (
+          durable.dispatch.scope_key = batch.scope_key
+          and durable.dispatch.work_id < cast(:before as uuid)
+          and true
+        )
+        order by durable.dispatch.work_id desc
+        fetch next :page_size rows only
+      ) as newest
+    union all
+    select batch.scope_key, newest.work_id
+    from
+      unnest(cast(
+        :scope_keys
+        as bigint[]
+      )) as batch (scope_key),
+      lateral (
+        select durable.finished_work.work_id
+        from durable.finished_work
+        where (
+          durable.finished_work.scope_key = batch.scope_key
+          and durable.finished_work.work_id < cast(:before as uuid)
+          and durable.finished_work.unsuccessful
+        )
+        order by durable.finished_work.work_id desc
+        fetch next :page_size rows only
+      ) as newest
+  ) as source (scope_key, id)
+  order by source.id desc
+  fetch next :page_size rows only
+) as examined
+  left outer join lateral (
+    select
+      durable.work_state.work_id,
+      durable.work_state.provider_key,
+      durable.scope.scope_id,
+      durable.work_state.idempotency_key,
+      durable.work_state.purged,
+      durable.contract.name,
+      durable.contract.version,
+      coalesce(
+        (
+          select durable.permit.provider_safety
+          from durable.permit
+          where (
+            durable.permit.scope_key = durable.work_state.scope_key
+            and durable.permit.work_id = durable.work_state.work_id
+            and durable.permit.lease_owner is not null
+          )
+          order by durable.permit.lease_generation desc
+          fetch next 1 rows only
+        ),
+        durable.contract.provider_safety
+      ) as provider_safety,
+      durable.contract.result_format,
+      durable.contract.max_attempts,
+      durable.work_state.state,
+      case
+        when durable.work_state.state = 'leased' then 'running'
+        when durable.work_state.state = 'suspended' then 'needs_attention'
+        when durable.work_state.state <> 'ready' then durable.work_state.state
+        when durable.work_state.not_before > pg_catalog.statement_timestamp() then 'scheduled'
+        when (
+          durable.work_state.attempt > 0
+          or durable.work_state.due_at > pg_catalog.statement_timestamp()
+        ) then 'retrying'
+        else 'queued'
+      end as status,
+      (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
+      durable.work_state.reason,
+      durable.work_state.effect,
+      durable.work_state.code,
+      durable.work_state.attempt_code,
+      durable.work_state.revision,
+      durable.work_state.attempt,
+      durable.work_state.ambiguous,
+      durable.work_state.rejected,
+      durable.work_state.enqueued_at,
+      coalesce(
+        durable.work_state.finished_at,
+        case
+          when durable.work_state.state = 'suspended' then durable.work_state.due_at
+        end,
+        (
+          select coalesce(durable.permit.resolved_at, durable.permit.settled_at, durable.permit.granted_at)
+          from durable.permit
+          where (
+            durable.permit.scope_key = durable.work_state.scope_key
+            and durable.permit.work_id = durable.work_state.work_id
+          )
+          order by durable.permit.lease_generation desc
+          fetch next 1 rows only
+        ),
+        durable.work_state.enqueued_at
+      ) as changed_at,
+      durable.work_state.due_at,
+      durable.work_state.not_before,
+      coalesce(
+        durable.work_state.repeat_until,
+        case
+          when durable.work_state.ambiguous then (durable.work_state.enqueued_at + durable.contract.idempotency_window - durable.contract.attempt_timeout)
+        end
+      ) as repeat_until,
+      durable.work_state.lease_expires_at,
+      durable.work_state.deadline_at,
+      durable.work_state.cancel_requested_at
+    from durable.work_state
+      join durable.contract
+        on durable.contract.contract_key = durable.work_state.contract_key
+      join durable.scope
+        on durable.scope.scope_key = durable.work_state.scope_key
+    where (
+      durable.work_state.scope_key = examined.scope_key
+      and durable.work_state.work_id = examined.id
+    )
+    offset 0 rows
+  ) as job
+    on true
+where (
+  (
+    (
+      :state = ''
+      or job.state = :state
+    )
+    and (
+      :status = ''
+      or job.status = :status
+    )
+    and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
+    and (
+      :scope_id = ''
+      or job.scope_id = :scope_id
+    )
+    and (
+      :contract = ''
+      or job.name = :contract
+    )
+    and (
+      :code = ''
+      or job.code = :code
+      or (
+        job.reason is not null
+        and job.attempt_code = :code
+      )
+    )
+    and (
+      :effect = ''
+      or job.effect = :effect
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   )
@@ -2345,7 +2765,14 @@ select
     and (
       :code = ''
       or job.code = :code
-      or job.reason = :code
+      or (
+        job.reason is not null
+        and job.attempt_code = :code
+      )
+    )
+    and (
+      :effect = ''
+      or job.effect = :effect
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   ) as matches,
@@ -2363,7 +2790,9 @@ select
   job.status,
   job.is_due,
   job.reason,
+  job.effect,
   job.code,
+  job.attempt_code,
   job.revision,
   job.attempt,
   job.ambiguous,
@@ -2412,7 +2841,20 @@ from (
       durable.work_state.purged,
       durable.contract.name,
       durable.contract.version,
-      durable.contract.provider_safety,
+      coalesce(
+        (
+          select durable.permit.provider_safety
+          from durable.permit
+          where (
+            durable.permit.scope_key = durable.work_state.scope_key
+            and durable.permit.work_id = durable.work_state.work_id
+            and durable.permit.lease_owner is not null
+          )
+          order by durable.permit.lease_generation desc
+          fetch next 1 rows only
+        ),
+        durable.contract.provider_safety
+      ) as provider_safety,
       durable.contract.result_format,
       durable.contract.max_attempts,
       durable.work_state.state,
@@ -2429,22 +2871,9 @@ from (
       end as status,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
       durable.work_state.reason,
-      case
-        when durable.work_state.state <> 'succeeded' then coalesce(
-          durable.work_state.code,
-          (
-            select durable.permit.code
-            from durable.permit
-            where (
-              durable.permit.scope_key = durable.work_state.scope_key
-              and durable.permit.work_id = durable.work_state.work_id
-              and durable.permit.code is not null
-            )
-            order by durable.permit.lease_generation desc
-            fetch next 1 rows only
-          )
-        )
-      end as code,
+      durable.work_state.effect,
+      durable.work_state.code,
+      durable.work_state.attempt_code,
       durable.work_state.revision,
       durable.work_state.attempt,
       durable.work_state.ambiguous,
@@ -2469,12 +2898,12 @@ from (
       ) as changed_at,
       durable.work_state.due_at,
       durable.work_state.not_before,
-      case
-        when durable.work_state.ambiguous then coalesce(
-          durable.work_state.repeat_until,
-          (durable.work_state.enqueued_at + make_interval(secs => (pg_catalog.date_part('epoch', durable.contract.idempotency_window) - pg_catalog.date_part('epoch', durable.contract.attempt_timeout))))
-        )
-      end as repeat_until,
+      coalesce(
+        durable.work_state.repeat_until,
+        case
+          when durable.work_state.ambiguous then (durable.work_state.enqueued_at + durable.contract.idempotency_window - durable.contract.attempt_timeout)
+        end
+      ) as repeat_until,
       durable.work_state.lease_expires_at,
       durable.work_state.deadline_at,
       durable.work_state.cancel_requested_at
@@ -2512,7 +2941,14 @@ where (
     and (
       :code = ''
       or job.code = :code
-      or job.reason = :code
+      or (
+        job.reason is not null
+        and job.attempt_code = :code
+      )
+    )
+    and (
+      :effect = ''
+      or job.effect = :effect
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   )

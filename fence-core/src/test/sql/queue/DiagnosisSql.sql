@@ -17,33 +17,24 @@ select
   )) as is_duplicate,
   coalesce(
     (
-      select case
-        when durable.dispatch.epoch_no <> (
-          select durable.store.epoch_no
-          from durable.store
-          where (
-            durable.store.store_id = cast(:store_id as uuid)
-            and durable.store.active_epoch = cast(:epoch as uuid)
-            and durable.store.schema_version >= 1
-            and durable.store.min_writer_version <= 1
-            and durable.store.min_reader_version <= durable.store.min_writer_version
-            and durable.store.min_writer_version <= durable.store.schema_version
-          )
-        ) then 'suspended'
-        when (
-          durable.dispatch.reason = cast('awaiting_outcome' as durable.suspend_reason)
-          and durable.dispatch.due_at > pg_catalog.clock_timestamp()
-        ) then 'pending'
-        else cast(durable.dispatch.state as text)
-      end
-      from durable.dispatch
+      select durable.unfinished_work.state
+      from durable.unfinished_work
       where (
-        durable.dispatch.scope_key = request.scope_key
-        and durable.dispatch.work_id = existing.work_id
+        durable.unfinished_work.scope_key = request.scope_key
+        and durable.unfinished_work.work_id = existing.work_id
       )
     ),
     cast(existing.final_state as text),
-    'succeeded'
+    (
+      select 'succeeded'
+      from durable.permit
+      where (
+        durable.permit.scope_key = request.scope_key
+        and durable.permit.work_id = existing.work_id
+        and durable.permit.state = cast('applied' as durable.permit_state)
+      )
+      fetch next 1 rows only
+    )
   ) as existing_state,
   (request.deadline_at <= pg_catalog.clock_timestamp()) as deadline_passed
 from unnest(

@@ -86,7 +86,7 @@ with
       contract_key,
       epoch_no,
       rank,
-      notify_on_completion,
+      failover_no,
       work_id
     )
     select
@@ -112,7 +112,11 @@ with
         coalesce(:single_rank, 4)
         as smallint
       ),
-      coalesce(:single_notify_on_completion, false),
+      (
+        select durable.server.failover_no
+        from durable.server
+        where durable.server.singleton
+      ),
       inserted.work_id
     from inserted
     returning durable.dispatch.work_id
@@ -478,7 +482,7 @@ with
       contract_key,
       epoch_no,
       rank,
-      notify_on_completion,
+      failover_no,
       work_id
     )
     select
@@ -504,7 +508,11 @@ with
         coalesce(:single_rank, 4)
         as smallint
       ),
-      coalesce(:single_notify_on_completion, false),
+      (
+        select durable.server.failover_no
+        from durable.server
+        where durable.server.singleton
+      ),
       inserted.work_id
     from inserted
     returning durable.dispatch.work_id

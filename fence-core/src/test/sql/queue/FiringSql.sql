@@ -154,27 +154,27 @@ order by durable.schedule.due_at
 fetch next 1 rows only
 for update skip locked;
 
--- FiringSql.MARK_IF_REPEATED
-select durable.mark_repeated_run(
-  :scope_key,
-  cast(:work_id as uuid),
-  (
-    select (cast(:planned_at as timestamp with time zone) - durable.schedule.clock_offset)
-    from durable.schedule
-    where (
-      durable.schedule.scope_key = :scope_key
-      and durable.schedule.name = :name
-    )
-  ),
-  :timing_changes,
-  (
-    select (cast(:since as timestamp with time zone) - durable.schedule.clock_offset)
-    from durable.schedule
-    where (
-      durable.schedule.scope_key = :scope_key
-      and durable.schedule.name = :name
-    )
+-- FiringSql.MAY_BE_REPEATED
+select
+  (cast(:planned_at as timestamp with time zone) - durable.schedule.clock_offset) as run_time,
+  (least(cast(:planned_at as timestamp with time zone), cast(:since as timestamp with time zone)) - durable.schedule.clock_offset) as losses_since
+from durable.schedule
+where (
+  durable.schedule.scope_key = :scope_key
+  and durable.schedule.name = :name
+  and (exists (select 1 as one
+  from durable.failover
+  where (
+    durable.failover.lossless = false
+    and durable.failover.detected_at >= (least(cast(:planned_at as timestamp with time zone), cast(:since as timestamp with time zone)) - durable.schedule.clock_offset)
   )
+  union all
+  select 1 as one
+  from durable.epoch
+  where (
+    durable.epoch.epoch_no > 1
+    and durable.epoch.activated_at >= (least(cast(:planned_at as timestamp with time zone), cast(:since as timestamp with time zone)) - durable.schedule.clock_offset)
+  )))
 );
 
 -- FiringSql.POLL

@@ -40,8 +40,7 @@ insert into durable.contract (
   lease_duration,
   attempt_timeout,
   idempotency_window,
-  retry_jitter,
-  notify_on_completion
+  retry_jitter
 )
 select
   request.contract_key,
@@ -58,8 +57,7 @@ select
   (request.lease_duration * interval '1 microsecond'),
   (request.attempt_timeout * interval '1 microsecond'),
   (request.idempotency_window * interval '1 microsecond'),
-  request.retry_jitter,
-  request.notify_on_completion
+  request.retry_jitter
 from (
   select durable.store.epoch_no
   from durable.store
@@ -132,10 +130,6 @@ from (
     cast(
       :request_retry_jitter
       as double precision[]
-    ),
-    cast(
-      :request_notify_on_completion
-      as boolean[]
     )
   ) with ordinality as request (
     contract_key,
@@ -153,7 +147,6 @@ from (
     attempt_timeout,
     idempotency_window,
     retry_jitter,
-    notify_on_completion,
     ordinality
   )
 order by request.contract_key

@@ -15,7 +15,6 @@ with
       request.delay,
       request.not_before,
       request.deadline_at,
-      request.notify_on_completion,
       request.headers,
       durable.store.epoch_no,
       pg_catalog.clock_timestamp() as enqueued_at
@@ -74,10 +73,6 @@ with
           as timestamp with time zone[]
         ),
         cast(
-          :request_notify_on_completion
-          as boolean[]
-        ),
-        cast(
           :request_headers
           as text[]
         )
@@ -95,7 +90,6 @@ with
         delay,
         not_before,
         deadline_at,
-        notify_on_completion,
         headers,
         ordinality
       )
@@ -166,7 +160,7 @@ with
       contract_key,
       epoch_no,
       rank,
-      notify_on_completion,
+      failover_no,
       work_id
     )
     select
@@ -189,7 +183,11 @@ with
         coalesce(eligible.rank, 4)
         as smallint
       ),
-      coalesce(eligible.notify_on_completion, false),
+      (
+        select durable.server.failover_no
+        from durable.server
+        where durable.server.singleton
+      ),
       eligible.work_id
     from eligible
     where ((eligible.work_id in (

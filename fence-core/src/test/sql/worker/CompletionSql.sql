@@ -104,6 +104,7 @@ select
   job.payload_format,
   job.result_format,
   job.result,
+  job.effect,
   job.code,
   job.reference,
   job.work_version
@@ -123,72 +124,35 @@ from
       durable.contract.version,
       durable.contract.payload_format,
       durable.contract.result_format,
-      (
-        select durable.permit.result
-        from durable.permit
-        where (
-          durable.permit.scope_key = durable.work.scope_key
-          and durable.permit.work_id = durable.work.work_id
-          and durable.permit.state = cast('applied' as durable.permit_state)
-        )
-        order by durable.permit.lease_generation desc
-        fetch next 1 rows only
-      ) as result,
       coalesce(
-        durable.work_state.code,
-        durable.work_state.reason,
         (
-          select durable.permit.code
+          select durable.permit.result
           from durable.permit
           where (
             durable.permit.scope_key = durable.work.scope_key
             and durable.permit.work_id = durable.work.work_id
-            and durable.permit.code is not null
+            and durable.permit.state = cast('applied' as durable.permit_state)
           )
           order by durable.permit.lease_generation desc
-          fetch next 1 rows only
-        )
-      ) as code,
-      coalesce(
-        (
-          select durable.outcome.reference
-          from durable.outcome
-          where (
-            durable.outcome.scope_key = durable.work.scope_key
-            and durable.outcome.work_id = durable.work.work_id
-            and durable.outcome.kind = 'pending'
-            and (
-              select durable.permit.reference
-              from durable.permit
-              where (
-                durable.permit.scope_key = durable.work.scope_key
-                and durable.permit.work_id = durable.work.work_id
-                and durable.permit.reference is not null
-                and (
-                  durable.permit.state = cast('applied' as durable.permit_state)
-                  or durable.permit.settled_at > durable.outcome.recorded_at
-                  or durable.outcome.lease_generation between 1 and durable.permit.lease_generation
-                )
-              )
-              order by durable.permit.lease_generation desc
-              fetch next 1 rows only
-            ) is null
-          )
-          order by durable.outcome.entry desc
           fetch next 1 rows only
         ),
-        (
-          select durable.permit.reference
-          from durable.permit
-          where (
-            durable.permit.scope_key = durable.work.scope_key
-            and durable.permit.work_id = durable.work.work_id
-            and durable.permit.reference is not null
+        case
+          when durable.work_state.effect = 'yes' then (
+            select durable.outcome.result
+            from durable.outcome
+            where (
+              durable.outcome.scope_key = durable.work.scope_key
+              and durable.outcome.work_id = durable.work.work_id
+              and durable.outcome.result is not null
+            )
+            order by durable.outcome.entry
+            fetch next 1 rows only
           )
-          order by durable.permit.lease_generation desc
-          fetch next 1 rows only
-        )
-      ) as reference,
+        end
+      ) as result,
+      durable.work_state.effect,
+      durable.work_state.code,
+      durable.work_state.reference,
       pg_catalog.concat(
         durable.work.final_state,
         durable.work.revision,

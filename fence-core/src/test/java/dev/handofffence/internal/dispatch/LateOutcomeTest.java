@@ -3,12 +3,15 @@ package dev.handofffence.internal.dispatch;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.handofffence.Evidence;
 import dev.handofffence.Problem;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.internal.jdbc.UnusableStoreException;
 import dev.handofffence.internal.lifecycle.Exit;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.WorkFilter;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.UUID;
@@ -167,31 +170,44 @@ class LateOutcomeTest {
     assertThat(store.history(work)).endsWith("suspended:lease_expired late_outcome:code");
   }
 
-  /** The job stays ambiguous because other attempts may have had an effect. */
   @Test
-  void lateNoEffect_settlesOwnPermit_andJobStaysAmbiguous() throws SQLException {
+  void lateNoEffect_rulesOutItsOwnAttempt() throws SQLException {
     UUID work = insertJob();
     Claim claim = staleClaim(work);
 
     assertThat(worker.finishBlocking(claim, Exit.NO_EFFECT)).isEqualTo(NextState.LATE);
 
     assertThat(store.permits(work)).isEqualTo("no_effect admitted");
-    assertThat(store.dispatch(work, "ambiguous")).isEqualTo("t");
+    assertThat(store.dispatch(work, "effect")).isEqualTo("no");
     assertThat(store.history(work)).contains("late_outcome:code");
   }
 
   @Test
-  void lateNoEffect_doesNotChangeSettledPermit() throws SQLException {
+  void lateNoEffect_doesNotRuleOutAnotherAttempt() throws SQLException {
     UUID work = insertJob();
-    Claim claim = staleClaim(work);
-    store.change("permit", work, "state = 'applied'");
+    Claim claim = worker.claim(work);
+    loseLease(claim);
+    worker.finish(worker.claim(work), Exit.UNKNOWN);
+
+    assertThat(worker.finishBlocking(claim, Exit.NO_EFFECT)).isEqualTo(NextState.LATE);
+
+    assertThat(store.permits(work)).isEqualTo("no_effect unresolved");
+    assertThat(store.dispatch(work, "effect")).isEqualTo("unknown");
+  }
+
+  @Test
+  void lateNoEffect_doesNotChangeAnAppliedPermit() throws SQLException {
+    UUID work = insertJob();
+    Claim claim = worker.claim(work);
+    loseLease(claim);
+    store
+        .operator()
+        .resolve(WorkFilter.byId(work), Evidence.applied("sent"), AuditInfo.reason("test"));
 
     worker.finishBlocking(claim, Exit.NO_EFFECT);
 
-    assertThat(store.permits(work)).startsWith("applied");
-    // Repair the rows, because store.close() fails the test if they are inconsistent.
-    store.change("permit", work, "state = 'no_effect'");
-    store.change("dispatch", work, "state = 'ready', lease_owner = NULL");
+    assertThat(store.permits(work)).isEqualTo("applied");
+    assertThat(store.state(work)).isEqualTo("succeeded");
   }
 
   @Test

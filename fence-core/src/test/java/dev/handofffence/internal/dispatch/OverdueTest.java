@@ -1,14 +1,17 @@
 package dev.handofffence.internal.dispatch;
 
 import static dev.handofffence.internal.Internals.identityOf;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkState;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.internal.lifecycle.Cause;
 import dev.handofffence.internal.lifecycle.Change;
 import dev.handofffence.internal.lifecycle.Exit;
+import dev.handofffence.internal.lifecycle.Job;
 import dev.handofffence.internal.lifecycle.JobKey;
 import dev.handofffence.internal.lifecycle.Jobs;
 import dev.handofffence.internal.sql.Binds;
@@ -187,12 +190,42 @@ class OverdueTest {
     assertThat(store.permits(work)).isEqualTo("null");
   }
 
+  /**
+   * Recovery reads the job without a lock. A handoff that passed its time check just before the
+   * lease expired can commit after that read, and does not change the dispatch row.
+   */
+  @Test
+  void handoffThatCommitsBetweenReadAndWrite_isNotMissed() throws SQLException {
+    UUID work = store.write(Store.testContract(ProviderSafety.RECONCILE_BEFORE_RETRY));
+    Claim claim = worker.claim(work);
+    store.expireLease(work);
+    Script enter = Script.of(PreambleSql.ENTER);
+    Binds binds = PreambleSql.binds(identityOf(store), claim.scopeKey());
+    RoundTrip read =
+        Jobs.read(new RoundTrip().add(enter, binds), List.of(JobKey.of(claim.scopeKey(), work)));
+    Job job = requireNonNull(Jobs.found(read.executePrepared(worker.connection)).get(work));
+    List<Change> changes = List.of(Jobs.change(job, new Cause.Review(), null));
+    assertThat(changes.get(0).state()).isEqualTo(WorkState.READY);
+
+    store.recordHandoff(work);
+    RoundTrip write =
+        Jobs.writeIfUnchanged(new RoundTrip().add(enter, binds), identityOf(store), changes);
+
+    assertThat(Jobs.written(write.executePrepared(worker.connection), changes)).isEmpty();
+    assertThat(store.state(work)).isEqualTo("leased");
+    assertThat(recoverOverdue()).containsExactly(NextState.SUSPENDED);
+    assertThat(store.permits(work)).isEqualTo("unresolved");
+  }
+
   @ParameterizedTest
   @CsvSource({"deadline_at, ambiguous_outcome", "repeat_until, reconciliation_required"})
   void expiredAmbiguousJob_isSuspended(String column, String reason) throws SQLException {
     UUID work = insertJob();
     worker.finish(worker.claim(work), Exit.UNKNOWN);
     store.change("dispatch", work, column + " = clock_timestamp()");
+    if (column.equals("repeat_until")) { // derived from the window of the attempt
+      store.change("permit", work, "window_end = clock_timestamp()");
+    }
 
     assertThat(recoverOverdue()).containsExactly(NextState.SUSPENDED);
 

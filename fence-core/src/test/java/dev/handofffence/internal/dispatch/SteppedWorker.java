@@ -104,7 +104,11 @@ final class SteppedWorker implements AutoCloseable {
    * Records an outcome and waits for locks if necessary. Also handles late and duplicate outcomes.
    */
   NextState finishBlocking(Claim claim, Exit exit) throws SQLException {
-    return leases.finishOne(connection, outcome(claim, exit), TIMEOUT);
+    return finishBlocking(outcome(claim, exit));
+  }
+
+  NextState finishBlocking(AttemptOutcome outcome) throws SQLException {
+    return leases.finishOne(connection, outcome, TIMEOUT);
   }
 
   /** Records an outcome on another thread, where it may block. */

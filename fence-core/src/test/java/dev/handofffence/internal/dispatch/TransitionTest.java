@@ -94,15 +94,13 @@ class TransitionTest {
   }
 
   @ParameterizedTest
-  @EnumSource(names = "EXPIRED", mode = EnumSource.Mode.EXCLUDE)
+  @EnumSource
   void batchedOutcomes_followTransitionTable(Exit exit) throws SQLException {
     check(exit, TransitionTest::finishBatch);
   }
 
   @ParameterizedTest
-  @EnumSource(
-      names = {"EXPIRED", "LOST"},
-      mode = EnumSource.Mode.EXCLUDE)
+  @EnumSource(names = "LOST", mode = EnumSource.Mode.EXCLUDE)
   void singleOutcome_followsTransitionTable(Exit exit) throws SQLException {
     check(exit, TransitionTest::finishBlocking);
   }
@@ -121,6 +119,12 @@ class TransitionTest {
       }
       claims.forEach(
           (testCase, claim) -> store.change("dispatch", claim.workId(), testCase.columnValues()));
+      claims.forEach(
+          (testCase, claim) -> {
+            if (testCase.isAmbiguous) {
+              addUnansweredRequest(claim);
+            }
+          });
       recorder.record(worker, exit, List.copyOf(claims.values()));
     }
 
@@ -129,6 +133,19 @@ class TransitionTest {
             (testCase, claim) ->
                 assertThat(store.permits(claim.workId()) + " " + store.state(claim.workId()))
                     .isEqualTo(expectedStates(testCase)));
+  }
+
+  /** Adds the late report of an earlier attempt whose permit is gone. */
+  private static void addUnansweredRequest(Claim claim) {
+    store.database.executeWithoutTriggers(
+        """
+        INSERT INTO durable.outcome (scope_key, work_id, entry, lease_generation, revision, kind, source,
+                provider_safety, window_start, window_end)
+            SELECT scope_key, work_id, 1, -1, 1, 'unanswered', 'worker', provider_safety, window_start, window_end
+            FROM durable.permit WHERE work_id = '%1$s';
+        UPDATE durable.dispatch SET effect = 'unknown', has_outcome = true WHERE work_id = '%1$s'
+        """
+            .formatted(claim.workId()));
   }
 
   private static List<Claim> claimBatch(SteppedWorker worker, ProviderSafety safety, int jobs)
@@ -217,8 +234,15 @@ class TransitionTest {
             case RECONCILE_BEFORE_RETRY -> "reconcile";
             case MANUAL_RESOLUTION -> "manual";
           };
+      Exit sameAs =
+          switch (exit) {
+            case SNOOZED, THROTTLED -> Exit.POSTPONED;
+            // The attempt has no handoff record.
+            case THREW -> safety == ProviderSafety.IDEMPOTENT ? Exit.UNKNOWN : Exit.RETRY;
+            default -> exit;
+          };
       return Arrays.asList(
-          exit == Exit.SNOOZED || exit == Exit.THROTTLED ? "POSTPONED" : exit.name(),
+          sameAs.name(),
           "any",
           safety.name(),
           policy,
@@ -230,9 +254,8 @@ class TransitionTest {
 
     /** Returns this case as dispatch column values, for a contract with three attempts. */
     String columnValues() {
-      return "ambiguous = %s, attempt = %d, cancel_requested_at = %s, deadline_at = %s"
+      return "attempt = %d, cancel_requested_at = %s, deadline_at = %s"
           .formatted(
-              isAmbiguous,
               hasAttempt ? 2 : 3,
               isCanceled ? "clock_timestamp()" : "NULL",
               isInTime ? "NULL" : "clock_timestamp()");

@@ -84,12 +84,13 @@ class CommandLeaseTest {
   }
 
   /**
-   * Canceling a finished job locks the job's row but does not change the row. PostgreSQL treats the
+   * Canceling a canceled job locks the job's row but does not change the row. PostgreSQL treats the
    * lock as a write, so the caller's commit waits for any synchronous standby.
    */
   @Test
-  void cancelOfAFinishedJob_onlyLocksIt() throws SQLException {
+  void repeatedCancelOfAFinishedJob_onlyLocksIt() throws SQLException {
     UUID work = fixture.jobAt(Stage.SUCCEEDED, scope, ProviderSafety.PROVIDER_KEYED);
+    assertChangedOne(fixture.cancel(scope, work));
     String before = fixture.store.snapshotOf(work);
     String countUnlockedSql =
         "SELECT count(*) FROM (SELECT FROM durable.work WHERE work_id = '%s' FOR UPDATE SKIP LOCKED) w"

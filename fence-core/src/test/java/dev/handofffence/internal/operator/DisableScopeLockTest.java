@@ -74,7 +74,7 @@ class DisableScopeLockTest {
   }
 
   @Test
-  void jobInDisabledScope_canBeResolvedAndCanceled() {
+  void jobInDisabledScope_endsOnceItIsResolved() {
     UUID sent = fixture.jobAt(Stage.LEASED, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
     UUID unsent = fixture.jobAt(Stage.LEASED, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
     fixture.operator().disableScope(scope, AUDIT);
@@ -85,8 +85,6 @@ class DisableScopeLockTest {
     assertChangedOne(
         fixture.reconcile(
             fixture.claimForReconciliation(scope, unsent), CONTRACT, Evidence.notApplied()));
-    assertThat(fixture.store.state(unsent)).isEqualTo("suspended/scope_disabled");
-    assertChangedOne(fixture.cancel(scope, unsent));
 
     assertThat(fixture.store.state(sent)).isEqualTo("succeeded");
     assertThat(fixture.store.state(unsent)).isEqualTo("canceled");

@@ -129,7 +129,7 @@ class ResolutionTest {
 
     assertThat(fixture.store.state(work)).isEqualTo(state);
     assertThat(fixture.store.permits(work)).isEqualTo("no_effect");
-    assertThat(fixture.store.dispatch(work, "ambiguous")).isEqualTo("f");
+    assertThat(fixture.store.dispatch(work, "effect")).isEqualTo("no");
   }
 
   @Test

@@ -35,8 +35,8 @@ class StoredDigestsTest {
   void digests_areStable() {
     assertThat(fingerprint(BASE, "payload"))
         .isEqualTo("2ca143e68cf10b0fa977db9c0cffaa38b54b8cedecb12bcc104998a6bffd6412");
-    assertThat(key(BASE)).isEqualTo(-8614175740377599303L);
-    assertThat(ContractSettings.of(BASE, schedule(3)).key()).isEqualTo(-7688123167226248924L);
+    assertThat(key(BASE)).isEqualTo(6213947337311384040L);
+    assertThat(ContractSettings.of(BASE, schedule(3)).key()).isEqualTo(-1669634555140207410L);
   }
 
   @Test
@@ -92,8 +92,7 @@ class StoredDigestsTest {
                     BASE.retryPolicy(RETRY.maxAge(Duration.ofHours(1))),
                     BASE.retryPolicy(RETRY.maxAge(Duration.ofHours(2))),
                     BASE.leaseDuration(Duration.ofSeconds(31)),
-                    BASE.timeout(Duration.ofHours(2)),
-                    BASE)
+                    BASE.timeout(Duration.ofHours(2)))
                 .map(StoredDigestsTest::key),
             Stream.of(
                     schedule(1),
@@ -103,7 +102,7 @@ class StoredDigestsTest {
                         .maxAge(Duration.ofDays(1)))
                 .map(schedule -> ContractSettings.of(BASE, schedule).key()));
 
-    assertThat(keys).hasSize(21).doesNotHaveDuplicates();
+    assertThat(keys).hasSize(20).doesNotHaveDuplicates();
   }
 
   @Test

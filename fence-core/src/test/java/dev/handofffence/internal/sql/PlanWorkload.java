@@ -363,8 +363,8 @@ final class PlanWorkload {
     store.eraseWork(SCOPE, CHARGE.name(), send(work -> PAID), "anna", "test");
     database.execute(
         """
-     INSERT INTO durable.work (scope_key, work_id, contract_key, contract_name, idempotency_key, fingerprint, payload, final_state, enqueued_at, finished_at)
-     SELECT durable.scope_key('default'), durable.first_id_at(t), contract_key, name, 'expired', 'x', 'x', 'canceled', t, t
+     INSERT INTO durable.work (scope_key, work_id, contract_key, contract_name, idempotency_key, fingerprint, payload, final_state, effect, enqueued_at, finished_at)
+     SELECT durable.scope_key('default'), durable.first_id_at(t), contract_key, name, 'expired', 'x', 'x', 'canceled', 'no', t, t
      FROM durable.contract, CAST('2020-01-01Z' AS timestamptz) t LIMIT 1
      """);
     store.purge(RetentionPolicy.of(DAY, Duration.ofDays(7)), TIMEOUT);
@@ -375,7 +375,7 @@ final class PlanWorkload {
     store.declareSynchronousReplication(false);
     store.diagnose(DAY);
     database.execute(
-        "INSERT INTO durable.failover (failover_id, lost_after, detected_at, kind, lossless, ambiguous_jobs) VALUES (1, now(), now(), 'promotion', false, 0)");
+        "INSERT INTO durable.failover (failover_id, lost_after, detected_at, kind, lossless) VALUES (1, now(), now(), 'promotion', false)");
     String repeated = enqueue();
     operator.failovers();
     operator.pendingFailover();

@@ -160,20 +160,22 @@ class StatementPlansTest {
        SELECT durable.scope_key(%s) AS scope_key, contract_key, kind, now() + interval '1 day' AS later,
               (left(durable.first_id_at(now() - n * interval '1 ms')::text, 24) || left(md5(random()::text), 12))::uuid AS work_id
        FROM generate_series(%d, 1, -1) n, unnest('{pending,failed,succeeded}'::text[]) kind,
-            (SELECT contract_key FROM durable.contract WHERE name = 'charge' ORDER BY notify_on_completion DESC LIMIT 1) c
+            (SELECT contract_key FROM durable.contract WHERE name = 'charge' LIMIT 1) c
        ORDER BY work_id;
-     INSERT INTO durable.work (scope_key, work_id, contract_key, contract_name, idempotency_key, fingerprint, payload, final_state, finished_at, revision)
+     INSERT INTO durable.work (scope_key, work_id, contract_key, contract_name, idempotency_key, fingerprint, payload, final_state, finished_at, revision, effect)
        SELECT scope_key, work_id, contract_key, 'charge', work_id, 'x', 'x', f.*
-       FROM added LEFT JOIN (SELECT 'failed'::durable.final_state, now(), 2) f ON kind = 'failed';
-     INSERT INTO durable.dispatch (scope_key, work_id, contract_key, epoch_no, state, reason, due_at, reconcile_at)
-       SELECT scope_key, work_id, contract_key, 1, 'suspended', 'awaiting_outcome', later, later FROM added WHERE kind = 'pending';
+       FROM added LEFT JOIN (SELECT 'failed'::durable.final_state, now(), 2, 'no'::durable.effect) f ON kind = 'failed';
+     INSERT INTO durable.dispatch (scope_key, work_id, contract_key, epoch_no, state, reason, effect, reference, due_at, reconcile_at)
+       SELECT scope_key, work_id, contract_key, 1, 'suspended', 'awaiting_outcome', 'unknown', work_id, later, later FROM added WHERE kind = 'pending';
      DELETE FROM added WHERE kind <> 'succeeded';
-     INSERT INTO durable.permit (scope_key, work_id, lease_generation, attempt, epoch_no, granted_at, settled_at, state)
-       SELECT scope_key, work_id, 1, 1, 1, now(), now(), 'applied' FROM added;
+     INSERT INTO durable.permit (scope_key, work_id, lease_generation, attempt, epoch_no, granted_at, settled_at, state, reference)
+       SELECT scope_key, work_id, 1, 1, 1, now(), now(), 'applied', work_id FROM added;
      INSERT INTO durable.handoff (scope_key, work_id, lease_generation, handoff_id) SELECT scope_key, work_id, 1, 1 FROM added;
      INSERT INTO durable.work_event (scope_key, work_id, lease_generation, event) SELECT scope_key, work_id, 1, 'suspended' FROM added;
-     INSERT INTO durable.outcome (scope_key, work_id, entry, lease_generation, kind, source)
-       SELECT scope_key, work_id, 1, 1, 'applied', 'webhook' FROM added;
+     INSERT INTO durable.outcome (scope_key, work_id, entry, lease_generation, revision, kind, source, reference)
+       SELECT scope_key, work_id, 1, 0, 3, 'applied', 'application', work_id FROM added;
+     INSERT INTO durable.unmatched_outcome (scope_key, check_at, lease_generation, kind, provider_key, contract_name, result_format, source, reference)
+       SELECT scope_key, later, 0, 'applied', work_id, 'charge', 'text', 'application', 'foreign-' || work_id FROM added;
      INSERT INTO durable.completion_event (scope_key, work_id, contract_key, revision, due_at)
        SELECT scope_key, work_id, contract_key, 2, later FROM added;
      INSERT INTO durable.attempt_error (scope_key, work_id, number, slot, source, exception_class, message, stack_trace)

@@ -58,7 +58,7 @@ class CompletionPlansTest {
     }
   }
 
-  /** Enqueues jobs and marks them as succeeded, which creates their completion events. */
+  /** Enqueues jobs and marks them as succeeded, each with a completion event. */
   private void finish(Connection runtime, int jobs) throws SQLException {
     runtime.setAutoCommit(false);
     store
@@ -68,7 +68,9 @@ class CompletionPlansTest {
     runtime.setAutoCommit(true);
     store.database.execute(
         """
-        WITH finished AS (DELETE FROM durable.dispatch RETURNING scope_key, work_id)
+        WITH finished AS (DELETE FROM durable.dispatch RETURNING scope_key, work_id, contract_key),
+            events AS (INSERT INTO durable.completion_event (scope_key, work_id, contract_key, revision, due_at)
+                SELECT scope_key, work_id, contract_key, 3, now() FROM finished)
         INSERT INTO durable.permit (scope_key, work_id, lease_generation, attempt, epoch_no, granted_at, settled_at, state)
         SELECT scope_key, work_id, 1, 1, 1, now(), now(), 'applied' FROM finished
         """);

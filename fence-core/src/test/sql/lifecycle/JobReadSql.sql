@@ -1,0 +1,554 @@
+-- JobReadSql.DISPATCH_ROWS
+select
+  job.work_id as job_id,
+  found.due_at,
+  found.leased_at,
+  found.lease_expires_at,
+  found.deadline_at,
+  found.not_before,
+  found.retry_until,
+  found.repeat_until,
+  found.cancel_requested_at,
+  found.reconcile_at,
+  found.open_window_start,
+  found.open_window_end,
+  found.scope_key,
+  found.contract_key,
+  found.epoch_no,
+  found.failover_no,
+  found.revision,
+  found.lease_generation,
+  found.attempt,
+  found.lost_lease_count,
+  found.decode_failure_count,
+  found.reconcile_count,
+  found.rank,
+  found.state,
+  found.reason,
+  found.effect,
+  found.open_safety,
+  found.may_send,
+  found.probe,
+  found.has_outcome,
+  found.rejected,
+  found.work_id,
+  found.lease_owner,
+  found.failover_id,
+  found.lost_generation,
+  found.reference,
+  found.has_reconciler
+from
+  unnest(cast(
+    :job_scope_key
+    as bigint[]
+  ), cast(
+    :job_work_id
+    as uuid[]
+  ), cast(
+    :job_reference
+    as text[]
+  )) with ordinality as job (scope_key, work_id, reference, ordinality),
+  lateral (
+    select
+      durable.dispatch.due_at,
+      durable.dispatch.leased_at,
+      durable.dispatch.lease_expires_at,
+      durable.dispatch.deadline_at,
+      durable.dispatch.not_before,
+      durable.dispatch.retry_until,
+      durable.dispatch.repeat_until,
+      durable.dispatch.cancel_requested_at,
+      durable.dispatch.reconcile_at,
+      durable.dispatch.open_window_start,
+      durable.dispatch.open_window_end,
+      durable.dispatch.scope_key,
+      durable.dispatch.contract_key,
+      durable.dispatch.epoch_no,
+      durable.dispatch.failover_no,
+      durable.dispatch.revision,
+      durable.dispatch.lease_generation,
+      durable.dispatch.attempt,
+      durable.dispatch.lost_lease_count,
+      durable.dispatch.decode_failure_count,
+      durable.dispatch.reconcile_count,
+      durable.dispatch.rank,
+      durable.dispatch.state,
+      durable.dispatch.reason,
+      durable.dispatch.effect,
+      durable.dispatch.open_safety,
+      durable.dispatch.may_send,
+      durable.dispatch.probe,
+      durable.dispatch.has_outcome,
+      durable.dispatch.rejected,
+      durable.dispatch.work_id,
+      durable.dispatch.lease_owner,
+      durable.dispatch.failover_id,
+      durable.dispatch.lost_generation,
+      durable.dispatch.reference,
+      case
+        when durable.dispatch.failover_no < 0 then (
+          select ((
+            select durable.work.contract_name
+            from durable.work
+            where (
+              durable.work.scope_key = job.scope_key
+              and durable.work.work_id = job.work_id
+            )
+          ) = any (
+            durable.worker.reconcilers
+          ))
+          from durable.worker
+          where (
+            select durable.work.contract_name
+            from durable.work
+            where (
+              durable.work.scope_key = job.scope_key
+              and durable.work.work_id = job.work_id
+            )
+          ) = any (
+            durable.worker.contracts
+          )
+          order by durable.worker.heartbeat_at desc
+          fetch next 1 rows only
+        )
+      end as has_reconciler
+    from durable.dispatch
+    where (
+      durable.dispatch.scope_key = job.scope_key
+      and durable.dispatch.work_id = job.work_id
+    )
+    offset 0 rows
+  ) as found;
+
+-- JobReadSql.FAILOVERS
+select
+  pg_catalog.clock_timestamp() as now,
+  durable.timeline.epoch_no as active_epoch_no,
+  (
+    select durable.epoch.activated_at
+    from durable.epoch
+    where durable.epoch.epoch_no > 1
+    order by durable.epoch.epoch_no desc
+    fetch next 1 rows only
+  ) as rotated_at,
+  durable.timeline.failover_no,
+  durable.failover.failover_id,
+  durable.failover.lost_after,
+  durable.failover.detected_at,
+  durable.failover.kind,
+  durable.failover.lossless,
+  durable.failover.claims_paused,
+  durable.failover.acknowledged_at,
+  durable.failover.actor,
+  durable.failover.reason
+from durable.timeline
+  left outer join durable.failover
+    on durable.failover.failover_id > 0
+order by durable.failover.failover_id;
+
+-- JobReadSql.LOCK[0]
+select 1 as one
+from
+  (
+    select job.scope_key, job.work_id, job.reference, job.ordinality
+    from unnest(cast(
+      :job_scope_key
+      as bigint[]
+    ), cast(
+      :job_work_id
+      as uuid[]
+    ), cast(
+      :job_reference
+      as text[]
+    )) with ordinality as job (scope_key, work_id, reference, ordinality)
+    order by job.scope_key, job.work_id
+  ) as job,
+  lateral (
+    select 1 as one
+    from durable.work
+    where (
+      durable.work.scope_key = job.scope_key
+      and durable.work.work_id = job.work_id
+    )
+    for no key update
+  ) as locked;
+
+-- JobReadSql.LOCK[1]
+select 1 as one
+from
+  (
+    select job.scope_key, job.work_id, job.reference, job.ordinality
+    from unnest(cast(
+      :job_scope_key
+      as bigint[]
+    ), cast(
+      :job_work_id
+      as uuid[]
+    ), cast(
+      :job_reference
+      as text[]
+    )) with ordinality as job (scope_key, work_id, reference, ordinality)
+    order by job.scope_key, job.work_id
+  ) as job,
+  lateral (
+    select 1 as one
+    from durable.dispatch
+    where (
+      durable.dispatch.scope_key = job.scope_key
+      and durable.dispatch.work_id = job.work_id
+    )
+    for update
+  ) as locked;
+
+-- JobReadSql.OUTCOMES
+select
+  job.work_id as job_id,
+  found.recorded_at,
+  found.window_start,
+  found.window_end,
+  found.scope_key,
+  found.entry,
+  found.lease_generation,
+  found.revision,
+  found.failover_id,
+  found.kind,
+  found.provider_safety,
+  found.work_id,
+  found.source,
+  found.reference,
+  found.code,
+  found.result
+from
+  unnest(cast(
+    :job_scope_key
+    as bigint[]
+  ), cast(
+    :job_work_id
+    as uuid[]
+  ), cast(
+    :job_reference
+    as text[]
+  )) with ordinality as job (scope_key, work_id, reference, ordinality),
+  lateral (
+    select
+      durable.outcome.recorded_at,
+      durable.outcome.window_start,
+      durable.outcome.window_end,
+      durable.outcome.scope_key,
+      durable.outcome.entry,
+      durable.outcome.lease_generation,
+      durable.outcome.revision,
+      durable.outcome.failover_id,
+      durable.outcome.kind,
+      durable.outcome.provider_safety,
+      durable.outcome.work_id,
+      durable.outcome.source,
+      durable.outcome.reference,
+      durable.outcome.code,
+      durable.outcome.result
+    from durable.outcome
+    where (
+      durable.outcome.scope_key = job.scope_key
+      and durable.outcome.work_id = job.work_id
+    )
+    offset 0 rows
+  ) as found;
+
+-- JobReadSql.PERMITS
+select
+  job.work_id as job_id,
+  found.granted_at,
+  found.settled_at,
+  found.scope_key,
+  found.lease_generation,
+  found.attempt,
+  found.epoch_no,
+  found.state,
+  found.work_id,
+  found.lease_owner,
+  found.code,
+  found.result,
+  found.reference,
+  found.report,
+  found.revision,
+  found.resolved_at,
+  found.provider_safety,
+  found.window_start,
+  found.window_end,
+  found.handed_off
+from
+  unnest(cast(
+    :job_scope_key
+    as bigint[]
+  ), cast(
+    :job_work_id
+    as uuid[]
+  ), cast(
+    :job_reference
+    as text[]
+  )) with ordinality as job (scope_key, work_id, reference, ordinality),
+  lateral (
+    select
+      durable.permit.granted_at,
+      durable.permit.settled_at,
+      durable.permit.scope_key,
+      durable.permit.lease_generation,
+      durable.permit.attempt,
+      durable.permit.epoch_no,
+      durable.permit.state,
+      durable.permit.work_id,
+      durable.permit.lease_owner,
+      durable.permit.code,
+      durable.permit.result,
+      durable.permit.reference,
+      durable.permit.report,
+      durable.permit.revision,
+      durable.permit.resolved_at,
+      durable.permit.provider_safety,
+      durable.permit.window_start,
+      durable.permit.window_end,
+      ((
+        select 1 as one
+        from durable.handoff
+        where (
+          durable.handoff.scope_key = job.scope_key
+          and durable.handoff.work_id = job.work_id
+          and durable.handoff.lease_generation = durable.permit.lease_generation
+        )
+        fetch next 1 rows only
+      ) is not null) as handed_off
+    from durable.permit
+    where (
+      durable.permit.scope_key = job.scope_key
+      and durable.permit.work_id = job.work_id
+    )
+    offset 0 rows
+  ) as found;
+
+-- JobReadSql.READ[0]: JobReadSql.DISPATCH_ROWS
+-- JobReadSql.READ[1]: JobReadSql.WORK_ROWS
+-- JobReadSql.READ[2]: JobReadSql.PERMITS
+-- JobReadSql.READ[3]: JobReadSql.OUTCOMES
+-- JobReadSql.READ[4]: JobReadSql.UNMATCHED
+-- JobReadSql.READ[5]: JobReadSql.FAILOVERS
+
+-- JobReadSql.UNMATCHED
+select
+  job.work_id as job_id,
+  found.recorded_at,
+  found.check_at,
+  found.window_start,
+  found.window_end,
+  found.scope_key,
+  found.lease_generation,
+  found.kind,
+  found.provider_safety,
+  found.id,
+  found.provider_key,
+  found.contract_name,
+  found.result_format,
+  found.source,
+  found.reference,
+  found.code,
+  found.result
+from
+  unnest(cast(
+    :job_scope_key
+    as bigint[]
+  ), cast(
+    :job_work_id
+    as uuid[]
+  ), cast(
+    :job_reference
+    as text[]
+  )) with ordinality as job (scope_key, work_id, reference, ordinality),
+  lateral (
+    select
+      durable.unmatched_outcome.recorded_at,
+      durable.unmatched_outcome.check_at,
+      durable.unmatched_outcome.window_start,
+      durable.unmatched_outcome.window_end,
+      durable.unmatched_outcome.scope_key,
+      durable.unmatched_outcome.lease_generation,
+      durable.unmatched_outcome.kind,
+      durable.unmatched_outcome.provider_safety,
+      durable.unmatched_outcome.id,
+      durable.unmatched_outcome.provider_key,
+      durable.unmatched_outcome.contract_name,
+      durable.unmatched_outcome.result_format,
+      durable.unmatched_outcome.source,
+      durable.unmatched_outcome.reference,
+      durable.unmatched_outcome.code,
+      durable.unmatched_outcome.result
+    from durable.unmatched_outcome
+    where (
+      durable.unmatched_outcome.scope_key = job.scope_key
+      and durable.unmatched_outcome.contract_name = (
+        select durable.work.contract_name
+        from durable.work
+        where (
+          durable.work.scope_key = job.scope_key
+          and durable.work.work_id = job.work_id
+        )
+      )
+      and durable.unmatched_outcome.provider_key = (
+        select durable.work.provider_key
+        from durable.work
+        where (
+          durable.work.scope_key = job.scope_key
+          and durable.work.work_id = job.work_id
+        )
+      )
+    )
+    union all
+    select
+      durable.unmatched_outcome.recorded_at,
+      durable.unmatched_outcome.check_at,
+      durable.unmatched_outcome.window_start,
+      durable.unmatched_outcome.window_end,
+      durable.unmatched_outcome.scope_key,
+      durable.unmatched_outcome.lease_generation,
+      durable.unmatched_outcome.kind,
+      durable.unmatched_outcome.provider_safety,
+      durable.unmatched_outcome.id,
+      durable.unmatched_outcome.provider_key,
+      durable.unmatched_outcome.contract_name,
+      durable.unmatched_outcome.result_format,
+      durable.unmatched_outcome.source,
+      durable.unmatched_outcome.reference,
+      durable.unmatched_outcome.code,
+      durable.unmatched_outcome.result
+    from durable.unmatched_outcome
+    where (
+      durable.unmatched_outcome.scope_key = job.scope_key
+      and durable.unmatched_outcome.contract_name = (
+        select durable.work.contract_name
+        from durable.work
+        where (
+          durable.work.scope_key = job.scope_key
+          and durable.work.work_id = job.work_id
+        )
+      )
+      and durable.unmatched_outcome.provider_key is null
+      and durable.unmatched_outcome.reference = job.reference
+    )
+    offset 0 rows
+  ) as found;
+
+-- JobReadSql.WORK_ROWS
+select
+  job.work_id as job_id,
+  found.enqueued_at,
+  found.scope_key,
+  found.finished_at,
+  found.deadline_at,
+  found.not_before,
+  found.cancel_requested_at,
+  found.revision,
+  found.epoch_no,
+  found.failover_no,
+  found.final_state,
+  found.effect,
+  found.rank,
+  found.rejected,
+  found.yes_reported,
+  found.reference,
+  found.work_id,
+  found.provider_key,
+  found.contract_name,
+  found.code,
+  found.contract_key,
+  found.name,
+  found.version,
+  found.payload_format,
+  found.result_format,
+  found.provider_safety,
+  found.max_attempts,
+  found.retry_initial,
+  found.retry_maximum,
+  found.max_age,
+  found.attempt_offsets,
+  found.lease_duration,
+  found.attempt_timeout,
+  found.idempotency_window,
+  found.retry_jitter,
+  found.is_purged,
+  found.is_disabled,
+  found.has_callback,
+  found.awaits_callback
+from
+  unnest(cast(
+    :job_scope_key
+    as bigint[]
+  ), cast(
+    :job_work_id
+    as uuid[]
+  ), cast(
+    :job_reference
+    as text[]
+  )) with ordinality as job (scope_key, work_id, reference, ordinality),
+  lateral (
+    select
+      durable.work.enqueued_at,
+      durable.work.scope_key,
+      durable.work.finished_at,
+      durable.work.deadline_at,
+      durable.work.not_before,
+      durable.work.cancel_requested_at,
+      durable.work.revision,
+      durable.work.epoch_no,
+      durable.work.failover_no,
+      durable.work.final_state,
+      durable.work.effect,
+      durable.work.rank,
+      durable.work.rejected,
+      durable.work.yes_reported,
+      durable.work.reference,
+      durable.work.work_id,
+      durable.work.provider_key,
+      durable.work.contract_name,
+      durable.work.code,
+      durable.contract.contract_key,
+      durable.contract.name,
+      durable.contract.version,
+      durable.contract.payload_format,
+      durable.contract.result_format,
+      durable.contract.provider_safety,
+      durable.contract.max_attempts,
+      durable.contract.retry_initial,
+      durable.contract.retry_maximum,
+      durable.contract.max_age,
+      durable.contract.attempt_offsets,
+      durable.contract.lease_duration,
+      durable.contract.attempt_timeout,
+      durable.contract.idempotency_window,
+      durable.contract.retry_jitter,
+      (durable.work.payload is null) as is_purged,
+      (
+        select (durable.scope.disabled_at is not null)
+        from durable.scope
+        where durable.scope.scope_key = durable.work.scope_key
+      ) as is_disabled,
+      (((
+        select (durable.callback.declared_at is null)
+        from durable.callback
+        where durable.callback.contract_name = durable.work.contract_name
+      )) is not true) as has_callback,
+      ((
+        select 1 as one
+        from durable.completion_event
+        where (
+          durable.completion_event.scope_key = job.scope_key
+          and durable.completion_event.work_id = job.work_id
+        )
+        fetch next 1 rows only
+      ) is not null) as awaits_callback
+    from durable.work
+      join durable.contract
+        on durable.contract.contract_key = durable.work.contract_key
+    where (
+      durable.work.scope_key = job.scope_key
+      and durable.work.work_id = job.work_id
+    )
+    offset 0 rows
+  ) as found;

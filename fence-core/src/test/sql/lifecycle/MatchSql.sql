@@ -1,0 +1,247 @@
+-- MatchSql.DELETE_EXPIRED
+delete from durable.unmatched_outcome
+using unnest(cast(
+  :bound_scope_key
+  as bigint[]
+), cast(
+  :bound_id
+  as uuid[]
+)) with ordinality as bound (scope_key, id, ordinality)
+where (
+  (durable.unmatched_outcome.scope_key = any (array [bound.scope_key]))
+  and durable.unmatched_outcome.id = bound.id
+  and (((
+    (durable.unmatched_outcome.recorded_at + interval '168 hours') <= pg_catalog.clock_timestamp()
+    and (exists (select 1 as one
+    from durable.store
+    where (
+      durable.store.singleton
+      and durable.store.store_id = cast(:store_id as uuid)
+      and durable.store.active_epoch = cast(:epoch as uuid)
+      and durable.store.schema_version >= 1
+      and durable.store.min_writer_version <= 1
+      and durable.store.min_reader_version <= durable.store.min_writer_version
+      and durable.store.min_writer_version <= durable.store.schema_version
+    )))
+  )) is true)
+);
+
+-- MatchSql.FIND
+select durable.work.work_id
+from durable.work
+where (
+  durable.work.provider_key = cast(:provider_key as uuid)
+  and (((
+    durable.work.scope_key = :scope_key
+    and durable.work.contract_name = :contract
+  )) is true)
+)
+union
+select durable.permit.work_id
+from durable.permit
+where (
+  cast(:provider_key as uuid) is null
+  and durable.permit.reference = :reference
+  and ((durable.permit.scope_key = :scope_key) is true)
+  and :contract = (
+    select durable.work.contract_name
+    from durable.work
+    where (
+      durable.work.scope_key = :scope_key
+      and durable.work.work_id = durable.permit.work_id
+    )
+  )
+)
+union
+select durable.outcome.work_id
+from durable.outcome
+where (
+  cast(:provider_key as uuid) is null
+  and durable.outcome.reference = :reference
+  and ((durable.outcome.scope_key = :scope_key) is true)
+  and :contract = (
+    select durable.work.contract_name
+    from durable.work
+    where (
+      durable.work.scope_key = :scope_key
+      and durable.work.work_id = durable.outcome.work_id
+    )
+  )
+);
+
+-- MatchSql.INSERT[0]
+insert into durable.unmatched_outcome (
+  scope_key,
+  contract_name,
+  provider_key,
+  result_format,
+  kind,
+  source,
+  lease_generation,
+  reference,
+  code,
+  result,
+  provider_safety,
+  window_start,
+  window_end
+)
+select
+  bound.scope_key,
+  bound.contract_name,
+  bound.provider_key,
+  bound.result_format,
+  cast(bound.kind as durable.fact_kind),
+  bound.source,
+  bound.lease_generation,
+  bound.reference,
+  bound.code,
+  bound.result,
+  cast(bound.provider_safety as durable.provider_safety),
+  bound.window_start,
+  bound.window_end
+from unnest(
+  cast(
+    :bound_scope_key
+    as bigint[]
+  ),
+  cast(
+    :bound_contract_name
+    as text[]
+  ),
+  cast(
+    :bound_provider_key
+    as uuid[]
+  ),
+  cast(
+    :bound_result_format
+    as text[]
+  ),
+  cast(
+    :bound_kind
+    as text[]
+  ),
+  cast(
+    :bound_source
+    as text[]
+  ),
+  cast(
+    :bound_lease_generation
+    as int[]
+  ),
+  cast(
+    :bound_reference
+    as text[]
+  ),
+  cast(
+    :bound_code
+    as text[]
+  ),
+  cast(
+    :bound_result
+    as bytea[]
+  ),
+  cast(
+    :bound_provider_safety
+    as text[]
+  ),
+  cast(
+    :bound_window_start
+    as timestamp with time zone[]
+  ),
+  cast(
+    :bound_window_end
+    as timestamp with time zone[]
+  )
+) with ordinality as bound (
+  scope_key,
+  contract_name,
+  provider_key,
+  result_format,
+  kind,
+  source,
+  lease_generation,
+  reference,
+  code,
+  result,
+  provider_safety,
+  window_start,
+  window_end,
+  ordinality
+)
+on conflict
+do nothing;
+
+-- MatchSql.POSTPONE
+update durable.unmatched_outcome
+set
+  check_at = least(
+    (pg_catalog.clock_timestamp() + (pg_catalog.clock_timestamp() - durable.unmatched_outcome.recorded_at)),
+    (durable.unmatched_outcome.recorded_at + interval '168 hours')
+  )
+from unnest(cast(
+  :bound_scope_key
+  as bigint[]
+), cast(
+  :bound_id
+  as uuid[]
+)) with ordinality as bound (scope_key, id, ordinality)
+where (
+  (durable.unmatched_outcome.scope_key = any (array [bound.scope_key]))
+  and durable.unmatched_outcome.id = bound.id
+  and ((durable.unmatched_outcome.check_at <= pg_catalog.clock_timestamp()) is true)
+  and (exists (select 1 as one
+  from durable.store
+  where (
+    durable.store.singleton
+    and durable.store.store_id = cast(:store_id as uuid)
+    and durable.store.active_epoch = cast(:epoch as uuid)
+    and durable.store.schema_version >= 1
+    and durable.store.min_writer_version <= 1
+    and durable.store.min_reader_version <= durable.store.min_writer_version
+    and durable.store.min_writer_version <= durable.store.schema_version
+  )))
+)
+returning
+  durable.unmatched_outcome.scope_key,
+  durable.unmatched_outcome.reference,
+  array(select durable.work.work_id
+  from durable.work
+  where (
+    durable.work.provider_key = durable.unmatched_outcome.provider_key
+    and (((
+      durable.work.scope_key = durable.unmatched_outcome.scope_key
+      and durable.work.contract_name = durable.unmatched_outcome.contract_name
+    )) is true)
+  )
+  union
+  select durable.permit.work_id
+  from durable.permit
+  where (
+    durable.unmatched_outcome.provider_key is null
+    and durable.permit.reference = durable.unmatched_outcome.reference
+    and ((durable.permit.scope_key = durable.unmatched_outcome.scope_key) is true)
+    and durable.unmatched_outcome.contract_name = (
+      select durable.work.contract_name
+      from durable.work
+      where (
+        durable.work.scope_key = durable.unmatched_outcome.scope_key
+        and durable.work.work_id = durable.permit.work_id
+      )
+    )
+  )
+  union
+  select durable.outcome.work_id
+  from durable.outcome
+  where (
+    durable.unmatched_outcome.provider_key is null
+    and durable.outcome.reference = durable.unmatched_outcome.reference
+    and ((durable.outcome.scope_key = durable.unmatched_outcome.scope_key) is true)
+    and durable.unmatched_outcome.contract_name = (
+      select durable.work.contract_name
+      from durable.work
+      where (
+        durable.work.scope_key = durable.unmatched_outcome.scope_key
+        and durable.work.work_id = durable.outcome.work_id
+      )
+    )
+  )) as job_ids;
