@@ -9,6 +9,7 @@ import dev.handofffence.internal.operator.SearchSql.Candidates;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Enums;
 import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.Script;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.Consequence;
@@ -53,6 +54,14 @@ final class BulkCommand {
   /** Cancels, retries, reschedules, resolves or releases jobs. */
   CommandResult changeJobs(CommandSpec spec) {
     Command command = spec.toCommand(context.verifyStore(), context.withDefaults(audit));
+    if (!context.dryRun()) {
+      // The command would otherwise detect the failover itself, and refuse the jobs as changed.
+      Script begin = Script.of(FailoverSql.REQUIRE_DURABLE_COMMIT);
+      LockTimeouts.translate(
+          () ->
+              context.update(
+                  "The command " + spec.kind(), begin, CommandSql.CHECK_SERVER, new Binds()));
+    }
     Search search = Search.of(context, spec.filter(), spec.candidates());
     boolean hasResult = spec.appliesToOneJob();
     if (hasResult && !spec.filter().namesJobs() && totalChanged(command, search) > 0) {

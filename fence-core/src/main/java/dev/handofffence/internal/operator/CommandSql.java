@@ -102,6 +102,9 @@ final class CommandSql {
               ServerSql.CHECK,
               StoreSql.setScope(SCOPE_KEY)));
 
+  /** Records a pending failover, which advances the revision of every job. */
+  static final Statement CHECK_SERVER = Statement.of(select(ServerSql.CHECK));
+
   /** Prevents the scope from being disabled concurrently. */
   static final Script LOCK_SCOPE =
       Script.of(Statement.of(select(SessionSettings.lockShared(SCOPE_KEY))));

@@ -168,7 +168,8 @@ final class ReconciliationSql {
 
   /**
    * Selects up to {@code limit} jobs of each contract, with one index scan per contract. Only jobs
-   * that await reconciliation qualify.
+   * that await reconciliation qualify. After a failover, a job must be reviewed first, which gives
+   * a lost request time to reach the provider.
    */
   private static SelectLimitStep<?> firstPerContract(
       Table<?> contracts, Condition condition, Field<?> order, int limit) {
@@ -182,6 +183,7 @@ final class ReconciliationSql {
             .where(DISPATCH_QUEUE.EPOCH_NO.eq(ACTIVE_EPOCH))
             .and(DISPATCH_QUEUE.CONTRACT_KEY.eq(column(contracts, CONTRACT.CONTRACT_KEY)))
             .and(DISPATCH_QUEUE.RECONCILE_AT.isNotNull())
+            .and(Conditions.isTrue(DISPATCH_QUEUE.FAILOVER_NO.eq(ServerSql.FAILOVER_NO)))
             .and(condition)
             .orderBy(order)
             .limit(inline(limit))
@@ -196,6 +198,7 @@ final class ReconciliationSql {
             .from(row)
             .where(isBoundJob(row))
             .and(row.EPOCH_NO.eq(StoreSql.epochNo()))
+            .and(Conditions.isTrue(row.FAILOVER_NO.eq(ServerSql.FAILOVER_NO)))
             .and(Conditions.isTrue(row.RECONCILE_AT.le(NOW))) // keeps the lookup on the primary key
             .forNoKeyUpdate()
             .skipLocked()
