@@ -91,6 +91,10 @@ class SynchronousReplicationTest {
 
   @Test
   void unconfirmedClaim_startsNoAttempt() {
+    // A contract's first worker declares its callbacks. That commit would fail before the claim.
+    run(WorkQueue.of(DATABASE), work -> WorkExit.succeeded("done"));
+    queue.enqueueAndCommit(contract.request("second", "a note"));
+
     withoutStandby(
         () ->
             catchThrowable(
@@ -102,7 +106,8 @@ class SynchronousReplicationTest {
     assertThat(sent).isEmpty();
     assertThat(
             SQL.fetchValue(
-                "SELECT state FROM durable.work_state WHERE scope_key = durable.scope_key(?)",
+                "SELECT state FROM durable.work_state"
+                    + " WHERE scope_key = durable.scope_key(?) AND idempotency_key = 'second'",
                 scope))
         .isEqualTo("leased");
   }

@@ -2,6 +2,7 @@ package dev.handofffence.failover;
 
 import static dev.handofffence.ProviderSafety.MANUAL_RESOLUTION;
 import static dev.handofffence.ProviderSafety.PROVIDER_KEYED;
+import static dev.handofffence.ProviderSafety.RECONCILE_BEFORE_RETRY;
 import static dev.handofffence.WorkState.CANCELED;
 import static dev.handofffence.WorkState.FAILED;
 import static dev.handofffence.WorkState.READY;
@@ -13,9 +14,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
 
+import dev.handofffence.Effect;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.RetryPolicy;
 import dev.handofffence.Work;
+import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.operator.FailoverView;
 import dev.handofffence.operator.FailoverView.Kind;
@@ -27,10 +30,12 @@ import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AutoClose;
@@ -175,6 +180,50 @@ class FailoverRecoveryTest {
   }
 
   @Test
+  void recordingAFailover_changesNoJobButMakesItsEffectUnknown() {
+    merchant.enqueue("order");
+    String versions = "SELECT string_agg(xmin::text, ' ' ORDER BY work_id) FROM durable.dispatch";
+    String before = database.queryValue(versions);
+    failOver();
+
+    database.execute("SELECT durable.check_server()");
+
+    assertThat(operator.failovers()).hasSize(1);
+    assertThat(database.queryValue(versions)).isEqualTo(before);
+    assertThat(merchant.states("order")).containsOnly(READY);
+    assertThat(operator.list(WorkFilter.all(), 10))
+        .extracting(WorkView::effect)
+        .containsOnly(Effect.UNKNOWN);
+  }
+
+  /** A request of the former primary may still be on its way to the provider. */
+  @Test
+  void reconciler_isNotCalledBeforeItsJobIsReviewed() throws SQLException {
+    merchant.queue.enqueueAndCommit(
+        Merchant.contract(RECONCILE_BEFORE_RETRY).request("order", "10 EUR"));
+    merchant.afterCharge =
+        () -> {
+          throw new IllegalStateException("timeout");
+        };
+    merchant.run();
+    database.execute(Merchant.RECONCILE_NOW);
+    failOver();
+
+    try (CallerSession other = CallerSession.open(database.superuser())) {
+      // This lock delays the review, but not the claim for a reconciler.
+      other.execute("SELECT FROM durable.work FOR NO KEY UPDATE");
+      merchant.run();
+    }
+    merchant.run();
+
+    assertThat(merchant.lookups).hasValue(0);
+    database.execute(Merchant.RECONCILE_NOW);
+    merchant.run();
+    assertThat(merchant.lookups).hasValue(1);
+    assertThat(operator.list(WorkFilter.byState(SUCCEEDED), 10)).hasSize(1);
+  }
+
+  @Test
   void workerWithoutJobs_detectsTheFailover() {
     failOver();
     merchant.run();
@@ -248,14 +297,17 @@ class FailoverRecoveryTest {
   void newJobs_areReconciledFirstDuringTheReplayPeriod() {
     failOver();
     merchant.enqueue("scheduled", Duration.ofDays(1));
+    merchant.review();
     assertThat(merchant.states("scheduled")).containsExactly(READY, READY, SUSPENDED, READY);
     assertThat(merchant.findings()).contains("Failover 1 (recovery)");
     operator.acknowledgeFailover(1, AUDIT);
     assertThat(operator.failovers().get(0).actor()).contains("olga");
     merchant.enqueue("soon");
+    merchant.review();
     assertThat(merchant.states("soon")).containsExactly(READY, READY, SUSPENDED, READY);
     database.execute("UPDATE durable.failover SET detected_at = now() - interval '61 minutes'");
     merchant.enqueue("later");
+    merchant.review();
     assertThat(merchant.states("later")).containsOnly(READY);
 
     database.execute(Merchant.RECONCILE_NOW);
@@ -270,6 +322,7 @@ class FailoverRecoveryTest {
     merchant.queue.enqueueAndCommit(
         Merchant.contract(MANUAL_RESOLUTION).request("order", "10 EUR"));
     AtomicBoolean drained = new AtomicBoolean(true);
+    List<Long> ambiguousJobs = new CopyOnWriteArrayList<>();
     merchant.afterCharge =
         () -> {
           drained.set(operator.prepareSwitchover(Duration.ofSeconds(1)));
@@ -277,11 +330,14 @@ class FailoverRecoveryTest {
               "UPDATE durable.server SET switchover_until = now() + interval '1 hour'");
           merchant.enqueue("waiting");
           failOver();
+          merchant.review();
+          ambiguousJobs.addAll(operator.ambiguousJobsByFailover().values());
         };
     merchant.run();
 
     assertThat(drained).isFalse();
-    assertThat(operator.ambiguousJobsByFailover().values()).containsExactly(1L);
+    assertThat(ambiguousJobs).containsExactly(1L);
+    assertThat(operator.ambiguousJobsByFailover()).isEmpty();
     assertThat(operator.list(WorkFilter.byState(SUCCEEDED), 10)).hasSize(1);
     assertThat(merchant.states("waiting")).containsOnly(READY);
   }

@@ -17,6 +17,7 @@ import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkReconciler;
 import dev.handofffence.WorkState;
+import dev.handofffence.fixture.Application;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.store.WorkStore;
@@ -27,6 +28,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
@@ -52,6 +54,9 @@ final class Merchant {
 
   /** Orders whose handoff is denied. */
   final Set<String> denied = ConcurrentHashMap.newKeySet();
+
+  /** Counts the calls of reconcilers. */
+  final AtomicInteger lookups = new AtomicInteger();
 
   /** Runs after each charge, before the provider responds. */
   volatile Runnable afterCharge = () -> {};
@@ -141,6 +146,18 @@ final class Merchant {
     assertThat(worker().runOnce(100, TIMEOUT).stoppedBy()).isEmpty();
   }
 
+  /**
+   * Runs a worker for another contract, which reviews the jobs after a failover but claims none.
+   */
+  void review() {
+    var other = WorkContract.of("other", String.class, String.class, IDEMPOTENT);
+    Worker.Builder worker =
+        Worker.builder(queue)
+            .dispatcher(dispatcher)
+            .register(new Application.Executor<>(other, work -> WorkExit.succeeded("")));
+    assertThat(worker.runOnce(1, TIMEOUT).stoppedBy()).isEmpty();
+  }
+
   private static <T> List<T> perSafety(Function<ProviderSafety, T> value) {
     return Stream.of(ProviderSafety.values()).map(value).toList();
   }
@@ -186,6 +203,7 @@ final class Merchant {
 
     @Override
     public Evidence<String> reconcile(Work<String, String> work, CancellationToken cancellation) {
+      lookups.incrementAndGet();
       return ledger.stream().anyMatch(each -> each.providerKey.equals(work.providerKey()))
           ? Evidence.applied("receipt")
           : Evidence.notApplied();

@@ -77,11 +77,13 @@ class RepeatedEnqueueTest {
     chargeAndLose(Duration.ofHours(5));
     sendHeartbeat();
     enqueueKeyed("order", Duration.ZERO);
+    merchant.review();
     var firstWindow = keyedJob("order").repeatUntil();
     clock.advance(Duration.ofHours(2));
     loseAllJobs();
     enqueueKeyed("order", Duration.ZERO);
 
+    merchant.review();
     assertThat(keyedJob("order").repeatUntil()).isEqualTo(firstWindow);
   }
 
@@ -93,7 +95,7 @@ class RepeatedEnqueueTest {
     denyAndCancel();
 
     for (String order : List.of("order", "canceled")) {
-      assertThat(merchant.states(order)).startsWith(SUSPENDED, SUSPENDED, SUSPENDED);
+      assertThat(merchant.states(order)).containsOnly(SUSPENDED);
       assertThat(effects(order)).containsOnly(Effect.UNKNOWN);
     }
   }
@@ -133,6 +135,7 @@ class RepeatedEnqueueTest {
     }
 
     assertThat(operator.failovers()).hasSize(1);
+    merchant.review();
     assertThat(keyedJob("order-0").ambiguous()).isTrue();
   }
 
@@ -170,9 +173,9 @@ class RepeatedEnqueueTest {
     failOver();
     merchant.run();
     denyAndCancel();
-    assertThat(operator.dryRun().confirmNoDataLoss(1, AUDIT)).isEqualTo(6);
+    assertThat(operator.dryRun().confirmNoDataLoss(1, AUDIT)).isEqualTo(8);
     assertThat(operator.failovers().get(0).lossless()).isFalse();
-    assertThat(operator.confirmNoDataLoss(1, AUDIT)).isEqualTo(6);
+    assertThat(operator.confirmNoDataLoss(1, AUDIT)).isEqualTo(8);
     merchant.run();
 
     assertThat(merchant.states("order")).containsOnly(FAILED);
@@ -225,6 +228,7 @@ class RepeatedEnqueueTest {
     enqueueKeyed("during", Duration.ZERO);
     clock.advance(Duration.ofSeconds(1));
     enqueueKeyed("after", Duration.ZERO);
+    merchant.review();
 
     assertThat(keyedJob("during").ambiguous()).isTrue();
     assertThat(keyedJob("after").ambiguous()).isFalse();
@@ -244,6 +248,7 @@ class RepeatedEnqueueTest {
     failOver();
     enqueueKeyed("short", Duration.ofMinutes(9));
     enqueueKeyed("long", Duration.ofMinutes(11));
+    merchant.review();
 
     assertThat(keyedJob("short").ambiguous()).isTrue();
     assertThat(keyedJob("long").ambiguous()).isFalse();

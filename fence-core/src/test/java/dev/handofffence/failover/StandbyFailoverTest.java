@@ -73,7 +73,8 @@ class StandbyFailoverTest {
       assertThat(merchant.states("repeated")).containsOnly(SUCCEEDED);
       assertThat(merchant.charges("canceled")).containsExactly(1, 1, 1, 0);
       assertThat(merchant.states("scheduled")).containsOnly(READY);
-      assertThat(merchant.findings()).contains("Failover 1 (promotion)", "12 jobs");
+      assertThat(merchant.findings()).contains("Failover 1 (promotion)");
+      assertThat(merchant.operator.ambiguousJobsByFailover()).isEqualTo(Map.of(1, 5L));
 
       // The former primary restarts and receives new jobs. The worker must not run them.
       standby.stop();

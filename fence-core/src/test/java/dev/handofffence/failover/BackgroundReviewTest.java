@@ -1,0 +1,108 @@
+package dev.handofffence.failover;
+
+import static dev.handofffence.WorkState.READY;
+import static dev.handofffence.WorkState.SUCCEEDED;
+import static dev.handofffence.WorkState.SUSPENDED;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.RetryPolicy;
+import dev.handofffence.WorkState;
+import dev.handofffence.fixture.DurableDatabase;
+import dev.handofffence.fixture.Waits;
+import dev.handofffence.worker.Worker;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Tests that a running worker reviews jobs after a failover. The worker polls only once an hour, so
+ * a review that waits for the next poll fails the test.
+ *
+ * <p>{@link Merchant} enqueues four jobs per order. Their states are listed in this sequence:
+ * IDEMPOTENT, PROVIDER_KEYED, RECONCILE_BEFORE_RETRY, MANUAL_RESOLUTION.
+ */
+class BackgroundReviewTest {
+  private static final Duration NEVER = Duration.ofHours(1);
+
+  @AutoClose private final DurableDatabase database = DurableDatabase.create();
+
+  private final Merchant merchant =
+      new Merchant(
+          database.owner(),
+          database.pool(DurableDatabase.RUNTIME),
+          database.pool(DurableDatabase.DISPATCHER),
+          database.pool(DurableDatabase.OPERATOR));
+
+  @Test
+  void idleWorker_reviewsTheBacklog() {
+    merchant.unreachable = true;
+    for (ProviderSafety safety : ProviderSafety.values()) {
+      merchant.queue.enqueueAndCommit(
+          Merchant.contract(safety)
+              .request("order", "10 EUR")
+              .retryPolicy(RetryPolicy.schedule(List.of(Duration.ZERO, Duration.ofHours(3)))));
+    }
+    merchant.run();
+
+    Worker worker = startIdleWorker();
+    try (worker) {
+      failOver();
+
+      awaitStates("order", READY, READY, SUSPENDED, SUSPENDED);
+    }
+  }
+
+  @Test
+  void jobsOfAReplayPeriod_runWithoutWaitingForAPoll() {
+    Worker worker = startIdleWorker();
+    try (worker) {
+      failOver();
+
+      // The first enqueue detects the failover, which the worker does not know of yet.
+      for (String order : List.of("first", "second", "third")) {
+        merchant.enqueue(order);
+
+        awaitStates(order, SUCCEEDED, SUCCEEDED, SUSPENDED, SUCCEEDED);
+        assertThat(merchant.charges(order)).containsExactly(1, 1, 0, 1);
+      }
+    }
+  }
+
+  @Test
+  void backlogOfSeveralBatches_isReviewedAndRunOnce() {
+    var contract = Merchant.contract(ProviderSafety.PROVIDER_KEYED);
+    merchant.queue.enqueueAllAndCommit(
+        IntStream.range(0, 450).mapToObj(i -> contract.request("order-" + i, "10 EUR")).toList());
+    failOver();
+
+    Worker worker = merchant.worker().pollInterval(NEVER, NEVER).start();
+    try (worker) {
+      Waits.until(database, "SELECT count(*) = 0 FROM durable.dispatch");
+    }
+
+    assertThat(merchant.totalCharges(ProviderSafety.PROVIDER_KEYED)).isEqualTo(450);
+    assertThat(database.queryValue("SELECT count(*) FROM durable.outcome WHERE kind = 'lost'"))
+        .isEqualTo("450");
+  }
+
+  private Worker startIdleWorker() {
+    Worker worker = merchant.worker().pollInterval(NEVER, NEVER).start();
+    Waits.until(database, "SELECT count(*) = 1 FROM durable.worker WHERE idle_until > now()");
+    return worker;
+  }
+
+  private void awaitStates(String order, WorkState... states) {
+    await()
+        .atMost(Merchant.TIMEOUT)
+        .untilAsserted(() -> assertThat(merchant.states(order)).containsExactly(states));
+  }
+
+  /** Simulates a failover by making the recorded WAL timeline differ from the server's. */
+  private void failOver() {
+    database.execute("UPDATE durable.server SET timeline = 0");
+  }
+}
