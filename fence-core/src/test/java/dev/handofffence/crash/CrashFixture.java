@@ -176,7 +176,7 @@ final class CrashFixture implements AutoCloseable {
   }
 
   void retry(ProviderSafety safety) {
-    assertChangedOne(store.operator().retry(filterFor(safety), TICKET));
+    assertChangedOne(store.operator().retry(filterFor(safety).includingCanceled(), TICKET));
   }
 
   private WorkFilter filterFor(ProviderSafety safety) {

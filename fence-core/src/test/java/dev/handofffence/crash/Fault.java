@@ -55,9 +55,8 @@ enum Fault {
     @Override
     List<Mutation> mutations() {
       return List.of(
-          new Mutation("dispatch/SettleSql", "LeaseBatchSql.isOwned(ROW)", "IS_LEASED"),
-          new Mutation(
-              "dispatch/LeaseBatchSql", ".and(row.LEASE_GENERATION.eq(generation.field()))", ""));
+          new Mutation("lifecycle/Job", "&& row.generation == attempt.generation()", ""),
+          new Mutation("lifecycle/Job", "&& attempt.owner().equals(row.leaseOwner)", ""));
     }
   },
 
@@ -74,9 +73,9 @@ enum Fault {
     List<Mutation> mutations() {
       return List.of(
           new Mutation(
-              "dispatch/TransitionRulesSql",
-              "ambiguous.and(needsReconciliation.or(needsOperator))",
-              "needsOperator.and(needsReconciliation)"));
+              "lifecycle/Ledger",
+              "request.is(REPLAYED) || request.declared().allowsRepeats()",
+              "true"));
     }
   },
 
@@ -115,8 +114,7 @@ enum Fault {
     @Override
     List<Mutation> mutations() {
       return List.of(
-          new Mutation(
-              "worker/Claimer", "if (!overdue.isEmpty()) {", "if (overdue.size() > 10_000) {"));
+          new Mutation("worker/Claimer", "if (!overdue.jobs().isEmpty()) {", "if (false) {"));
     }
   },
 
@@ -133,9 +131,9 @@ enum Fault {
     List<Mutation> mutations() {
       return List.of(
           new Mutation(
-              "dispatch/TransitionRulesSql",
-              ".when(ambiguous, suspend(",
-              ".when(ambiguous.andNot(canceled), suspend("));
+              "lifecycle/Transition",
+              "== Effect.NO) { finish(state);",
+              "== Effect.NO || state == CANCELED) { finish(state);"));
     }
   },
 
@@ -172,14 +170,11 @@ enum Fault {
     @Override
     List<Mutation> mutations() {
       return List.of(
+          new Mutation("lifecycle/Transition", "else if (row.state.isTerminal()) { return; }", ""),
           new Mutation(
-              "dispatch/LateSql",
-              "resolve(inline(PermitState.no_effect)",
-              "resolve(inline(PermitState.applied)"),
-          new Mutation(
-              "dispatch/LateSql",
-              ".and(REPORTED_STATE.eq(inline(PermitState.no_effect.getLiteral())))",
-              ".and(REPORTED_STATE.eq(inline(PermitState.applied.getLiteral())))"));
+              "lifecycle/Transition",
+              "isCredited ? PermitState.APPLIED",
+              "isCredited || job.isFinished() ? PermitState.APPLIED"));
     }
   },
 
@@ -193,7 +188,7 @@ enum Fault {
 
     @Override
     List<Mutation> mutations() {
-      return List.of(new Mutation("dispatch/HandoffRecordSql", "handoffs.eq(", "handoffs.ge("));
+      return List.of(new Mutation("lifecycle/Permit", "handedOff ||", ""));
     }
   },
 
@@ -209,8 +204,7 @@ enum Fault {
     @Override
     List<Mutation> mutations() {
       return List.of(
-          new Mutation(
-              "dispatch/TransitionRulesSql", "greatest(now, job.get(DISPATCH.NOT_BEFORE))", "now"));
+          new Mutation("lifecycle/JobSql", "ifFinished(row -> row.notBefore)", "change -> null"));
     }
   },
 
@@ -230,7 +224,7 @@ enum Fault {
       return List.of(
           new Mutation(
               "handoff/HandoffRowsSql",
-              "condition(DISPATCH.CONFIRMED)",
+              "column(DISPATCH_ROW, DISPATCH.MAY_SEND).eq(inline(false))",
               "org.jooq.impl.DSL.falseCondition()"));
     }
   },
@@ -250,8 +244,7 @@ enum Fault {
 
     @Override
     List<Mutation> mutations() {
-      return List.of(
-          new Mutation("operator/OutcomeRecorder", "if (conflict != null)", "if (false)"));
+      return List.of(new Mutation("lifecycle/Transition", "findConflict();", ""));
     }
   },
 
