@@ -129,7 +129,7 @@ SELECT x.scope_key, x.work_id, x.recorded_at, 0, 5, x.source || '_failed', x.exc
 FROM durable.attempt_error x
 WHERE x.source <> 'attempt'
 UNION ALL
-SELECT p.scope_key, p.work_id, p.resolved_at, 2147483647, 4, 'succeeded', NULL, NULL, NULL
+SELECT p.scope_key, p.work_id, p.resolved_at, 2147483647, 4, 'succeeded', CASE WHEN p.report IS NULL THEN p.code END, NULL, NULL
 FROM durable.permit p
 WHERE p.state = 'applied'
   AND p.resolved_at IS NOT NULL

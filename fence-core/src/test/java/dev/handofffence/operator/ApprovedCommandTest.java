@@ -100,7 +100,7 @@ class ApprovedCommandTest {
     billing.queue().enqueueAndCommit(contract.request("renewal", "x").delay(ofDays(30)));
 
     store.operator().retry(billing.all().includingScheduled(), AUDIT);
-    store.operator().retry(billing.all().withState(WorkState.CANCELED), AUDIT);
+    store.operator().retry(billing.all().includingCanceled(), AUDIT);
     billing.charge(contract);
 
     assertThat(billing.charges()).isEqualTo(2);
@@ -121,7 +121,7 @@ class ApprovedCommandTest {
     Preview preview =
         operator.dryRun().resolve(billing.all(), Evidence.notApplied(), AUDIT).preview();
     assertThat(preview.counts())
-        .isEqualTo(Map.of(contract.name() + " needs_attention timeout", 2L));
+        .isEqualTo(Map.of(contract.name() + " needs_attention manual_resolution", 2L));
     operator.resolve(billing.all().withKey("changed"), Evidence.notApplied(), AUDIT);
     operator.retry(billing.all().withKey("changed"), AUDIT);
     enqueue("new");

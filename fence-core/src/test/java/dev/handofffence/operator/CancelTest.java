@@ -90,8 +90,11 @@ class CancelTest {
 
   @ParameterizedTest
   @EnumSource(names = {"SUCCEEDED", "FAILED", "CANCELED"})
-  void cancel_refusesFinishedJobs(Stage stage) {
+  void cancel_isStoredOnceForFinishedJobs(Stage stage) {
     UUID work = fixture.jobAt(stage, scope, ProviderSafety.PROVIDER_KEYED);
+    String state = fixture.store.state(work);
+    assertThat(fixture.cancel(scope, work).changed()).isEqualTo(stage == Stage.CANCELED ? 0 : 1);
+    assertThat(fixture.store.state(work)).isEqualTo(state);
     String before = fixture.store.snapshotOf(work);
 
     assertRefused(fixture.cancel(scope, work), Problem.WORK_TERMINAL);

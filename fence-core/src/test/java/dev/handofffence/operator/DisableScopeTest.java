@@ -41,15 +41,15 @@ class DisableScopeTest {
 
   @ParameterizedTest
   @CsvSource({
-    "READY, 1, suspended/scope_disabled, null",
+    "READY, 1, canceled, null",
     "READY_AMBIGUOUS, 1, suspended/scope_disabled, unresolved",
     "LEASED, 1, suspended/scope_disabled, unresolved",
-    "SUSPENDED_FOR_CONTRACT, 0, suspended/contract_unavailable, no_effect",
+    "SUSPENDED_FOR_CONTRACT, 1, canceled, no_effect",
     "SUCCEEDED, 0, succeeded, applied",
     "FAILED, 0, failed, no_effect",
     "CANCELED, 0, canceled, null",
   })
-  void disable_suspendsReadyAndLeasedJobs(
+  void disable_cancelsJobsWithoutAnEffectAndSuspendsTheOthers(
       Stage stage, long suspended, String state, String permits) {
     UUID work = fixture.jobAt(stage, scope, ProviderSafety.PROVIDER_KEYED);
     long revision = fixture.revision(scope, work);
@@ -60,7 +60,11 @@ class DisableScopeTest {
     assertThat(fixture.store.permits(work)).isEqualTo(permits);
     assertThat(fixture.revision(scope, work)).isEqualTo(revision + suspended);
     if (suspended == 1) {
-      assertThat(fixture.store.history(work)).endsWith("disable_scope:scope_disabled");
+      assertThat(fixture.store.history(work))
+          .endsWith(
+              state.equals("canceled")
+                  ? "disable_scope:canceled canceled:scope_disabled"
+                  : "disable_scope:scope_disabled");
     }
     assertThat(
             fixture.store.database.queryValue(
@@ -72,7 +76,7 @@ class DisableScopeTest {
 
   @Test
   void disabledScope_rejectsEnqueueReleaseAndRetry() {
-    UUID work = fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
+    UUID work = fixture.jobAt(Stage.READY_AMBIGUOUS, scope, ProviderSafety.PROVIDER_KEYED);
 
     fixture.operator().disableScope(scope, AUDIT);
 
@@ -114,7 +118,7 @@ class DisableScopeTest {
   }
 
   @Test
-  void tenThousandJobs_areSuspendedInOneTransaction() {
+  void tenThousandJobs_areCanceledInOneTransaction() {
     WorkRows.of(
             fixture.store.database,
             OperatorFixture.testContract(ProviderSafety.IDEMPOTENT, Store.LONG_BACKOFF))
@@ -123,7 +127,7 @@ class DisableScopeTest {
 
     assertThat(fixture.operator().disableScope(scope, AUDIT)).isEqualTo(10_000);
 
-    assertThat(count("dispatch WHERE reason = 'scope_disabled'")).isEqualTo("10000");
+    assertThat(count("work WHERE code = 'scope_disabled'")).isEqualTo("10000");
     assertThat(count("work_event WHERE event = 'disable_scope'")).isEqualTo("10000");
   }
 

@@ -71,7 +71,7 @@ class DryRunTest {
     assertPreview(op -> op.resolve(job, Evidence.notApplied(), AUDIT).changed());
     assertPreview(op -> op.reschedule(job, Instant.now(), AUDIT).changed());
     assertPreview(op -> op.cancel(job, AUDIT).changed());
-    assertPreview(op -> op.retry(job, AUDIT).changed());
+    assertPreview(op -> op.retry(job.includingCanceled(), AUDIT).changed());
     assertPreview(op -> op.disableScope("shop", AUDIT));
   }
 

@@ -112,7 +112,7 @@ class OperatorQueriesTest {
 
     assertThat(ids(canceled)).isEmpty();
     assertThat(ids(canceled.withScope(scope))).containsExactly(first);
-    assertChangedOne(fixture.operator().retry(canceled, TICKET));
+    assertChangedOne(fixture.operator().retry(canceled.includingCanceled(), TICKET));
 
     assertThat(fixture.store.state(first)).isEqualTo("ready");
   }

@@ -45,7 +45,7 @@ class RetryTest {
     UUID work = fixture.jobAt(stage, scope, ProviderSafety.MANUAL_RESOLUTION);
     long revision = fixture.revision(scope, work);
 
-    assertChangedOne(fixture.retry(scope, work));
+    assertChangedOne(retryIncludingCanceled(work));
 
     assertThat(fixture.store.state(work)).isEqualTo("ready");
     assertThat(fixture.revision(scope, work)).isEqualTo(revision + 1);
@@ -70,10 +70,10 @@ class RetryTest {
     assertChangedOne(fixture.cancel(scope, work));
     fixture.store.change("work", work, "deadline_at = deadline_at - interval '1 hour'");
 
-    assertRefused(fixture.retry(scope, work), Problem.DEADLINE_PASSED);
+    assertRefused(retryIncludingCanceled(work), Problem.DEADLINE_PASSED);
 
     fixture.store.change("work", work, "deadline_at = deadline_at + interval '1 hour'");
-    assertChangedOne(fixture.retry(scope, work));
+    assertChangedOne(retryIncludingCanceled(work));
     assertThat(fixture.store.dispatch(work, "deadline_at > clock_timestamp()")).isEqualTo("t");
   }
 
@@ -168,5 +168,9 @@ class RetryTest {
 
   private WorkFilter scopeFilter() {
     return WorkFilter.all().withScope(scope);
+  }
+
+  private CommandResult retryIncludingCanceled(UUID work) {
+    return fixture.operator().retry(WorkFilter.byId(work).includingCanceled(), TICKET);
   }
 }

@@ -54,7 +54,7 @@ class DiagnoseTest {
           GRANT pg_read_all_data TO %s                         | is a member of pg_read_all_data.
           GRANT CREATE ON SCHEMA durable TO %s                 | does not need: CREATE on schema durable.
           GRANT DELETE ON durable.work_event TO %s             | does not need: DELETE on work_event.
-          GRANT SELECT (actor, reason) ON durable.epoch TO %s  | does not need: SELECT on epoch (actor, reason).
+          GRANT SELECT (actor, reason) ON durable.pause TO %s  | does not need: SELECT on pause (actor, reason).
           GRANT UPDATE (payload) ON durable.work TO %s         | does not need: UPDATE on work (payload).
           GRANT EXECUTE ON FUNCTION durable.lock_holders TO %s | does not need: EXECUTE on lock_holders.
           GRANT TRUNCATE ON durable.dispatch TO PUBLIC         | does not need: TRUNCATE on dispatch.

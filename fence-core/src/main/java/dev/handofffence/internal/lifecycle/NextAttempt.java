@@ -105,7 +105,7 @@ record NextAttempt(
   static NextAttempt unchanged(Job job) {
     JobRow row = job.row;
     Instant dueAt = row.is(WorkState.READY) ? row.dueAt : latest(row.dueAt, row.notBefore);
-    return new NextAttempt(true, job.now(), dueAt, row.attempt, row.retryUntil);
+    return new NextAttempt(true, latest(job.now(), dueAt), dueAt, row.attempt, row.retryUntil);
   }
 
   /** Returns empty if the retry schedule has no further entry. Entries in the past are skipped. */
