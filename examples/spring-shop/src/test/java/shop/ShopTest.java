@@ -5,9 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.stripe.StripeClient;
 import com.stripe.exception.ApiConnectionException;
 import com.stripe.model.PaymentIntent;
+import dev.handofffence.Effect;
+import dev.handofffence.Evidence;
 import dev.handofffence.Work;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkState;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.test.FakeProvider;
 import dev.handofffence.test.FenceTest;
 import dev.handofffence.test.TestWorker;
@@ -223,11 +228,21 @@ class ShopTest {
   }
 
   @Test
-  void paymentThatSucceedsAfterTheJobFailed_paysTheOrder() throws Exception {
+  void unexplainedPaymentOfAFailedJob_paysTheOrderOnceItIsResolved(DataSource database)
+      throws Exception {
     stripe.failNextPost(400, "invalid_request_error");
     pay("pm_card_visa");
     stripe.addDeclinedPayment(job().providerKey());
     assertThat(deliver(stripe.update("pi_1", "succeeded"))).isEqualTo("CONFLICT");
+    runJobs();
+    assertThat(job().effect()).isEqualTo(Effect.UNKNOWN);
+    assertThat(smtp.effects()).isEmpty();
+
+    WorkOperator.of(database)
+        .resolve(
+            WorkFilter.byKey(order.toString()),
+            Evidence.applied("pi_1").withReference("pi_1"),
+            AuditInfo.reason("found at Stripe").actor("anna"));
     runJobs();
     assertThat(job().state()).isEqualTo(WorkState.FAILED);
     assertThat(payment()).isEqualTo("paid");
