@@ -51,8 +51,7 @@ CREATE TABLE durable.unmatched_outcome
     reference        text,
     code             text,
     result           bytea,
-    CONSTRAINT unmatched_outcome_pk PRIMARY KEY (scope_key, id),
-    CONSTRAINT unmatched_outcome_fact_key UNIQUE NULLS NOT DISTINCT (scope_key, provider_key, reference, contract_name, kind, lease_generation)
+    CONSTRAINT unmatched_outcome_pk PRIMARY KEY (scope_key, id)
 );
 
 COMMENT ON TABLE durable.unmatched_outcome IS 'Facts that match no job. A row moves to outcome if its job appears within seven days.';
@@ -60,6 +59,13 @@ COMMENT ON COLUMN durable.unmatched_outcome.provider_key IS 'Null if the fact na
 COMMENT ON COLUMN durable.unmatched_outcome.check_at IS 'When a worker next looks for the job.';
 
 CREATE INDEX unmatched_outcome_check_at_idx ON durable.unmatched_outcome (check_at);
+
+-- Keeps each fact once. The predicate is always true, and keeps the planner from scanning a scope with this index.
+CREATE UNIQUE INDEX unmatched_outcome_fact_key ON durable.unmatched_outcome (scope_key, provider_key, reference, contract_name, kind, lease_generation)
+    NULLS NOT DISTINCT WHERE source IS NOT NULL;
+
+-- Finds the facts of a job. It lacks scope_key, so that a lookup need not offer the planner the primary key as an alternative.
+CREATE INDEX unmatched_outcome_job_idx ON durable.unmatched_outcome (provider_key, reference);
 
 CREATE VIEW durable.due_unmatched_outcome AS
 SELECT scope_key, id, check_at

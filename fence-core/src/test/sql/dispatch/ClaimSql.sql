@@ -220,7 +220,7 @@ from
         select 1 as one
         from durable.unmatched_outcome
         where (
-          durable.unmatched_outcome.scope_key = durable.work.scope_key
+          ((durable.unmatched_outcome.scope_key = durable.work.scope_key) is true)
           and durable.unmatched_outcome.provider_key = durable.work.provider_key
         )
         fetch next 1 rows only

@@ -382,7 +382,7 @@ from
       durable.unmatched_outcome.result
     from durable.unmatched_outcome
     where (
-      durable.unmatched_outcome.scope_key = job.scope_key
+      ((durable.unmatched_outcome.scope_key = job.scope_key) is true)
       and durable.unmatched_outcome.contract_name = (
         select durable.work.contract_name
         from durable.work
@@ -420,7 +420,7 @@ from
       durable.unmatched_outcome.result
     from durable.unmatched_outcome
     where (
-      durable.unmatched_outcome.scope_key = job.scope_key
+      ((durable.unmatched_outcome.scope_key = job.scope_key) is true)
       and durable.unmatched_outcome.contract_name = (
         select durable.work.contract_name
         from durable.work

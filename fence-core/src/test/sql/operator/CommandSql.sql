@@ -24,6 +24,9 @@ select
   pg_catalog.set_config('max_parallel_workers_per_gather', '0', true),
   pg_catalog.set_config('jit', 'off', true);
 
+-- CommandSql.CHECK_SERVER
+select durable.check_server();
+
 -- CommandSql.COUNT_CHANGED
 select cast(
   count(*)

@@ -57,6 +57,11 @@ from
           and durable.store.min_writer_version <= durable.store.schema_version
         )
       )
+      and ((candidate.failover_no = (
+        select durable.server.failover_no
+        from durable.server
+        where durable.server.singleton
+      )) is true)
       and ((candidate.reconcile_at <= pg_catalog.clock_timestamp()) is true)
     )
     for no key update skip locked
@@ -127,6 +132,11 @@ with recursive
               )
               and durable.dispatch_queue.contract_key = contracts.contract_key
               and durable.dispatch_queue.reconcile_at is not null
+              and ((durable.dispatch_queue.failover_no = (
+                select durable.server.failover_no
+                from durable.server
+                where durable.server.singleton
+              )) is true)
               and durable.dispatch_queue.scope_key > visited.scope_key
             )
             order by durable.dispatch_queue.scope_key
@@ -153,6 +163,11 @@ from visited
           )
           and durable.dispatch_queue.contract_key = contracts.contract_key
           and durable.dispatch_queue.reconcile_at is not null
+          and ((durable.dispatch_queue.failover_no = (
+            select durable.server.failover_no
+            from durable.server
+            where durable.server.singleton
+          )) is true)
           and durable.dispatch_queue.scope_key = visited.scope_key
           and durable.dispatch_queue.reconcile_at <= pg_catalog.now()
         )

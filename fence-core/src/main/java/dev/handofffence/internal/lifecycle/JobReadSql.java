@@ -14,6 +14,7 @@ import static dev.handofffence.generated.Tables.UNMATCHED_OUTCOME;
 import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.generated.Tables.WORKER;
 import static dev.handofffence.internal.sql.Columns.sameColumn;
+import static dev.handofffence.internal.sql.Conditions.isTrue;
 import static org.jooq.impl.DSL.any;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
@@ -183,8 +184,7 @@ final class JobReadSql {
   private static SelectLimitStep<?> unmatched() {
     var fact = UNMATCHED_OUTCOME;
     Condition isOfContract =
-        fact.SCOPE_KEY
-            .eq(SCOPE_KEY.field())
+        isTrue(fact.SCOPE_KEY.eq(SCOPE_KEY.field())) // keeps the planner from the primary key
             .and(fact.CONTRACT_NAME.eq(select(WORK.CONTRACT_NAME).from(WORK).where(isJob(WORK))));
     return select(fact.fields())
         .from(fact)

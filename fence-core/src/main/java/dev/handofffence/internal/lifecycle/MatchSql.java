@@ -117,7 +117,7 @@ public final class MatchSql {
     return field(
             selectOne()
                 .from(UNMATCHED_OUTCOME)
-                .where(UNMATCHED_OUTCOME.SCOPE_KEY.eq(scopeKey))
+                .where(isTrue(UNMATCHED_OUTCOME.SCOPE_KEY.eq(scopeKey)))
                 .and(UNMATCHED_OUTCOME.PROVIDER_KEY.eq(providerKey))
                 .limit(inline(1)))
         .isNotNull();

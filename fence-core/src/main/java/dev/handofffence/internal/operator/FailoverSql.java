@@ -11,6 +11,7 @@ import static dev.handofffence.internal.operator.OperatorSql.ROW_LIMIT;
 import static dev.handofffence.internal.operator.OperatorSql.SCOPE_KEY;
 import static dev.handofffence.internal.operator.OperatorSql.WORK_ID;
 import static dev.handofffence.internal.sql.Columns.sameColumn;
+import static dev.handofffence.internal.sql.Conditions.isTrue;
 import static org.jooq.impl.DSL.any;
 import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.param;
@@ -87,7 +88,7 @@ final class FailoverSql {
 
   /** The same for finished jobs. The others have no stored loss, and need no review. */
   static final Statement FINISHED_IN_DOUBT =
-      page(WORK, WORK.EFFECT.eq(inline(Effect.unknown)).and(WORK.PAYLOAD.isNotNull()));
+      page(WORK, WORK.EFFECT.eq(inline(Effect.unknown)).and(isTrue(WORK.PAYLOAD.isNotNull())));
 
   static final Statement PREPARE_SWITCHOVER =
       Statement.of(
