@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.handofffence.CancellationToken;
+import dev.handofffence.Effect;
 import dev.handofffence.Evidence;
 import dev.handofffence.Limit;
 import dev.handofffence.Provider;
@@ -87,6 +88,13 @@ final class PlanWorkload {
     this.operator = WorkOperator.of(pool.apply(DurableDatabase.OPERATOR));
     this.store = WorkStore.of(pool.apply(DurableDatabase.OWNER)).roles(DurableDatabase.ROLES);
     this.queue = WorkQueue.of(runtime);
+    // With an earlier failover, a few jobs can wait for a review while the others do not.
+    database.execute(
+        """
+        INSERT INTO durable.failover (failover_id, lost_after, detected_at, kind, lossless, acknowledged_at)
+            VALUES (1, 'epoch', 'epoch', 'promotion', true, 'epoch') ON CONFLICT DO NOTHING;
+        UPDATE durable.server SET failover_no = 1
+        """);
   }
 
   void run() throws SQLException {
@@ -94,12 +102,15 @@ final class PlanWorkload {
     attempts();
     handoffs();
     evidence();
+    unmatchedEvidence();
+    disputes();
     commands();
     searches();
     flowControl();
     schedules();
     scheduleTimingChange();
     backgroundWorker();
+    failoverReview();
     retention();
     workStore();
   }
@@ -252,6 +263,41 @@ final class PlanWorkload {
     operator.errors(ambiguous);
   }
 
+  /** Reports outcomes by reference, one of them before any job has named that reference. */
+  private void unmatchedEvidence() {
+    String known = newKey();
+    send(work -> WorkExit.pending(known, DAY));
+    queue.complete(CHARGE, known, Evidence.applied("paid"));
+
+    String early = newKey();
+    queue.complete(CHARGE, early, Evidence.applied("paid"));
+    send(work -> WorkExit.pending(early, DAY));
+
+    String foreign = newKey();
+    queue.complete(CHARGE, UUID.randomUUID(), foreign, Evidence.applied("paid"));
+    for (String recordedAt : List.of("now()", "now() - interval '8 days'")) {
+      database.execute(
+          "UPDATE durable.unmatched_outcome SET check_at = now(), recorded_at = %s WHERE reference = '%s'"
+              .formatted(recordedAt, foreign));
+      runDue();
+    }
+  }
+
+  /** Resolves a success that no attempt explains, and one that the provider has reversed. */
+  private void disputes() {
+    String unsent = enqueue();
+    UUID providerKey = queue.find(CHARGE, unsent).orElseThrow().providerKey();
+    queue.complete(CHARGE, providerKey, newKey(), Evidence.applied("paid"));
+    operator.resolve(byKey(unsent), Evidence.applied("paid"), AUDIT);
+
+    String reference = newKey();
+    String reversed = send(work -> WorkExit.succeeded("paid", reference));
+    runDue();
+    queue.complete(CHARGE, reference, Evidence.rejected("returned"));
+    operator.resolve(byKey(reversed), Evidence.applied("paid"), AUDIT);
+    operator.conflicts().forEach(conflict -> operator.acknowledge(conflict, AUDIT));
+  }
+
   private void commands() {
     WorkFilter job = byKey(send(work -> WorkExit.failedWithoutEffect("declined")));
     operator.retry(job, AUDIT.commandId(newKey()));
@@ -279,6 +325,7 @@ final class PlanWorkload {
     }
     operator.list(WorkFilter.byId(operator.list(WorkFilter.all(), 1).get(0).workId()), 1);
     operator.list(WorkFilter.all().withKeyPrefix("order-00"), 1);
+    operator.list(WorkFilter.all().withEffect(Effect.UNKNOWN), 1);
     operator.counts();
     operator.scopes();
     operator.statistics(WorkStatistics.Period.HOUR);
@@ -359,6 +406,22 @@ final class PlanWorkload {
     operator.drain(id);
   }
 
+  /** Has a worker review a ready, a suspended and a running job. */
+  private void failoverReview() {
+    List<String> keys = List.of(send(work -> WorkExit.pending(newKey(), DAY)), enqueue());
+    List<UUID> jobs = keys.stream().map(key -> queue.find(CHARGE, key).orElseThrow().id()).toList();
+    jobs.forEach(job -> change(job, "failover_no = 0"));
+    runDue();
+    send(
+        work -> {
+          change(work.id(), "failover_no = 0");
+          runDue();
+          return PAID;
+        });
+    assertThat(database.queryValue("SELECT count(*) FROM durable.dispatch WHERE failover_no = 0"))
+        .isEqualTo("0");
+  }
+
   private void retention() {
     store.eraseWork(SCOPE, CHARGE.name(), send(work -> PAID), "anna", "test");
     database.execute(
@@ -375,18 +438,18 @@ final class PlanWorkload {
     store.declareSynchronousReplication(false);
     store.diagnose(DAY);
     database.execute(
-        "INSERT INTO durable.failover (failover_id, lost_after, detected_at, kind, lossless) VALUES (1, now(), now(), 'promotion', false)");
+        "INSERT INTO durable.failover (failover_id, lost_after, detected_at, kind, lossless) VALUES (2, now(), now(), 'promotion', false)");
     String repeated = enqueue();
     operator.failovers();
     operator.pendingFailover();
     operator.ambiguousJobsByFailover();
-    operator.acknowledgeFailover(1, AUDIT);
-    operator.dryRun().confirmNoDataLoss(1, AUDIT);
-    operator.confirmNoDataLoss(1, AUDIT);
+    operator.acknowledgeFailover(2, AUDIT);
+    operator.dryRun().confirmNoDataLoss(2, AUDIT);
+    operator.confirmNoDataLoss(2, AUDIT);
     queue.cancel(CHARGE, repeated);
     operator.prepareSwitchover(TIMEOUT);
     database.execute(
-        "DELETE FROM durable.failover; UPDATE durable.server SET switchover_until = NULL");
+        "DELETE FROM durable.failover WHERE failover_id = 2; UPDATE durable.server SET switchover_until = NULL");
     store.rotateEpoch("anna", "test");
     database.executeWithoutTriggers(
         "DELETE FROM durable.epoch WHERE epoch_no > 1; UPDATE durable.store SET epoch_no = 1, active_epoch = '%s'"

@@ -44,10 +44,8 @@ class StatementPlansTest {
           entry("IntegritySql.CHECK", "the doctor checks every row"),
           entry("DoctorSql.OLD_WORK", "runs only together with the full integrity check"),
           entry("FailoverSql.COUNT_BY_FAILOVER", "examines the unfinished jobs after a failover"),
-          entry("FailoverSql.AMBIGUOUS", "examines the unfinished jobs after a failover"),
-          entry("FailoverSql.COUNT_AMBIGUOUS", "examines the unfinished jobs after a failover"),
           entry(
-              "FailoverSql.CONFIRM_NO_DATA_LOSS", "examines the unfinished jobs after a failover"));
+              "FailoverSql.UNFINISHED_IN_DOUBT", "examines the unfinished jobs after a failover"));
 
   /** The statements that the workload does not execute, each with the reason. */
   private static final Map<String, String> NOT_EXECUTED =
@@ -162,11 +160,15 @@ class StatementPlansTest {
        FROM generate_series(%d, 1, -1) n, unnest('{pending,failed,succeeded}'::text[]) kind,
             (SELECT contract_key FROM durable.contract WHERE name = 'charge' LIMIT 1) c
        ORDER BY work_id;
-     INSERT INTO durable.work (scope_key, work_id, contract_key, contract_name, idempotency_key, fingerprint, payload, final_state, finished_at, revision, effect)
+     INSERT INTO durable.work (scope_key, work_id, contract_key, contract_name, idempotency_key, fingerprint, payload, final_state, finished_at, revision, effect, failover_no)
        SELECT scope_key, work_id, contract_key, 'charge', work_id, 'x', 'x', f.*
-       FROM added LEFT JOIN (SELECT 'failed'::durable.final_state, now(), 2, 'no'::durable.effect) f ON kind = 'failed';
-     INSERT INTO durable.dispatch (scope_key, work_id, contract_key, epoch_no, state, reason, effect, reference, due_at, reconcile_at)
-       SELECT scope_key, work_id, contract_key, 1, 'suspended', 'awaiting_outcome', 'unknown', work_id, later, later FROM added WHERE kind = 'pending';
+       FROM added LEFT JOIN (SELECT 'failed'::durable.final_state, now(), 2, 'no'::durable.effect, 1) f ON kind = 'failed';
+     INSERT INTO durable.dispatch (scope_key, work_id, contract_key, epoch_no, failover_no, state, reason, effect, reference, due_at, reconcile_at)
+       SELECT scope_key, work_id, contract_key, 1, 1, 'suspended', 'awaiting_outcome', 'unknown', work_id, later, later FROM added WHERE kind = 'pending';
+     INSERT INTO durable.permit (scope_key, work_id, lease_generation, attempt, epoch_no, granted_at, settled_at, state, reference,
+                                 lease_owner, provider_safety, report, revision)
+       SELECT scope_key, work_id, 1, 1, 1, now(), now(), 'unresolved', work_id, work_id, 'reconcile_before_retry', 'accepted', 1
+       FROM added WHERE kind = 'pending';
      DELETE FROM added WHERE kind <> 'succeeded';
      INSERT INTO durable.permit (scope_key, work_id, lease_generation, attempt, epoch_no, granted_at, settled_at, state, reference)
        SELECT scope_key, work_id, 1, 1, 1, now(), now(), 'applied', work_id FROM added;
