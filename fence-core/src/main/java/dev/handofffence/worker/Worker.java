@@ -1,6 +1,5 @@
 package dev.handofffence.worker;
 
-
 import dev.handofffence.CancellationToken;
 import dev.handofffence.FenceException;
 import dev.handofffence.Provider;

@@ -207,7 +207,10 @@ class RejectedOperationTest {
     payment.complete("pi_1", DECLINED);
     Effect effect = payment.details().effect();
     // The provider has forgotten the provider key by the time the operator repeats the retry.
-    store.change("work", payment.id, "enqueued_at = enqueued_at - interval '2 days'");
+    store.change(
+        "outcome",
+        payment.id,
+        "window_start = window_start - interval '2 days', window_end = window_end - interval '2 days'");
     payment.retry();
     payment.run(work -> payment.send(work, key -> charge("pi_3", WorkExit.succeeded("pi_3"))));
 

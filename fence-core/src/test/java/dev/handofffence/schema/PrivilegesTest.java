@@ -156,7 +156,7 @@ class PrivilegesTest {
     }
     assertThat(columnsForTheDispatcher("dispatch_queue"))
         .isEqualTo(
-            "contract_key due_at epoch_no expires_at lease_expires_at lease_generation rank reconcile_at scope_key state work_id");
+            "contract_key due_at epoch_no expires_at failover_no lease_expires_at lease_generation rank reconcile_at scope_key state work_id");
     assertThat(columnsForTheDispatcher("due_completion_event"))
         .isEqualTo("attempts contract_key due_at revision scope_key work_id");
   }

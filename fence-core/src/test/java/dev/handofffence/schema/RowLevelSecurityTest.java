@@ -155,7 +155,7 @@ class RowLevelSecurityTest {
                                   WHERE a.attrelid = c.oid AND a.attname = 'scope_key')
                 """))
         .isEqualTo(
-            "attempt_rollup backlog_sample contract durable_schema_history epoch failover"
+            "attempt_rollup backlog_sample callback contract durable_schema_history epoch failover"
                 + " provider provider_contract sentinel server store worker");
   }
 
