@@ -1,8 +1,10 @@
 package dev.handofffence.test.soak;
 
 import com.zaxxer.hikari.HikariDataSource;
+import dev.handofffence.Effect;
 import dev.handofffence.testing.PostgresCluster;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
@@ -33,12 +35,13 @@ final class Database implements AutoCloseable {
             GROUP BY 1) s
       """;
 
-  /** A query that generates a TRUNCATE statement for all tables that have a job ID column. */
+  /** A query that generates a TRUNCATE statement for all tables with data of one round. */
   private static final String GENERATE_TRUNCATE =
       """
-      SELECT 'TRUNCATE ' || string_agg(c.oid::regclass::text, ', ')
+      SELECT 'TRUNCATE public.callback, ' || string_agg(c.oid::regclass::text, ', ')
       FROM pg_class c JOIN pg_attribute ON attrelid = c.oid
-      WHERE relnamespace = 'durable'::regnamespace AND relkind = 'r' AND attname = 'work_id'
+      WHERE relnamespace = 'durable'::regnamespace AND relkind = 'r'
+        AND (attname = 'work_id' OR relname IN ('unmatched_outcome', 'callback') AND attnum = 1)
       """;
 
   final HikariDataSource pool = new HikariDataSource();
@@ -54,6 +57,25 @@ final class Database implements AutoCloseable {
     pool.setDataSource(dataSource);
     pool.setMinimumIdle(0);
     pool.setMaximumPoolSize(40);
+    DSL.using(pool, SQLDialect.POSTGRES)
+        .execute(
+            "CREATE TABLE callback (id serial, order_id text, effect text, was_live boolean, was_paid boolean)");
+  }
+
+  /** A completion callback that has committed, and the provider's ledger at the time. */
+  record Callback(Effect effect, boolean wasLive, boolean wasPaid) {}
+
+  /** Returns the callbacks of each order, oldest first. */
+  Map<String, List<Callback>> callbacks() {
+    return DSL.using(pool, SQLDialect.POSTGRES)
+        .fetch("SELECT * FROM callback ORDER BY id")
+        .intoGroups(
+            DSL.field("order_id", String.class),
+            row ->
+                new Callback(
+                    row.get("effect", Effect.class),
+                    row.get("was_live", boolean.class),
+                    row.get("was_paid", boolean.class)));
   }
 
   /** Simulates elapsed time by moving the stored timestamps into the past. */

@@ -2,13 +2,12 @@ package dev.handofffence.test.soak;
 
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.operator.FailoverView;
-import dev.handofffence.operator.WorkView;
 import dev.handofffence.store.WorkStore;
+import dev.handofffence.test.soak.Account.Operation;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalInt;
 
 /**
  * Performs the failovers of the soak test. When a failover loses commits, this class also updates
@@ -18,7 +17,7 @@ import java.util.OptionalInt;
  * <p>Each {@code traffic} argument simulates application activity, such as enqueueing and running
  * jobs.
  */
-record Failovers(Shop shop, Operator operator) {
+record Failovers(Shop shop) {
 
   /**
    * The age of a charge above which the test tolerates a second charge. It applies when a failover
@@ -33,8 +32,7 @@ record Failovers(Shop shop, Operator operator) {
   private static final Duration OLD_KEY_AGE = Duration.ofHours(11);
 
   /** The state of an order at the time when replication stopped. */
-  private record OrderSnapshot(
-      WorkView job, int charges, boolean successReported, OptionalInt chargesAtCancellation) {}
+  private record OrderSnapshot(boolean wasFinished, boolean successReported, boolean canceled) {}
 
   /**
    * Promotes a synchronous standby, and checks that the library acknowledges the failover itself,
@@ -74,30 +72,29 @@ record Failovers(Shop shop, Operator operator) {
    * commits. The lost jobs are then enqueued again, and a worker runs after the given downtime.
    */
   void lossy(Duration downtime, Runnable traffic) {
+    new Oracle(shop).check();
     shop.database.startStandby(false);
     shop.database.stopReplication();
     shop.log("replication stops");
+    shop.isReplicationStopped = true;
     Duration replicationStoppedAt = shop.now;
-    Map<String, OrderSnapshot> replicated = new HashMap<>();
-    shop.jobs()
-        .forEach(
-            (key, job) -> {
-              Order order = shop.order(key);
-              replicated.put(
-                  key,
-                  new OrderSnapshot(
-                      job, order.charges(), order.successReported, order.chargesAtCancellation));
-            });
-    operator.retried.clear();
+    Map<Order, OrderSnapshot> replicated = new HashMap<>();
+    for (Order order : shop.orders) {
+      replicated.put(
+          order, new OrderSnapshot(order.wasFinished, order.successReported, order.canceled));
+    }
     traffic.run();
     failOver("lossy", shop.now.minus(replicationStoppedAt));
+    shop.isReplicationStopped = false;
     for (Order order : shop.orders) {
       order.survivedAsynchronousFailover = true;
-      OrderSnapshot snapshot = replicated.get(order.key);
-      if (snapshot == null) {
+      OrderSnapshot snapshot =
+          replicated.getOrDefault(order, new OrderSnapshot(false, false, false));
+      order.wasFinished = snapshot.wasFinished;
+      order.successReported = snapshot.successReported;
+      order.canceled = snapshot.canceled;
+      if (!replicated.containsKey(order)) {
         repeatEnqueue(order);
-      } else {
-        resetToSnapshot(order, snapshot);
       }
     }
     shop.advanceTime(downtime);
@@ -110,41 +107,36 @@ record Failovers(Shop shop, Operator operator) {
   }
 
   private void repeatEnqueue(Order order) {
-    order.successReported = false;
-    order.chargesAtCancellation = OptionalInt.empty();
-    if (order.charges() > 0) {
-      limitThatAllowsASecondCharge(order)
+    if (order.losesItsKey) {
+      shop.reuseKey(order);
+      return;
+    }
+    for (Operation operation : order.account.live()) {
+      limitThatAllowsASecondCharge(order.deployment, operation)
           .ifPresent(
               limit -> {
                 order.limits.add(limit);
-                order.allowedExtraCharges++;
+                order.allowedExtraCharges = 1;
               });
-      shop.count("charged, lost and repeated " + order.safety, 1);
+      shop.count("charged, lost and repeated " + order.deployment.terms, 1);
     }
     shop.enqueue(order);
   }
 
-  private Optional<KnownLimit> limitThatAllowsASecondCharge(Order order) {
-    if (order.safety == ProviderSafety.MANUAL_RESOLUTION) {
+  private Optional<KnownLimit> limitThatAllowsASecondCharge(Deployment deployment, Operation lost) {
+    if (deployment.terms.safety() == ProviderSafety.MANUAL_RESOLUTION) {
       return Optional.of(KnownLimit.LOST_MANUAL_ENQUEUE);
     }
-    boolean isOld = shop.now.minus(order.chargedAt).compareTo(OLD_KEY_AGE) > 0;
-    return order.safety == ProviderSafety.PROVIDER_KEYED && !shop.reconcilesKeyedJobs && isOld
+    boolean isOld = shop.now.minus(lost.createdAt).compareTo(OLD_KEY_AGE) > 0;
+    return deployment.terms.safety() == ProviderSafety.PROVIDER_KEYED
+            && !deployment.hasReconciler
+            && isOld
         ? Optional.of(KnownLimit.OLD_KEY_WITHOUT_RECONCILER)
         : Optional.empty();
   }
 
-  private void resetToSnapshot(Order order, OrderSnapshot snapshot) {
-    order.successReported = snapshot.successReported;
-    order.chargesAtCancellation = snapshot.chargesAtCancellation;
-    if (order.charges() > snapshot.charges
-        && operator.retried.contains(order.key)
-        && snapshot.job.state().isTerminal()) {
-      order.limits.add(KnownLimit.LOST_RETRY);
-    }
-  }
-
   private void failOver(String kind, Duration lag) {
+    new Oracle(shop).check();
     shop.log(kind + " failover");
     shop.count("failovers, " + kind, 1);
     shop.database.failOver(lag);

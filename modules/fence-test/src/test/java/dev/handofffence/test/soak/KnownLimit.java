@@ -1,8 +1,8 @@
 package dev.handofffence.test.soak;
 
 /**
- * The cases in which a failover that loses commits can cause a second charge or a wrong final
- * state. They are documented in docs/high-availability.md, so the soak test tolerates them.
+ * The cases in which a failover that loses commits can cause a second charge or a wrong effect.
+ * They are documented in docs/high-availability.md, so the soak test tolerates them.
  */
 enum KnownLimit {
   /**
@@ -16,10 +16,5 @@ enum KnownLimit {
    * The library has no record of the first charge, and assumes that at least half of the window
    * remains. It may therefore repeat the request after the provider has forgotten the provider key.
    */
-  OLD_KEY_WITHOUT_RECONCILER,
-  /**
-   * An operator retried a failed job, which then charged the customer. A failover lost both the
-   * retry command and the attempt, so the job appears failed again.
-   */
-  LOST_RETRY
+  OLD_KEY_WITHOUT_RECONCILER
 }

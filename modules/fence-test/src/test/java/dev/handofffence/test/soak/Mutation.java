@@ -15,23 +15,20 @@ import javax.tools.ToolProvider;
  * MutationSoak} verifies that the soak test detects each of these bugs.
  */
 enum Mutation {
-  NO_IDEMPOTENCY_WINDOW(
-      "dispatch/TimeLimitsSql",
-      "Times.seconds(window)",
-      "Times.seconds(window).times(inline(1000))"),
-  NO_HANDOFF_RECORD(
-      "dispatch/HandoffRecordSql", "handoffs.eq(inline(0))", "handoffs.lt(inline(0))"),
-  LATE_EVIDENCE_DISCARDED("operator/OutcomeRecorder", "next == NextState.LATE &&", "false &&"),
+  NO_IDEMPOTENCY_WINDOW("lifecycle/Declaration", "window == null || earlier", "true || earlier"),
+  NO_HANDOFF_RECORD("lifecycle/Permit", "return handedOff ||", "return true ||"),
+  LATE_EVIDENCE_DISCARDED("lifecycle/Transition", "!add(report);", "true;"),
   BULK_COMMAND_IGNORES_PREVIEWED_REVISION(
       "operator/BulkCommand", "OptionalLong.of(work.revision())", "OptionalLong.empty()"),
-  BULK_RETRY_SKIPS_NOTHING("operator/CommandSpec", "if (filter.namesJobs())", "if (true)"),
+  BULK_RETRY_SKIPS_NOTHING(
+      "lifecycle/Preconditions", "&& !filter.includes", "&& false && !filter.includes"),
   RANDOM_PROVIDER_KEY("store/ProviderKey", "storeId.toString()", "UUID.randomUUID().toString()"),
   NO_FAILOVER_DETECTION(
       "CREATE OR REPLACE FUNCTION durable.pending_failover() RETURNS text RETURN NULL::text"),
   NO_REPLAY_PERIOD("DROP FUNCTION durable.mark_repeated_jobs CASCADE"),
   NO_LOSS_INTERVAL(
       "CREATE OR REPLACE FUNCTION durable.loss_interval_start() RETURNS timestamptz RETURN clock_timestamp()"),
-  LOST_EFFECT_REPORTED_AS_NONE("operator/UnrecordedEffectSql", ".or(isAffectedByFailover())", "");
+  LOST_EFFECT_REPORTED_AS_NONE("lifecycle/Losses", "if (couldHaveRun)", "if (false)");
 
   private static final Path SOURCES =
       Path.of("../../fence-core/src/main/java/dev/handofffence/internal");

@@ -4,19 +4,20 @@ import dev.handofffence.Effect;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.Work;
 import dev.handofffence.WorkState;
+import dev.handofffence.operator.WorkConflict;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkView;
+import dev.handofffence.test.soak.Database.Callback;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
-import java.util.Set;
 import java.util.StringJoiner;
-import java.util.stream.Collectors;
 
 /**
- * The test oracle of the soak test. For each order, it compares the job's state with the charges in
- * the provider's ledger, and throws an {@link AssertionError} if a guarantee was violated.
+ * The test oracle of the soak test. For each order, it compares what the library's public API
+ * reports with the provider's ledger, and throws an {@link AssertionError} if a guarantee was
+ * violated.
  */
 record Oracle(Shop shop) {
 
@@ -27,136 +28,165 @@ record Oracle(Shop shop) {
    * How early a job may appear to start. The test's clock counts only simulated time, whereas the
    * database clock also advances in real time.
    */
-  private static final Duration CLOCK_TOLERANCE = Duration.ofMinutes(15);
+  static final Duration CLOCK_TOLERANCE = Duration.ofMinutes(15);
 
   void check() {
-    Set<String> conflicts =
-        shop.operator.conflicts().stream()
-            .map(conflict -> conflict.work().key())
-            .collect(Collectors.toSet());
+    List<WorkConflict> conflicts = shop.operator.conflicts();
     Map<String, WorkView> jobs = shop.jobs();
+    Map<String, List<Callback>> callbacks = shop.database.callbacks();
     for (Order order : shop.orders) {
-      order.hasConflict = conflicts.contains(order.key);
       checkLedger(order);
       require(jobs.containsKey(order.key), order, "the job was lost");
-      checkState(order, Objects.requireNonNull(jobs.get(order.key)));
+      WorkView job = Objects.requireNonNull(jobs.get(order.key));
+      order.wasUnsuccessfulDespiteCharge |= isUnsuccessful(job) && order.isPaid();
+      order.hasConflict = false;
+      conflicts.stream()
+          .filter(conflict -> conflict.work().key().equals(order.key))
+          .forEach(conflict -> checkConflict(order, conflict.kind()));
+      checkEffect(order, job);
+      checkState(order, job);
+      checkCallbacks(order, callbacks.getOrDefault(order.id, List.of()));
+      order.wasFinished = job.state().isTerminal();
+      order.finishedBeforeCallbackWasAdded |=
+          order.wasFinished && order.deployment.callbackDeclaredAt.isEmpty();
     }
   }
 
   private void checkLedger(Order order) {
-    int charges = order.charges();
     require(
-        order.safety == ProviderSafety.IDEMPOTENT || charges <= 1 + order.allowedExtraCharges,
+        order.account.mostLiveOperations() <= 1 + order.allowedExtraCharges,
         order,
         "charged twice");
-    require(
-        order.safety != ProviderSafety.PROVIDER_KEYED
-            || Set.copyOf(order.provider.effects()).size() <= 1,
-        order,
-        "charged twice, under different keys");
-    require(
-        charges <= order.chargesAtCancellation.orElse(charges),
-        order,
-        "charged after a cancellation");
-    require(
-        charges == 0 || shop.now.plus(CLOCK_TOLERANCE).compareTo(order.startTime) >= 0,
-        order,
-        "charged before its start time");
+    require(!order.sentAfterCancellation, order, "sent after a cancellation");
+    require(!order.sentEarly, order, "sent before its start time");
   }
 
-  private void checkState(Order order, WorkView job) {
-    boolean succeeded = job.state() == WorkState.SUCCEEDED;
-    boolean leased = job.state() == WorkState.LEASED;
-    require(!succeeded || order.charges() > 0, order, "succeeded without a charge");
+  /** Requires that what a conflict says has happened. */
+  private void checkConflict(Order order, WorkConflict.Kind kind) {
+    boolean wasChargedTwice = order.account.mostLiveOperations() > 1;
+    boolean isTrue =
+        switch (kind) {
+          case DUPLICATE_EFFECT -> wasChargedTwice;
+          case REJECTED_EFFECT -> order.wronglyResolved;
+          case POSSIBLE_DUPLICATE ->
+              order.reportedAfterLookup && order.handoffs > 1 && order.isPaid();
+          case UNEXPECTED_EFFECT ->
+              wasChargedTwice
+                  || order.paidElsewhere
+                  || order.wasUnsuccessfulDespiteCharge
+                  || (order.isPaid() && mayHideCharge(order))
+                  || order.reportedAfterLookup;
+        };
+    require(isTrue, order, "a false conflict, " + kind);
+    order.hasConflict = true;
+  }
+
+  private void checkEffect(Order order, WorkView job) {
+    require(job.effect() != Effect.YES || order.isPaid(), order, "an effect without a charge");
     require(
-        !isUnsuccessfulDespiteCharge(order, job) || isExplainedByKnownLimit(order, job),
+        job.effect() != Effect.NO || !order.isLive() || mayHideCharge(order),
         order,
         "charged, but recorded as having no effect");
     require(
-        !order.successReported || succeeded || leased || order.hasConflict,
+        !order.successReported
+            || job.effect() == Effect.YES
+            || (job.effect() == Effect.UNKNOWN && order.hasConflict),
         order,
         "a reported success was discarded");
-    require(!order.hasConflict || order.charges() > 0, order, "a conflict without a charge");
+  }
+
+  /**
+   * Returns whether the library may have been misled into reporting no effect: by an operator, or
+   * by the provider's rejection of a repeated job ({@link KnownLimit#OLD_KEY_WITHOUT_RECONCILER}).
+   */
+  private static boolean mayHideCharge(Order order) {
+    return order.wronglyResolved
+        || (order.limits.contains(KnownLimit.OLD_KEY_WITHOUT_RECONCILER)
+            && order.account.operations().stream().anyMatch(operation -> !operation.isLive()));
+  }
+
+  private void checkState(Order order, WorkView job) {
+    require(
+        job.state() != WorkState.SUCCEEDED || order.isPaid(), order, "succeeded without a charge");
+    require(
+        !isUnsuccessful(job) || order.wasFinished || job.effect() == Effect.NO,
+        order,
+        "became " + job.state() + " with the effect " + job.effect());
     require(job.state() != WorkState.FAILED || order.attempted, order, "failed without an attempt");
-    // The next check skips two kinds of jobs that can be ambiguous without a handoff. IDEMPOTENT
-    // jobs may omit the handoff, and RECONCILE_BEFORE_RETRY jobs start out as ambiguous if they
-    // are enqueued in a replay period.
-    if (order.safety == ProviderSafety.PROVIDER_KEYED
-        || order.safety == ProviderSafety.MANUAL_RESOLUTION) {
-      require(
-          !job.ambiguous() || order.handedOff || mayHaveLostAttempt(order),
-          order,
-          "ambiguous although nothing was handed off");
+    // IDEMPOTENT jobs may omit the handoff, so they can be ambiguous without one.
+    boolean needsHandoff =
+        shop.isStable(order.deployment)
+            && order.deployment.terms.safety() != ProviderSafety.IDEMPOTENT;
+    require(
+        !job.ambiguous()
+            || !needsHandoff
+            || order.handoffs > 0
+            || order.paidElsewhere
+            || order.survivedAsynchronousFailover
+            || order.enqueuedInReplayPeriod,
+        order,
+        "ambiguous although nothing was handed off");
+  }
+
+  private void checkCallbacks(Order order, List<Callback> callbacks) {
+    require(
+        callbacks.stream().filter(callback -> callback.effect() == Effect.YES).count() <= 1,
+        order,
+        "two callbacks with the effect YES");
+    for (Callback callback : callbacks) {
+      boolean isTrue =
+          switch (callback.effect()) {
+            case YES -> callback.wasPaid();
+            case NO -> !callback.wasLive() || mayHideCharge(order);
+            case UNKNOWN -> true;
+          };
+      require(isTrue, order, "a false callback with the effect " + callback.effect());
     }
   }
 
-  /**
-   * Returns whether the library has reason to assume that a failover lost an attempt for this
-   * order.
-   */
-  private static boolean mayHaveLostAttempt(Order order) {
-    return order.survivedAsynchronousFailover
-        || (order.enqueuedInReplayPeriod
-            && (order.safety == ProviderSafety.PROVIDER_KEYED || order.retried));
+  private static boolean isUnsuccessful(WorkView job) {
+    return job.state() == WorkState.FAILED || job.state() == WorkState.CANCELED;
   }
 
   /**
-   * Returns whether a documented exception to the guarantees ({@link KnownLimit}) explains why a
-   * job is failed or canceled although its order was charged. Even then, the store must report that
-   * the effect may have happened.
-   *
-   * <p>That report is not required in the following case. A failover lost a keyed job that has no
-   * reconciler, and the application enqueued the job again. The provider had forgotten the provider
-   * key by the time the new job ran, and rejected the new request.
-   */
-  private boolean isExplainedByKnownLimit(Order order, WorkView job) {
-    return (order.limits.contains(KnownLimit.OLD_KEY_WITHOUT_RECONCILER) && job.rejected())
-        || (!order.limits.isEmpty() && shop.operator.details(job).effect() != Effect.NO);
-  }
-
-  private static boolean isUnsuccessfulDespiteCharge(Order order, WorkView job) {
-    return order.charges() > 0
-        && job.state().isTerminal()
-        && job.state() != WorkState.SUCCEEDED
-        && !order.hasConflict;
-  }
-
-  /**
-   * Checks at the end of a test iteration ({@link Round}) that every job has finished, and counts
-   * the orders that a {@link KnownLimit} affected.
+   * Checks at the end of a test iteration ({@link Round}) that every job has finished and told the
+   * application its effect, and counts the orders that a {@link KnownLimit} affected.
    */
   void checkFinished() {
+    Map<String, List<Callback>> callbacks = shop.database.callbacks();
     for (WorkView job : shop.jobs().values()) {
-      Order order = shop.order(job.key());
+      Order order = shop.order(job);
       require(isFinished(job), order, "the job cannot be finished");
       if (job.state() == WorkState.SUCCEEDED) {
-        require(
-            shop.queue
-                .find(order.contract(), order.key)
-                .flatMap(Work::result)
-                .equals(Optional.of(order.receipt())),
-            order,
-            "wrong receipt");
+        String receipt =
+            shop.queue.find(order.contract(), order.key).flatMap(Work::result).orElse("");
+        require(order.account.receipts().contains(receipt), order, "wrong receipt");
       }
-      if (order.charges() > 1 && order.safety != ProviderSafety.IDEMPOTENT) {
-        shop.count("documented limit: repeated " + order.safety + " after " + order.limits, 1);
-      } else if (isUnsuccessfulDespiteCharge(order, job)) {
-        shop.count("documented limit: unsuccessful despite a charge after " + order.limits, 1);
+      List<Callback> own = callbacks.getOrDefault(order.id, List.of());
+      require(
+          own.isEmpty()
+              ? order.finishedBeforeCallbackWasAdded
+              : own.get(own.size() - 1).effect() == job.effect(),
+          order,
+          "the last callback does not have the job's effect");
+      shop.count("callbacks", own.size());
+      if (order.account.mostLiveOperations() > 1) {
+        shop.count("documented limit: charged twice after " + order.limits, 1);
+      } else if (job.effect() == Effect.NO && order.isPaid()) {
+        shop.count("documented limit: no effect despite a charge after " + order.limits, 1);
       }
-      shop.count("conflicts", order.hasConflict ? 1 : 0);
+    }
+    for (WorkConflict conflict : shop.operator.conflicts()) {
+      boolean isLate = shop.order(conflict.work()).reportedAfterLookup;
+      shop.count(
+          "conflicts, " + conflict.kind() + (isLate ? " with a report after a lookup" : ""), 1);
     }
   }
 
-  /**
-   * Returns whether a job has finished and needs no operator retry. A succeeded job always
-   * qualifies. A failed or canceled job qualifies only if it has a conflict or the application
-   * requested its cancellation.
-   */
+  /** Returns whether a job has finished, and either has had its effect or must not have one. */
   boolean isFinished(WorkView job) {
-    Order order = shop.order(job.key());
-    return job.state() == WorkState.SUCCEEDED
-        || (job.state().isTerminal()
-            && (order.hasConflict || order.chargesAtCancellation.isPresent()));
+    return job.state().isTerminal()
+        && (job.effect() == Effect.YES || (job.effect() == Effect.NO && shop.order(job).canceled));
   }
 
   /**
@@ -169,13 +199,18 @@ record Oracle(Shop shop) {
     }
     StringJoiner message = new StringJoiner("\n  ");
     message.add(
-        "%s%s (%s, %s, %d charges)"
-            .formatted(VIOLATION, violation, order.key, order.safety, order.charges()));
+        "%s%s (%s, %s, %s)"
+            .formatted(
+                VIOLATION,
+                violation,
+                order.key,
+                order.deployment.name,
+                order.account.operations()));
     shop.log.stream()
         .filter(line -> line.contains(order.key) || !line.contains("order-"))
         .forEach(message::add);
     for (WorkView job : shop.operator.list(WorkFilter.byKey(order.key), 1)) {
-      message.add(job.state() + " " + job.suspendReason() + " ambiguous=" + job.ambiguous());
+      message.add(job.state() + " " + job.suspendReason() + " effect=" + job.effect());
       shop.operator
           .details(job)
           .history()

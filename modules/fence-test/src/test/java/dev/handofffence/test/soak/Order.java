@@ -1,21 +1,19 @@
 package dev.handofffence.test.soak;
 
 import dev.handofffence.Evidence;
-import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
-import dev.handofffence.test.FakeProvider;
 import java.time.Duration;
 import java.util.EnumSet;
-import java.util.OptionalInt;
+import java.util.Optional;
 import java.util.Queue;
+import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.function.Supplier;
 
 /**
  * An order that the soak test charges, with the faults to inject and the events observed so far.
- * Each order has its own fake provider. Duplicate charges are therefore counted even if they come
+ * Each order has its own {@link Account}. Duplicate charges are therefore counted even if they come
  * from different jobs or use different provider keys.
  */
 final class Order {
@@ -32,7 +30,9 @@ final class Order {
      */
     STORED_ERROR,
     DECLINED,
-    PENDING
+    LOST_DECLINE,
+    PENDING,
+    LOST_PENDING
   }
 
   /**
@@ -50,13 +50,22 @@ final class Order {
     SLOW_RESPONSE
   }
 
+  /** The job's payload. Unlike the key, it is never reused. */
+  final String id;
+
   final String key;
-  final ProviderSafety safety;
+  final Deployment deployment;
 
   /** The job's start time on the simulated clock, {@link Shop#now}. */
   final Duration startTime;
 
-  final FakeProvider<String> provider;
+  final Account account;
+
+  /** The random choices that worker threads make for this order. */
+  final Random random;
+
+  /** Whether attempts and lookups report the references of successes and rejections. */
+  final boolean namesOperations;
 
   /**
    * The responses to the next provider calls. Once this queue is empty, no more faults are injected
@@ -70,61 +79,91 @@ final class Order {
    */
   final Set<KnownLimit> limits = EnumSet.noneOf(KnownLimit.class);
 
+  /** The number of duplicate charges that the test tolerates because of {@link #limits}. */
+  int allowedExtraCharges;
+
   volatile Stall stall = Stall.SLOW_RESPONSE;
+
+  /** Whether a webhook may arrive before the response to a request. */
+  volatile boolean hasEarlyWebhooks;
+
+  /** Whether another order gets the key if a failover loses this one. */
+  boolean losesItsKey;
 
   /** Whether the handoff callback currently denies the charge. */
   volatile boolean denied;
 
+  /** Whether the job was canceled, and no operator has overridden that. */
+  volatile boolean canceled;
+
   volatile boolean attempted;
-  volatile boolean handedOff;
+  volatile int handoffs;
+  volatile boolean sentAfterCancellation;
+  volatile boolean sentEarly;
 
   /** Whether an attempt or a webhook has reported a successful charge to the library. */
   volatile boolean successReported;
 
-  /** The simulated time of the first charge. */
-  volatile Duration chargedAt = Duration.ZERO;
+  /**
+   * Whether an attempt said "no answer" or "accepted" after a lookup had found no live operation.
+   * Nothing tells the library whether that request was sent before or after the lookup.
+   */
+  volatile boolean reportedAfterLookup;
+
+  /** How many lookups have found no live operation. */
+  volatile int emptyLookups;
+
+  /** Whether somebody other than the job has charged the order, using the job's provider key. */
+  boolean paidElsewhere;
+
+  /** Whether an operator has wrongly declared that the charge was rejected. */
+  boolean wronglyResolved;
 
   boolean survivedAsynchronousFailover;
   boolean enqueuedInReplayPeriod;
-  boolean retried;
+
+  // What the oracle has seen
+  boolean wasFinished;
+  boolean finishedBeforeCallbackWasAdded;
+  boolean wasUnsuccessfulDespiteCharge;
   boolean hasConflict;
 
-  /** The number of duplicate charges that the test tolerates because of {@link #limits}. */
-  int allowedExtraCharges;
-
-  /**
-   * The number of charges at the time when the application canceled the job. Empty if the job was
-   * not canceled.
-   */
-  OptionalInt chargesAtCancellation = OptionalInt.empty();
-
-  Order(String key, ProviderSafety safety, Duration startTime) {
+  Order(String id, String key, Deployment deployment, Duration startTime, long seed) {
+    this.id = id;
     this.key = key;
-    this.safety = safety;
+    this.deployment = deployment;
     this.startTime = startTime;
-    Supplier<String> receipt = this::receipt;
-    this.provider =
-        safety == ProviderSafety.PROVIDER_KEYED
-            ? FakeProvider.returning(receipt)
-            : FakeProvider.unkeyed(receipt);
+    this.account = new Account(id);
+    this.random = new Random(seed);
+    this.namesOperations = random.nextBoolean();
   }
 
   WorkContract<String, String> contract() {
-    return Charge.contract(safety);
+    return deployment.contract();
   }
 
-  int charges() {
-    return provider.effects().size();
+  boolean isLive() {
+    return !account.live().isEmpty();
   }
 
-  String receipt() {
-    return "receipt-" + key;
+  boolean isPaid() {
+    return !account.receipts().isEmpty();
   }
 
-  /** Looks up a provider key in the provider's ledger, as a reconciler or an operator would. */
-  Evidence<String> lookUp(UUID providerKey) {
-    return provider.effects().contains(providerKey)
-        ? Evidence.applied(receipt())
-        : Evidence.notApplied();
+  /** Asks the provider, as a reconciler or an operator would. */
+  Evidence<String> lookUp(UUID providerKey, Optional<String> reference) {
+    Evidence<String> evidence = account.lookUp(providerKey, reference, namesOperations);
+    if (reference.isEmpty() && !evidence.isApplied() && !evidence.isUnknown()) {
+      countEmptyLookup();
+    }
+    return evidence;
+  }
+
+  synchronized void countEmptyLookup() {
+    emptyLookups++;
+  }
+
+  synchronized void countHandoff() {
+    handoffs++;
   }
 }

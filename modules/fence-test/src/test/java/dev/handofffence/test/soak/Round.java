@@ -5,7 +5,9 @@ import static dev.handofffence.ProviderSafety.PROVIDER_KEYED;
 
 import dev.handofffence.Evidence;
 import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkState;
 import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.test.soak.Account.Operation;
 import dev.handofffence.test.soak.Order.Response;
 import dev.handofffence.test.soak.Order.Stall;
 import java.time.Duration;
@@ -42,7 +44,7 @@ final class Round {
     this.shop = shop;
     this.oracle = new Oracle(shop);
     this.operator = new Operator(shop);
-    this.failovers = new Failovers(shop, operator);
+    this.failovers = new Failovers(shop);
   }
 
   void run() {
@@ -53,6 +55,8 @@ final class Round {
                 this::expiredKey,
                 this::lateOutcomes,
                 this::carelessRetry,
+                this::changingDeclarations,
+                this::reorderedWebhooks,
                 this::lostCommits,
                 this::lostEnqueues,
                 this::outage));
@@ -90,22 +94,65 @@ final class Round {
    * meantime, the operator resolves one of the jobs incorrectly.
    */
   private void lateOutcomes() {
-    // Run all due jobs first, so that the stalled worker claims only the new ones. During the
-    // first call, reconcilers may resolve jobs as not applied. The second call runs those jobs.
-    shop.runWorker();
-    shop.runWorker();
+    runDueJobs();
     for (Stall stall : Stall.values()) {
       shop.createOrder(MANUAL_RESOLUTION).stall = stall;
     }
-    Order wronglyResolved = shop.createOrder(MANUAL_RESOLUTION);
+    Order mistaken = shop.createOrder(MANUAL_RESOLUTION);
     whileStalled(
         Stall.values().length + 1,
         () -> {
           expireLeases();
           oracle.check();
+          mistaken.wronglyResolved = true;
           shop.operator.resolve(
-              WorkFilter.byKey(wronglyResolved.key), Evidence.rejected("mistake"), Operator.AUDIT);
+              WorkFilter.byKey(mistaken.key), Evidence.rejected("mistake"), Operator.AUDIT);
         });
+  }
+
+  /** Runs the due jobs, so that a worker that starts next claims only new ones. */
+  private void runDueJobs() {
+    shop.runWorker(); // reconcilers may find that jobs had no effect
+    shop.runWorker();
+  }
+
+  /** Loses responses, and lets the next releases retry the jobs with other declarations. */
+  private void changingDeclarations() {
+    for (int release = 0; release < 3; release++) {
+      for (Deployment deployment : shop.changingDeployments()) {
+        shop.createOrder(deployment, Response.LOST_RESPONSE, Response.LOST_RESPONSE);
+        createRandomOrder(deployment);
+      }
+      shop.runWorker();
+      shop.deployRandomRelease();
+      shop.advanceTime(Duration.ofMinutes(shop.pickRandom(List.of(35, 180))));
+      oracle.check();
+    }
+    shop.runWorker();
+  }
+
+  /**
+   * Gives jobs several operations, whose webhooks arrive in any order. In between, the operator
+   * retries the declined jobs and resolves jobs in bulk.
+   */
+  private void reorderedWebhooks() {
+    List<Response> responses =
+        List.of(Response.DECLINED, Response.LOST_DECLINE, Response.PENDING, Response.LOST_PENDING);
+    for (Deployment deployment : shop.deployments) {
+      shop.createOrder(deployment, shop.pickRandom(responses), shop.pickRandom(responses))
+              .hasEarlyWebhooks =
+          shop.random.nextBoolean();
+    }
+    for (int pass = 0; pass < 3; pass++) {
+      shop.runWorker();
+      shop.webhooks.deliverSome();
+      oracle.check();
+      shop.advanceTime(Duration.ofMinutes(shop.pickRandom(DELAYS_IN_MINUTES)));
+      operator.resolveAll();
+      oracle.check();
+      operator.retryAll(WorkFilter.byState(WorkState.FAILED).includingRejected());
+      oracle.check();
+    }
   }
 
   /**
@@ -113,7 +160,7 @@ final class Round {
    * retry must start neither the canceled job nor a job whose start time is in the future.
    */
   private void carelessRetry() {
-    shop.createDelayedOrder(PROVIDER_KEYED, Duration.ofDays(3));
+    shop.createDelayedOrder(shop.stable(PROVIDER_KEYED), Duration.ofDays(3));
     Order canceled = shop.createOrder(PROVIDER_KEYED, Response.UNREACHABLE);
     shop.runWorker();
     operator.preview(WorkFilter.all());
@@ -123,9 +170,11 @@ final class Round {
     shop.runWorker();
   }
 
-  /** Performs a failover that loses attempts, new jobs and an operator's retry. */
+  /** Performs a failover that loses attempts, new jobs and an operator's retries. */
   private void lostCommits() {
     Order delayed = shop.createOrder(shop.pickRandom(SAFETY_MODES), Response.UNREACHABLE);
+    Order declined = shop.createOrder(MANUAL_RESOLUTION, Response.DECLINED);
+    Order pending = shop.createOrder(shop.pickRandom(SAFETY_MODES), Response.PENDING);
     shop.runWorker();
     SAFETY_MODES.forEach(shop::createOrder);
     Order revoked = shop.createOrder(shop.pickRandom(SAFETY_MODES));
@@ -133,11 +182,17 @@ final class Round {
         Duration.ZERO,
         () -> {
           SAFETY_MODES.forEach(shop::createOrder);
-          operator.retry(shop.job(delayed));
+          shop.createOrder(PROVIDER_KEYED).losesItsKey = true;
+          for (Operation operation : pending.account.operations()) {
+            shop.webhooks.settle(pending, operation, shop.random);
+            shop.webhooks.deliver(pending, operation, shop.random);
+          }
+          Stream.of(delayed, declined, pending).map(shop::job).forEach(operator::retry);
           shop.runWorker();
           traffic();
           revoked.denied = true;
         });
+    shop.webhooks.deliverForeign(revoked);
   }
 
   /**
@@ -163,10 +218,11 @@ final class Round {
    * expiry.
    */
   private void outage() {
-    SAFETY_MODES.forEach(this::createRandomOrder);
-    SAFETY_MODES.forEach(this::createRandomOrder);
+    runDueJobs();
+    shop.deployments.forEach(this::createRandomOrder);
+    shop.deployments.forEach(this::createRandomOrder);
     whileStalled(
-        6,
+        8,
         () -> {
           switch (shop.random.nextInt(5)) {
             case 0 -> failovers.synchronous(this::traffic);
@@ -191,6 +247,7 @@ final class Round {
     StalledWorker worker = new StalledWorker(shop, attempts);
     try {
       events.run();
+      oracle.check();
     } finally {
       shop.log("the stalled worker resumes");
       worker.resume();
@@ -198,42 +255,45 @@ final class Round {
   }
 
   private void expireLeases() {
-    shop.advanceTime(Charge.LEASE.plusMinutes(1));
+    shop.advanceTime(Deployment.LEASE.plusMinutes(1));
     shop.runWorker();
   }
 
   /**
    * Creates random orders and then performs random actions. Checks the library's guarantees after
-   * each action. An action that needs an order uses one of the 16 newest orders.
+   * each action. An action that needs an order uses one of the newest orders.
    */
   private void traffic() {
-    SAFETY_MODES.forEach(this::createRandomOrder);
-    for (int step = 0; step < 8; step++) {
-      Order order =
-          shop.pickRandom(
-              shop.orders.subList(Math.max(0, shop.orders.size() - 16), shop.orders.size()));
-      switch (shop.random.nextInt(14)) {
-        case 0 -> shop.cancel(order);
-        case 1 -> shop.deliverWebhook(order);
-        case 2 -> order.denied = !order.denied;
-        case 3 ->
+    shop.deployments.forEach(this::createRandomOrder);
+    for (int step = 0; step < 10; step++) {
+      Order order = shop.pickRandom(shop.recentOrders());
+      switch (shop.random.nextInt(22)) {
+        case 0, 1 -> shop.cancel(order);
+        case 2, 3, 4 -> shop.webhooks.deliverSome();
+        case 5 -> shop.webhooks.deliverForeign(order);
+        case 6 -> shop.webhooks.payElsewhere();
+        case 7 -> order.denied = !order.denied;
+        case 8 ->
             shop.createDelayedOrder(
-                shop.pickRandom(SAFETY_MODES),
+                shop.pickRandom(shop.deployments),
                 Duration.ofMinutes(shop.pickRandom(DELAYS_IN_MINUTES)));
-        case 4, 5 -> shop.advanceTime(Duration.ofMinutes(shop.pickRandom(DELAYS_IN_MINUTES)));
-        case 6, 7, 8, 9 -> operator.runRandomCommand();
+        case 9 -> shop.deployRandomRelease();
+        case 10, 11, 12 -> shop.advanceTime(Duration.ofMinutes(shop.pickRandom(DELAYS_IN_MINUTES)));
+        case 13, 14, 15, 16 -> operator.runRandomCommand();
         default -> shop.runWorker();
       }
       oracle.check();
     }
   }
 
-  private void createRandomOrder(ProviderSafety safety) {
+  private void createRandomOrder(Deployment deployment) {
     Response[] responses =
         Stream.generate(() -> shop.pickRandom(List.of(Response.values())))
             .limit(1L + shop.random.nextInt(3))
             .toArray(Response[]::new);
-    shop.createOrder(safety, responses).stall = shop.pickRandom(List.of(Stall.values()));
+    Order order = shop.createOrder(deployment, responses);
+    order.stall = shop.pickRandom(List.of(Stall.values()));
+    order.hasEarlyWebhooks = shop.random.nextInt(4) == 0;
   }
 
   /** Stops injecting faults, and resolves and retries jobs until all of them have finished. */
@@ -242,16 +302,22 @@ final class Round {
     for (Order order : shop.orders) {
       order.denied = false;
       order.responses.clear();
+      order.account.operations().forEach(each -> shop.webhooks.settle(order, each, shop.random));
     }
+    shop.deployments.forEach(deployment -> deployment.hasCallback = true);
     for (int day = 0;
         day < MAX_DAYS_TO_FINISH && !shop.jobs().values().stream().allMatch(oracle::isFinished);
         day++) {
       shop.advanceTime(Duration.ofHours(25));
       shop.jobs().values().forEach(operator::resolve);
+      oracle.check();
       shop.jobs().values().forEach(operator::retry);
       shop.runWorker();
       oracle.check();
     }
+    shop.advanceTime(Duration.ofHours(1)); // ends the claims on callbacks that a crash interrupted
+    shop.runWorker();
+    oracle.check();
     oracle.checkFinished();
   }
 }

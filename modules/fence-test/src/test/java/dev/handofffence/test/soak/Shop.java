@@ -1,7 +1,6 @@
 package dev.handofffence.test.soak;
 
-import dev.handofffence.Evidence;
-import dev.handofffence.OutcomeStatus;
+import dev.handofffence.Effect;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.RetryPolicy;
 import dev.handofffence.WorkQueue;
@@ -13,14 +12,16 @@ import dev.handofffence.operator.WorkView;
 import dev.handofffence.test.soak.Order.Response;
 import dev.handofffence.worker.Worker;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.Queue;
 import java.util.Random;
 import java.util.TreeMap;
-import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -33,29 +34,42 @@ final class Shop {
 
   private static final List<RetryPolicy> POLICIES =
       List.of(
-          RetryPolicy.during(Duration.ofDays(1))
-              .backoff(Duration.ofMinutes(20), Duration.ofHours(1)),
+          Deployment.RETRY_POLICY,
           RetryPolicy.maxAttempts(2).backoff(Duration.ofHours(2), Duration.ofHours(9)),
           RetryPolicy.schedule(List.of(Duration.ZERO, Duration.ofDays(3), Duration.ofDays(7))));
+
+  /** A callback's declaration outlives its last worker by seven days. */
+  private static final Duration MAX_TIME_WITHOUT_CALLBACK = Duration.ofDays(6);
 
   final Database database;
   final WorkQueue queue;
   final WorkOperator operator;
   final Random random;
+  final Webhooks webhooks = new Webhooks(this);
   final List<Order> orders = new CopyOnWriteArrayList<>();
+
+  /** The orders that a failover lost, and whose keys now belong to other orders. */
+  final List<Order> abandonedOrders = new ArrayList<>();
+
+  final List<Deployment> deployments = new ArrayList<>();
   final Queue<String> log = new ConcurrentLinkedQueue<>();
 
   /** The simulated clock: the time since the start of the round. */
   volatile Duration now = Duration.ZERO;
 
+  /** Whether a failover will lose what is committed now. */
+  volatile boolean isReplicationStopped;
+
   Duration replayPeriodEnd = Duration.ZERO;
-  final boolean reconcilesKeyedJobs;
 
   /** Event counts by name, which are summed over all rounds for the final report. */
   private final Map<String, Long> totals;
 
-  private final Map<String, UUID> jobIds = new ConcurrentHashMap<>();
-  private final Worker.Builder healthyWorker;
+  /** One contract per safety, whose declaration never changes. */
+  private final Map<ProviderSafety, Deployment> stable = new EnumMap<>(ProviderSafety.class);
+
+  private final List<Deployment> changing = new ArrayList<>();
+  private final Map<String, Order> ordersById = new ConcurrentHashMap<>();
 
   Shop(Database database, long seed, Map<String, Long> totals) {
     this.database = database;
@@ -63,20 +77,85 @@ final class Shop {
     this.operator = WorkOperator.of(database.pool);
     this.random = new Random(seed);
     this.totals = totals;
-    this.reconcilesKeyedJobs = random.nextBoolean();
-    this.healthyWorker = worker(Optional.empty()).concurrency(3);
+    boolean reconcilesKeyedJobs = random.nextBoolean();
+    log(reconcilesKeyedJobs ? "keyed jobs have a reconciler" : "keyed jobs have no reconciler");
+    for (ProviderSafety safety : ProviderSafety.values()) {
+      boolean reconciles = reconcilesKeyedJobs || safety != ProviderSafety.PROVIDER_KEYED;
+      String name = safety.name().toLowerCase(Locale.ROOT);
+      stable.put(safety, new Deployment(name, Terms.of(safety), reconciles));
+    }
+    changing.add(new Deployment("changing", pickRandom(Terms.ALL), true));
+    changing.add(new Deployment("callback-added", pickRandom(Terms.ALL), true));
+    changing.get(1).hasCallback = false;
+    deployments.addAll(stable.values());
+    deployments.addAll(changing);
+  }
+
+  Deployment stable(ProviderSafety safety) {
+    return Objects.requireNonNull(stable.get(safety));
+  }
+
+  boolean isStable(Deployment deployment) {
+    return !changing.contains(deployment);
+  }
+
+  /** Deploys a release with other declarations. Workers that are running keep theirs. */
+  void deployRandomRelease() {
+    for (Deployment deployment : changing) {
+      deploy(deployment, pickRandom(Terms.ALL));
+      // A callback's first declaration counts only if no failover loses it.
+      if (deployment.callbackDeclaredAt.isPresent() || !isReplicationStopped) {
+        deployment.hasCallback = random.nextBoolean();
+      }
+    }
   }
 
   /**
-   * Configures a worker for all contracts. If {@code pause} is present, each attempt calls that
-   * blocking callback to simulate an unresponsive worker.
+   * Changes a contract's terms, unless the new ones would hide a lost attempt. A failover loses an
+   * attempt's declaration with the attempt, and the library assumes the job's previous declaration.
+   * A rollback to that one would resend a request that the provider cannot deduplicate.
+   */
+  void deploy(Deployment deployment, Terms terms) {
+    boolean hidesLostAttempt =
+        terms.deduplicates()
+            && orders.stream()
+                .filter(order -> order.deployment == deployment)
+                .filter(
+                    order ->
+                        order.account.live().stream()
+                            .anyMatch(each -> each.isUnrecorded && !each.terms.equals(terms)))
+                .anyMatch(order -> isReplicationStopped || job(order).effect() != Effect.YES);
+    if (!hidesLostAttempt) {
+      log(deployment.name + " is now " + terms);
+      count("deployments", 1);
+      deployment.terms = terms;
+    }
+  }
+
+  List<Deployment> changingDeployments() {
+    return changing;
+  }
+
+  /**
+   * Configures a worker of the current release. If {@code pause} is present, each attempt calls
+   * that blocking callback to simulate an unresponsive worker.
    */
   Worker.Builder worker(Optional<Runnable> pause) {
     Worker.Builder worker = Worker.builder(queue);
-    for (ProviderSafety safety : ProviderSafety.values()) {
-      Charge charge = new Charge(Charge.contract(safety), this, pause);
-      boolean reconciles = reconcilesKeyedJobs || safety != ProviderSafety.PROVIDER_KEYED;
-      worker = worker.register(reconciles ? charge : charge.withoutReconciler());
+    for (Deployment deployment : deployments) {
+      deployment.hasCallback |=
+          deployment
+              .callbackDeclaredAt
+              .filter(at -> now.minus(at).compareTo(MAX_TIME_WITHOUT_CALLBACK) > 0)
+              .isPresent();
+      // A declaration that a failover may lose does not count.
+      if (deployment.hasCallback && !isReplicationStopped) {
+        if (deployment.callbackDeclaredAt.isEmpty()) {
+          new Oracle(this).check(); // notes the jobs that have finished without a callback
+        }
+        deployment.callbackDeclaredAt = Optional.of(now);
+      }
+      worker = worker.register(Charge.of(deployment, this, pause));
     }
     return worker;
   }
@@ -86,7 +165,6 @@ final class Shop {
    * have a reconciler. The rest of the test uses {@code runOnce}, which sends no heartbeats.
    */
   void registerWorker() {
-    log(reconcilesKeyedJobs ? "keyed jobs have a reconciler" : "keyed jobs have no reconciler");
     Worker worker = worker(Optional.empty()).start();
     try (worker) {
       database.awaitHeartbeat();
@@ -94,7 +172,8 @@ final class Shop {
   }
 
   void runWorker() {
-    healthyWorker
+    worker(Optional.empty())
+        .concurrency(3)
         .runOnce(1_000, Simulation.TIMEOUT)
         .stoppedBy()
         .ifPresent(
@@ -105,68 +184,74 @@ final class Shop {
 
   void advanceTime(Duration time) {
     database.advanceTime(time);
-    orders.forEach(order -> order.provider.advance(time));
     now = now.plus(time);
   }
 
-  /** Creates an order that is due immediately. Its first provider calls get the given responses. */
   Order createOrder(ProviderSafety safety, Response... responses) {
-    Order order = createDelayedOrder(safety, Duration.ZERO);
+    return createOrder(stable(safety), responses);
+  }
+
+  /** Creates an order that is due immediately. Its first provider calls get the given responses. */
+  Order createOrder(Deployment deployment, Response... responses) {
+    Order order = createDelayedOrder(deployment, Duration.ZERO);
     order.responses.addAll(List.of(responses));
     return order;
   }
 
-  Order createDelayedOrder(ProviderSafety safety, Duration delay) {
-    Order order = new Order("order-%03d".formatted(orders.size()), safety, now.plus(delay));
+  Order createDelayedOrder(Deployment deployment, Duration delay) {
+    return createOrder("order-%03d".formatted(ordersById.size()), deployment, delay);
+  }
+
+  private Order createOrder(String key, Deployment deployment, Duration delay) {
+    Order order =
+        new Order(
+            "charge-" + ordersById.size(), key, deployment, now.plus(delay), random.nextLong());
     order.enqueuedInReplayPeriod = now.compareTo(replayPeriodEnd) < 0;
+    ordersById.put(order.id, order);
     orders.add(order);
     enqueue(order);
     count("orders", 1);
     return order;
   }
 
-  /** Enqueues the order's job, either for the first time or after a failover has lost it. */
-  void enqueue(Order order) {
-    log(order.key + " is enqueued");
-    WorkRequest<String, String> request = order.contract().request(order.key, "19.99 EUR");
-    Duration delay = order.startTime.minus(now);
-    if (order.startTime.compareTo(now) > 0) {
-      request = request.delay(delay);
-    } else if (!jobIds.containsKey(order.key)) {
-      request = request.retryPolicy(pickRandom(POLICIES));
-    }
-    jobIds.put(order.key, queue.enqueueAndCommit(request).workId());
+  /** Gives a lost order's key to a new order, as a sequence does that a failover has reset. */
+  void reuseKey(Order lost) {
+    log(lost.key + " now belongs to another customer");
+    count("reused keys", 1);
+    orders.remove(lost);
+    abandonedOrders.add(lost);
+    createOrder(lost.key, lost.deployment, Duration.ZERO).responses.add(Response.LOST_REQUEST);
   }
 
-  /** Returns whether this is the order's latest job, as opposed to one that a failover lost. */
-  boolean isCurrentJob(Order order, UUID job) {
-    return job.equals(jobIds.get(order.key));
+  /** Enqueues the order's job, either for the first time or after a failover has lost it. */
+  void enqueue(Order order) {
+    log(order.key + " is enqueued as " + order.deployment.terms);
+    WorkRequest<String, String> request = order.contract().request(order.key, order.id);
+    queue.enqueueAndCommit(
+        order.startTime.compareTo(now) > 0
+            ? request.delay(order.startTime.minus(now))
+            : request.retryPolicy(pickRandom(POLICIES)));
   }
 
   void cancel(Order order) {
-    if (!job(order).state().isTerminal() && order.chargesAtCancellation.isEmpty()) {
-      log(order.key + " is canceled");
-      queue.cancel(order.contract(), order.key);
-      order.chargesAtCancellation = OptionalInt.of(order.charges());
-    }
+    WorkState state = job(order).state();
+    log(order.key + " is canceled while " + state);
+    count("cancellations, " + state, 1);
+    queue.cancel(order.contract(), order.key);
+    order.canceled = true;
   }
 
-  void deliverWebhook(Order order) {
-    if (order.charges() > 0 && job(order).state() != WorkState.LEASED) {
-      OutcomeStatus status =
-          queue.complete(
-              order.contract(),
-              job(order).providerKey(),
-              order.receipt(),
-              Evidence.applied(order.receipt()));
-      log(order.key + " gets a webhook: " + status);
-      order.successReported = true;
-      count("webhooks", 1);
-    }
+  /** Returns the order with the given {@linkplain Order#id ID}. */
+  Order order(String id) {
+    return Objects.requireNonNull(ordersById.get(id));
   }
 
-  Order order(String key) {
-    return orders.stream().filter(order -> order.key.equals(key)).findAny().orElseThrow();
+  Order order(WorkView job) {
+    return orders.stream().filter(order -> order.key.equals(job.key())).findAny().orElseThrow();
+  }
+
+  List<Order> recentOrders() {
+    return List.copyOf(orders.subList(Math.max(0, orders.size() - 24), orders.size()));
   }
 
   WorkView job(Order order) {
@@ -188,7 +273,7 @@ final class Shop {
     log.add(now + " " + event);
   }
 
-  void count(String name, long amount) {
+  synchronized void count(String name, long amount) {
     totals.merge(name, amount, Long::sum);
   }
 }
