@@ -13,6 +13,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.handofffence.Effect;
 import dev.handofffence.OutcomeStatus;
 import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkContract;
 import dev.handofffence.WorkState;
 import dev.handofffence.evidence.Bank.Operation;
 import dev.handofffence.evidence.Bank.Reply;
@@ -59,6 +60,20 @@ class WebhookMatchingTest {
     shop.run();
     assertThat(shop.bank.charges(ORDER)).isOne();
     assertThat(shop.conflicts(ORDER)).isEmpty();
+  }
+
+  @Test
+  void successForAnotherContract_doesNotHoldUpTheJobWithItsProviderKey() {
+    shop.enqueue(ORDER);
+    Operation other = shop.bank.create("refund", shop.work(ORDER).providerKey(), Bank.Status.PAID);
+    shop.deploy(WorkContract.of("refund", String.class, String.class, PROVIDER_KEYED));
+    assertThat(shop.webhook(other)).isEqualTo(OutcomeStatus.NOT_FOUND);
+
+    shop.deploy(PROVIDER_KEYED);
+    shop.run();
+
+    assertThat(shop.state(ORDER)).isEqualTo(SUCCEEDED);
+    assertThat(shop.details(ORDER).permits()).hasSize(1);
   }
 
   @ParameterizedTest

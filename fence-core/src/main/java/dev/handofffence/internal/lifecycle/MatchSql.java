@@ -113,12 +113,13 @@ public final class MatchSql {
   }
 
   /** Matches if a fact is waiting for the job with the given provider key. */
-  public static Condition hasUnmatched(Field<Long> scopeKey, Field<UUID> providerKey) {
+  public static Condition hasUnmatched(Field<Long> scopeKey, Field<String> contract, Field<UUID> providerKey) {
     return field(
             selectOne()
                 .from(UNMATCHED_OUTCOME)
                 .where(isTrue(UNMATCHED_OUTCOME.SCOPE_KEY.eq(scopeKey)))
                 .and(UNMATCHED_OUTCOME.PROVIDER_KEY.eq(providerKey))
+                .and(UNMATCHED_OUTCOME.CONTRACT_NAME.eq(contract))
                 .limit(inline(1)))
         .isNotNull();
   }
