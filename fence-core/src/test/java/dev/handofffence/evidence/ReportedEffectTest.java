@@ -208,6 +208,26 @@ class ReportedEffectTest {
     assertThat(shop.bank.charges(ORDER)).isOne();
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void callbackThatWaitedDuringAFailover_isFollowedByAnotherOnceTheEffectIsKnown(boolean wasLossless) {
+    shop.enqueue(ORDER);
+    shop.cancel(ORDER);
+    shop.disconnectStandby();
+    shop.failOver();
+    shop.run();
+
+    if (wasLossless) {
+      shop.confirmNoDataLoss();
+    } else {
+      shop.resolve(shop.byId(ORDER), Evidence.notApplied());
+    }
+    shop.run();
+
+    assertThat(shop.callbacks(ORDER))
+        .containsExactly(new Callback(CANCELED, Effect.UNKNOWN), new Callback(CANCELED, Effect.NO));
+  }
+
   @Test
   void attemptCode_remainsVisibleWhileTheJobIsSuspended() {
     shop.deploy(RECONCILE_BEFORE_RETRY);

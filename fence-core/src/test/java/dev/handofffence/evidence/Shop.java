@@ -299,6 +299,10 @@ final class Shop implements AutoCloseable {
     operator.disableScope(Store.SCOPE, AUDIT);
   }
 
+  void confirmNoDataLoss() {
+    operator.confirmNoDataLoss(operator.failovers().get(0).id(), AUDIT);
+  }
+
   void acknowledgeFailover() {
     operator.acknowledgeFailover(1, AUDIT);
   }

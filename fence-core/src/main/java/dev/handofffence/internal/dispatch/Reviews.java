@@ -64,6 +64,16 @@ public final class Reviews {
     Binds binds = binds(facts).set(PreambleSql.LOCK_TIMEOUT, LOCK_TIMEOUT);
     RoundTrip check = MatchSql.check(new RoundTrip().add(ENTER, binds), store, facts);
     List<JobKey> jobs = MatchSql.matched(check.send(runtime, null));
+    return reviewEach(runtime, jobs);
+  }
+
+  /**
+   * Reviews jobs in any state, each in its own transaction. Skips a job that stays locked.
+   *
+   * @return the number of jobs given
+   */
+  public int reviewEach(Connection runtime, List<JobKey> jobs) throws SQLException {
+    Binds binds = binds(jobs).set(PreambleSql.LOCK_TIMEOUT, LOCK_TIMEOUT);
     for (JobKey job : jobs) {
       try {
         OwnTransaction.run(runtime, transaction -> addFacts(transaction, binds, job));
