@@ -222,6 +222,7 @@ from
         where (
           ((durable.unmatched_outcome.scope_key = durable.work.scope_key) is true)
           and durable.unmatched_outcome.provider_key = durable.work.provider_key
+          and durable.unmatched_outcome.contract_name = durable.work.contract_name
         )
         fetch next 1 rows only
       ) is not null) as has_unmatched

@@ -107,7 +107,8 @@ select
   job.effect,
   job.code,
   job.reference,
-  job.work_version
+  job.work_version,
+  job.needs_review
 from
   claimed,
   lateral (
@@ -166,7 +167,20 @@ from
           )
           as varchar
         )
-      ) as work_version
+      ) as work_version,
+      (((
+        durable.work.effect = cast('no' as durable.effect)
+        and (
+          durable.work.epoch_no <> (
+            select durable.timeline.epoch_no
+            from durable.timeline
+          )
+          or durable.work.failover_no < (
+            select durable.timeline.lossy_failover_no
+            from durable.timeline
+          )
+        )
+      )) is true) as needs_review
     from durable.work
       join durable.work_state
         on (

@@ -210,7 +210,8 @@ class ReportedEffectTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void callbackThatWaitedDuringAFailover_isFollowedByAnotherOnceTheEffectIsKnown(boolean wasLossless) {
+  void callbackThatWaitedDuringAFailover_isFollowedByAnotherOnceTheEffectIsKnown(
+      boolean wasLossless) {
     shop.enqueue(ORDER);
     shop.cancel(ORDER);
     shop.disconnectStandby();

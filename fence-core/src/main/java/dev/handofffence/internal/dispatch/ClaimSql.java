@@ -172,7 +172,8 @@ final class ClaimSql {
                 WORK.IDEMPOTENCY_KEY,
                 WORK.PROVIDER_KEY,
                 WORK.HEADERS,
-                field(MatchSql.hasUnmatched(WORK.SCOPE_KEY, WORK.CONTRACT_NAME, WORK.PROVIDER_KEY)).as(HAS_UNMATCHED))
+                field(MatchSql.hasUnmatched(WORK.SCOPE_KEY, WORK.CONTRACT_NAME, WORK.PROVIDER_KEY))
+                    .as(HAS_UNMATCHED))
             .from(WORK)
             .where(WORK.SCOPE_KEY.eq(leased(DISPATCH.SCOPE_KEY)))
             .and(WORK.WORK_ID.eq(leased(DISPATCH.WORK_ID)))

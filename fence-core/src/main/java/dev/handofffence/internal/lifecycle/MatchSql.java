@@ -113,7 +113,8 @@ public final class MatchSql {
   }
 
   /** Matches if a fact is waiting for the job with the given provider key. */
-  public static Condition hasUnmatched(Field<Long> scopeKey, Field<String> contract, Field<UUID> providerKey) {
+  public static Condition hasUnmatched(
+      Field<Long> scopeKey, Field<String> contract, Field<UUID> providerKey) {
     return field(
             selectOne()
                 .from(UNMATCHED_OUTCOME)
