@@ -47,7 +47,7 @@ public final class Job {
   /**
    * A job's facts.
    *
-   * @param outcomes the facts in {@code outcome}, in the order of their entries
+   * @param outcomes the facts in the outcome table, in the order of their entries
    * @param unmatched the facts that were reported before they could be matched to the job, by ID
    */
   record Facts(List<Permit> permits, List<Fact> outcomes, Map<UUID, Fact> unmatched) {}
