@@ -17,7 +17,8 @@ import javax.tools.ToolProvider;
 enum Mutation {
   NO_IDEMPOTENCY_WINDOW("lifecycle/Declaration", "window == null || earlier", "true || earlier"),
   NO_HANDOFF_RECORD("lifecycle/Permit", "return handedOff ||", "return true ||"),
-  LATE_EVIDENCE_DISCARDED("lifecycle/Transition", "!add(report);", "true;"),
+  LATE_EVIDENCE_DISCARDED(
+      "lifecycle/Transition", "!add(attempt.report(", "true || !add(attempt.report("),
   BULK_COMMAND_IGNORES_PREVIEWED_REVISION(
       "operator/BulkCommand", "OptionalLong.of(work.revision())", "OptionalLong.empty()"),
   BULK_RETRY_SKIPS_NOTHING(

@@ -162,9 +162,11 @@ final class Round {
   private void carelessRetry() {
     shop.createDelayedOrder(shop.stable(PROVIDER_KEYED), Duration.ofDays(3));
     Order canceled = shop.createOrder(PROVIDER_KEYED, Response.UNREACHABLE);
+    Order changed = shop.createOrder(PROVIDER_KEYED, Response.UNREACHABLE);
     shop.runWorker();
     operator.preview(WorkFilter.all());
     shop.cancel(canceled);
+    operator.retry(shop.job(changed));
     operator.confirmPreview();
     operator.retryAll(WorkFilter.all());
     shop.runWorker();
