@@ -24,7 +24,6 @@ import static org.jooq.impl.DSL.selectOne;
 import static org.jooq.impl.SQLDataType.VARCHAR;
 
 import dev.handofffence.WorkState;
-import dev.handofffence.internal.lifecycle.Change.Callback;
 import dev.handofffence.internal.lifecycle.Change.PermitUpdate;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Enums;
@@ -192,12 +191,16 @@ final class JobSql {
     add(trip, INSERT_CONFLICTS, CONFLICTS, parts(changes, change -> listOf(change.conflict)));
     add(trip, DELETE_MATCHED, MATCHED, parts(changes, c -> c.job.facts.unmatched().keySet()));
     add(trip, INSERT_EVENTS, EVENTS, parts(changes, change -> change.events));
-    add(trip, INSERT_CALLBACKS, NEW_CALLBACKS, only(changes, c -> c.callback == Callback.ADD));
+    add(
+        trip,
+        INSERT_CALLBACKS,
+        NEW_CALLBACKS,
+        only(changes, c -> c.callback == Change.Callback.ADD));
     add(
         trip,
         DELETE_CALLBACKS,
         DISCARDED_CALLBACKS,
-        only(changes, c -> c.callback == Callback.DISCARD));
+        only(changes, c -> c.callback == Change.Callback.DISCARD));
     return trip;
   }
 

@@ -70,6 +70,7 @@ class ArrivalOrderTest {
     }
 
     /** Returns a number that identifies the step. */
+    @SuppressWarnings("EnumOrdinal") // The number is never stored.
     char code() {
       int operation = reference == null ? 0 : reference.charAt(0) - 'a' + 1;
       return (char) (((type.ordinal() * 8 + attempt) * 8 + kind.ordinal()) * 4 + operation);
