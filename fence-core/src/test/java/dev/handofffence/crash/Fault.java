@@ -170,11 +170,11 @@ enum Fault {
     @Override
     List<Mutation> mutations() {
       return List.of(
-          new Mutation("lifecycle/Transition", "else if (row.state.isTerminal()) { return; }", ""),
           new Mutation(
               "lifecycle/Transition",
-              "isCredited ? PermitState.APPLIED",
-              "isCredited || job.isFinished() ? PermitState.APPLIED"));
+              "PermitState state = ledger.stateOf(permit);",
+              "PermitState state = PermitState.APPLIED;"),
+          new Mutation("lifecycle/Transition", "&& state == PermitState.NO_EFFECT", ""));
     }
   },
 
