@@ -245,16 +245,21 @@ class FailoverRecoveryTest {
     merchant.unreachable = true;
     merchant.run();
     merchant.unreachable = false;
+    var dueTimes = operator.list(WorkFilter.all(), 10).stream().map(WorkView::dueAt).toList();
     failOver();
     merchant.run();
 
-    assertThat(merchant.states("order")).containsExactly(READY, READY, SUSPENDED, SUSPENDED);
+    // The idempotency window of the keyed job ends before the job is due.
+    assertThat(merchant.states("order")).containsExactly(READY, SUSPENDED, SUSPENDED, SUSPENDED);
     WorkView keyed = operator.list(WorkFilter.all().withContract("PROVIDER_KEYED"), 1).get(0);
-    assertThat(keyed.repeatUntil().orElseThrow()).isBefore(keyed.dueAt().orElseThrow());
+    assertThat(keyed.repeatUntil().orElseThrow()).isBefore(keyed.notBefore().orElseThrow());
 
     assertThat(operator.confirmNoDataLoss(1, AUDIT)).isEqualTo(4);
     merchant.run();
     assertThat(merchant.states("order")).containsOnly(READY);
+    assertThat(operator.list(WorkFilter.all(), 10))
+        .map(WorkView::dueAt)
+        .containsExactlyInAnyOrderElementsOf(dueTimes);
     assertThat(merchant.charges("order")).containsOnly(0);
   }
 
