@@ -82,11 +82,6 @@ public final class Change {
     return isEmpty;
   }
 
-  /** Whether the cause reported nothing that was not known already. */
-  public boolean isRepeat() {
-    return isRepeat;
-  }
-
   /** Whether the job's effect differs from the one that was stored. */
   boolean changesEffect() {
     return row.effect != job.row.effect;

@@ -45,7 +45,7 @@ class TransitionPropertiesTest {
           if (!run.reports.isEmpty()) {
             Cause report = run.oneOf(run.reports);
             Change change = reviewed.change(report);
-            assertThat(change.isEmpty() && change.isRepeat()).as("repeat of %s", report).isTrue();
+            assertThat(change.isEmpty() && change.isRepeat).as("repeat of %s", report).isTrue();
           }
         });
   }

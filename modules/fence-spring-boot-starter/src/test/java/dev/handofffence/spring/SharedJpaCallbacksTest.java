@@ -99,19 +99,24 @@ class SharedJpaCallbacksTest {
       database.execute(
           "create table deposit (tx bigint); insert into balance (id, amount) values (1, 0)");
 
-      context
-          .getBean(WorkQueue.class)
-          .enqueueAllAndCommit(
-              IntStream.range(0, JOBS).mapToObj(n -> CONTRACT.request("d" + n, "")).toList());
+      // Only callbacks that have been fast share a transaction, which may take several rounds.
+      int jobs = 0;
+      while (database.queryForObject("select count(distinct tx) from deposit", int.class) == jobs) {
+        assertThat(jobs).as("callbacks without a shared transaction").isLessThan(100 * JOBS);
+        int total = jobs + JOBS;
+        context
+            .getBean(WorkQueue.class)
+            .enqueueAllAndCommit(
+                IntStream.range(jobs, total).mapToObj(n -> CONTRACT.request("d" + n, "")).toList());
+        Eventually.that(
+            () ->
+                assertThat(database.queryForObject("select count(*) from deposit", int.class))
+                    .isEqualTo(total));
+        jobs = total;
+      }
 
-      Eventually.that(
-          () ->
-              assertThat(database.queryForObject("select count(*) from deposit", int.class))
-                  .isEqualTo(JOBS));
-      assertThat(database.queryForObject("select count(distinct tx) from deposit", int.class))
-          .isLessThan(JOBS);
       assertThat(database.queryForObject("select amount from balance", int.class))
-          .isEqualTo(2 * JOBS);
+          .isEqualTo(2 * jobs);
     }
   }
 }
