@@ -231,7 +231,7 @@ class SharedCallbacksTest {
       boolean hasNeighbor =
           tx.fetchCount(DSL.table("app.ledger"), DSL.condition("tx = txid_current()")) > 1;
       synchronized (culprit) {
-        if (!hasNeighbor || !culprit.get().isEmpty()) {
+        if (!hasNeighbor || !"".equals(culprit.get())) {
           return;
         }
         culprit.set(work.key());

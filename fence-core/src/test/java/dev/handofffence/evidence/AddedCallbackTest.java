@@ -9,7 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.handofffence.Effect;
 import dev.handofffence.WorkState;
 import dev.handofffence.evidence.Bank.Reply;
-import dev.handofffence.evidence.Shop.Callback;
+import dev.handofffence.evidence.Shop.Notification;
 import dev.handofffence.worker.Worker;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -34,7 +34,7 @@ class AddedCallbackTest {
 
     shop.settle();
 
-    assertThat(shop.callbacks(ORDER)).containsExactly(new Callback(state, effect));
+    assertThat(shop.callbacks(ORDER)).containsExactly(new Notification(state, effect));
   }
 
   @Test
@@ -47,7 +47,7 @@ class AddedCallbackTest {
     shop.webhook(shop.bank.first(ORDER).pay());
     shop.runLater();
 
-    assertThat(shop.callbacks(ORDER)).containsExactly(new Callback(SUCCEEDED, Effect.YES));
+    assertThat(shop.callbacks(ORDER)).containsExactly(new Notification(SUCCEEDED, Effect.YES));
   }
 
   @ParameterizedTest
@@ -64,7 +64,7 @@ class AddedCallbackTest {
 
     shop.runLater();
 
-    assertThat(shop.callbacks(ORDER)).containsExactly(new Callback(CANCELED, Effect.NO));
+    assertThat(shop.callbacks(ORDER)).containsExactly(new Notification(CANCELED, Effect.NO));
   }
 
   @Test
@@ -76,7 +76,7 @@ class AddedCallbackTest {
 
     shop.runLater();
 
-    assertThat(shop.callbacks(ORDER)).containsExactly(new Callback(CANCELED, Effect.NO));
+    assertThat(shop.callbacks(ORDER)).containsExactly(new Notification(CANCELED, Effect.NO));
   }
 
   @ParameterizedTest
@@ -90,7 +90,7 @@ class AddedCallbackTest {
 
     shop.runLater();
 
-    assertThat(shop.callbacks(ORDER)).containsExactly(new Callback(state, effect));
+    assertThat(shop.callbacks(ORDER)).containsExactly(new Notification(state, effect));
   }
 
   @Test
@@ -108,6 +108,6 @@ class AddedCallbackTest {
 
     shop.runLater();
 
-    assertThat(shop.callbacks(ORDER)).containsExactly(new Callback(SUCCEEDED, Effect.YES));
+    assertThat(shop.callbacks(ORDER)).containsExactly(new Notification(SUCCEEDED, Effect.YES));
   }
 }

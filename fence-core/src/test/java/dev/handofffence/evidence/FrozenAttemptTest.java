@@ -16,7 +16,7 @@ import dev.handofffence.Effect;
 import dev.handofffence.Evidence;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.evidence.Bank.Reply;
-import dev.handofffence.evidence.Shop.Callback;
+import dev.handofffence.evidence.Shop.Notification;
 import dev.handofffence.operator.WorkConflict;
 import java.time.Duration;
 import java.util.function.Consumer;
@@ -118,7 +118,8 @@ class FrozenAttemptTest {
     assertThat(shop.bank.charges(ORDER)).isOne();
     assertThat(shop.effect(ORDER)).isEqualTo(Effect.UNKNOWN);
     assertThat(shop.callbacks(ORDER))
-        .containsExactly(new Callback(CANCELED, Effect.NO), new Callback(CANCELED, Effect.UNKNOWN));
+        .containsExactly(
+            new Notification(CANCELED, Effect.NO), new Notification(CANCELED, Effect.UNKNOWN));
 
     shop.retry(shop.byId(ORDER).includingCanceled());
     shop.runLater();

@@ -18,7 +18,7 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.RetryPolicy;
 import dev.handofffence.WorkState;
 import dev.handofffence.evidence.Bank.Operation;
-import dev.handofffence.evidence.Shop.Callback;
+import dev.handofffence.evidence.Shop.Notification;
 import java.time.Duration;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -76,7 +76,7 @@ class LostAttemptTest {
     shop.settle();
 
     assertThat(shop.bank.charges(ORDER)).isOne();
-    assertThat(shop.callbacks(ORDER)).containsExactly(new Callback(SUCCEEDED, Effect.YES));
+    assertThat(shop.callbacks(ORDER)).containsExactly(new Notification(SUCCEEDED, Effect.YES));
   }
 
   @Test
@@ -89,7 +89,7 @@ class LostAttemptTest {
     shop.settle();
 
     assertThat(shop.bank.charges(ORDER)).isZero();
-    assertThat(shop.callbacks(ORDER)).containsExactly(new Callback(FAILED, Effect.NO));
+    assertThat(shop.callbacks(ORDER)).containsExactly(new Notification(FAILED, Effect.NO));
   }
 
   @ParameterizedTest
@@ -113,7 +113,7 @@ class LostAttemptTest {
     shop.runLater();
 
     assertThat(shop.bank.requests(ORDER)).isOne();
-    assertThat(shop.callbacks(ORDER)).containsExactly(new Callback(SUCCEEDED, Effect.YES));
+    assertThat(shop.callbacks(ORDER)).containsExactly(new Notification(SUCCEEDED, Effect.YES));
     assertThat(shop.conflicts(ORDER)).isEmpty();
   }
 
@@ -179,12 +179,12 @@ class LostAttemptTest {
     shop.runLater();
     assertThat(shop.bank.charges(ORDER)).isOne();
     assertThat(shop.effect(ORDER)).isEqualTo(Effect.UNKNOWN);
-    assertThat(shop.callbacks(ORDER)).containsExactly(new Callback(state, Effect.NO));
+    assertThat(shop.callbacks(ORDER)).containsExactly(new Notification(state, Effect.NO));
 
     shop.webhook(shop.bank.first(ORDER));
     shop.runLater();
     assertThat(shop.callbacks(ORDER))
-        .containsExactly(new Callback(state, Effect.NO), new Callback(state, Effect.YES));
+        .containsExactly(new Notification(state, Effect.NO), new Notification(state, Effect.YES));
   }
 
   private void loseTheRun(ProviderSafety safety) {

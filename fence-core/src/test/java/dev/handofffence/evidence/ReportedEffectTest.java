@@ -22,8 +22,8 @@ import dev.handofffence.WorkExit;
 import dev.handofffence.WorkState;
 import dev.handofffence.evidence.Bank.Operation;
 import dev.handofffence.evidence.Bank.Reply;
-import dev.handofffence.evidence.Shop.Callback;
 import dev.handofffence.evidence.Shop.Match;
+import dev.handofffence.evidence.Shop.Notification;
 import dev.handofffence.operator.WorkCount;
 import dev.handofffence.operator.WorkFilter;
 import java.time.Duration;
@@ -62,7 +62,8 @@ class ReportedEffectTest {
 
     assertThat(shop.bank.charges(ORDER)).isOne();
     assertThat(shop.callbacks(ORDER))
-        .containsExactly(new Callback(CANCELED, Effect.NO), new Callback(CANCELED, Effect.YES));
+        .containsExactly(
+            new Notification(CANCELED, Effect.NO), new Notification(CANCELED, Effect.YES));
   }
 
   @Test
@@ -78,7 +79,7 @@ class ReportedEffectTest {
     assertThat(shop.effect(ORDER)).isEqualTo(Effect.YES);
     assertThat(shop.callbacks(ORDER))
         .containsExactly(
-            new Callback(SUCCEEDED, Effect.YES), new Callback(SUCCEEDED, Effect.UNKNOWN));
+            new Notification(SUCCEEDED, Effect.YES), new Notification(SUCCEEDED, Effect.UNKNOWN));
   }
 
   @ParameterizedTest
@@ -145,7 +146,7 @@ class ReportedEffectTest {
     assertThat(shop.bank.charges(ORDER)).isZero();
     assertThat(shop.callbacks(ORDER)).isEmpty();
     assertThatThrownBy(() -> shop.work(ORDER)).isInstanceOf(FenceException.class);
-    assertThat(shop.callbacks("other")).containsExactly(new Callback(SUCCEEDED, Effect.YES));
+    assertThat(shop.callbacks("other")).containsExactly(new Notification(SUCCEEDED, Effect.YES));
   }
 
   @ParameterizedTest
@@ -226,7 +227,8 @@ class ReportedEffectTest {
     shop.run();
 
     assertThat(shop.callbacks(ORDER))
-        .containsExactly(new Callback(CANCELED, Effect.UNKNOWN), new Callback(CANCELED, Effect.NO));
+        .containsExactly(
+            new Notification(CANCELED, Effect.UNKNOWN), new Notification(CANCELED, Effect.NO));
   }
 
   @Test

@@ -76,7 +76,7 @@ final class Shop implements AutoCloseable {
   }
 
   /** What a completion callback that committed was told. */
-  record Callback(WorkState state, Effect effect) {}
+  record Notification(WorkState state, Effect effect) {}
 
   final Bank bank = new Bank();
 
@@ -230,12 +230,12 @@ final class Shop implements AutoCloseable {
   }
 
   /** Returns the completion callbacks that committed for an order, oldest first. */
-  List<Callback> callbacks(String order) {
+  List<Notification> callbacks(String order) {
     return DSL.using(store.database.superuser(), SQLDialect.POSTGRES)
         .fetch("SELECT state, effect FROM public.callback_log WHERE name = ? ORDER BY id", order)
         .map(
             row ->
-                new Callback(
+                new Notification(
                     WorkState.valueOf(row.get(0, String.class)),
                     Effect.valueOf(row.get(1, String.class))));
   }

@@ -17,8 +17,8 @@ import dev.handofffence.WorkContract;
 import dev.handofffence.WorkState;
 import dev.handofffence.evidence.Bank.Operation;
 import dev.handofffence.evidence.Bank.Reply;
-import dev.handofffence.evidence.Shop.Callback;
 import dev.handofffence.evidence.Shop.Match;
+import dev.handofffence.evidence.Shop.Notification;
 import dev.handofffence.operator.SuspendReason;
 import dev.handofffence.operator.WorkConflict;
 import java.sql.SQLException;
@@ -110,7 +110,7 @@ class WebhookMatchingTest {
     shop.resolve(shop.byId(ORDER), Shop.evidence(paid));
     shop.run();
     assertThat(shop.bank.requests(ORDER)).isZero();
-    assertThat(shop.callbacks(ORDER)).containsExactly(new Callback(SUCCEEDED, Effect.YES));
+    assertThat(shop.callbacks(ORDER)).containsExactly(new Notification(SUCCEEDED, Effect.YES));
   }
 
   @Test
@@ -155,7 +155,7 @@ class WebhookMatchingTest {
     shop.runLater();
 
     assertThat(shop.bank.requests(ORDER)).isOne();
-    assertThat(shop.callbacks(ORDER)).containsExactly(new Callback(state, effect));
+    assertThat(shop.callbacks(ORDER)).containsExactly(new Notification(state, effect));
     assertThat(shop.conflicts(ORDER)).isEmpty();
   }
 

@@ -51,7 +51,9 @@ class FenceAfterFailoverTest {
     REVIEWED
   }
 
-  @Parameter Entry entry;
+  @SuppressWarnings("NullAway.Init") // JUnit sets the field
+  @Parameter
+  Entry entry;
 
   @AutoClose private final Store store = new Store();
   private final WorkContract<String, String> contract =
