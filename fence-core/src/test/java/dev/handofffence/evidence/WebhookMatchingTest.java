@@ -63,6 +63,20 @@ class WebhookMatchingTest {
   }
 
   @Test
+  void successThatOnlyAFailoverExplained_standsIfNoDataWasLost() {
+    shop.enqueue(ORDER);
+    shop.disconnectStandby();
+    shop.failOver();
+    Operation paid = shop.bank.create(ORDER, shop.work(ORDER).providerKey(), Bank.Status.PAID);
+    shop.webhook(paid);
+
+    shop.confirmNoDataLoss();
+
+    assertThat(shop.webhook(paid)).isEqualTo(OutcomeStatus.DUPLICATE);
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.YES);
+  }
+
+  @Test
   void successForAnotherContract_doesNotHoldUpTheJobWithItsProviderKey() {
     shop.enqueue(ORDER);
     Operation other = shop.bank.create("refund", shop.work(ORDER).providerKey(), Bank.Status.PAID);

@@ -157,10 +157,14 @@ public final class Job {
   /** Returns the ledger of the stored outcomes, with the given permits and additional facts. */
   Ledger ledger(List<Permit> permits, List<Fact> added) {
     Stream<Fact> stored = Stream.concat(purgedFacts(), facts.outcomes().stream());
-    return new Ledger(
-        permits,
-        Stream.concat(stored, added.stream()).filter(timeline()::supports).toList(),
-        enqueued());
+    List<Fact> all = Stream.concat(stored, added.stream()).toList();
+    Ledger ledger =
+        new Ledger(permits, all.stream().filter(timeline()::supports).toList(), enqueued());
+    if (row.effect != Effect.YES || ledger.effect() == Effect.YES) {
+      return ledger;
+    }
+    // Finding a failover lossless does not take back a success that its loss has explained.
+    return new Ledger(permits, all, enqueued());
   }
 
   /** Stands in for the facts that retention has removed, of which only the conclusion remains. */
