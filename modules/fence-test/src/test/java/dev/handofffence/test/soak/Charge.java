@@ -94,6 +94,7 @@ abstract class Charge implements WorkExecutor<String, String> {
     } else if (exit instanceof WorkExit.Ambiguous<?> || exit instanceof WorkExit.Pending<?>) {
       if (order.emptyLookups > emptyLookups) {
         order.reportedAfterLookup = true;
+        order.acceptedAfterLookup = exit instanceof WorkExit.Pending<?>;
       }
     }
     shop.log(order.key + " reports " + exit.getClass().getSimpleName());

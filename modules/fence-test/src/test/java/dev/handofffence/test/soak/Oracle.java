@@ -66,7 +66,9 @@ record Oracle(Shop shop) {
     boolean wasChargedTwice = order.account.mostLiveOperations() > 1;
     boolean isTrue =
         switch (kind) {
-          case DUPLICATE_EFFECT -> wasChargedTwice;
+          case DUPLICATE_EFFECT ->
+              wasChargedTwice
+                  || (order.acceptedAfterLookup && order.account.operations().size() > 1);
           case REJECTED_EFFECT -> order.wronglyResolved;
           case POSSIBLE_DUPLICATE ->
               order.reportedAfterLookup && order.handoffs > 1 && order.isPaid();

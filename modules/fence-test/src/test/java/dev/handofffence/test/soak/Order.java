@@ -110,6 +110,9 @@ final class Order {
    */
   volatile boolean reportedAfterLookup;
 
+  /** Whether such a report was "accepted". For all that is known, the operation is still live. */
+  volatile boolean acceptedAfterLookup;
+
   /** How many lookups have found no live operation. */
   volatile int emptyLookups;
 
