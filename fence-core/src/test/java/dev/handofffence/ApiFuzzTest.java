@@ -5,9 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.FailoverAdmin;
+import dev.handofffence.operator.FlowAdmin;
 import dev.handofffence.operator.FlowTarget;
+import dev.handofffence.operator.ScheduleAdmin;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.operator.WorkerAdmin;
 import dev.handofffence.store.RetentionPolicy;
 import dev.handofffence.store.WorkStore;
 import dev.handofffence.worker.Worker;
@@ -149,7 +153,13 @@ class ApiFuzzTest {
     try (HikariDataSource pool = new HikariDataSource()) {
       pool.setDataSource(store.database.owner());
       pool.setMaximumPoolSize(2);
-      fuzz(WorkOperator.class, WorkOperator.of(pool), () -> {});
+      WorkOperator operator = WorkOperator.of(pool);
+      fuzz(WorkOperator.class, operator, () -> {});
+      fuzz(FlowAdmin.class, operator.flow(), () -> {});
+      fuzz(ScheduleAdmin.class, operator.schedules(), () -> {});
+      fuzz(FailoverAdmin.class, operator.failovers(), () -> {});
+      fuzz(WorkerAdmin.class, operator.workers(), () -> {});
+
       fuzz(WorkStore.class, WorkStore.of(pool), () -> {});
     }
   }

@@ -1,6 +1,6 @@
 package org.example.encapsulation;
 
-import dev.handofffence.internal.dispatch.Claim;
+import dev.handofffence.internal.claim.Claim;
 
 /**
  * Sample application code for {@code EncapsulationCheck}. It must fail to compile, because the

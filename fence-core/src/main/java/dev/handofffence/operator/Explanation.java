@@ -18,7 +18,7 @@ public record Explanation(String text, Optional<Instant> until) {
    * longer wait is reported.
    *
    * @param work the job
-   * @param flow the result of {@link WorkOperator#waiting} for the job
+   * @param flow the result of {@link FlowAdmin#waiting} for the job
    * @return the explanation
    */
   public static Explanation of(WorkView work, Optional<FlowWait> flow) {

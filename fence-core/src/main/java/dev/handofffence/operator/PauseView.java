@@ -5,7 +5,7 @@ import java.time.Instant;
 /**
  * An active pause.
  *
- * @param target the paused jobs; pass it to {@link WorkOperator#resume(FlowTarget, AuditInfo)}
+ * @param target the paused jobs; pass it to {@link FlowAdmin#resume(FlowTarget, AuditInfo)}
  * @param pausedAt when the pause began
  * @param actor who paused the jobs
  * @param reason the reason that was given

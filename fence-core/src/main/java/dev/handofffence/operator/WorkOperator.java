@@ -2,15 +2,11 @@ package dev.handofffence.operator;
 
 import dev.handofffence.Evidence;
 import dev.handofffence.FenceException;
-import dev.handofffence.Limit;
 import dev.handofffence.ProviderSafety;
-import dev.handofffence.internal.operator.StoreOperator;
-import java.time.Duration;
+import dev.handofffence.internal.facade.StoreOperator;
 import java.time.Instant;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.function.Consumer;
 import javax.sql.DataSource;
 
@@ -248,9 +244,9 @@ public interface WorkOperator {
 
   /**
    * Creates an operator that evaluates commands without changing anything. Each command returns the
-   * result that it would have if it were applied, and {@link #prepareSwitchover} does not wait.
-   * Flow control and schedule commands are executed and rolled back, so they briefly hold their
-   * locks. To apply a command to exactly the jobs that were previewed:
+   * result that it would have if it were applied, and {@link FailoverAdmin#prepareSwitchover} does
+   * not wait. Flow control and schedule commands are executed and rolled back, so they briefly hold
+   * their locks. To apply a command to exactly the jobs that were previewed:
    *
    * <pre>{@code
    * Preview preview = operator.dryRun().retry(filter, audit).preview();
@@ -286,204 +282,15 @@ public interface WorkOperator {
    */
   long disableScope(String scope, AuditInfo audit);
 
-  /**
-   * Stops workers from claiming the target's jobs until the target is resumed. No permit is granted
-   * after this method returns (protocol section 4). The pause does not affect enqueueing,
-   * reconcilers, completion callbacks or jobs that are already claimed. Paused jobs consume neither
-   * attempts nor retry budget, but their deadlines still apply.
-   *
-   * @param target the jobs to pause
-   * @param audit the reason, actor and command ID
-   * @return false if the target was already paused, or if a command with this ID has paused it
-   *     before
-   * @throws FenceException DUR145 if the provider or contract is unknown, DUR113 if the scope is
-   *     unknown, DUR118 if claims in progress do not finish within a minute, DUR102 if the command
-   *     is repeated with another actor or reason
-   */
-  boolean pause(FlowTarget target, AuditInfo audit);
+  /** {@return the queries and commands for pauses and provider limits} */
+  FlowAdmin flow();
 
-  /**
-   * Removes the pause with exactly this target; overlapping pauses remain. For a provider, also
-   * closes the circuit breaker and ends a {@code Retry-After} hold. Workers see the change within
-   * about a second.
-   *
-   * @param target the jobs to resume
-   * @param audit the reason, actor and command ID
-   * @return whether anything changed
-   * @throws FenceException as for {@link #pause}
-   */
-  boolean resume(FlowTarget target, AuditInfo audit);
+  /** {@return the queries and commands for schedules} */
+  ScheduleAdmin schedules();
 
-  /**
-   * Overrides the limit that the application declares for a provider, or for that provider's jobs
-   * in one scope. The override replaces both the concurrency limit and the rate limit. It remains
-   * in effect when the application is redeployed.
-   *
-   * @param target a provider, optionally in one scope
-   * @param limit the new limit
-   * @param audit the reason, actor and command ID
-   * @throws FenceException DUR100 if the target is not a provider; otherwise as for {@link #pause}
-   */
-  void overrideLimit(FlowTarget target, Limit limit, AuditInfo audit);
+  /** {@return the queries and commands for failovers and switchovers} */
+  FailoverAdmin failovers();
 
-  /**
-   * Removes an override, so that the limit declared by the application applies again.
-   *
-   * @param target a provider, optionally in one scope
-   * @param audit the reason, actor and command ID
-   * @return whether there was an override
-   * @throws FenceException as for {@link #overrideLimit}
-   */
-  boolean resetLimit(FlowTarget target, AuditInfo audit);
-
-  /** {@return the active pauses, oldest first} */
-  List<PauseView> pauses();
-
-  /**
-   * {@return the providers, ordered by name} Each provider is followed by an entry for each scope
-   * that has its own limit override, hold or open circuit breaker.
-   */
-  List<ProviderView> providers();
-
-  /**
-   * Explains why flow control currently prevents a job from being claimed.
-   *
-   * @param work a job from {@link #list}
-   * @return the longest wait, or empty if there is none or the job is not ready
-   */
-  Optional<FlowWait> waiting(WorkView work);
-
-  /** {@return up to 1,000 workers, most recent heartbeat first} */
-  List<WorkerView> workers();
-
-  /** {@return the detected failovers and restores, newest first (protocol section 4)} */
-  List<FailoverView> failovers();
-
-  /**
-   * Checks for a failover or restore that {@link #failovers} does not list yet. This method changes
-   * nothing. The failover is recorded by the next worker that runs, the next enqueue, or the next
-   * operator command that changes jobs. The affected jobs are then ambiguous.
-   *
-   * @return the kind of the unrecorded failover, or empty if there is none
-   */
-  Optional<FailoverView.Kind> pendingFailover();
-
-  /**
-   * Counts the jobs that are still ambiguous because of each failover. The count includes jobs
-   * enqueued in the failover's replay period, and excludes jobs that were already ambiguous before
-   * the failover. Reads every unfinished job.
-   *
-   * @return the number of jobs by {@linkplain FailoverView#id failover ID}; failovers without such
-   *     jobs are omitted
-   */
-  Map<Integer, Long> ambiguousJobsByFailover();
-
-  /**
-   * Records that a failover was reviewed, which clears the data loss warning (DUR410) and the
-   * corresponding monitoring alert. Ambiguous jobs stay ambiguous. Idempotent.
-   *
-   * @param failoverId see {@link FailoverView#id}
-   * @param audit the actor and reason
-   * @throws dev.handofffence.FenceException DUR100 if the failover does not exist
-   */
-  void acknowledgeFailover(int failoverId, AuditInfo audit);
-
-  /**
-   * Declares that a failover lost no commits, and acknowledges it. Jobs can then continue if this
-   * failover was the only reason that they were ambiguous. <b>If commits were lost, these jobs can
-   * repeat their effects.</b>
-   *
-   * <p>The command records the declaration, and then updates the jobs in transactions of up to 500.
-   * If it is interrupted, repeat it.
-   *
-   * @param failoverId see {@link FailoverView#id}
-   * @param audit the actor and reason
-   * @return the number of jobs that are no longer ambiguous
-   * @throws dev.handofffence.FenceException DUR100 if the failover does not exist; DUR118 if open
-   *     transactions block the command for one minute
-   */
-  long confirmNoDataLoss(int failoverId, AuditInfo audit);
-
-  /**
-   * Pauses all claims for a planned switchover, and waits for running attempts to finish. The wait
-   * is limited to half the duration of the pause. Enqueueing continues.
-   *
-   * <p>If a worker connects to the new primary before the pause ends, the library knows that claims
-   * were still paused at the switchover. The jobs that were waiting cannot have started on the old
-   * primary, so they do not become ambiguous.
-   *
-   * <p>The pause can be extended but not shortened. If it could be ended early, the switchover
-   * might lose that update. The new primary would still show the pause, and the library would
-   * wrongly conclude that no jobs had been claimed.
-   *
-   * @param pause how long to pause, from one second to one hour
-   * @return true if no attempt is running; false on timeout or interrupt. Attempts that still run
-   *     during the switchover become ambiguous
-   * @throws dev.handofffence.FenceException DUR100 if the pause is out of range; DUR118 if open
-   *     transactions block the command for one minute
-   */
-  boolean prepareSwitchover(Duration pause);
-
-  /**
-   * Stops a worker from claiming jobs, starting with its next heartbeat.
-   *
-   * @param workerId the ID from {@link #workers}
-   * @return false if the worker is unknown or has stopped
-   */
-  boolean drain(UUID workerId);
-
-  /**
-   * Lets a drained worker claim jobs again, starting with its next heartbeat.
-   *
-   * @param workerId the ID from {@link #workers}
-   * @return false if the worker is unknown or has stopped
-   */
-  boolean resume(UUID workerId);
-
-  /**
-   * Lists schedules in the order of their next run, so that overdue schedules come first. Schedules
-   * of disabled scopes are omitted.
-   *
-   * @param search a scope, a contract name or a prefix of the schedule name; empty for all
-   * @param limit the maximum number of results, from 1 to 1,000
-   * @return the schedules
-   */
-  List<ScheduleView> schedules(String search, int limit);
-
-  /** {@return the number of schedules by contract and status} */
-  List<ScheduleView.Count> scheduleCounts();
-
-  /**
-   * Pauses a schedule. Workers skip its runs until it is resumed; existing jobs are not affected.
-   *
-   * @param scope the schedule's scope
-   * @param name the schedule's name
-   * @param audit the reason and actor to record
-   * @return whether this call changed the schedule
-   * @throws dev.handofffence.FenceException DUR150 if the schedule does not exist
-   */
-  boolean pauseSchedule(String scope, String name, AuditInfo audit);
-
-  /**
-   * Resumes a schedule. Runs that were skipped during the pause are not enqueued.
-   *
-   * @param scope the schedule's scope
-   * @param name the schedule's name
-   * @param audit the reason and actor to record
-   * @return whether this call changed the schedule
-   * @throws dev.handofffence.FenceException DUR150 if the schedule does not exist
-   */
-  boolean resumeSchedule(String scope, String name, AuditInfo audit);
-
-  /**
-   * Deletes a schedule, but not its jobs. If a worker still declares the schedule, that worker
-   * recreates it within a minute.
-   *
-   * @param scope the schedule's scope
-   * @param name the schedule's name
-   * @param audit the reason and actor to record
-   * @return whether this call changed the schedule
-   * @throws dev.handofffence.FenceException DUR150 if the schedule does not exist
-   */
-  boolean deleteSchedule(String scope, String name, AuditInfo audit);
+  /** {@return the queries and commands for workers} */
+  WorkerAdmin workers();
 }

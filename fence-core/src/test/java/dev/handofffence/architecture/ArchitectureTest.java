@@ -107,6 +107,16 @@ class ArchitectureTest {
           .ignoreDependency(ENTRY_POINTS, resideInAPackage(INTERNAL));
 
   @ArchTest
+  static final ArchRule workersAndEnqueueing_doNotDependOnQueries =
+      noClasses()
+          .that()
+          .resideInAnyPackage(
+              "..internal.worker", "..internal.enqueue", "..internal.claim", "..internal.lifecycle")
+          .should()
+          .dependOnClassesThat()
+          .resideInAPackage("..internal.query");
+
+  @ArchTest
   static final ArchRule sql_isDefinedInSqlClasses =
       noClasses()
           .that()

@@ -152,8 +152,8 @@ enum Fault {
           new Mutation(
               "store/StoreCheck", "!expected.epoch().equals(store.getActiveEpoch())", "false"),
           new Mutation("store/StoreSql", ".and(STORE.ACTIVE_EPOCH.eq(EPOCH))", ""),
-          new Mutation("dispatch/PollSql", ".and(row.EPOCH_NO.eq(StoreSql.epochNo()))", ""),
-          new Mutation("dispatch/ClaimSql", ".and(candidate.EPOCH_NO.eq(StoreSql.epochNo()))", ""));
+          new Mutation("claim/PollSql", ".and(row.EPOCH_NO.eq(StoreSql.epochNo()))", ""),
+          new Mutation("claim/ClaimSql", ".and(candidate.EPOCH_NO.eq(StoreSql.epochNo()))", ""));
     }
   },
 
@@ -257,7 +257,7 @@ enum Fault {
 
     @Override
     List<Mutation> mutations() {
-      return List.of(new Mutation("queue/InsertJobsSql", ".where(wasInserted)", ""));
+      return List.of(new Mutation("enqueue/InsertJobsSql", ".where(wasInserted)", ""));
     }
   },
 

@@ -222,18 +222,18 @@ final class ProblemFixture implements AutoCloseable {
   }
 
   Problem pauseUnknownProvider() {
-    return thrownBy(() -> operator().pause(FlowTarget.ofProvider("unknown"), TICKET));
+    return thrownBy(() -> operator().flow().pause(FlowTarget.ofProvider("unknown"), TICKET));
   }
 
   Problem pauseUnknownSchedule() {
-    return thrownBy(() -> operator().pauseSchedule(SCOPE, "unknown", TICKET));
+    return thrownBy(() -> operator().schedules().pause(SCOPE, "unknown", TICKET));
   }
 
   Problem scheduleInAnUnknownZone() {
     queue().schedule(Schedule.cron("daily", "0 0 * * *", "UTC", SEND, "a note"));
     database.execute("UPDATE durable.schedule SET zone = 'Unknown/Zone', due_at = now()");
     runOnce(sending());
-    return byCode(operator().schedules("", 1).get(0).error().orElseThrow().split(":", 2)[0]);
+    return byCode(operator().schedules().list("", 1).get(0).error().orElseThrow().split(":", 2)[0]);
   }
 
   Problem disableUnknownScope() {

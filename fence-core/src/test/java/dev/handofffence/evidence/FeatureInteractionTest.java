@@ -187,7 +187,7 @@ class FeatureInteractionTest {
     payment.attempt(key -> Payment.pending("pi_2"));
     respond.run();
 
-    payment.operator.confirmNoDataLoss(1, Payment.AUDIT);
+    payment.operator.failovers().confirmNoDataLoss(1, Payment.AUDIT);
     payment.complete("pi_2", Evidence.rejected("declined"));
 
     assertThat(payment.state()).isEqualTo(WorkState.PENDING);
@@ -201,7 +201,7 @@ class FeatureInteractionTest {
     loseClaim();
     respond.run();
 
-    assertThat(payment.operator.confirmNoDataLoss(1, Payment.AUDIT)).isZero();
+    assertThat(payment.operator.failovers().confirmNoDataLoss(1, Payment.AUDIT)).isZero();
     assertThat(payment.details().work().ambiguous()).isTrue();
   }
 
@@ -211,7 +211,7 @@ class FeatureInteractionTest {
     Payment payment = new Payment(store, safety);
     loseClaim();
     payment.operator.disableScope(payment.work().scope(), Payment.AUDIT);
-    assertThat(payment.operator.confirmNoDataLoss(1, Payment.AUDIT)).isOne();
+    assertThat(payment.operator.failovers().confirmNoDataLoss(1, Payment.AUDIT)).isOne();
     String state = store.state(payment.id);
     payment.runDue();
 
@@ -246,7 +246,7 @@ class FeatureInteractionTest {
                 .releaseAfterRestore(WorkFilter.byId(payment.id), Payment.AUDIT)
                 .changed())
         .isOne();
-    store.operator().confirmNoDataLoss(1, Payment.AUDIT);
+    store.operator().failovers().confirmNoDataLoss(1, Payment.AUDIT);
     payment.runDue();
 
     assertThat(payment.sends).hasValue(0);

@@ -116,7 +116,7 @@ class RejectedOperationTest {
     }
     payment.attempt(key -> Payment.pending("pi_1"));
     if (!byResolution) {
-      payment.operator.confirmNoDataLoss(1, Payment.AUDIT);
+      payment.operator.failovers().confirmNoDataLoss(1, Payment.AUDIT);
     }
 
     assertThat(payment.complete("pi_1", DECLINED)).isEqualTo(OutcomeStatus.COMPLETED);

@@ -300,11 +300,11 @@ final class Shop implements AutoCloseable {
   }
 
   void confirmNoDataLoss() {
-    operator.confirmNoDataLoss(operator.failovers().get(0).id(), AUDIT);
+    operator.failovers().confirmNoDataLoss(operator.failovers().list().get(0).id(), AUDIT);
   }
 
   void acknowledgeFailover() {
-    operator.acknowledgeFailover(1, AUDIT);
+    operator.failovers().acknowledge(1, AUDIT);
   }
 
   List<WorkView> list(WorkFilter filter) {

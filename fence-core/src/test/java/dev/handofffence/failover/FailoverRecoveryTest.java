@@ -120,8 +120,8 @@ class FailoverRecoveryTest {
     merchant.run();
     assertThat(merchant.charges("order")).containsExactly(1, 0, 0, 0);
 
-    assertThat(operator.confirmNoDataLoss(1, AUDIT)).isEqualTo(3);
-    assertThat(operator.confirmNoDataLoss(1, AUDIT)).isZero();
+    assertThat(operator.failovers().confirmNoDataLoss(1, AUDIT)).isEqualTo(3);
+    assertThat(operator.failovers().confirmNoDataLoss(1, AUDIT)).isZero();
     merchant.run();
     assertThat(merchant.charges("order")).containsOnly(1);
     assertThat(merchant.findings()).doesNotContain("Failover");
@@ -188,7 +188,7 @@ class FailoverRecoveryTest {
 
     database.execute("SELECT durable.check_server()");
 
-    assertThat(operator.failovers()).hasSize(1);
+    assertThat(operator.failovers().list()).hasSize(1);
     assertThat(database.queryValue(versions)).isEqualTo(before);
     assertThat(merchant.states("order")).containsOnly(READY);
     assertThat(operator.list(WorkFilter.all(), 10))
@@ -228,7 +228,7 @@ class FailoverRecoveryTest {
     failOver();
     merchant.run();
 
-    assertThat(operator.failovers()).hasSize(1);
+    assertThat(operator.failovers().list()).hasSize(1);
   }
 
   /**
@@ -254,7 +254,7 @@ class FailoverRecoveryTest {
     WorkView keyed = operator.list(WorkFilter.all().withContract("PROVIDER_KEYED"), 1).get(0);
     assertThat(keyed.repeatUntil().orElseThrow()).isBefore(keyed.notBefore().orElseThrow());
 
-    assertThat(operator.confirmNoDataLoss(1, AUDIT)).isEqualTo(4);
+    assertThat(operator.failovers().confirmNoDataLoss(1, AUDIT)).isEqualTo(4);
     merchant.run();
     assertThat(merchant.states("order")).containsOnly(READY);
     assertThat(operator.list(WorkFilter.all(), 10))
@@ -275,7 +275,7 @@ class FailoverRecoveryTest {
     failOver();
     merchant.run();
 
-    assertThat(operator.confirmNoDataLoss(1, AUDIT)).isEqualTo(2);
+    assertThat(operator.failovers().confirmNoDataLoss(1, AUDIT)).isEqualTo(2);
     assertThat(operator.list(WorkFilter.all(), 10)).filteredOn(WorkView::ambiguous).hasSize(6);
   }
 
@@ -288,9 +288,9 @@ class FailoverRecoveryTest {
       merchant.store.useSentinel(false);
     }
 
-    assertThat(operator.confirmNoDataLoss(3, AUDIT)).isZero();
-    assertThat(operator.confirmNoDataLoss(1, AUDIT)).isZero();
-    assertThat(operator.confirmNoDataLoss(2, AUDIT)).isEqualTo(4);
+    assertThat(operator.failovers().confirmNoDataLoss(3, AUDIT)).isZero();
+    assertThat(operator.failovers().confirmNoDataLoss(1, AUDIT)).isZero();
+    assertThat(operator.failovers().confirmNoDataLoss(2, AUDIT)).isEqualTo(4);
     assertThat(merchant.states("order")).containsOnly(READY);
   }
 
@@ -305,8 +305,8 @@ class FailoverRecoveryTest {
     merchant.review();
     assertThat(merchant.states("scheduled")).containsExactly(READY, READY, SUSPENDED, READY);
     assertThat(merchant.findings()).contains("Failover 1 (recovery)");
-    operator.acknowledgeFailover(1, AUDIT);
-    assertThat(operator.failovers().get(0).actor()).contains("olga");
+    operator.failovers().acknowledge(1, AUDIT);
+    assertThat(operator.failovers().list().get(0).actor()).contains("olga");
     merchant.enqueue("soon");
     merchant.review();
     assertThat(merchant.states("soon")).containsExactly(READY, READY, SUSPENDED, READY);
@@ -330,19 +330,19 @@ class FailoverRecoveryTest {
     List<Long> ambiguousJobs = new CopyOnWriteArrayList<>();
     merchant.afterCharge =
         () -> {
-          drained.set(operator.prepareSwitchover(Duration.ofSeconds(1)));
+          drained.set(operator.failovers().prepareSwitchover(Duration.ofSeconds(1)));
           database.execute(
               "UPDATE durable.server SET switchover_until = now() + interval '1 hour'");
           merchant.enqueue("waiting");
           failOver();
           merchant.review();
-          ambiguousJobs.addAll(operator.ambiguousJobsByFailover().values());
+          ambiguousJobs.addAll(operator.failovers().ambiguousJobs().values());
         };
     merchant.run();
 
     assertThat(drained).isFalse();
     assertThat(ambiguousJobs).containsExactly(1L);
-    assertThat(operator.ambiguousJobsByFailover()).isEmpty();
+    assertThat(operator.failovers().ambiguousJobs()).isEmpty();
     assertThat(operator.list(WorkFilter.byState(SUCCEEDED), 10)).hasSize(1);
     assertThat(merchant.states("waiting")).containsOnly(READY);
   }
@@ -375,7 +375,7 @@ class FailoverRecoveryTest {
             });
 
     try {
-      assertThat(WorkOperator.of(slow).prepareSwitchover(pause)).isTrue();
+      assertThat(WorkOperator.of(slow).failovers().prepareSwitchover(pause)).isTrue();
     } finally {
       response.complete(null);
     }
@@ -409,18 +409,20 @@ class FailoverRecoveryTest {
         .contains("does not expose its WAL timeline", "synchronous_standby_names is empty");
     merchant.store.useSentinel(true);
     merchant.enqueue("order");
-    assertThat(operator.failovers()).isEmpty();
+    assertThat(operator.failovers().list()).isEmpty();
 
     database.execute("UPDATE durable.sentinel SET server_started_at = '2000-01-01'");
     merchant.run();
-    assertThat(operator.failovers()).extracting(FailoverView::kind).containsExactly(Kind.RESTART);
+    assertThat(operator.failovers().list())
+        .extracting(FailoverView::kind)
+        .containsExactly(Kind.RESTART);
   }
 
   @Test
   void invalidCommands_areRejected() {
-    assertThatThrownBy(() -> operator.confirmNoDataLoss(7, AUDIT))
+    assertThatThrownBy(() -> operator.failovers().confirmNoDataLoss(7, AUDIT))
         .hasMessageContaining("failover 7 does not exist");
-    assertThatThrownBy(() -> operator.prepareSwitchover(Duration.ofDays(1)))
+    assertThatThrownBy(() -> operator.failovers().prepareSwitchover(Duration.ofDays(1)))
         .hasMessageContaining("pause");
   }
 

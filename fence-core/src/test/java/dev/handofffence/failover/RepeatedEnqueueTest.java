@@ -134,7 +134,7 @@ class RepeatedEnqueueTest {
       caller.commit();
     }
 
-    assertThat(operator.failovers()).hasSize(1);
+    assertThat(operator.failovers().list()).hasSize(1);
     merchant.review();
     assertThat(keyedJob("order-0").ambiguous()).isTrue();
   }
@@ -159,13 +159,13 @@ class RepeatedEnqueueTest {
   @Test
   void operatorRole_seesAnUnrecordedFailoverAndLaterItsAmbiguousJobs() {
     failOver();
-    assertThat(operator.pendingFailover()).isPresent();
-    assertThat(operator.failovers()).isEmpty();
+    assertThat(operator.failovers().pending()).isPresent();
+    assertThat(operator.failovers().list()).isEmpty();
 
     merchant.run();
     enqueueKeyed("order", Duration.ZERO);
-    assertThat(operator.pendingFailover()).isEmpty();
-    assertThat(operator.ambiguousJobsByFailover()).hasSize(1).containsEntry(1, 1L);
+    assertThat(operator.failovers().pending()).isEmpty();
+    assertThat(operator.failovers().ambiguousJobs()).hasSize(1).containsEntry(1, 1L);
   }
 
   @Test
@@ -173,9 +173,9 @@ class RepeatedEnqueueTest {
     failOver();
     merchant.run();
     denyAndCancel();
-    assertThat(operator.dryRun().confirmNoDataLoss(1, AUDIT)).isEqualTo(8);
-    assertThat(operator.failovers().get(0).lossless()).isFalse();
-    assertThat(operator.confirmNoDataLoss(1, AUDIT)).isEqualTo(8);
+    assertThat(operator.dryRun().failovers().confirmNoDataLoss(1, AUDIT)).isEqualTo(8);
+    assertThat(operator.failovers().list().get(0).lossless()).isFalse();
+    assertThat(operator.failovers().confirmNoDataLoss(1, AUDIT)).isEqualTo(8);
     merchant.run();
 
     assertThat(merchant.states("order")).containsOnly(FAILED);
@@ -222,7 +222,7 @@ class RepeatedEnqueueTest {
     failOver();
     merchant.run();
     if (acknowledged) {
-      operator.acknowledgeFailover(1, AUDIT);
+      operator.failovers().acknowledge(1, AUDIT);
     }
     clock.advance(Duration.ofHours(hours).minusSeconds(1));
     enqueueKeyed("during", Duration.ZERO);
@@ -275,7 +275,7 @@ class RepeatedEnqueueTest {
     merchant.run();
     assertThat(effects("order")).containsOnly(Effect.UNKNOWN);
 
-    operator.confirmNoDataLoss(1, AUDIT);
+    operator.failovers().confirmNoDataLoss(1, AUDIT);
     assertThat(effects("order")).containsOnly(Effect.NO);
   }
 
@@ -321,7 +321,7 @@ class RepeatedEnqueueTest {
   private void sendHeartbeat() {
     Worker worker = merchant.worker().start();
     try (worker) {
-      await().atMost(Merchant.TIMEOUT).until(() -> !operator.workers().isEmpty());
+      await().atMost(Merchant.TIMEOUT).until(() -> !operator.workers().list().isEmpty());
     }
   }
 

@@ -74,7 +74,7 @@ class StandbyFailoverTest {
       assertThat(merchant.charges("canceled")).containsExactly(1, 1, 1, 0);
       assertThat(merchant.states("scheduled")).containsOnly(READY);
       assertThat(merchant.findings()).contains("Failover 1 (promotion)");
-      assertThat(merchant.operator.ambiguousJobsByFailover()).isEqualTo(Map.of(1, 5L));
+      assertThat(merchant.operator.failovers().ambiguousJobs()).isEqualTo(Map.of(1, 5L));
 
       // The former primary restarts and receives new jobs. The worker must not run them.
       standby.stop();
@@ -121,7 +121,7 @@ class StandbyFailoverTest {
     merchant.enqueue("backlog");
     primary.crash();
     primary.start();
-    assertThat(merchant.operator.prepareSwitchover(Duration.ofHours(1))).isTrue();
+    assertThat(merchant.operator.failovers().prepareSwitchover(Duration.ofHours(1))).isTrue();
     cutReplication();
     merchant.run();
     primary.stop();
@@ -217,7 +217,7 @@ class StandbyFailoverTest {
   }
 
   private void assertFailover(Kind kind, boolean lossless) {
-    assertThat(merchant.operator.failovers())
+    assertThat(merchant.operator.failovers().list())
         .extracting(FailoverView::kind, FailoverView::lossless)
         .containsExactly(tuple(kind, lossless));
   }

@@ -101,14 +101,14 @@ class CircuitBreakerTest {
     var contract = contract().provider(provider("paused"));
     flow.enqueue(contract, 6, "a");
     flow.run(contract, DOWN);
-    flow.operator.pause(FlowTarget.ofProvider("paused"), AUDIT);
+    flow.operator.flow().pause(FlowTarget.ofProvider("paused"), AUDIT);
     flow.advance(DAY);
     assertThat(flow.run(contract, OK)).isEmpty();
     assertThat(flow.provider("paused").get(0).waiting())
         .map(FlowWait::reason)
         .contains(Reason.PAUSED);
 
-    flow.operator.resume(FlowTarget.ofProvider("paused"), AUDIT);
+    flow.operator.flow().resume(FlowTarget.ofProvider("paused"), AUDIT);
     assertThat(flow.run(contract, DOWN)).hasSize(2);
   }
 

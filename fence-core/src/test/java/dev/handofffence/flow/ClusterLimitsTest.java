@@ -131,7 +131,7 @@ class ClusterLimitsTest {
         nodes.add(start());
       }
       awaitPermits(80);
-      flow.operator.pause(FlowTarget.ofProvider("stripe"), AUDIT);
+      flow.operator.flow().pause(FlowTarget.ofProvider("stripe"), AUDIT);
       int granted = count("count(*) FROM durable.permit");
       until(() -> flow.provider("stripe").get(0).running() == 0);
       assertThat(count("count(*) FROM durable.permit")).isEqualTo(granted);

@@ -96,11 +96,11 @@ final class FlowFixture implements AutoCloseable {
 
   /** Returns why flow control is delaying the contract's first ready job. */
   FlowWait waiting(WorkContract<?, ?> contract) {
-    return operator.waiting(ready(contract).get(0)).orElseThrow();
+    return operator.flow().waiting(ready(contract).get(0)).orElseThrow();
   }
 
   List<ProviderView> provider(String name) {
-    return operator.providers().stream().filter(each -> each.name().equals(name)).toList();
+    return operator.flow().providers().stream().filter(each -> each.name().equals(name)).toList();
   }
 
   /**

@@ -186,14 +186,14 @@ class LimitTest {
     flow.enqueue(contract, 9, "a", "b");
     assertThat(flow.run(contract, OK)).containsExactlyInAnyOrder("a", "b");
 
-    flow.operator.overrideLimit(vip, higher, AUDIT);
+    flow.operator.flow().overrideLimit(vip, higher, AUDIT);
     assertThat(flow.run(contract, OK)).containsExactly("a", "a");
     assertThat(flow.provider("mail"))
         .filteredOn(ProviderView::overridden)
         .extracting(ProviderView::limit)
         .containsExactly(higher);
 
-    assertThat(flow.operator.resetLimit(vip, AUDIT)).isTrue();
+    assertThat(flow.operator.flow().resetLimit(vip, AUDIT)).isTrue();
     flow.advance(DAY);
     assertThat(flow.run(contract, OK)).containsExactlyInAnyOrder("a", "b");
     assertThat(flow.run(contract.provider(Provider.named("mail")), OK)).hasSize(12);
@@ -203,7 +203,9 @@ class LimitTest {
   void contractWithoutProvider_canBeLimitedByAnOperator() {
     var contract = contract();
     flow.enqueue(contract, 3, "a");
-    flow.operator.overrideLimit(FlowTarget.ofProvider(contract.name()), Limit.rate(1, DAY), AUDIT);
+    flow.operator
+        .flow()
+        .overrideLimit(FlowTarget.ofProvider(contract.name()), Limit.rate(1, DAY), AUDIT);
 
     assertThat(flow.run(contract, OK)).hasSize(1);
   }
@@ -222,7 +224,7 @@ class LimitTest {
     assertThatThrownBy(() -> provider.circuitBreaker(0, TIMEOUT))
         .hasMessageContaining("failureThreshold");
     assertThatThrownBy(() -> provider.circuitBreaker(1, DAY)).hasMessageContaining("cooldown");
-    assertThatThrownBy(() -> flow.operator.resetLimit(FlowTarget.ofScope("a"), AUDIT))
+    assertThatThrownBy(() -> flow.operator.flow().resetLimit(FlowTarget.ofScope("a"), AUDIT))
         .hasMessageContaining("ofProvider");
     assertThat(provider).isEqualTo(Provider.named("p")).hasSameHashCodeAs(Provider.named("p"));
     Worker.Builder conflicting =

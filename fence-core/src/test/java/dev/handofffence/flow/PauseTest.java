@@ -62,15 +62,15 @@ class PauseTest {
         (target, expected) -> {
           flow.enqueue(debit, 1, "a", "b");
           flow.enqueue(credit, 1, "a");
-          assertThat(flow.operator.pause(target, AUDIT)).isTrue();
+          assertThat(flow.operator.flow().pause(target, AUDIT)).isTrue();
 
           assertThat(flow.run(debit, OK).toString() + flow.run(credit, OK))
               .as("%s", target)
               .isEqualTo(expected);
           assertThat(flow.waiting(debit)).isEqualTo(new FlowWait(Reason.PAUSED, Optional.empty()));
-          assertThat(flow.operator.pauses()).extracting(PauseView::target).contains(target);
+          assertThat(flow.operator.flow().pauses()).extracting(PauseView::target).contains(target);
 
-          assertThat(flow.operator.resume(target, AUDIT)).isTrue();
+          assertThat(flow.operator.flow().resume(target, AUDIT)).isTrue();
           flow.run(debit, OK);
           flow.run(credit, OK);
           assertThat(flow.ready(debit)).isEmpty();
@@ -87,7 +87,7 @@ class PauseTest {
       Waits.untilWaiting(flow.store.database, 1);
       var pause =
           Background.start(
-              () -> flow.operator.pause(FlowTarget.ofProvider(contract.name()), AUDIT));
+              () -> flow.operator.flow().pause(FlowTarget.ofProvider(contract.name()), AUDIT));
       Waits.untilWaiting(flow.store.database, 2);
       other.commit();
 
@@ -115,10 +115,10 @@ class PauseTest {
     Billing billing = new Billing(flow.store);
     flow.enqueue(contract, 1, billing.scope);
     flow.run(contract, WorkExit.retryBeforeEffect("http_503"), 1);
-    flow.operator.pause(FlowTarget.ofScope(billing.scope), AUDIT);
+    flow.operator.flow().pause(FlowTarget.ofScope(billing.scope), AUDIT);
     billing.advance(Duration.ofDays(7));
     assertThat(flow.run(contract, OK)).isEmpty();
-    flow.operator.resume(FlowTarget.ofScope(billing.scope), AUDIT);
+    flow.operator.flow().resume(FlowTarget.ofScope(billing.scope), AUDIT);
 
     flow.run(contract, WorkExit.retryBeforeEffect("http_503"), 1);
 
@@ -131,13 +131,13 @@ class PauseTest {
     var other = contract();
     flow.enqueue(paused, 1, "a");
     WorkRows.of(flow.store.database, paused).inScopes("'many-' || n").write(20);
-    flow.operator.pause(FlowTarget.ofContract(paused.name()), AUDIT);
+    flow.operator.flow().pause(FlowTarget.ofContract(paused.name()), AUDIT);
     flow.enqueue(other, 3, "a");
     try (Worker worker =
         flow.worker(paused, work -> OK).register(sending(other, work -> OK)).start()) {
       until(() -> flow.ready(other).isEmpty());
       assertThat(flow.ready(paused)).hasSize(21);
-      flow.operator.resume(FlowTarget.ofContract(paused.name()), AUDIT);
+      flow.operator.flow().resume(FlowTarget.ofContract(paused.name()), AUDIT);
       until(() -> flow.ready(paused).isEmpty());
       assertThat(worker.drain(TIMEOUT)).isTrue();
     }
@@ -149,26 +149,26 @@ class PauseTest {
     flow.enqueue(contract, 1, "a");
     FlowTarget target = FlowTarget.ofContract(contract.name());
     AuditInfo ticket = AUDIT.commandId("INC-1");
-    assertThat(flow.operator.pause(target, ticket)).isTrue();
-    assertThat(flow.operator.pause(target, AUDIT)).isFalse();
-    assertThat(flow.operator.pauses().toString())
+    assertThat(flow.operator.flow().pause(target, ticket)).isTrue();
+    assertThat(flow.operator.flow().pause(target, AUDIT)).isFalse();
+    assertThat(flow.operator.flow().pauses().toString())
         .contains(contract.name())
         .doesNotContain("outage");
-    assertThat(flow.operator.resume(target, ticket)).isTrue();
+    assertThat(flow.operator.flow().resume(target, ticket)).isTrue();
 
-    assertThat(flow.operator.pause(target, ticket)).isFalse();
-    assertThatThrownBy(() -> flow.operator.pause(target, ticket.actor("bob")))
+    assertThat(flow.operator.flow().pause(target, ticket)).isFalse();
+    assertThatThrownBy(() -> flow.operator.flow().pause(target, ticket.actor("bob")))
         .hasMessageContaining("DUR102");
-    assertThat(flow.operator.waiting(flow.ready(contract).get(0))).isEmpty();
+    assertThat(flow.operator.flow().waiting(flow.ready(contract).get(0))).isEmpty();
   }
 
   @Test
   void unknownTarget_isRejected() {
-    assertThatThrownBy(() -> flow.operator.pause(FlowTarget.ofProvider("strpie"), AUDIT))
+    assertThatThrownBy(() -> flow.operator.flow().pause(FlowTarget.ofProvider("strpie"), AUDIT))
         .hasMessageContainingAll("DUR145", "strpie");
-    assertThatThrownBy(() -> flow.operator.pause(FlowTarget.ofContract("none"), AUDIT))
+    assertThatThrownBy(() -> flow.operator.flow().pause(FlowTarget.ofContract("none"), AUDIT))
         .hasMessageContaining("DUR145");
-    assertThatThrownBy(() -> flow.operator.pause(FlowTarget.ofScope("none"), AUDIT))
+    assertThatThrownBy(() -> flow.operator.flow().pause(FlowTarget.ofScope("none"), AUDIT))
         .hasMessageContaining("DUR113");
 
     assertThatThrownBy(() -> new FlowTarget(Optional.of("a"), Optional.of("b"), Optional.empty()))
@@ -184,9 +184,9 @@ class PauseTest {
       WorkRows.of(isolated.store.database, contract).inScopes("'s' || n").write(100);
       isolated.store.database.execute(
           "INSERT INTO durable.pause SELECT scope_key, '', '', now(), 'anna', 'unpaid' FROM durable.scope WHERE scope_id <> 's7'");
-      isolated.operator.pause(FlowTarget.ofContract(contract.name()), AUDIT);
+      isolated.operator.flow().pause(FlowTarget.ofContract(contract.name()), AUDIT);
       assertThat(isolated.run(contract, OK)).isEmpty();
-      isolated.operator.resume(FlowTarget.ofContract(contract.name()), AUDIT);
+      isolated.operator.flow().resume(FlowTarget.ofContract(contract.name()), AUDIT);
       assertThat(isolated.run(contract, OK)).containsExactly("s7");
     }
   }

@@ -72,7 +72,7 @@ class ProviderPrefetchTest {
         BANK,
         call -> {
           if (isFirstWithPrefetched(call)) {
-            flow.operator.overrideLimit(TARGET, Limit.concurrency(1_000), AUDIT);
+            flow.operator.flow().overrideLimit(TARGET, Limit.concurrency(1_000), AUDIT);
           }
           return OK;
         });
@@ -118,7 +118,7 @@ class ProviderPrefetchTest {
     Function<Call, WorkExit<String>> provider =
         call -> {
           if (isFirstWithPrefetched(call)) {
-            flow.operator.pause(TARGET, AUDIT);
+            flow.operator.flow().pause(TARGET, AUDIT);
             permitsAtPause.set(count("permit"));
           }
           return OK;
@@ -128,7 +128,7 @@ class ProviderPrefetchTest {
       until(() -> permitsAtPause.get() > 0 && count("dispatch WHERE state = 'leased'") == 0);
       assertThat(count("permit")).isEqualTo(permitsAtPause.get()).isLessThan(JOBS);
 
-      flow.operator.resume(TARGET, AUDIT);
+      flow.operator.flow().resume(TARGET, AUDIT);
       awaitAllJobs(worker);
     }
     assertThat(calls).hasSize(JOBS);

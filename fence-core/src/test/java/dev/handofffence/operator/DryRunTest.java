@@ -40,27 +40,27 @@ class DryRunTest {
   @Test
   void flowControlCommands_arePreviewed() {
     FlowTarget target = FlowTarget.ofProvider("charge");
-    assertPreview(op -> op.pause(target, AUDIT));
-    assertPreview(op -> op.pause(target, AUDIT));
-    assertPreview(op -> op.resume(target, AUDIT));
-    assertVoidPreview(op -> op.overrideLimit(target, Limit.concurrency(1), AUDIT));
-    assertPreview(op -> op.resetLimit(target, AUDIT));
+    assertPreview(op -> op.flow().pause(target, AUDIT));
+    assertPreview(op -> op.flow().pause(target, AUDIT));
+    assertPreview(op -> op.flow().resume(target, AUDIT));
+    assertVoidPreview(op -> op.flow().overrideLimit(target, Limit.concurrency(1), AUDIT));
+    assertPreview(op -> op.flow().resetLimit(target, AUDIT));
   }
 
   @Test
   void scheduleCommands_arePreviewed() {
     queue.schedule(Schedule.every("daily", Duration.ofDays(1), CHARGE, "10 EUR"));
-    assertPreview(op -> op.pauseSchedule("shop", "daily", AUDIT));
-    assertPreview(op -> op.resumeSchedule("shop", "daily", AUDIT));
-    assertPreview(op -> op.deleteSchedule("shop", "daily", AUDIT));
+    assertPreview(op -> op.schedules().pause("shop", "daily", AUDIT));
+    assertPreview(op -> op.schedules().resume("shop", "daily", AUDIT));
+    assertPreview(op -> op.schedules().delete("shop", "daily", AUDIT));
   }
 
   @Test
   void failoverCommands_arePreviewed() {
     database.execute("UPDATE durable.server SET timeline = 0"); // simulates a failover
-    assertPreview(op -> op.prepareSwitchover(Duration.ofMinutes(1)));
-    assertVoidPreview(op -> op.acknowledgeFailover(1, AUDIT));
-    assertPreview(op -> op.confirmNoDataLoss(1, AUDIT));
+    assertPreview(op -> op.failovers().prepareSwitchover(Duration.ofMinutes(1)));
+    assertVoidPreview(op -> op.failovers().acknowledge(1, AUDIT));
+    assertPreview(op -> op.failovers().confirmNoDataLoss(1, AUDIT));
   }
 
   @Test

@@ -182,7 +182,7 @@ class OperatorQueriesTest {
                 operator::scopes,
                 operator::workers,
                 () -> operator.list(scopeFilter(), 1),
-                () -> operator.drain(UUID.randomUUID())))
+                () -> operator.workers().drain(UUID.randomUUID())))
         .allSatisfy(
             query ->
                 assertThatThrownBy(query)

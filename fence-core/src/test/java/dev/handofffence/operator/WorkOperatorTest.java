@@ -96,7 +96,7 @@ class WorkOperatorTest {
               WorkView work = single(operator.list(jobs.withStatus(status), 10));
               assertThat(work.workId()).isEqualTo(id);
               assertThat(work.status()).isEqualTo(status);
-              assertThat(Explanation.of(work, operator.waiting(work)).until())
+              assertThat(Explanation.of(work, operator.flow().waiting(work)).until())
                   .isEqualTo(status == WorkStatus.QUEUED ? Optional.empty() : work.dueAt());
               assertThat(operator.counts())
                   .filteredOn(count -> count.status() == status)
@@ -104,9 +104,9 @@ class WorkOperatorTest {
                   .matches(count -> (count.failingFor().toMinutes() >= 11) == id.equals(retrying));
             });
 
-    operator.pause(FlowTarget.ofContract(charge.name()), AuditInfo.reason("outage"));
+    operator.flow().pause(FlowTarget.ofContract(charge.name()), AuditInfo.reason("outage"));
     assertThat(operator.list(jobs, 10))
-        .map(work -> Explanation.of(work, operator.waiting(work)))
+        .map(work -> Explanation.of(work, operator.flow().waiting(work)))
         .allMatch(
             explanation ->
                 explanation.text().startsWith("Paused") && explanation.until().isEmpty());
@@ -367,7 +367,7 @@ class WorkOperatorTest {
     assertThat(operator.dryRun().disableScope("tenant-a", AUDIT)).isOne();
     assertThatThrownBy(() -> operator.dryRun().disableScope("unknown", AUDIT))
         .hasMessageContaining("DUR113");
-    assertThat(operator.dryRun().drain(UUID.randomUUID())).isFalse();
+    assertThat(operator.dryRun().workers().drain(UUID.randomUUID())).isFalse();
     assertThat(operator.scopes()).extracting(ScopeView::state).containsExactly(ScopeState.ACTIVE);
   }
 

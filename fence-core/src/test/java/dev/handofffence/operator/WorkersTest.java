@@ -31,28 +31,28 @@ class WorkersTest {
             work -> WorkExit.succeeded("sent"));
     try (Worker running = worker.heartbeatInterval(Duration.ofSeconds(1)).start()) {
       await(running, State.HEALTHY);
-      WorkerView listed = fixture.operator().workers().get(0);
+      WorkerView listed = fixture.operator().workers().list().get(0);
       assertThat(listed.epoch()).isEqualTo(fixture.store.epoch());
       assertThat(listed.drainRequestedAt()).isEmpty();
       assertThat(listed.sinceHeartbeat()).isLessThan(Duration.ofMinutes(1));
 
-      assertThat(fixture.operator().dryRun().drain(listed.workerId())).isTrue();
-      assertThat(fixture.operator().workers().get(0).drainRequestedAt()).isEmpty();
-      assertThat(fixture.operator().drain(listed.workerId())).isTrue();
+      assertThat(fixture.operator().dryRun().workers().drain(listed.workerId())).isTrue();
+      assertThat(fixture.operator().workers().list().get(0).drainRequestedAt()).isEmpty();
+      assertThat(fixture.operator().workers().drain(listed.workerId())).isTrue();
       await(running, State.DRAINING);
-      assertThat(fixture.operator().dryRun().resume(listed.workerId())).isTrue();
-      assertThat(fixture.operator().workers().get(0).drainRequestedAt()).isPresent();
+      assertThat(fixture.operator().dryRun().workers().resume(listed.workerId())).isTrue();
+      assertThat(fixture.operator().workers().list().get(0).drainRequestedAt()).isPresent();
 
-      assertThat(fixture.operator().resume(listed.workerId())).isTrue();
+      assertThat(fixture.operator().workers().resume(listed.workerId())).isTrue();
       await(running, State.HEALTHY);
     }
-    assertThat(fixture.operator().workers().get(0).stoppedAt()).isPresent();
+    assertThat(fixture.operator().workers().list().get(0).stoppedAt()).isPresent();
   }
 
   @Test
   void drain_returnsFalseForAnUnknownWorker() {
-    assertThat(fixture.operator().drain(UUID.randomUUID())).isFalse();
-    assertThat(fixture.operator().workers()).isEmpty();
+    assertThat(fixture.operator().workers().drain(UUID.randomUUID())).isFalse();
+    assertThat(fixture.operator().workers().list()).isEmpty();
   }
 
   private static void await(Worker running, State state) {

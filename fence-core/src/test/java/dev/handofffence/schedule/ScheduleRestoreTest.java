@@ -115,7 +115,7 @@ class ScheduleRestoreTest {
 
       DataSource restored = backup.dataSource("shop", "shop");
       recover(restored);
-      WorkOperator.of(restored).acknowledgeFailover(1, AuditInfo.reason("reviewed"));
+      WorkOperator.of(restored).failovers().acknowledge(1, AuditInfo.reason("reviewed"));
       sql(restored, "UPDATE durable.failover SET detected_at = detected_at - interval '24 hours'");
       advanceDays(restored, 1);
       run(restored);

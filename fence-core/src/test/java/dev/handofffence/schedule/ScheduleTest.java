@@ -79,10 +79,10 @@ class ScheduleTest {
     assertThat(calls)
         .extracting(call -> call.payload + call.day)
         .containsExactlyInAnyOrder("ALL0", "ALL1", "ALL2", "LATEST2");
-    assertThat(operator.schedules("NONE", 10))
+    assertThat(operator.schedules().list("NONE", 10))
         .extracting(ScheduleView::skippedRuns)
         .containsExactly(3L);
-    assertThat(operator.scheduleCounts())
+    assertThat(operator.schedules().counts())
         .containsExactly(new ScheduleView.Count(contract.name(), Status.ACTIVE, 3, 5));
   }
 
@@ -97,10 +97,10 @@ class ScheduleTest {
   @Test
   void unfinishedJob_skipsOverlappingRuns() {
     queue.schedule(daily("a").overlap(Overlap.SKIP));
-    operator.pause(FlowTarget.ofScope("default"), AUDIT);
+    operator.flow().pause(FlowTarget.ofScope("default"), AUDIT);
     runNextDay();
     runNextDay();
-    operator.resume(FlowTarget.ofScope("default"), AUDIT);
+    operator.flow().resume(FlowTarget.ofScope("default"), AUDIT);
     run();
     runNextDay();
     assertThat(calls).extracting(Call::day).containsExactly(0L, 2L);
@@ -115,20 +115,20 @@ class ScheduleTest {
     runNextDay();
     assertThat(calls).extracting(Call::payload).containsExactly("b");
     assertThat(view().status()).isEqualTo(Status.OVERDUE);
-    assertThat(operator.deleteSchedule("default", "report", AUDIT.commandId("1"))).isTrue();
-    assertThat(operator.deleteSchedule("default", "report", AUDIT.commandId("1"))).isFalse();
-    assertThatThrownBy(() -> operator.deleteSchedule("default", "report", AUDIT))
+    assertThat(operator.schedules().delete("default", "report", AUDIT.commandId("1"))).isTrue();
+    assertThat(operator.schedules().delete("default", "report", AUDIT.commandId("1"))).isFalse();
+    assertThatThrownBy(() -> operator.schedules().delete("default", "report", AUDIT))
         .hasMessageContaining("DUR150");
   }
 
   @Test
   void pause_survivesAnUpdateAndSkipsRuns() {
     queue.schedule(daily("a"));
-    assertThat(operator.pauseSchedule("default", "report", AUDIT)).isTrue();
+    assertThat(operator.schedules().pause("default", "report", AUDIT)).isTrue();
     queue.schedule(daily("a").catchUp(CatchUp.ALL));
     runNextDay();
     assertThat(view().status()).isEqualTo(Status.PAUSED);
-    assertThat(operator.resumeSchedule("default", "report", AUDIT)).isTrue();
+    assertThat(operator.schedules().resume("default", "report", AUDIT)).isTrue();
     runNextDay();
     assertThat(calls).extracting(Call::day).containsExactly(1L);
   }
@@ -218,7 +218,7 @@ class ScheduleTest {
   @Test
   void changedTiming_skipsTheDueRunsOfAPausedSchedule() {
     queue.schedule(daily("old").catchUp(CatchUp.ALL));
-    operator.pauseSchedule("default", "report", AUDIT);
+    operator.schedules().pause("default", "report", AUDIT);
     advanceDays(3);
     queue.schedule(weekly("new"));
     run();
@@ -382,7 +382,7 @@ class ScheduleTest {
     failOver();
     runNextDay();
     assertThat(calls).isEmpty();
-    operator.confirmNoDataLoss(1, AUDIT);
+    operator.failovers().confirmNoDataLoss(1, AUDIT);
     run();
     assertThat(calls).hasSize(1);
   }
@@ -446,7 +446,7 @@ class ScheduleTest {
       operator.resolve(WorkFilter.all(), Evidence.notApplied(), AUDIT);
       store.database.execute("UPDATE durable.dispatch SET due_at = now()");
     } else {
-      operator.confirmNoDataLoss(1, AUDIT);
+      operator.failovers().confirmNoDataLoss(1, AUDIT);
     }
     run();
 
@@ -497,7 +497,7 @@ class ScheduleTest {
     failOver();
     run();
     if (lossless) {
-      operator.confirmNoDataLoss(1, AUDIT);
+      operator.failovers().confirmNoDataLoss(1, AUDIT);
     } else { // the schedule runs once after the failover
       store.database.execute("UPDATE durable.failover SET detected_at = now() - interval '9 days'");
       runNextDay();
@@ -560,7 +560,7 @@ class ScheduleTest {
   }
 
   private ScheduleView view() {
-    return operator.schedules("default", 1).get(0);
+    return operator.schedules().list("default", 1).get(0);
   }
 
   /**

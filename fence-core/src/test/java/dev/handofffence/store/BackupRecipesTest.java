@@ -129,6 +129,7 @@ class BackupRecipesTest {
         .isEqualTo(before);
 
     WorkOperator.of(NEW.dataSource(database, "ops"))
+        .failovers()
         .confirmNoDataLoss(1, AuditInfo.reason("the source was stopped"));
     List.of("paid", "canceled", "waiting").forEach(scope -> enqueue(NEW, scope));
     runJobs(NEW);

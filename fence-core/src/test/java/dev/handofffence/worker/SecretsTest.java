@@ -183,7 +183,7 @@ class SecretsTest {
             details.history(),
             operator.scopes(),
             operator.counts(),
-            operator.workers(),
+            operator.workers().list(),
             operator.content(details.work()).orElseThrow()));
 
     assertThat(values)

@@ -5,7 +5,7 @@ import dev.handofffence.HandoffNotCommittedException;
 import dev.handofffence.Problem;
 import dev.handofffence.TransactionOutcome;
 import dev.handofffence.generated.enums.PermitState;
-import dev.handofffence.internal.dispatch.Claim;
+import dev.handofffence.internal.claim.Claim;
 import dev.handofffence.internal.jdbc.AutocommitConnection;
 import dev.handofffence.internal.jdbc.SqlFunction;
 import dev.handofffence.internal.sql.RoundTrip;

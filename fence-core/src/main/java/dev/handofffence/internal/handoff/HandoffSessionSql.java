@@ -7,7 +7,7 @@ import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.when;
 
-import dev.handofffence.internal.dispatch.Claim;
+import dev.handofffence.internal.claim.Claim;
 import dev.handofffence.internal.sql.NamedSavepoint;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.TransactionIdSql;

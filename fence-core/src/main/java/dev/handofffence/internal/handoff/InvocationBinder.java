@@ -1,6 +1,6 @@
 package dev.handofffence.internal.handoff;
 
-import dev.handofffence.internal.dispatch.Claim;
+import dev.handofffence.internal.claim.Claim;
 import dev.handofffence.internal.store.StoreIdentity;
 import java.lang.invoke.MethodHandles.Lookup;
 import java.util.Objects;

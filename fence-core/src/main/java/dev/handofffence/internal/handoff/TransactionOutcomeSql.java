@@ -12,7 +12,7 @@ import static org.jooq.impl.DSL.selectOne;
 import static org.jooq.impl.DSL.when;
 
 import dev.handofffence.generated.enums.PermitState;
-import dev.handofffence.internal.dispatch.Claim;
+import dev.handofffence.internal.claim.Claim;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.PlannerSql;
 import dev.handofffence.internal.sql.Results;

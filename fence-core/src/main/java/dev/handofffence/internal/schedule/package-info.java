@@ -1,4 +1,4 @@
-/** Calculates the planned times of schedules. Does not access the database. */
+/** Stores and fires schedules, and calculates their planned times. */
 @NullMarked
 package dev.handofffence.internal.schedule;
 

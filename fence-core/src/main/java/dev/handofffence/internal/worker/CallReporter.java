@@ -1,8 +1,10 @@
 package dev.handofffence.internal.worker;
 
+import dev.handofffence.internal.completion.CompletionSql;
 import dev.handofffence.internal.jdbc.StoreConnection;
 import dev.handofffence.internal.log.ApplicationError;
 import dev.handofffence.internal.log.Failures;
+import dev.handofffence.internal.log.JobEvent;
 import dev.handofffence.internal.store.ErrorSql;
 import dev.handofffence.internal.store.ScopeKey;
 import dev.handofffence.operator.ErrorSource;

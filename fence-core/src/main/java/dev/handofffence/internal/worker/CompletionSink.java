@@ -1,6 +1,7 @@
 package dev.handofffence.internal.worker;
 
-import dev.handofffence.internal.dispatch.Partition;
+import dev.handofffence.internal.claim.Partition;
+import dev.handofffence.internal.completion.CompletionEvent;
 import java.util.List;
 
 /** Receives the completion events that an {@link Engine} creates. The defaults ignore them. */

@@ -1,7 +1,7 @@
 package dev.handofffence.internal.worker;
 
-import dev.handofffence.internal.dispatch.ClaimBatch;
-import dev.handofffence.internal.dispatch.Partition;
+import dev.handofffence.internal.claim.ClaimBatch;
+import dev.handofffence.internal.claim.Partition;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;

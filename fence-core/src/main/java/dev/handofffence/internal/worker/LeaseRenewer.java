@@ -1,8 +1,9 @@
 package dev.handofffence.internal.worker;
 
 import dev.handofffence.Problem;
-import dev.handofffence.internal.dispatch.Claim;
-import dev.handofffence.internal.dispatch.Lease;
+import dev.handofffence.internal.claim.Claim;
+import dev.handofffence.internal.claim.Lease;
+import dev.handofffence.internal.log.JobEvent;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;

@@ -1,6 +1,7 @@
 package dev.handofffence.internal.worker;
 
 import dev.handofffence.FenceException;
+import dev.handofffence.internal.completion.CompletionScheduler;
 import dev.handofffence.internal.validation.Arguments;
 import java.util.List;
 import javax.sql.DataSource;

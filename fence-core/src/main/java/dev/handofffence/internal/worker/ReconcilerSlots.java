@@ -1,6 +1,6 @@
 package dev.handofffence.internal.worker;
 
-import dev.handofffence.internal.operator.Reconciliations.Due;
+import dev.handofffence.internal.reconcile.Reconciliations.Due;
 import dev.handofffence.internal.thread.Threads;
 import java.time.Duration;
 import java.util.HashMap;

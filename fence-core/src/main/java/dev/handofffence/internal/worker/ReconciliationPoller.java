@@ -2,9 +2,9 @@ package dev.handofffence.internal.worker;
 
 import dev.handofffence.CancellationToken;
 import dev.handofffence.internal.jdbc.StoreConnection;
-import dev.handofffence.internal.operator.AmbiguousWork;
-import dev.handofffence.internal.operator.Reconciliations;
-import dev.handofffence.internal.operator.Reconciliations.Due;
+import dev.handofffence.internal.reconcile.AmbiguousWork;
+import dev.handofffence.internal.reconcile.Reconciliations;
+import dev.handofffence.internal.reconcile.Reconciliations.Due;
 import dev.handofffence.internal.thread.Backoff;
 import java.sql.SQLException;
 import java.time.Duration;

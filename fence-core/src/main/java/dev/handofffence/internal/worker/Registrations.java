@@ -4,7 +4,7 @@ import dev.handofffence.Limit;
 import dev.handofffence.Provider;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
-import dev.handofffence.internal.dispatch.ContractRow;
+import dev.handofffence.internal.claim.ContractRow;
 import dev.handofffence.internal.validation.Arguments;
 import java.util.HashMap;
 import java.util.HashSet;

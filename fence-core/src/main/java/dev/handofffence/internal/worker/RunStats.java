@@ -1,7 +1,7 @@
 package dev.handofffence.internal.worker;
 
 import dev.handofffence.Problem;
-import dev.handofffence.internal.dispatch.NextState;
+import dev.handofffence.internal.claim.NextState;
 import dev.handofffence.internal.thread.Threads;
 import dev.handofffence.worker.RunResult;
 import java.util.EnumMap;

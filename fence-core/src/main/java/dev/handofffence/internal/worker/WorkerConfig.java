@@ -1,8 +1,8 @@
 package dev.handofffence.internal.worker;
 
+import dev.handofffence.internal.enqueue.QueueContext;
 import dev.handofffence.internal.log.ApplicationError;
-import dev.handofffence.internal.queue.QueueContext;
-import dev.handofffence.internal.queue.Scheduler;
+import dev.handofffence.internal.schedule.Scheduler;
 import dev.handofffence.internal.store.StoreIdentity;
 import java.time.Duration;
 import java.util.UUID;

@@ -4,7 +4,7 @@ import static dev.handofffence.internal.Internals.identityOf;
 
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.RunningJob;
-import dev.handofffence.internal.dispatch.Claim;
+import dev.handofffence.internal.claim.Claim;
 import dev.handofffence.internal.store.StoreIdentity;
 import java.util.Map;
 import java.util.Set;

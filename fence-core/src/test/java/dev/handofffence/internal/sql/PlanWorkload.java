@@ -333,13 +333,13 @@ final class PlanWorkload {
 
   private void flowControl() {
     FlowTarget bank = FlowTarget.ofProvider("bank").inScope(SCOPE);
-    operator.pause(bank, AUDIT);
-    operator.overrideLimit(bank, Limit.concurrency(5), AUDIT);
-    operator.waiting(operator.list(byKey(send(work -> PAID)), 1).get(0));
-    operator.pauses();
-    operator.providers();
-    operator.resetLimit(bank, AUDIT);
-    operator.resume(bank, AUDIT);
+    operator.flow().pause(bank, AUDIT);
+    operator.flow().overrideLimit(bank, Limit.concurrency(5), AUDIT);
+    operator.flow().waiting(operator.list(byKey(send(work -> PAID)), 1).get(0));
+    operator.flow().pauses();
+    operator.flow().providers();
+    operator.flow().resetLimit(bank, AUDIT);
+    operator.flow().resume(bank, AUDIT);
     runDue();
   }
 
@@ -363,11 +363,11 @@ final class PlanWorkload {
         "UPDATE durable.schedule SET due_at = now(), saved_at = 'epoch' WHERE name = '%s'"
             .formatted(daily.name()));
     declaring.runOnce(10, TIMEOUT);
-    operator.schedules("", 1);
-    operator.scheduleCounts();
-    operator.pauseSchedule(SCOPE, daily.name(), AUDIT);
-    operator.resumeSchedule(SCOPE, daily.name(), AUDIT);
-    operator.deleteSchedule(SCOPE, daily.name(), AUDIT);
+    operator.schedules().list("", 1);
+    operator.schedules().counts();
+    operator.schedules().pause(SCOPE, daily.name(), AUDIT);
+    operator.schedules().resume(SCOPE, daily.name(), AUDIT);
+    operator.schedules().delete(SCOPE, daily.name(), AUDIT);
   }
 
   /** Changes the timing of an overdue schedule, which enqueues the first job of a new contract. */
@@ -402,8 +402,8 @@ final class PlanWorkload {
     }
     await().atMost(TIMEOUT).until(() -> recorder.hasRecorded("WorkerSql.DEREGISTER[0]"));
     UUID id = UUID.fromString(database.queryValue("SELECT worker_id FROM durable.worker"));
-    operator.workers();
-    operator.drain(id);
+    operator.workers().list();
+    operator.workers().drain(id);
   }
 
   /** Has a worker review a ready, a suspended and a running job. */
@@ -440,14 +440,14 @@ final class PlanWorkload {
     database.execute(
         "INSERT INTO durable.failover (failover_id, lost_after, detected_at, kind, lossless) VALUES (2, now(), now(), 'promotion', false)");
     String repeated = enqueue();
-    operator.failovers();
-    operator.pendingFailover();
-    operator.ambiguousJobsByFailover();
-    operator.acknowledgeFailover(2, AUDIT);
-    operator.dryRun().confirmNoDataLoss(2, AUDIT);
-    operator.confirmNoDataLoss(2, AUDIT);
+    operator.failovers().list();
+    operator.failovers().pending();
+    operator.failovers().ambiguousJobs();
+    operator.failovers().acknowledge(2, AUDIT);
+    operator.dryRun().failovers().confirmNoDataLoss(2, AUDIT);
+    operator.failovers().confirmNoDataLoss(2, AUDIT);
     queue.cancel(CHARGE, repeated);
-    operator.prepareSwitchover(TIMEOUT);
+    operator.failovers().prepareSwitchover(TIMEOUT);
     database.execute(
         "DELETE FROM durable.failover WHERE failover_id = 2; UPDATE durable.server SET switchover_until = NULL");
     store.rotateEpoch("anna", "test");

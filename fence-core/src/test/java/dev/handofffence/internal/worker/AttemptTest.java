@@ -7,9 +7,9 @@ import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.internal.dispatch.ClaimedWorkFixture;
-import dev.handofffence.internal.dispatch.ContractRow;
-import dev.handofffence.internal.dispatch.Partition;
+import dev.handofffence.internal.claim.ClaimedWorkFixture;
+import dev.handofffence.internal.claim.ContractRow;
+import dev.handofffence.internal.claim.Partition;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 

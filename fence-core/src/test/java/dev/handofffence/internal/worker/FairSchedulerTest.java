@@ -2,10 +2,10 @@ package dev.handofffence.internal.worker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.handofffence.internal.dispatch.ClaimedWork;
-import dev.handofffence.internal.dispatch.ClaimedWorkFixture;
-import dev.handofffence.internal.dispatch.Partition;
-import dev.handofffence.internal.dispatch.PartitionCursor;
+import dev.handofffence.internal.claim.ClaimedWork;
+import dev.handofffence.internal.claim.ClaimedWorkFixture;
+import dev.handofffence.internal.claim.Partition;
+import dev.handofffence.internal.claim.PartitionCursor;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;

@@ -2,7 +2,7 @@ package dev.handofffence.internal.worker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.handofffence.internal.dispatch.ClaimBatch.Allotment;
+import dev.handofffence.internal.claim.ClaimBatch.Allotment;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 

@@ -37,9 +37,9 @@ final class FailoverCommands {
           Rows.of(
               "id", "detected", "kind", "lossless", "ambiguous", "acknowledged", "actor", "reason");
 
-      operator().pendingFailover().ifPresent(this::warnAboutUnrecordedFailover);
-      Map<Integer, Long> ambiguous = operator().ambiguousJobsByFailover();
-      for (FailoverView failover : operator().failovers()) {
+      operator().failovers().pending().ifPresent(this::warnAboutUnrecordedFailover);
+      Map<Integer, Long> ambiguous = operator().failovers().ambiguousJobs();
+      for (FailoverView failover : operator().failovers().list()) {
         rows.add(
             failover.id(),
             failover.detectedAt(),
@@ -78,9 +78,9 @@ final class FailoverCommands {
 
     @Override
     int execute() {
-      operator().acknowledgeFailover(id, audit.toAuditInfo());
+      operator().failovers().acknowledge(id, audit.toAuditInfo());
       Rows.of("acknowledged").add(id).printOne(out(), asJson);
-      long ambiguous = operator().ambiguousJobsByFailover().getOrDefault(id, 0L);
+      long ambiguous = operator().failovers().ambiguousJobs().getOrDefault(id, 0L);
       if (ambiguous > 0) {
         err().println("Jobs that are still ambiguous: " + ambiguous + ".");
         err().println("Run fence work list --effect unknown to review them.");
@@ -103,7 +103,7 @@ final class FailoverCommands {
     @Override
     int execute() {
       Rows.of("changed")
-          .add(operator().confirmNoDataLoss(id, audit.toAuditInfo()))
+          .add(operator().failovers().confirmNoDataLoss(id, audit.toAuditInfo()))
           .printOne(out(), asJson);
       return ExitCode.OK;
     }
@@ -128,7 +128,7 @@ final class FailoverCommands {
 
     @Override
     int execute() {
-      boolean drained = operator().prepareSwitchover(pause);
+      boolean drained = operator().failovers().prepareSwitchover(pause);
       Rows.of("drained").add(drained).printOne(out(), asJson);
       return drained ? ExitCode.OK : ExitCode.FAILED;
     }

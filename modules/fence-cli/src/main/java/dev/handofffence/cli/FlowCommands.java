@@ -50,7 +50,7 @@ final class FlowCommands {
               "waiting",
               "until",
               "contracts");
-      for (ProviderView each : operator().providers()) {
+      for (ProviderView each : operator().flow().providers()) {
         providers.add(
             each.name(),
             each.target().scope(),
@@ -62,7 +62,7 @@ final class FlowCommands {
             String.join(" ", each.contracts()));
       }
       Rows pauses = Rows.of("paused", "provider", "contract", "scope", "actor", "reason");
-      for (PauseView each : operator().pauses()) {
+      for (PauseView each : operator().flow().pauses()) {
         FlowTarget target = each.target();
         pauses.add(
             each.pausedAt(),
@@ -131,7 +131,7 @@ final class FlowCommands {
 
     @Override
     boolean apply(FlowTarget target, AuditInfo info) {
-      return operator().pause(target, info);
+      return operator().flow().pause(target, info);
     }
   }
 
@@ -143,7 +143,7 @@ final class FlowCommands {
 
     @Override
     boolean apply(FlowTarget target, AuditInfo info) {
-      return operator().resume(target, info);
+      return operator().flow().resume(target, info);
     }
   }
 
@@ -182,9 +182,9 @@ final class FlowCommands {
       if (reset == (concurrency != null || rate != null)) {
         throw usageError("Specify either --reset, or one or both of --concurrency and --rate");
       } else if (reset) {
-        return operator().resetLimit(target, info);
+        return operator().flow().resetLimit(target, info);
       }
-      operator().overrideLimit(target, parseOptions(this::limit), info);
+      operator().flow().overrideLimit(target, parseOptions(this::limit), info);
       return true;
     }
 

@@ -50,7 +50,7 @@ final class ScheduleCommands {
               "last",
               "skipped",
               "error");
-      for (ScheduleView schedule : operator().schedules(search, limit)) {
+      for (ScheduleView schedule : operator().schedules().list(search, limit)) {
         rows.add(
             schedule.scope(),
             schedule.name(),
@@ -96,7 +96,7 @@ final class ScheduleCommands {
   static final class Pause extends Change {
     @Override
     boolean apply(AuditInfo info) {
-      return operator().pauseSchedule(scope, name, info);
+      return operator().schedules().pause(scope, name, info);
     }
   }
 
@@ -104,7 +104,7 @@ final class ScheduleCommands {
   static final class Resume extends Change {
     @Override
     boolean apply(AuditInfo info) {
-      return operator().resumeSchedule(scope, name, info);
+      return operator().schedules().resume(scope, name, info);
     }
   }
 
@@ -112,7 +112,7 @@ final class ScheduleCommands {
   static final class Delete extends Change {
     @Override
     boolean apply(AuditInfo info) {
-      return operator().deleteSchedule(scope, name, info);
+      return operator().schedules().delete(scope, name, info);
     }
   }
 }

@@ -15,7 +15,7 @@ final class StatusCommand extends StoreCommand {
   @Override
   public Integer call() throws SQLException {
     WorkStore store = WorkStore.of(database.dataSource());
-    List<WorkerView> workers = operator().workers();
+    List<WorkerView> workers = operator().workers().list();
     List<WorkCount> counts = operator().counts();
     Rows.of(
             "store",

@@ -96,7 +96,7 @@ final class WorkCommands {
 
     private void show(WorkDetails details) {
       WorkView work = details.work();
-      Optional<FlowWait> waiting = operator().waiting(work);
+      Optional<FlowWait> waiting = operator().flow().waiting(work);
       Explanation explanation = Explanation.of(work, waiting);
       Optional<PermitView> running = details.runningAttempt();
       Rows fields =

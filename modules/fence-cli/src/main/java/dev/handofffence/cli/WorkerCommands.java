@@ -26,7 +26,7 @@ final class WorkerCommands {
     @Override
     public Integer call() {
       Rows rows = Rows.of("worker", "state", "started", "heartbeatAge", "epoch", "id");
-      for (WorkerView worker : operator().workers()) {
+      for (WorkerView worker : operator().workers().list()) {
         rows.add(
             worker.displayName(),
             state(worker),
@@ -62,7 +62,7 @@ final class WorkerCommands {
     @Override
     final int execute() {
       List<WorkerView> running =
-          operator().workers().stream()
+          operator().workers().list().stream()
               .filter(candidate -> candidate.stoppedAt().isEmpty())
               .filter(
                   candidate ->
@@ -87,7 +87,7 @@ final class WorkerCommands {
   static final class Drain extends Change {
     @Override
     boolean applyTo(UUID id) {
-      return operator().drain(id);
+      return operator().workers().drain(id);
     }
   }
 
@@ -95,7 +95,7 @@ final class WorkerCommands {
   static final class Resume extends Change {
     @Override
     boolean applyTo(UUID id) {
-      return operator().resume(id);
+      return operator().workers().resume(id);
     }
   }
 }

@@ -22,7 +22,7 @@ final class FailoverSection {
   }
 
   Html render() {
-    List<FailoverView> failovers = context.operator().failovers();
+    List<FailoverView> failovers = context.operator().failovers().list();
     if (failovers.isEmpty()) {
       return Html.EMPTY;
     }
@@ -37,7 +37,7 @@ final class FailoverSection {
 
   static Html table(WorkOperator operator, List<FailoverView> failovers) {
     Map<Integer, Long> ambiguous =
-        failovers.isEmpty() ? Map.of() : operator.ambiguousJobsByFailover();
+        failovers.isEmpty() ? Map.of() : operator.failovers().ambiguousJobs();
     return Layout.table(
         "Failovers",
         List.of("Failover", "Detected", "Data loss", "Ambiguous jobs", "Review"),
@@ -85,9 +85,9 @@ final class FailoverSection {
   private ConsoleResponse acknowledge() {
     int id = Integer.parseInt(context.field("failover"));
     if (context.field("loss").equals("none")) {
-      context.operator().confirmNoDataLoss(id, context.audit());
+      context.operator().failovers().confirmNoDataLoss(id, context.audit());
     } else {
-      context.operator().acknowledgeFailover(id, context.audit());
+      context.operator().failovers().acknowledge(id, context.audit());
     }
     return new StorePage(context).show(Layout.messageBox("good", "Failover acknowledged."));
   }

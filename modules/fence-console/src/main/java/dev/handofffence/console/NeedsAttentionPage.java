@@ -115,7 +115,7 @@ final class NeedsAttentionPage {
 
   private void addFailovers() {
     List<FailoverView> unacknowledged =
-        context.operator().failovers().stream()
+        context.operator().failovers().list().stream()
             .filter(each -> each.acknowledgedAt().isEmpty())
             .toList();
     addSection(
@@ -149,10 +149,10 @@ final class NeedsAttentionPage {
 
   private void addPausesAndHolds() {
     List<List<Object>> rows = new ArrayList<>();
-    for (PauseView pause : context.operator().pauses()) {
+    for (PauseView pause : context.operator().flow().pauses()) {
       rows.add(List.of(ProvidersPage.name(pause.target()), ProvidersPage.describe(pause)));
     }
-    context.operator().providers().stream()
+    context.operator().flow().providers().stream()
         .filter(ProvidersPage::isHeld)
         .forEach(
             provider ->
@@ -188,7 +188,7 @@ final class NeedsAttentionPage {
 
   private void addWorkers() {
     List<List<Object>> rows =
-        context.operator().workers().stream()
+        context.operator().workers().list().stream()
             .filter(worker -> worker.stoppedAt().isEmpty())
             .filter(worker -> worker.isLost() || worker.drainRequestedAt().isPresent())
             .map(

@@ -37,7 +37,7 @@ final class OverviewAlerts {
           "/attention",
           "Review conflicts");
     }
-    if (operator.failovers().stream()
+    if (operator.failovers().list().stream()
         .anyMatch(each -> !each.lossless() && each.acknowledgedAt().isEmpty())) {
       add(
           "bad",
@@ -46,7 +46,7 @@ final class OverviewAlerts {
           "Review the failover");
     }
     if (statistics.backlog() > 0
-        && operator.workers().stream().noneMatch(OverviewAlerts::isActive)) {
+        && operator.workers().list().stream().noneMatch(OverviewAlerts::isActive)) {
       add("bad", "Jobs are waiting, but no worker is active.", "/workers", "Show workers");
     }
   }
@@ -90,7 +90,7 @@ final class OverviewAlerts {
           "/calls",
           "Show failing calls");
     }
-    int pauses = context.operator().pauses().size();
+    int pauses = context.operator().flow().pauses().size();
     if (pauses > 0) {
       add(
           "caution",

@@ -42,7 +42,7 @@ final class ProvidersPage {
   }
 
   private ConsoleResponse show(int status, Html message) {
-    List<PauseView> pauses = context.operator().pauses();
+    List<PauseView> pauses = context.operator().flow().pauses();
     List<ProviderView> providers = providers(pauses);
     List<Html> parts = new ArrayList<>(List.of(message));
     pauses.forEach(pause -> parts.add(resumeSection(pause.target(), describe(pause))));
@@ -71,7 +71,7 @@ final class ProvidersPage {
    */
   private List<ProviderView> providers(List<PauseView> pauses) {
     WorkOperator operator = context.operator();
-    List<ProviderView> providers = new ArrayList<>(operator.providers());
+    List<ProviderView> providers = new ArrayList<>(operator.flow().providers());
     List<String> contracts =
         new ArrayList<>(operator.statistics(WorkStatistics.Period.HOUR).contracts());
     providers.forEach(provider -> contracts.removeAll(provider.contracts()));
@@ -243,11 +243,11 @@ final class ProvidersPage {
     WorkOperator operator = context.operator();
     AuditInfo audit = context.audit();
     return switch (context.field("action")) {
-      case "pause" -> operator.pause(target, audit) ? "Paused." : UNCHANGED;
-      case "resume" -> operator.resume(target, audit) ? "Resumed." : UNCHANGED;
-      case "reset" -> operator.resetLimit(target, audit) ? "Override removed." : UNCHANGED;
+      case "pause" -> operator.flow().pause(target, audit) ? "Paused." : UNCHANGED;
+      case "resume" -> operator.flow().resume(target, audit) ? "Resumed." : UNCHANGED;
+      case "reset" -> operator.flow().resetLimit(target, audit) ? "Override removed." : UNCHANGED;
       case "limit" -> {
-        operator.overrideLimit(target, limit(), audit);
+        operator.flow().overrideLimit(target, limit(), audit);
         yield "Limit set.";
       }
       default -> throw new FenceException(Problem.INVALID_REQUEST, "the action is unknown");

@@ -24,7 +24,8 @@ final class SchedulesPage {
   }
 
   private ConsoleResponse show(Html message) {
-    List<ScheduleView> schedules = context.operator().schedules(context.field("search"), MAX_ROWS);
+    List<ScheduleView> schedules =
+        context.operator().schedules().list(context.field("search"), MAX_ROWS);
     List<Html> parts = new ArrayList<>(List.of(message, search()));
     if (schedules.isEmpty()) {
       parts.add(Layout.messageBox("plain", "No schedules found."));
@@ -127,9 +128,9 @@ final class SchedulesPage {
     }
     WorkOperator operator = context.operator();
     return switch (context.field("action")) {
-      case "pause" -> operator.pauseSchedule(target[0], target[1], context.audit());
-      case "resume" -> operator.resumeSchedule(target[0], target[1], context.audit());
-      case "delete" -> operator.deleteSchedule(target[0], target[1], context.audit());
+      case "pause" -> operator.schedules().pause(target[0], target[1], context.audit());
+      case "resume" -> operator.schedules().resume(target[0], target[1], context.audit());
+      case "delete" -> operator.schedules().delete(target[0], target[1], context.audit());
 
       default -> throw new FenceException(Problem.INVALID_REQUEST, "the action is unknown");
     };

@@ -190,7 +190,8 @@ final class SearchPage {
     Optional<FlowWait> wait =
         work.state() == WorkState.READY
             ? waits.computeIfAbsent(
-                List.of(work.contractName(), work.scope()), key -> context.operator().waiting(work))
+                List.of(work.contractName(), work.scope()),
+                key -> context.operator().flow().waiting(work))
             : Optional.empty();
     return Html.of(
         "{}<span class=\"why\">{}</span>",

@@ -80,7 +80,7 @@ final class WorkPage {
     {}{}{}{}<div class="columns"><div>{}{}</div><div>{}{}{}</div></div>
     """,
             message,
-            new EffectSection(details, operator.waiting(work), stored).render(),
+            new EffectSection(details, operator.flow().waiting(work), stored).render(),
             new ConflictSection(context).render(details),
             new FailingCallsPage(context).section(work),
             new AttemptsSection(details, operator.errors(work), readsPayloads).render(),

@@ -37,7 +37,7 @@ final class WorkersPage {
   }
 
   private ConsoleResponse show(Html message) {
-    List<WorkerView> workers = context.operator().workers();
+    List<WorkerView> workers = context.operator().workers().list();
     Html list =
         workers.isEmpty()
             ? Layout.messageBox("plain", "No worker has registered yet.")
@@ -109,8 +109,8 @@ final class WorkersPage {
     UUID id = UUID.fromString(worker.get());
     boolean isUpdated =
         context.field("action").equals(DRAIN)
-            ? context.operator().drain(id)
-            : context.operator().resume(id);
+            ? context.operator().workers().drain(id)
+            : context.operator().workers().resume(id);
     return show(
         isUpdated
             ? Layout.messageBox("good", "The request takes effect at the next heartbeat.")

@@ -1,12 +1,17 @@
 package dev.handofffence.spring;
 
 import dev.handofffence.WorkQueue;
+import dev.handofffence.operator.FailoverAdmin;
+import dev.handofffence.operator.FlowAdmin;
+import dev.handofffence.operator.ScheduleAdmin;
 import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.operator.WorkerAdmin;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.sql.SQLException;
+import java.util.Set;
 import org.jooq.exception.DataAccessException;
 import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.BadSqlGrammarException;
@@ -16,12 +21,24 @@ import org.springframework.util.ReflectionUtils;
 
 /**
  * A proxy that translates jOOQ exceptions to Spring's {@code DataAccessException} hierarchy. If a
- * method returns a {@link WorkQueue} or {@link WorkOperator}, as {@code queue.scope(..)} does, that
- * object is proxied too.
+ * method returns a {@link WorkQueue} or a part of {@link WorkOperator}, as {@code queue.scope(..)}
+ * does, that object is proxied too.
  */
 record ExceptionTranslation(Object target) implements InvocationHandler {
 
+  private static final Set<Class<?>> OPERATOR_VIEWS =
+      Set.of(
+          WorkOperator.class,
+          FlowAdmin.class,
+          ScheduleAdmin.class,
+          FailoverAdmin.class,
+          WorkerAdmin.class);
+
   static <T> T around(Class<T> type, T target) {
+    return proxy(type, target);
+  }
+
+  private static <T> T proxy(Class<T> type, Object target) {
     return type.cast(
         Proxy.newProxyInstance(
             type.getClassLoader(), new Class<?>[] {type}, new ExceptionTranslation(target)));
@@ -37,7 +54,8 @@ record ExceptionTranslation(Object target) implements InvocationHandler {
       if (result instanceof WorkQueue view && !method.getName().equals("unwrap")) {
         return around(WorkQueue.class, view);
       }
-      return result instanceof WorkOperator view ? around(WorkOperator.class, view) : result;
+      Class<?> type = method.getReturnType();
+      return OPERATOR_VIEWS.contains(type) ? proxy(type, result) : result;
     } catch (InvocationTargetException e) {
       Throwable failure = e.getTargetException();
       throw failure instanceof DataAccessException sql ? translate(method.getName(), sql) : failure;

@@ -45,7 +45,7 @@ final class FenceEndpoint {
       overview.put("suspended", summarize(counts, each -> each.state() == WorkState.SUSPENDED));
       overview.put(
           "workers",
-          operator.workers().stream()
+          operator.workers().list().stream()
               .filter(FenceEndpoint::isAlive)
               .map(FenceEndpoint::describe)
               .toList());

@@ -58,7 +58,7 @@ class ProviderSettingsTest {
       WorkOperator operator = context.getBean(WorkOperator.class);
       Eventually.that(
           () ->
-              assertThat(operator.providers())
+              assertThat(operator.flow().providers())
                   .extracting(ProviderView::limit)
                   .containsExactly(
                       Limit.rate(3, Duration.ofSeconds(1)),

@@ -115,12 +115,12 @@ final class StoreGauges implements AutoCloseable {
    */
   private boolean refresh(WorkOperator operator) {
     try {
-      updateFailovers(operator.failovers());
+      updateFailovers(operator.failovers().list());
       update(operator.counts());
-      flow.update(operator.providers(), operator.pauses());
+      flow.update(operator.flow().providers(), operator.flow().pauses());
       updateFailingCalls(operator.failingCallCounts());
       updateConflicts(operator.conflicts());
-      updateSchedules(operator.scheduleCounts());
+      updateSchedules(operator.schedules().counts());
       lastRefreshFailed = false;
       return true;
     } catch (RuntimeException | Error e) {

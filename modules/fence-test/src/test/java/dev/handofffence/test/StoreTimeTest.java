@@ -100,7 +100,9 @@ final class StoreTimeTest {
     worker.runDue();
 
     assertThat(db.fetchValue("select failover_no from durable.dispatch")).isEqualTo(1);
-    WorkOperator.of(database).confirmNoDataLoss(1, AuditInfo.reason("for the next test"));
+    WorkOperator.of(database)
+        .failovers()
+        .confirmNoDataLoss(1, AuditInfo.reason("for the next test"));
   }
 
   private static void enqueueAndCancel(DataSource database, String key) {

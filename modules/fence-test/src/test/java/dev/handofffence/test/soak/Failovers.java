@@ -64,7 +64,7 @@ record Failovers(Shop shop) {
     shop.runWorker();
     traffic.run();
     shop.log("the operator confirms that no data was lost");
-    shop.operator.confirmNoDataLoss(latestFailover().id(), Operator.AUDIT);
+    shop.operator.failovers().confirmNoDataLoss(latestFailover().id(), Operator.AUDIT);
   }
 
   /**
@@ -103,7 +103,7 @@ record Failovers(Shop shop) {
     if (latestFailover().acknowledgedAt().isPresent()) {
       throw new AssertionError(Oracle.VIOLATION + "a lossy failover was not reported");
     }
-    shop.operator.acknowledgeFailover(latestFailover().id(), Operator.AUDIT);
+    shop.operator.failovers().acknowledge(latestFailover().id(), Operator.AUDIT);
   }
 
   private void repeatEnqueue(Order order) {
@@ -147,7 +147,7 @@ record Failovers(Shop shop) {
   }
 
   private FailoverView latestFailover() {
-    return shop.operator.failovers().stream()
+    return shop.operator.failovers().list().stream()
         .findFirst()
         .orElseThrow(() -> new AssertionError(Oracle.VIOLATION + "a failover was not detected"));
   }

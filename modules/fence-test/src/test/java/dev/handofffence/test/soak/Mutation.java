@@ -20,7 +20,7 @@ enum Mutation {
   LATE_EVIDENCE_DISCARDED(
       "lifecycle/Transition", "!add(attempt.report(", "true || !add(attempt.report("),
   BULK_COMMAND_IGNORES_PREVIEWED_REVISION(
-      "operator/BulkCommand", "OptionalLong.of(work.revision())", "OptionalLong.empty()"),
+      "command/BulkCommand", "OptionalLong.of(work.revision())", "OptionalLong.empty()"),
   BULK_RETRY_SKIPS_NOTHING(
       "lifecycle/Preconditions", "&& !filter.includes", "&& false && !filter.includes"),
   RANDOM_PROVIDER_KEY("store/ProviderKey", "storeId.toString()", "UUID.randomUUID().toString()"),

@@ -1,0 +1,54 @@
+package dev.handofffence.internal.claim;
+
+import dev.handofffence.internal.lifecycle.Cause;
+import dev.handofffence.internal.lifecycle.Exit;
+import dev.handofffence.internal.lifecycle.JobKey;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The outcome that a worker reports for a claim.
+ *
+ * @param code the code to record in the history; null for an ordinary success
+ * @param result the encoded result of a success, or null
+ * @param delay how long to delay the job after a snoozed or throttled attempt. For a pending exit,
+ *     how long to wait for the provider's outcome.
+ * @param reference the provider's ID of the operation, if the attempt has named one
+ */
+@SuppressWarnings("ArrayRecordComponent") // The array is never modified or compared.
+public record AttemptOutcome(
+    ClaimedWork work,
+    Exit exit,
+    @Nullable String code,
+    byte @Nullable [] result,
+    @Nullable Duration delay,
+    @Nullable String reference) {
+
+  public Claim claim() {
+    return work.claim();
+  }
+
+  JobKey job() {
+    return new JobKey(claim().scopeKey(), claim().workId(), reference);
+  }
+
+  Cause.Ended toCause(boolean isOfActiveEpoch) {
+    return new Cause.Ended(
+        claim().workId(),
+        claim().leaseGeneration(),
+        claim().leaseOwner(),
+        isOfActiveEpoch,
+        work.declaration(),
+        exit,
+        code,
+        result,
+        delay,
+        reference);
+  }
+
+  /** Omits application data. */
+  @Override
+  public String toString() {
+    return "AttemptOutcome[" + claim() + ", " + exit + "]";
+  }
+}

@@ -1,0 +1,36 @@
+package dev.handofffence.internal.claim;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The jobs that a worker claimed in one round trip.
+ *
+ * @param allotments the flow control decision for each requested partition, in request order; empty
+ *     if no flow control applies
+ */
+public record ClaimBatch(List<ClaimedWork> jobs, List<Allotment> allotments) {
+
+  /**
+   * The flow control decision for one partition.
+   *
+   * @param provider the provider of the partition's contract, or null if it has none
+   * @param quota the maximum number of jobs that the worker was allowed to claim
+   * @param reason why further claims are delayed, such as "paused", or null if they are not
+   * @param allScopes whether the delay applies to all scopes
+   * @param waitSeconds the length of the delay, or null if it is unknown
+   * @param isRestricted whether a limit or a hold applies, or the circuit is not closed
+   */
+  public record Allotment(
+      @Nullable String provider,
+      int quota,
+      @Nullable String reason,
+      boolean allScopes,
+      @Nullable Double waitSeconds,
+      boolean isRestricted) {
+
+    public boolean isPaused() {
+      return "paused".equals(reason);
+    }
+  }
+}

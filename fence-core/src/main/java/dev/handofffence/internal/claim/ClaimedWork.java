@@ -1,0 +1,40 @@
+package dev.handofffence.internal.claim;
+
+import dev.handofffence.internal.lifecycle.Declaration;
+import java.util.Map;
+import java.util.UUID;
+
+/**
+ * A job that this worker has claimed. Its permit is committed, so the worker may run it.
+ *
+ * @param dueAt the due time in microseconds since 1970, by the database clock
+ * @param waitedNanos the time between the due time and the claim
+ * @param leaseNanos the duration of the lease, which ends no later than the job's deadline. To
+ *     compute the expiry time, add this duration to a {@link System#nanoTime} from before the
+ *     claim. The worker then never overestimates the time left.
+ * @param key the application's key for the job
+ * @param declaration what this worker has declared for the attempt
+ * @param maySend false if the attempt must not start, because the declaration does not allow it to
+ *     repeat an earlier request, or because evidence is waiting for the job
+ */
+@SuppressWarnings("ArrayRecordComponent") // The arrays are never modified.
+public record ClaimedWork(
+    Claim claim,
+    UUID providerKey,
+    Partition partition,
+    long dueAt,
+    long waitedNanos,
+    long leaseNanos,
+    byte[] payload,
+    byte[] fingerprint,
+    String key,
+    Map<String, String> headers,
+    Declaration declaration,
+    boolean maySend) {
+
+  /** Omits application data. */
+  @Override
+  public String toString() {
+    return "ClaimedWork[" + claim + "]";
+  }
+}

@@ -1,0 +1,48 @@
+package dev.handofffence.internal.claim;
+
+import static dev.handofffence.generated.Tables.CONTRACT;
+
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.RoundTrip;
+import dev.handofffence.internal.sql.Row;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Collection;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/** A thread-safe cache of the immutable rows of {@code durable.contract}. */
+public final class ContractTable {
+
+  private final Map<Long, ContractRow> rows = new ConcurrentHashMap<>();
+
+  /** Returns a cached contract, or null if it has not been read. */
+  public @Nullable ContractRow find(long key) {
+    return rows.get(key);
+  }
+
+  /** Reads the contracts that are not cached yet. Works with any of the service roles. */
+  public void read(Connection connection, Collection<Long> keys) throws SQLException {
+    long[] unknown =
+        keys.stream().mapToLong(Long::longValue).filter(key -> !rows.containsKey(key)).toArray();
+    if (unknown.length > 0) {
+      Binds binds = new Binds().set(ContractSql.KEYS, unknown);
+      for (Row row : RoundTrip.query(connection, ContractSql.READ, binds)) {
+        ContractRow contract = contract(row);
+        rows.put(contract.key(), contract);
+      }
+    }
+  }
+
+  private static ContractRow contract(Row row) {
+    return new ContractRow(
+        row.get(CONTRACT.CONTRACT_KEY),
+        row.get(CONTRACT.NAME),
+        row.get(CONTRACT.VERSION),
+        row.get(CONTRACT.PAYLOAD_FORMAT),
+        row.get(CONTRACT.RESULT_FORMAT),
+        row.get(CONTRACT.LEASE_DURATION),
+        row.get(CONTRACT.ATTEMPT_TIMEOUT));
+  }
+}

@@ -1,0 +1,420 @@
+package dev.handofffence.internal.claim;
+
+import static dev.handofffence.generated.Tables.DISPATCH;
+import static dev.handofffence.generated.Tables.SCOPE;
+import static dev.handofffence.generated.Tables.WORK;
+
+import dev.handofffence.Provider;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkContract;
+import dev.handofffence.generated.tables.records.StoreRecord;
+import dev.handofffence.internal.claim.RecordedOutcomes.ClaimedEvent;
+import dev.handofffence.internal.jdbc.OwnTransaction;
+import dev.handofffence.internal.lifecycle.Addressee;
+import dev.handofffence.internal.lifecycle.CallbackSql;
+import dev.handofffence.internal.lifecycle.Cause;
+import dev.handofffence.internal.lifecycle.Change;
+import dev.handofffence.internal.lifecycle.Declaration;
+import dev.handofffence.internal.lifecycle.Exit;
+import dev.handofffence.internal.lifecycle.Job;
+import dev.handofffence.internal.lifecycle.JobKey;
+import dev.handofffence.internal.lifecycle.Jobs;
+import dev.handofffence.internal.sql.ArrayColumn;
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Enums;
+import dev.handofffence.internal.sql.Headers;
+import dev.handofffence.internal.sql.Results;
+import dev.handofffence.internal.sql.RoundTrip;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.Rows;
+import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.store.ErrorSql;
+import dev.handofffence.internal.store.ServerMonitor;
+import dev.handofffence.internal.store.ServerSql;
+import dev.handofffence.internal.store.StoreCheck;
+import dev.handofffence.internal.store.StoreIdentity;
+import dev.handofffence.internal.store.StoreSql;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The database operations of one worker: it claims jobs, renews their leases and records their
+ * outcomes. Uses the runtime role. Thread-safe.
+ *
+ * <p>Connections must be in autocommit mode, so that each round trip is one transaction. Batch
+ * operations skip locked jobs, whereas {@link #finishOne} waits for the lock. If the store ID or
+ * epoch is not the expected one, batch operations affect no rows, and {@link DispatchPoller#poll}
+ * reports the mismatch.
+ */
+public final class Leases {
+  private static final Logger LOG = LoggerFactory.getLogger(Leases.class);
+
+  private static final Script CLAIM =
+      Script.of(PreambleSql.ENTER, ClaimSql.ALLOT, ClaimSql.CLAIM, ClaimSql.CHARGE, ServerSql.READ);
+  private static final Script CLAIM_WITH_SCOPE_IDS =
+      Script.of(
+          PreambleSql.ENTER,
+          ClaimSql.SCOPE_IDS,
+          ClaimSql.ALLOT,
+          ClaimSql.CLAIM,
+          ClaimSql.CHARGE,
+          ServerSql.READ);
+  private static final Script RENEW =
+      Script.of(PreambleSql.ENTER_WITHOUT_FLUSH, RenewSql.RENEW, RenewSql.READ);
+  private static final Script ENTER = Script.of(PreambleSql.ENTER);
+  private static final Script ENTER_BLOCKING = Script.of(PreambleSql.ENTER_BLOCKING, StoreSql.READ);
+  private static final Script SUCCEED = Script.of(SucceedSql.SUCCEED);
+  private static final Script DECLARE_CALLBACKS = Script.of(PreambleSql.ENTER, CallbackSql.DECLARE);
+
+  private static final int MAX_CACHED_SCOPES = 100_000;
+
+  private final StoreIdentity store;
+  private final UUID owner;
+  private final Function<String, WorkContract<?, ?>> declared;
+  private final ServerMonitor server = new ServerMonitor();
+  private final ContractTable contracts = new ContractTable();
+
+  /** Caches the ID (name) of each scope by its scope key. The mapping never changes. */
+  private final Map<Long, String> scopeIds = new ConcurrentHashMap<>();
+
+  /**
+   * Creates the operations of a worker.
+   *
+   * @param declared returns the worker's own definition of a contract, by name
+   */
+  public Leases(StoreIdentity store, UUID owner, Function<String, WorkContract<?, ?>> declared) {
+    this.declared = declared;
+    this.store = store;
+    this.owner = owner;
+  }
+
+  /**
+   * Claims jobs from the partitions in {@code cursors}, in list order, and durably commits the
+   * jobs' permits. Skips a job if it is locked, or if its deadline or idempotency window has
+   * passed.
+   *
+   * @param limit the maximum number of jobs in total
+   * @param partitionLimit the maximum number of jobs per partition
+   */
+  public ClaimBatch claim(
+      Connection runtime, List<PartitionCursor> cursors, int limit, int partitionLimit)
+      throws SQLException {
+    long[] scopeKeys = cursors.stream().mapToLong(c -> c.partition().scopeKey()).toArray();
+    // Copy the cached scope IDs, because another thread may clear the cache.
+    Map<Long, String> scopes = new HashMap<>();
+    for (long key : scopeKeys) {
+      scopes.computeIfAbsent(key, scopeIds::get);
+    }
+    long[] uncached = Arrays.stream(scopeKeys).filter(key -> !scopes.containsKey(key)).toArray();
+    String[] names = contractNames(runtime, cursors);
+    List<WorkContract<?, ?>> definitions = Stream.of(names).map(declared).toList();
+    Binds binds =
+        ClaimSql.PARTITIONS
+            .bind(binds(scopeKeys), cursors)
+            .set(ClaimSql.CONTRACT_NAMES, names)
+            .set(
+                ClaimSql.SAFETIES,
+                definitions.stream()
+                    .map(each -> Enums.text(each.providerSafety()))
+                    .toArray(String[]::new))
+            .set(
+                ClaimSql.WINDOWS,
+                definitions.stream()
+                    .map(each -> ArrayColumn.micros(each.idempotencyWindow().orElse(null)))
+                    .toArray(Long[]::new))
+            .set(ClaimSql.UNCACHED_SCOPES, uncached)
+            .set(ClaimSql.PARTITION_LIMIT, partitionLimit)
+            .set(ClaimSql.LIMIT, limit);
+    Script script = uncached.length == 0 ? CLAIM : CLAIM_WITH_SCOPE_IDS;
+    Results results = new RoundTrip().add(script, binds).executePrepared(runtime);
+    server.observe(runtime, results);
+    if (uncached.length > 0) {
+      cacheScopeIds(results.of(ClaimSql.SCOPE_IDS), scopes);
+    }
+    return new ClaimBatch(
+        results.of(ClaimSql.CLAIM).map(row -> claimedWork(row, scopes)),
+        results.of(ClaimSql.ALLOT).map(ClaimSql::allotment));
+  }
+
+  /**
+   * Stores a contract's provider and that provider's limits. The limits then apply to the claims of
+   * all workers.
+   */
+  public void declare(Connection runtime, String contract, Provider provider) throws SQLException {
+    Binds binds = ProviderSql.bind(binds(), contract, provider);
+    Results results = RoundTrip.execute(runtime, ProviderSql.DECLARE, binds);
+    StoreCheck.require(StoreSql.store(results.of(StoreSql.READ)), store);
+  }
+
+  /** Stores which of the worker's contracts have a completion callback. */
+  public Results declareCallbacks(Connection runtime, List<String> all, List<String> withCallback)
+      throws SQLException {
+    return RoundTrip.execute(
+        runtime, DECLARE_CALLBACKS, CallbackSql.bind(binds(), all, withCallback));
+  }
+
+  public ServerMonitor server() {
+    return server;
+  }
+
+  public ContractTable contracts() {
+    return contracts;
+  }
+
+  /**
+   * Returns the contract name of each partition. This rarely needs a query, because polling caches
+   * the contracts.
+   */
+  private String[] contractNames(Connection runtime, List<PartitionCursor> cursors)
+      throws SQLException {
+    List<Long> keys = cursors.stream().map(c -> c.partition().contractKey()).toList();
+    contracts.read(runtime, keys);
+    return keys.stream()
+        .map(key -> Objects.requireNonNull(contracts.find(key)).name())
+        .toArray(String[]::new);
+  }
+
+  private void cacheScopeIds(Rows rows, Map<Long, String> scopes) {
+    if (scopeIds.size() > MAX_CACHED_SCOPES) {
+      scopeIds.clear();
+    }
+    rows.forEach(row -> scopes.put(row.get(SCOPE.SCOPE_KEY), row.get(SCOPE.SCOPE_ID)));
+    scopeIds.putAll(scopes);
+  }
+
+  private ClaimedWork claimedWork(Row row, Map<Long, String> scopes) {
+    long scopeKey = row.get(DISPATCH.SCOPE_KEY);
+    ContractRow stored = Objects.requireNonNull(contracts.find(row.get(DISPATCH.CONTRACT_KEY)));
+    WorkContract<?, ?> own = declared.apply(stored.name());
+    Instant now = row.get(DISPATCH.LEASED_AT);
+    Declaration declaration =
+        Declaration.of(own.providerSafety(), own.idempotencyWindow().orElse(null), now);
+    boolean mayRepeat =
+        row.get(DISPATCH.OPEN_SAFETY) == null
+            || now.isBefore(declaration.repeatUntil(openRequest(row), stored.timeout()));
+    return new ClaimedWork(
+        new Claim(
+            Objects.requireNonNull(scopes.get(scopeKey)),
+            scopeKey,
+            row.get(DISPATCH.WORK_ID),
+            row.get(DISPATCH.LEASE_GENERATION),
+            row.get(DISPATCH.ATTEMPT),
+            owner),
+        row.get(WORK.PROVIDER_KEY),
+        new Partition(row.get(DISPATCH.CONTRACT_KEY), scopeKey, row.get(DISPATCH.RANK)),
+        PartitionCursor.dueAt(row.get(ClaimSql.DUE_SECONDS)),
+        nanos(row.get(ClaimSql.WAIT_SECONDS)),
+        nanos(row.get(ClaimSql.LEASE_SECONDS)),
+        row.get(WORK.PAYLOAD),
+        row.get(WORK.FINGERPRINT),
+        row.get(WORK.IDEMPOTENCY_KEY),
+        Headers.of(row.get(WORK.HEADERS)),
+        declaration,
+        mayRepeat && !row.get(ClaimSql.HAS_UNMATCHED));
+  }
+
+  private static Declaration openRequest(Row row) {
+    return new Declaration(
+        Enums.of(ProviderSafety.class, row.get(DISPATCH.OPEN_SAFETY)),
+        row.get(DISPATCH.OPEN_WINDOW_START),
+        row.get(DISPATCH.OPEN_WINDOW_END));
+  }
+
+  /**
+   * Renews the leases that have less than two thirds of their duration left.
+   *
+   * @return one status per claim, in order; null if the lease expired or another worker has taken
+   *     over
+   */
+  public List<@Nullable Lease> renew(Connection runtime, List<Claim> claims) throws SQLException {
+    Binds binds = binds(claims.stream().mapToLong(Claim::scopeKey).toArray());
+    RenewSql.CLAIMS.rows.bind(binds, claims);
+    @Nullable Lease[] leases = new Lease[claims.size()];
+    for (Row row : new RoundTrip().add(RENEW, binds).executePrepared(runtime).of(RenewSql.READ)) {
+      leases[RenewSql.CLAIMS.rows.indexOf(row)] =
+          new Lease(nanos(row.get(RenewSql.REMAINING_SECONDS)), row.get(RenewSql.CANCEL_REQUESTED));
+    }
+    return Arrays.asList(leases);
+  }
+
+  /**
+   * Records a batch of outcomes and their errors, normally in one durable commit.
+   *
+   * @param eventsToClaim the jobs whose completion callbacks the caller can run from memory if they
+   *     succeed
+   */
+  public RecordedOutcomes finish(
+      Connection runtime,
+      List<AttemptOutcome> outcomes,
+      List<ProviderResponse> responses,
+      List<ErrorSql.Entry> errors,
+      List<UUID> eventsToClaim)
+      throws SQLException {
+    // Ordinary successes use a cheaper statement. Both lists hold indexes into outcomes.
+    List<Integer> successes = new ArrayList<>(outcomes.size());
+    List<Integer> others = new ArrayList<>();
+    for (int i = 0; i < outcomes.size(); i++) {
+      AttemptOutcome outcome = outcomes.get(i);
+      (outcome.exit() == Exit.SUCCEEDED && outcome.code() == null ? successes : others).add(i);
+    }
+    Binds binds = binds(outcomes.stream().mapToLong(o -> o.claim().scopeKey()).toArray());
+    Map<Change, Integer> changes = decide(runtime, binds, outcomes, others);
+    RoundTrip roundTrip = new RoundTrip().add(ENTER, binds);
+    if (!responses.isEmpty()) {
+      roundTrip.add(ProviderSql.RECORD_RESPONSES, ProviderSql.RESPONSES.bind(binds, responses));
+    }
+    if (!successes.isEmpty()) {
+      SucceedSql.SUCCESSES.rows.bind(binds, successes.stream().map(outcomes::get).toList());
+      binds.set(SucceedSql.EVENTS_TO_CLAIM, eventsToClaim.toArray(UUID[]::new));
+      roundTrip.add(SUCCEED, binds);
+    }
+    Jobs.writeIfUnchanged(roundTrip, store, List.copyOf(changes.keySet()));
+    Results results = ErrorSql.append(roundTrip, store, errors).executePrepared(runtime);
+
+    @Nullable NextState[] states = new NextState[outcomes.size()];
+    recordStates(results, changes, states);
+    List<ClaimedEvent> events = new ArrayList<>();
+    List<Integer> skipped = new ArrayList<>(successes);
+    for (Row row : successes.isEmpty() ? List.<Row>of() : results.of(SucceedSql.SUCCEED)) {
+      int index = successes.get(SucceedSql.SUCCESSES.rows.indexOf(row));
+      states[index] = NextState.SUCCEEDED;
+      Integer revision = row.get(SucceedSql.EVENT_REVISION);
+      if (revision != null) {
+        events.add(new ClaimedEvent(index, revision, row.get(SucceedSql.SERVER_START)));
+      }
+    }
+    skipped.removeIf(index -> states[index] != null);
+    Map<Change, Integer> rest = decide(runtime, binds, outcomes, skipped);
+    if (!rest.isEmpty()) {
+      RoundTrip write = new RoundTrip().add(ENTER, binds);
+      Jobs.writeIfUnchanged(write, store, List.copyOf(rest.keySet()));
+      recordStates(write.executePrepared(runtime), rest, states);
+    }
+    return new RecordedOutcomes(Arrays.asList(states), events);
+  }
+
+  /** Reads the jobs of some outcomes, and returns the changes of those that are on time. */
+  private static Map<Change, Integer> decide(
+      Connection runtime, Binds binds, List<AttemptOutcome> outcomes, List<Integer> indexes)
+      throws SQLException {
+    Map<Change, Integer> changes = new LinkedHashMap<>();
+    if (!indexes.isEmpty()) {
+      List<JobKey> keys = indexes.stream().map(i -> outcomes.get(i).job()).toList();
+      RoundTrip read = Jobs.read(new RoundTrip().add(ENTER, binds), distinctJobs(keys));
+      Map<UUID, Job> jobs = Jobs.found(read.executePrepared(runtime));
+      for (int index : indexes) {
+        Cause.Ended cause = outcomes.get(index).toCause(/* isOfActiveEpoch= */ true);
+        // A job can have a late outcome in the same batch.
+        Job job = jobs.remove(cause.workId());
+        if (job != null && job.isHeldBy(cause)) {
+          changes.put(Jobs.change(job, cause, null), index);
+        }
+      }
+    }
+    return changes;
+  }
+
+  private static List<JobKey> distinctJobs(List<JobKey> keys) {
+    Set<UUID> seen = new HashSet<>();
+    return keys.stream().filter(key -> seen.add(key.workId())).toList();
+  }
+
+  private static void recordStates(
+      Results results, Map<Change, Integer> changes, @Nullable NextState[] states) {
+    for (Change change : Jobs.written(results, List.copyOf(changes.keySet()))) {
+      states[Objects.requireNonNull(changes.get(change))] = NextState.of(change.state());
+    }
+  }
+
+  /**
+   * Records one outcome, and waits if the job is locked, for example by an open handoff.
+   * Idempotent.
+   *
+   * <p>Returns {@link NextState#LATE} if the claim is stale. The outcome is then added to the job's
+   * facts. If a failover has lost the job, it counts for the job with the same provider key.
+   *
+   * @param lockTimeout the maximum wait for each lock, after which SQLSTATE 55P03 is thrown
+   * @throws dev.handofffence.internal.jdbc.UnusableStoreException if the store ID or epoch does not
+   *     match. However, if the attempt may have had an effect, an epoch mismatch is not an error,
+   *     and the claim is treated as stale.
+   */
+  public NextState finishOne(Connection runtime, AttemptOutcome outcome, Duration lockTimeout)
+      throws SQLException {
+    Binds binds =
+        binds(outcome.claim().scopeKey())
+            .set(PreambleSql.LOCK_TIMEOUT, Math.max(1, lockTimeout.toMillis()) + "ms");
+    return OwnTransaction.run(runtime, transaction -> finishOne(transaction, binds, outcome));
+  }
+
+  private NextState finishOne(Connection transaction, Binds binds, AttemptOutcome outcome)
+      throws SQLException {
+    List<JobKey> key = List.of(outcome.job());
+    Results results =
+        Jobs.read(Jobs.lock(new RoundTrip().add(ENTER_BLOCKING, binds), key), key)
+            .executePrepared(transaction);
+    StoreRecord actual = StoreSql.store(results.of(StoreSql.READ));
+    StoreIdentity active = store.inEpochOf(actual);
+    StoreCheck.require(actual, outcome.exit().mayHaveEffect() ? active : store);
+    Cause.Ended cause = outcome.toCause(active.equals(store));
+    Job job = Jobs.found(results).get(cause.workId());
+    if (job == null) {
+      recordForLostJob(transaction, outcome, cause);
+      return NextState.LATE;
+    }
+    Change change = Jobs.apply(transaction, job, cause);
+    // A worker reports an outcome a second time if the database's response was lost.
+    return job.isHeldBy(cause) || job.hasRecorded(cause)
+        ? NextState.of(change.state())
+        : NextState.LATE;
+  }
+
+  private void recordForLostJob(Connection transaction, AttemptOutcome outcome, Cause.Ended cause)
+      throws SQLException {
+    ClaimedWork work = outcome.work();
+    ContractRow contract = Objects.requireNonNull(contracts.find(work.partition().contractKey()));
+    Addressee successor =
+        new Addressee(
+            work.claim().scopeKey(), contract.name(), work.providerKey(), outcome.reference());
+    Optional<Job> job = successor.lock(transaction);
+    if (job.isPresent()) {
+      Jobs.apply(transaction, job.get(), cause);
+    } else if (outcome.exit().mayHaveEffect()) {
+      successor.keep(transaction, cause.withoutPermit(), contract.resultFormat());
+      LOG.error(
+          "Job {} with provider key {} may have had its effect, but the job no longer exists",
+          cause.workId(),
+          work.providerKey());
+    }
+  }
+
+  private Binds binds(long... scopeKeys) {
+    return PreambleSql.binds(store, scopeKeys).set(ClaimSql.OWNER, owner);
+  }
+
+  private static long nanos(double seconds) {
+    return (long) (seconds * 1e9);
+  }
+
+  public StoreIdentity store() {
+    return store;
+  }
+}

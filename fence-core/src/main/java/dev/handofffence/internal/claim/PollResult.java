@@ -1,0 +1,17 @@
+package dev.handofffence.internal.claim;
+
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The result of one poll for due jobs.
+ *
+ * @param partitions the partitions that have due jobs
+ * @param nextDueIn the time until the next job becomes due. Only scanned partitions without due
+ *     jobs are considered. The value is null if there are no such partitions.
+ * @param isComplete whether the scan reached the last partition; if false, the next poll continues
+ *     the scan
+ */
+public record PollResult(
+    List<Partition> partitions, @Nullable Duration nextDueIn, boolean isComplete) {}

@@ -1,0 +1,85 @@
+package dev.handofffence.internal.claim;
+
+import static org.jooq.impl.DSL.inline;
+import static org.jooq.impl.DSL.param;
+import static org.jooq.impl.DSL.select;
+
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.PlannerSql;
+import dev.handofffence.internal.sql.SessionSettings;
+import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.store.ServerSql;
+import dev.handofffence.internal.store.StoreIdentity;
+import dev.handofffence.internal.store.StoreSql;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.jooq.Field;
+import org.jooq.Param;
+import org.jooq.SelectFieldOrAsterisk;
+import org.jooq.impl.SQLDataType;
+
+/**
+ * The first statement of each transaction that claims jobs, renews leases or records outcomes. It
+ * acquires the shared epoch lock, sets the scopes for row-level security, makes the planner use
+ * indexes and checks for a failover.
+ */
+final class PreambleSql {
+
+  private static final Param<String> SCOPES = param("scopes", SQLDataType.VARCHAR);
+
+  /** The lock timeout of {@link #ENTER_BLOCKING}, such as "500ms". */
+  static final Param<String> LOCK_TIMEOUT = param("lock_timeout", SQLDataType.VARCHAR);
+
+  /** The preamble of a transaction whose commit must be durable. */
+  static final Statement ENTER = enter(StoreSql.durableCommit());
+
+  /**
+   * The preamble of a lease renewal, which commits asynchronously. If a database crash loses the
+   * renewal, the only consequence is that the lease expires earlier.
+   */
+  static final Statement ENTER_WITHOUT_FLUSH = enter(StoreSql.asyncCommit());
+
+  /**
+   * Like {@link #ENTER}, for a transaction that waits for row locks and spans several round trips.
+   * If the worker stalls, the idle timeout releases the locks.
+   */
+  static final Statement ENTER_BLOCKING =
+      enter(
+          StoreSql.durableCommit(),
+          SessionSettings.setLocally("lock_timeout", LOCK_TIMEOUT),
+          SessionSettings.setLocally("idle_in_transaction_session_timeout", inline("10s")));
+
+  private PreambleSql() {}
+
+  private static Statement enter(Field<?>... extraFields) {
+    List<SelectFieldOrAsterisk> fields = new ArrayList<>();
+    fields.add(StoreSql.EPOCH_LOCK);
+    fields.add(SessionSettings.setLocally(StoreSql.SCOPES, SCOPES));
+    fields.addAll(PlannerSql.USE_INDEXES);
+    fields.addAll(List.of(extraFields));
+    fields.add(ServerSql.CHECK);
+    return Statement.of(select(fields));
+  }
+
+  /** Binds the expected store ID and epoch, and the scopes that the transaction may access. */
+  static Binds binds(StoreIdentity store, long... scopeKeys) {
+    return StoreSql.bind(new Binds(), store).set(SCOPES, distinct(scopeKeys));
+  }
+
+  /**
+   * Formats scope keys as an array literal. Duplicates are removed, because row-level security
+   * compares each row with every element.
+   */
+  private static String distinct(long[] scopeKeys) {
+    long[] sorted = scopeKeys.clone();
+    Arrays.sort(sorted);
+    StringBuilder text = new StringBuilder("{");
+    for (int i = 0; i < sorted.length; i++) {
+      if (i == 0 || sorted[i] != sorted[i - 1]) {
+        text.append(i == 0 ? "" : ",").append(sorted[i]);
+      }
+    }
+    return text.append('}').toString();
+  }
+}

@@ -1,0 +1,23 @@
+package dev.handofffence.internal.claim;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The result of {@link Leases#finish}.
+ *
+ * @param states one state per outcome, in order; null if the outcome was not recorded, for example
+ *     because the job was locked or the outcome is late. For each null, the caller must use {@link
+ *     Leases#finishOne}
+ * @param events the completion events that were claimed for the caller
+ */
+public record RecordedOutcomes(List<@Nullable NextState> states, List<ClaimedEvent> events) {
+
+  /**
+   * The completion event of a success.
+   *
+   * @param outcome the index of the outcome in its batch
+   * @param serverStart the start time of the server that recorded the outcome
+   */
+  public record ClaimedEvent(int outcome, int revision, String serverStart) {}
+}

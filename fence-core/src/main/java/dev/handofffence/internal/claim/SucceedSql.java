@@ -1,0 +1,160 @@
+package dev.handofffence.internal.claim;
+
+import static dev.handofffence.generated.Tables.COMPLETION_EVENT;
+import static dev.handofffence.generated.Tables.CONTRACT;
+import static dev.handofffence.generated.Tables.DISPATCH;
+import static dev.handofffence.generated.Tables.PERMIT;
+import static dev.handofffence.internal.sql.Columns.column;
+import static dev.handofffence.internal.sql.Columns.scopeKeyEquals;
+import static org.jooq.impl.DSL.any;
+import static org.jooq.impl.DSL.deleteFrom;
+import static org.jooq.impl.DSL.field;
+import static org.jooq.impl.DSL.inline;
+import static org.jooq.impl.DSL.insertInto;
+import static org.jooq.impl.DSL.lateral;
+import static org.jooq.impl.DSL.name;
+import static org.jooq.impl.DSL.param;
+import static org.jooq.impl.DSL.select;
+import static org.jooq.impl.DSL.update;
+import static org.jooq.impl.DSL.when;
+import static org.jooq.impl.DSL.with;
+
+import dev.handofffence.generated.enums.Effect;
+import dev.handofffence.generated.enums.FactKind;
+import dev.handofffence.generated.enums.PermitState;
+import dev.handofffence.generated.tables.Dispatch;
+import dev.handofffence.internal.lifecycle.CallbackSql;
+import dev.handofffence.internal.sql.ArrayColumn;
+import dev.handofffence.internal.sql.InsertSelect;
+import dev.handofffence.internal.sql.SessionSettings;
+import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.sql.Times;
+import dev.handofffence.internal.store.ServerSql;
+import java.util.List;
+import java.util.UUID;
+import org.jooq.CommonTableExpression;
+import org.jooq.Condition;
+import org.jooq.Field;
+import org.jooq.Param;
+import org.jooq.Table;
+import org.jooq.impl.SQLDataType;
+
+/**
+ * The fast path for recording successful attempts. It deletes each job's dispatch row and stores
+ * the result in the permit, as {@link dev.handofffence.internal.lifecycle.Transition} would. The
+ * row in {@code work} needs no update, because the applied permit records the success.
+ *
+ * <p>The statement skips a job that is locked, and one that has anything else to consider: an
+ * unknown effect, other evidence, a cancellation or a failover.
+ */
+final class SucceedSql {
+
+  @SuppressWarnings("NullAway") // NullAway ignores @Nullable on a wildcard whose bound is an array
+  private static final ArrayColumn<AttemptOutcome, byte[]> RESULT =
+      ArrayColumn.of("success", "result", SQLDataType.BLOB, AttemptOutcome::result);
+
+  private static final ArrayColumn<AttemptOutcome, String> REFERENCE =
+      ArrayColumn.of("success", "reference", SQLDataType.CLOB, AttemptOutcome::reference);
+
+  static final LeaseBatchSql<AttemptOutcome> SUCCESSES =
+      new LeaseBatchSql<>("success", AttemptOutcome::claim, List.of(RESULT, REFERENCE));
+
+  private static final Field<Long> ORDINALITY = SUCCESSES.rows.ordinality();
+  private static final CommonTableExpression<?> DELETED = deleteDispatch();
+
+  /** The jobs whose completion events the worker wants to claim. */
+  static final Param<UUID[]> EVENTS_TO_CLAIM = param("events_to_claim", SQLDataType.UUID.array());
+
+  private static final Condition CLAIMS_EVENT =
+      column(DELETED, DISPATCH.WORK_ID).eq(any(EVENTS_TO_CLAIM));
+
+  private static final Field<Integer> REVISION = column(DELETED, DISPATCH.REVISION).plus(inline(1));
+
+  /** The revision of the job's completion event, or null if the event was not claimed. */
+  static final Field<Integer> EVENT_REVISION = when(CLAIMS_EVENT, REVISION).as("event_revision");
+
+  static final Field<String> SERVER_START = field(select(ServerSql.START_TIME)).as("server_start");
+
+  /** Records the successes. Returns the position in the batch of each one that it recorded. */
+  static final Statement SUCCEED =
+      Statement.ofRows(
+          with(DELETED, settle(), insertEvents())
+              .select(column(DELETED, ORDINALITY), EVENT_REVISION, SERVER_START)
+              .from(DELETED));
+
+  private SucceedSql() {}
+
+  /** Inserts the completion events. One that the worker claims is as after its first claim. */
+  private static CommonTableExpression<?> insertEvents() {
+    var event = COMPLETION_EVENT;
+    Field<Integer> claims = when(CLAIMS_EVENT, inline(1)).otherwise(inline(0));
+    Field<String> contract =
+        ContractSql.lookup(CONTRACT.NAME, column(DELETED, DISPATCH.CONTRACT_KEY));
+    Condition hasCallback = CLAIMS_EVENT.or(CallbackSql.mayHaveCallback(contract));
+    return name("events")
+        .as(
+            new InsertSelect()
+                .set(event.DUE_AT, Times.plusSeconds(SessionSettings.clock(), claims))
+                .set(event.ATTEMPTS, claims)
+                .set(event.SCOPE_KEY, column(DELETED, DISPATCH.SCOPE_KEY))
+                .set(event.WORK_ID, column(DELETED, DISPATCH.WORK_ID))
+                .set(event.CONTRACT_KEY, column(DELETED, DISPATCH.CONTRACT_KEY))
+                .set(event.REVISION, REVISION)
+                .build(insertInto(event), select -> select.from(DELETED).where(hasCallback))
+                .returning(event.WORK_ID));
+  }
+
+  private static CommonTableExpression<?> deleteDispatch() {
+    Dispatch job = DISPATCH.as("r");
+    Condition isOrdinary =
+        LeaseBatchSql.isOwned(job)
+            .and(job.EFFECT.eq(inline(Effect.no)))
+            .andNot(job.HAS_OUTCOME)
+            .and(job.CANCEL_REQUESTED_AT.isNull())
+            .and(job.FAILOVER_NO.eq(ServerSql.FAILOVER_NO));
+    Table<?> row =
+        select(job.SCOPE_KEY, job.WORK_ID)
+            .from(job)
+            .where(SUCCESSES.matches(job, isOrdinary))
+            .forUpdate()
+            .skipLocked()
+            .asTable("r");
+    Table<?> locked =
+        select(row.fields())
+            .select(RESULT.field(), REFERENCE.field(), ORDINALITY)
+            .from(SUCCESSES.rows.table(), lateral(row))
+            .asTable("locked");
+    return name("deleted")
+        .as(
+            deleteFrom(DISPATCH)
+                .using(locked)
+                .where(scopeKeyEquals(DISPATCH.SCOPE_KEY, column(locked, DISPATCH.SCOPE_KEY)))
+                .and(DISPATCH.WORK_ID.eq(column(locked, DISPATCH.WORK_ID)))
+                .returning(
+                    DISPATCH.SCOPE_KEY,
+                    DISPATCH.WORK_ID,
+                    DISPATCH.LEASE_GENERATION,
+                    DISPATCH.CONTRACT_KEY,
+                    DISPATCH.REVISION,
+                    column(locked, REFERENCE.field()),
+                    column(locked, RESULT.field()),
+                    column(locked, ORDINALITY)));
+  }
+
+  private static CommonTableExpression<?> settle() {
+    return name("settled")
+        .as(
+            update(PERMIT)
+                .set(PERMIT.STATE, inline(PermitState.applied))
+                .set(PERMIT.REPORT, inline(FactKind.applied))
+                .set(PERMIT.REVISION, REVISION)
+                .set(PERMIT.REFERENCE, column(DELETED, REFERENCE.field()))
+                .set(PERMIT.SETTLED_AT, SessionSettings.clock())
+                .set(PERMIT.RESULT, column(DELETED, RESULT.field()))
+                .from(DELETED)
+                .where(scopeKeyEquals(PERMIT.SCOPE_KEY, column(DELETED, DISPATCH.SCOPE_KEY)))
+                .and(PERMIT.WORK_ID.eq(column(DELETED, DISPATCH.WORK_ID)))
+                .and(PERMIT.LEASE_GENERATION.eq(column(DELETED, DISPATCH.LEASE_GENERATION)))
+                .returning(PERMIT.WORK_ID));
+  }
+}

@@ -1,0 +1,184 @@
+package dev.handofffence.internal.command;
+
+import static dev.handofffence.internal.query.OperatorSql.ROW_COUNT;
+
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
+import dev.handofffence.internal.jdbc.LockTimeouts;
+import dev.handofffence.internal.lifecycle.Cause;
+import dev.handofffence.internal.query.OperatorContext;
+import dev.handofffence.internal.query.Search;
+import dev.handofffence.internal.query.SearchSql.Candidates;
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Enums;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.Script;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.Consequence;
+import dev.handofffence.operator.Preview;
+import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkRevision;
+import dev.handofffence.operator.WorkView;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.UUID;
+
+/**
+ * Applies a command to all jobs that match a filter, in one transaction per batch of jobs. An
+ * instance runs one command.
+ */
+public final class BulkCommand {
+
+  private static final int BATCH_SIZE = 500;
+
+  /** Executes or previews the command for a batch of jobs that belong to one scope. */
+  private interface BatchAction {
+    CommandResult apply(String scope, List<WorkRevision> jobs);
+  }
+
+  private final OperatorContext context;
+  private final AuditInfo audit;
+  private final List<WorkRevision> previewJobs = new ArrayList<>();
+  private final Map<String, Long> previewCounts = new HashMap<>();
+  private final Map<Consequence, Long> consequences = new EnumMap<>(Consequence.class);
+  private CommandResult total = CommandResult.of(0, Map.of());
+
+  public BulkCommand(OperatorContext context, AuditInfo audit) {
+    this.context = context;
+    this.audit = audit;
+  }
+
+  /** Cancels, retries, reschedules, resolves or releases jobs. */
+  public CommandResult changeJobs(CommandSpec spec) {
+    Command command = spec.toCommand(context.verifyStore(), context.withDefaults(audit));
+    if (!context.dryRun()) {
+      // The command would otherwise detect the failover itself, and refuse the jobs as changed.
+      Script begin = Script.of(CommandSql.REQUIRE_DURABLE_COMMIT);
+      LockTimeouts.translate(
+          () ->
+              context.update(
+                  "The command " + spec.kind(), begin, CommandSql.CHECK_SERVER, new Binds()));
+    }
+    Search search = Search.of(context, spec.filter(), spec.candidates());
+    boolean hasResult = spec.appliesToOneJob();
+    if (hasResult && !spec.filter().namesJobs() && totalChanged(command, search) > 0) {
+      // The operator supplied a job result, and an earlier call with this command ID has already
+      // stored it for one job. Stop here, because the filter may now match a different job, which
+      // must not get the same result.
+      return CommandResult.of(context.dryRun() ? 0 : 1, Map.of());
+    }
+    return run(
+        command,
+        search,
+        hasResult,
+        (scope, jobs) -> {
+          Map<UUID, OptionalLong> revisions = new LinkedHashMap<>();
+          jobs.forEach(job -> revisions.put(job.workId(), expectedRevision(spec, job)));
+          CommandBatch batch = new CommandBatch(spec, command, scope, revisions);
+          return context.dryRun()
+              ? batch.dryRun(context.dataSource(), this::preview)
+              : batch.execute(context.dataSource());
+        });
+  }
+
+  /** Schedules an immediate retry of the failing calls of the matching jobs. */
+  public CommandResult retryCalls(WorkFilter filter) {
+    Command command = Command.of(context, "retry_call", audit);
+    Search search = Search.of(context, filter, Candidates.FAILING_CALL);
+    FailingCalls calls = new FailingCalls(context);
+    return run(
+        command, search, false, (scope, jobs) -> calls.retry(command, scope, jobs, this::preview));
+  }
+
+  private CommandResult run(Command command, Search search, boolean hasResult, BatchAction action) {
+    if (search.filter().key().isPresent()) {
+      apply(search.atMostOne("the key exists in several scopes or contracts"), action);
+    } else if (hasResult) {
+      apply(search.atMostOne("a result or reference can resolve only one job"), action);
+    } else {
+      search.forEachPage(jobs -> apply(jobs, action));
+    }
+    if (context.dryRun()) {
+      return total.withPreview(new Preview(previewJobs, previewCounts, consequences));
+    }
+    return audit.commandId().isEmpty()
+        ? total
+        : CommandResult.of(totalChanged(command, search), total.refused());
+  }
+
+  private void apply(List<WorkRevision> jobs, BatchAction action) {
+    Map<String, List<WorkRevision>> byScope = new LinkedHashMap<>();
+    jobs.forEach(job -> byScope.computeIfAbsent(job.scope(), scope -> new ArrayList<>()).add(job));
+    for (List<WorkRevision> scopeJobs : byScope.values()) {
+      for (List<WorkRevision> batch : OperatorContext.batches(scopeJobs, BATCH_SIZE)) {
+        total = total.plus(applyOrSplit(batch, action));
+        context.listener().accept(total);
+      }
+    }
+  }
+
+  /**
+   * Applies the action to a batch. After a lock timeout, this method recursively retries each half
+   * of the batch. In the end, only the jobs that another transaction has locked are refused because
+   * of the timeout.
+   */
+  private static CommandResult applyOrSplit(List<WorkRevision> jobs, BatchAction action) {
+    try {
+      return action.apply(jobs.get(0).scope(), jobs);
+    } catch (FenceException e) {
+      if (e.problem() != Problem.COMMAND_IN_PROGRESS) {
+        throw e;
+      } else if (jobs.size() == 1) {
+        return CommandResult.of(0, Map.of(Problem.COMMAND_IN_PROGRESS, 1L));
+      }
+      int half = jobs.size() / 2;
+      return applyOrSplit(jobs.subList(0, half), action)
+          .plus(applyOrSplit(jobs.subList(half, jobs.size()), action));
+    }
+  }
+
+  /**
+   * Returns the revision that a job must have when it is locked. This is normally the revision that
+   * the job had when the search found it, because a job that has changed may no longer match the
+   * filter. There are two exceptions. If the filter specifies a revision, that revision is
+   * required. Otherwise, a cancellation by ID or key accepts any revision.
+   */
+  private static OptionalLong expectedRevision(CommandSpec spec, WorkRevision work) {
+    WorkFilter filter = spec.filter();
+    if (filter.revision().isPresent()) {
+      return OptionalLong.of(filter.revision().get());
+    }
+    boolean isByIdOrKey = filter.workId().isPresent() || filter.key().isPresent();
+    return isByIdOrKey && spec.cause() instanceof Cause.Cancel
+        ? OptionalLong.empty()
+        : OptionalLong.of(work.revision());
+  }
+
+  private void preview(WorkView work, Consequence consequence) {
+    consequences.merge(consequence, 1L, Long::sum);
+    String label =
+        work.contractName() + " " + Enums.text(work.status()) + " " + work.code().orElse("");
+    preview(Search.toRevision(work), label.strip());
+  }
+
+  private void preview(WorkRevision job, String label) {
+    previewJobs.add(job);
+    previewCounts.merge(label, 1L, Long::sum);
+  }
+
+  /** Counts the jobs changed by this and all earlier calls with the same command ID. */
+  private long totalChanged(Command command, Search search) {
+    Binds binds =
+        new Binds()
+            .set(CommandSql.COMMAND_ID, command.audit().commandId().orElseThrow())
+            .set(CommandSql.FINGERPRINT, command.fingerprint());
+    List<Row> counts = context.queryScopes(search.scopeKeys(), CommandSql.COUNT_CHANGED, binds);
+    return counts.stream().mapToLong(row -> row.get(ROW_COUNT)).sum();
+  }
+}

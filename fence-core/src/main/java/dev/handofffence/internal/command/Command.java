@@ -1,0 +1,141 @@
+package dev.handofffence.internal.command;
+
+import static dev.handofffence.generated.Tables.OPERATOR_COMMAND;
+import static dev.handofffence.internal.query.OperatorSql.NO_WORK;
+
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
+import dev.handofffence.internal.lifecycle.Change;
+import dev.handofffence.internal.query.OperatorContext;
+import dev.handofffence.internal.query.OperatorSql;
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Results;
+import dev.handofffence.internal.sql.RoundTrip;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.store.CanonicalDigest;
+import dev.handofffence.internal.store.StoreCheck;
+import dev.handofffence.internal.store.StoreIdentity;
+import dev.handofffence.internal.store.StoreSql;
+import dev.handofffence.operator.AuditInfo;
+import java.security.MessageDigest;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+
+/**
+ * The identity of an operator command, which makes the command idempotent (protocol section 7).
+ *
+ * <p>The command ID and a fingerprint of the arguments are stored for each job or setting (such as
+ * a pause) that the command changes. A later command with the same ID skips those jobs and
+ * settings. If the later command has a different fingerprint, it is refused with DUR102.
+ *
+ * @param store the store and epoch in which the command must run
+ * @param kind the name of the command in the audit records, such as {@code retry}
+ * @param audit must have an actor and a command ID
+ * @param arguments any other arguments that belong in the fingerprint
+ */
+public record Command(StoreIdentity store, String kind, AuditInfo audit, String arguments) {
+
+  /** Verifies the store and creates the identity of a command that has no arguments. */
+  public static Command of(OperatorContext context, String kind, AuditInfo audit) {
+    return new Command(context.verifyStore(), kind, context.withDefaults(audit), "");
+  }
+
+  byte[] fingerprint() {
+    return new CanonicalDigest("handoff-fence-command-1")
+        .text(kind)
+        .text(audit.commandId().orElseThrow())
+        .text(audit.actor().orElseThrow())
+        .text(audit.reason())
+        .text(arguments)
+        .sum();
+  }
+
+  public Change.Audit forHistory() {
+    return new Change.Audit(kind, audit.actor().orElseThrow(), audit.reason());
+  }
+
+  /** Binds the parameters of {@link CommandSql} for some jobs of a scope. */
+  public Binds bindJobs(String scope, Collection<UUID> jobs) {
+    return bind(scope, jobs.stream().map(id -> new CommandSql.Target(storedId(id), id)).toList());
+  }
+
+  /** Binds the parameters of {@link CommandSql} for a single setting, such as a pause. */
+  Binds bindSetting(String scope, UUID settingId) {
+    return bind(scope, List.of(new CommandSql.Target(storedId(settingId), NO_WORK)));
+  }
+
+  private Binds bind(String scope, List<CommandSql.Target> targets) {
+    return CommandSql.TARGETS
+        .bind(OperatorSql.binds(scope), targets)
+        .set(CommandSql.FINGERPRINT, fingerprint())
+        .set(CommandSql.KIND, kind)
+        .set(CommandSql.ACTOR, audit.actor().orElseThrow())
+        .set(CommandSql.REASON, audit.reason())
+        .set(CommandSql.AFFECTED, 1L);
+  }
+
+  private String storedId(UUID target) {
+    return audit.commandId().orElseThrow() + ":" + target;
+  }
+
+  /**
+   * Runs a script that includes {@link CommandSql#READ}.
+   *
+   * @throws FenceException if the store ID, epoch or schema version is not the expected one
+   */
+  Results read(Connection connection, Script script, Binds binds) throws SQLException {
+    return read(connection, new RoundTrip().add(script, binds));
+  }
+
+  Results read(Connection connection, RoundTrip roundTrip) throws SQLException {
+    Results results = roundTrip.send(connection, null);
+    StoreCheck.verify(StoreSql.store(results.of(StoreSql.READ)), store);
+    return results;
+  }
+
+  /**
+   * Returns the jobs for which this command ID has not been stored yet.
+   *
+   * @param results the results of {@link #read}
+   * @param refused the refusal counts; this method counts one refusal for each job for which the
+   *     command ID was already used with different arguments
+   */
+  Set<UUID> remainingJobs(Results results, List<UUID> jobs, Map<Problem, Long> refused) {
+    Map<String, UUID> remaining = new HashMap<>();
+    jobs.forEach(id -> remaining.put(storedId(id), id));
+    for (Row previous : results.of(CommandSql.PREVIOUS_COMMANDS)) {
+      UUID job = remaining.remove(previous.get(OPERATOR_COMMAND.COMMAND_ID));
+      if (job != null && hasOtherArguments(previous)) {
+        refused.merge(Problem.IDEMPOTENCY_CONFLICT, 1L, Long::sum);
+      }
+    }
+    return Set.copyOf(remaining.values());
+  }
+
+  /**
+   * Returns how many changes this command made when it first ran, or empty if it has not run.
+   * Applies only to commands that were bound with {@link #bindSetting}.
+   *
+   * @param results the results of {@link #read}
+   * @throws FenceException DUR102 if the command ID was already used with other arguments
+   */
+  Optional<Long> previousResult(Results results) {
+    Optional<Row> previous = results.of(CommandSql.PREVIOUS_COMMANDS).optional();
+    if (previous.isPresent() && hasOtherArguments(previous.get())) {
+      throw new FenceException(Problem.IDEMPOTENCY_CONFLICT);
+    }
+    return previous.map(row -> row.get(OPERATOR_COMMAND.AFFECTED));
+  }
+
+  private boolean hasOtherArguments(Row previous) {
+    return !MessageDigest.isEqual(previous.get(OPERATOR_COMMAND.FINGERPRINT), fingerprint());
+  }
+}

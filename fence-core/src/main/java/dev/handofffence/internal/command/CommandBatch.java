@@ -1,0 +1,129 @@
+package dev.handofffence.internal.command;
+
+import static dev.handofffence.generated.Tables.WORK_STATE;
+
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
+import dev.handofffence.internal.jdbc.AutocommitConnection;
+import dev.handofffence.internal.jdbc.LockTimeouts;
+import dev.handofffence.internal.lifecycle.Change;
+import dev.handofffence.internal.lifecycle.Job;
+import dev.handofffence.internal.lifecycle.JobKey;
+import dev.handofffence.internal.lifecycle.Jobs;
+import dev.handofffence.internal.query.OperatorSql;
+import dev.handofffence.internal.query.WorkViewSql;
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Results;
+import dev.handofffence.internal.sql.RoundTrip;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.store.ScopeKey;
+import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.Consequence;
+import dev.handofffence.operator.WorkView;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import javax.sql.DataSource;
+
+/**
+ * Applies a command to some jobs of one scope, in one transaction. It locks and reads the jobs,
+ * checks the preconditions of each, and updates the eligible jobs.
+ *
+ * @param jobs the job IDs, each with the revision that the job must have, if any
+ */
+public record CommandBatch(
+    CommandSpec spec, Command command, String scope, Map<UUID, OptionalLong> jobs) {
+
+  /**
+   * Executes the command in a new transaction.
+   *
+   * @throws FenceException DUR118 on a lock timeout
+   */
+  public CommandResult execute(DataSource dataSource) {
+    Script begin = CommandSql.BEGIN.then(CommandSql.LOCK_SCOPE);
+    return LockTimeouts.inTransaction(
+        dataSource,
+        "The command " + spec.kind(),
+        transaction -> execute(transaction, new RoundTrip().add(begin, OperatorSql.binds(scope))));
+  }
+
+  /**
+   * Executes the command in an open transaction.
+   *
+   * @param begin locks the epoch and the scope, unless the transaction already holds those locks
+   */
+  public CommandResult execute(Connection transaction, RoundTrip begin) throws SQLException {
+    List<Change> changes = new ArrayList<>();
+    CommandResult result = evaluate(read(transaction, Jobs.lock(begin, keys())), changes::add);
+    if (!changes.isEmpty()) {
+      Jobs.write(transaction, changes);
+      List<UUID> ids = changes.stream().map(Change::workId).toList();
+      RoundTrip.execute(transaction, CommandSql.RECORD, command.bindJobs(scope, ids));
+    }
+    return result;
+  }
+
+  /** Passes each job that the command would change to the consumer, without locking or writing. */
+  CommandResult dryRun(DataSource dataSource, BiConsumer<WorkView, Consequence> eligible) {
+    RoundTrip begin =
+        new RoundTrip()
+            .add(
+                Script.of(OperatorSql.USE_SCOPE, CommandSql.VIEWS),
+                command.bindJobs(scope, jobs.keySet()));
+    Results results =
+        AutocommitConnection.with(dataSource, "The command " + spec.kind(), c -> read(c, begin));
+    Map<UUID, Row> views = new HashMap<>();
+    results.of(CommandSql.VIEWS).forEach(row -> views.put(row.get(WORK_STATE.WORK_ID), row));
+    return evaluate(
+        results,
+        change ->
+            eligible.accept(
+                WorkViewSql.view(Objects.requireNonNull(views.get(change.workId()))),
+                change.consequence()));
+  }
+
+  private List<JobKey> keys() {
+    long scopeKey = ScopeKey.of(scope);
+    return jobs.keySet().stream().map(id -> JobKey.of(scopeKey, id)).toList();
+  }
+
+  private Results read(Connection connection, RoundTrip begin) throws SQLException {
+    Binds binds = command.bindJobs(scope, jobs.keySet());
+    return command.read(connection, Jobs.read(begin, keys()).add(CommandSql.READ, binds));
+  }
+
+  /** Passes the changes of the eligible jobs to the consumer. */
+  private CommandResult evaluate(Results results, Consumer<Change> eligible) {
+    List<Job> found =
+        Jobs.found(results).values().stream()
+            .filter(job -> !job.isPurged() && CommandSql.hasScope(results))
+            .toList();
+    Map<Problem, Long> refused = new EnumMap<>(Problem.class);
+    Set<UUID> remaining =
+        command.remainingJobs(results, found.stream().map(Job::id).toList(), refused);
+    long changed = 0;
+    for (Job job : found) {
+      if (remaining.contains(job.id())) {
+        Problem refusal = spec.refusal(job, jobs.getOrDefault(job.id(), OptionalLong.empty()));
+        if (refusal == null) {
+          eligible.accept(Jobs.change(job, spec.cause(), command.forHistory()));
+          changed++;
+        } else {
+          refused.merge(refusal, 1L, Long::sum);
+        }
+      }
+    }
+    return CommandResult.of(changed, refused);
+  }
+}

@@ -1,0 +1,230 @@
+package dev.handofffence.internal.command;
+
+import static dev.handofffence.generated.Tables.DISPATCH;
+import static dev.handofffence.generated.Tables.OPERATOR_COMMAND;
+import static dev.handofffence.generated.Tables.SCOPE;
+import static dev.handofffence.generated.Tables.WORK_EVENT;
+import static dev.handofffence.internal.query.OperatorSql.BATCH_SCOPES;
+import static dev.handofffence.internal.query.OperatorSql.BATCH_SCOPE_KEY;
+import static dev.handofffence.internal.query.OperatorSql.NO_WORK;
+import static dev.handofffence.internal.query.OperatorSql.ROW_COUNT;
+import static dev.handofffence.internal.query.OperatorSql.SCOPE_ID;
+import static dev.handofffence.internal.query.OperatorSql.SCOPE_KEY;
+import static dev.handofffence.internal.sql.Columns.column;
+import static org.jooq.impl.DSL.inline;
+import static org.jooq.impl.DSL.insertInto;
+import static org.jooq.impl.DSL.lateral;
+import static org.jooq.impl.DSL.name;
+import static org.jooq.impl.DSL.nullif;
+import static org.jooq.impl.DSL.param;
+import static org.jooq.impl.DSL.select;
+import static org.jooq.impl.DSL.selectOne;
+
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
+import dev.handofffence.internal.query.OperatorSql;
+import dev.handofffence.internal.query.WorkViewSql;
+import dev.handofffence.internal.sql.ArrayColumn;
+import dev.handofffence.internal.sql.ArrayTable;
+import dev.handofffence.internal.sql.InsertSelect;
+import dev.handofffence.internal.sql.Results;
+import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.sql.SessionSettings;
+import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.store.ServerSql;
+import dev.handofffence.internal.store.StoreSql;
+import java.time.Instant;
+import java.util.List;
+import java.util.UUID;
+import org.jooq.CommonTableExpression;
+import org.jooq.Field;
+import org.jooq.Param;
+import org.jooq.Table;
+import org.jooq.impl.SQLDataType;
+
+/**
+ * The statements that all operator commands share. They begin the transaction, find earlier
+ * executions of the same command, and write the audit records. A target is a job, scope or setting
+ * (such as a pause) to which a command applies.
+ */
+public final class CommandSql {
+
+  /**
+   * The number of changes to record for a target. It is 0 or 1, except for the command that
+   * disables a scope, which records the number of jobs that it stopped.
+   */
+  static final Param<Long> AFFECTED = param("affected", SQLDataType.BIGINT);
+
+  public static final Param<String> JSON_TEXT = param("text", SQLDataType.CLOB);
+  static final Param<String> KIND = param("kind", SQLDataType.VARCHAR);
+  public static final Param<String> ACTOR = param("actor", SQLDataType.VARCHAR);
+  public static final Param<String> REASON = param("reason", SQLDataType.VARCHAR);
+  static final Param<String> COMMAND_ID = param("command_id", SQLDataType.VARCHAR);
+  static final Param<byte[]> FINGERPRINT = param("fingerprint", SQLDataType.BLOB);
+
+  /**
+   * The ID under which a command is stored for one target, and the job ID if the target is a job.
+   */
+  record Target(String commandId, UUID workId) {}
+
+  private static final ArrayColumn<Target, String> COMMAND_IDS =
+      ArrayColumn.of("target", "command_id", SQLDataType.VARCHAR, Target::commandId);
+  static final ArrayColumn<Target, UUID> WORK_IDS =
+      ArrayColumn.of("target", "work_id", SQLDataType.UUID, Target::workId);
+
+  /** The targets of a command, which are bound as arrays and queried as a table. */
+  static final ArrayTable<Target> TARGETS = new ArrayTable<>(List.of(COMMAND_IDS, WORK_IDS));
+
+  public static final Field<Boolean> IS_VALID_JSON =
+      SessionSettings.function("pg_input_is_valid", SQLDataType.BOOLEAN, JSON_TEXT, inline("json"))
+          .as("valid_json");
+
+  /**
+   * Checks whether a job result that an operator has entered is valid JSON. PostgreSQL parses the
+   * text, because the application may have no JSON library.
+   */
+  public static final Statement VALIDATE_JSON = Statement.ofRows(select(IS_VALID_JSON));
+
+  /**
+   * The maximum wait for a lock. It is long enough to wait for a handoff in progress, which keeps
+   * its job locked until the application commits.
+   */
+  private static final String LOCK_TIMEOUT = "10s";
+
+  /**
+   * Starts a command's transaction: acquires the epoch lock, checks for a failover and makes the
+   * scope visible to row-level security. Not for use in an application's transaction.
+   */
+  public static final Script BEGIN =
+      Script.of(
+          OperatorSql.configure(
+              SessionSettings.setLocally("lock_timeout", inline(LOCK_TIMEOUT)),
+              StoreSql.durableCommit(),
+              StoreSql.EPOCH_LOCK,
+              ServerSql.CHECK,
+              StoreSql.setScope(SCOPE_KEY)));
+
+  /** Records a pending failover, which advances the revision of every job. */
+  static final Statement CHECK_SERVER = Statement.of(select(ServerSql.CHECK));
+
+  public static final Statement REQUIRE_DURABLE_COMMIT =
+      Statement.of(select(StoreSql.durableCommit()));
+
+  /** Prevents the scope from being disabled concurrently. */
+  public static final Script LOCK_SCOPE =
+      Script.of(Statement.of(select(SessionSettings.lockShared(SCOPE_KEY))));
+
+  /** Reads the audit records that already exist for this command ID and its targets. */
+  static final Statement PREVIOUS_COMMANDS = previousCommands();
+
+  private static final Statement SCOPE_STATE =
+      Statement.ofRows(
+          select(SCOPE.DISABLED_AT)
+              .from(SCOPE)
+              .where(SCOPE.SCOPE_KEY.eq(SCOPE_KEY))
+              .and(SCOPE.SCOPE_ID.eq(SCOPE_ID)));
+
+  /**
+   * Reads the store identity, the earlier executions of the command, and the state of the scope.
+   */
+  static final Script READ = Script.of(StoreSql.READ, PREVIOUS_COMMANDS, SCOPE_STATE);
+
+  /** Reads the targets as {@link WorkViewSql} does. */
+  static final Statement VIEWS = views();
+
+  /** Inserts the command's audit records, one per target. */
+  static final Script RECORD = Script.of(insertCommands());
+
+  /** Counts the jobs that a command has changed in a batch of scopes. */
+  static final Statement COUNT_CHANGED = countChanged();
+
+  private CommandSql() {}
+
+  private static Statement views() {
+    Table<?> job =
+        WorkViewSql.selectJob(SCOPE_KEY, WORK_IDS.field()).limit(inline(1)).asTable("job");
+    return Statement.ofRows(select(job.fields()).from(TARGETS.table(), lateral(job)));
+  }
+
+  /** Whether {@link #READ} found the scope, and not another one with the same key. */
+  static boolean hasScope(Results results) {
+    return !results.of(SCOPE_STATE).isEmpty();
+  }
+
+  /** Throws DUR113 if {@link #READ} did not find the scope. */
+  public static void requireScope(Results results) {
+    if (!hasScope(results)) {
+      throw new FenceException(Problem.SCOPE_NOT_FOUND);
+    }
+  }
+
+  /** Returns whether {@link #READ} found that the scope is disabled. */
+  static boolean isScopeDisabled(Results results) {
+    return results.of(SCOPE_STATE).stream().anyMatch(row -> row.get(SCOPE.DISABLED_AT) != null);
+  }
+
+  /** Inserts a history entry for each row of {@code changed}. */
+  static CommonTableExpression<?> insertHistory(
+      Table<?> changed, Field<Instant> at, Field<String> code) {
+    Field<Integer> generation = column(changed, DISPATCH.LEASE_GENERATION);
+    Field<UUID> workId = column(changed, DISPATCH.WORK_ID);
+    return name("audit")
+        .as(
+            new InsertSelect()
+                .set(WORK_EVENT.RECORDED_AT, at)
+                .set(WORK_EVENT.SCOPE_KEY, SCOPE_KEY)
+                .set(WORK_EVENT.LEASE_GENERATION, generation)
+                .set(WORK_EVENT.WORK_ID, workId)
+                .set(WORK_EVENT.EVENT, KIND)
+                .set(WORK_EVENT.CODE, code)
+                .set(WORK_EVENT.ACTOR, ACTOR)
+                .set(WORK_EVENT.REASON, REASON)
+                .build(insertInto(WORK_EVENT), select -> select.from(changed))
+                .returning(WORK_EVENT.WORK_ID));
+  }
+
+  private static Statement insertCommands() {
+    Field<UUID> workId = nullif(WORK_IDS.field(), inline(NO_WORK));
+    return Statement.of(
+        new InsertSelect()
+            .set(OPERATOR_COMMAND.SCOPE_KEY, SCOPE_KEY)
+            .set(OPERATOR_COMMAND.COMMAND_ID, COMMAND_IDS.field())
+            .set(OPERATOR_COMMAND.FINGERPRINT, FINGERPRINT)
+            .set(OPERATOR_COMMAND.KIND, KIND)
+            .set(OPERATOR_COMMAND.WORK_ID, workId)
+            .set(OPERATOR_COMMAND.ACTOR, ACTOR)
+            .set(OPERATOR_COMMAND.REASON, REASON)
+            .set(OPERATOR_COMMAND.AFFECTED, AFFECTED)
+            .build(insertInto(OPERATOR_COMMAND), select -> select.from(TARGETS.table())));
+  }
+
+  /**
+   * Counts the audit records of a command. Their IDs have the form {@code commandId:targetId}, so
+   * they share the prefix {@code commandId:}. The query matches the prefix with a range condition,
+   * which can use the index. The range ends at {@code commandId;}, because the semicolon follows
+   * the colon in ASCII.
+   */
+  private static Statement countChanged() {
+    Table<?> commands =
+        selectOne()
+            .from(OPERATOR_COMMAND)
+            .where(OPERATOR_COMMAND.SCOPE_KEY.eq(BATCH_SCOPE_KEY))
+            .and(OPERATOR_COMMAND.COMMAND_ID.gt(COMMAND_ID.concat(inline(":"))))
+            .and(OPERATOR_COMMAND.COMMAND_ID.lt(COMMAND_ID.concat(inline(";"))))
+            .and(OPERATOR_COMMAND.FINGERPRINT.eq(FINGERPRINT))
+            .offset(inline(0)) // forces one range scan per scope
+            .asTable("command");
+    return Statement.ofRows(select(ROW_COUNT).from(BATCH_SCOPES, lateral(commands)));
+  }
+
+  private static Statement previousCommands() {
+    Table<?> previous =
+        select(OPERATOR_COMMAND.COMMAND_ID, OPERATOR_COMMAND.FINGERPRINT, OPERATOR_COMMAND.AFFECTED)
+            .from(OPERATOR_COMMAND)
+            .where(OPERATOR_COMMAND.SCOPE_KEY.eq(SCOPE_KEY))
+            .and(OPERATOR_COMMAND.COMMAND_ID.eq(COMMAND_IDS.field()))
+            .limit(inline(1)) // forces one lookup per target
+            .asTable("previous");
+    return Statement.ofRows(select(previous.fields()).from(TARGETS.table(), lateral(previous)));
+  }
+}

@@ -1,0 +1,86 @@
+package dev.handofffence.internal.command;
+
+import dev.handofffence.Evidence;
+import dev.handofffence.FenceException;
+import dev.handofffence.PayloadCodec;
+import dev.handofffence.Problem;
+import dev.handofffence.internal.codec.PayloadCodecs;
+import dev.handofffence.internal.validation.Arguments;
+import java.nio.charset.StandardCharsets;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A job result that was supplied with evidence, in encoded form. The result is encoded before the
+ * job is read from the database. Callers must therefore use {@link #isCompatible} to check the
+ * result against the job's result format.
+ */
+public final class EncodedResult {
+
+  private static final String TEXT = "text";
+  private static final String JSON = "json";
+
+  private final byte[] bytes;
+  private final Predicate<String> isCompatible;
+
+  private EncodedResult(byte[] bytes, Predicate<String> isCompatible) {
+    this.bytes = bytes;
+    this.isCompatible = isCompatible;
+  }
+
+  /**
+   * Encodes an operator's result without the contract's codec. Returns null if the evidence has no
+   * result.
+   */
+  public static @Nullable EncodedResult of(Evidence<?> evidence, Predicate<String> isJson) {
+    Object result = evidence.result().orElse(null);
+    if (result == null) {
+      return null;
+    } else if (result instanceof String text) {
+      Arguments.length("result", text, 0, Integer.MAX_VALUE);
+      Set<String> incompatible = isJson.test(text) ? Set.of() : Set.of(JSON);
+      return new EncodedResult(
+          text.getBytes(StandardCharsets.UTF_8), anyFormatExcept(incompatible));
+    } else if (result instanceof byte[] bytes) {
+      return new EncodedResult(bytes.clone(), anyFormatExcept(Set.of(TEXT, JSON)));
+    }
+    return new EncodedResult(json(result), JSON::equals);
+  }
+
+  /** Encodes a result with the contract's codec. Returns null if the evidence has no result. */
+  public static <R> @Nullable EncodedResult of(Evidence<R> evidence, PayloadCodec<R> codec) {
+    @Nullable R result = evidence.result().orElse(null);
+    return result == null ? null : new EncodedResult(encode(codec, result), codec.format()::equals);
+  }
+
+  /** Accepts every format that can hold a result, except the given ones. */
+  private static Predicate<String> anyFormatExcept(Set<String> incompatible) {
+    return format -> !format.equals(PayloadCodecs.NONE) && !incompatible.contains(format);
+  }
+
+  @SuppressWarnings("unchecked") // getClass() erases T
+  private static <T> byte[] json(T value) {
+    return encode(PayloadCodecs.json((Class<T>) value.getClass()), value);
+  }
+
+  private static <T> byte[] encode(PayloadCodec<T> codec, T value) {
+    try {
+      return codec.encode(value).clone();
+    } catch (FenceException e) {
+      throw e;
+    } catch (Exception e) {
+      throw new FenceException(Problem.INVALID_REQUEST, "the result cannot be encoded", e);
+    }
+  }
+
+  /** Returns the encoded result without copying it. */
+  byte[] bytes() {
+    return bytes;
+  }
+
+  /** Whether a contract with this result format can decode the result. */
+  boolean isCompatible(String format) {
+    return isCompatible.test(format);
+  }
+}

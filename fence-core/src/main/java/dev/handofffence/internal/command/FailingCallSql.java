@@ -1,0 +1,151 @@
+package dev.handofffence.internal.command;
+
+import static dev.handofffence.generated.Tables.COMPLETION_EVENT;
+import static dev.handofffence.generated.Tables.CONTRACT;
+import static dev.handofffence.generated.Tables.DISPATCH;
+import static dev.handofffence.generated.Tables.FAILING_CALL;
+import static dev.handofffence.internal.query.OperatorSql.BATCH_SCOPES;
+import static dev.handofffence.internal.query.OperatorSql.BATCH_SCOPE_KEY;
+import static dev.handofffence.internal.query.OperatorSql.NOW;
+import static dev.handofffence.internal.query.OperatorSql.ROW_COUNT;
+import static dev.handofffence.internal.query.OperatorSql.SCOPE_KEY;
+import static dev.handofffence.internal.sql.Columns.column;
+import static dev.handofffence.internal.sql.Columns.named;
+import static org.jooq.impl.DSL.inline;
+import static org.jooq.impl.DSL.lateral;
+import static org.jooq.impl.DSL.least;
+import static org.jooq.impl.DSL.name;
+import static org.jooq.impl.DSL.select;
+import static org.jooq.impl.DSL.update;
+import static org.jooq.impl.DSL.with;
+
+import dev.handofffence.internal.sql.Conditions;
+import dev.handofffence.internal.sql.Enums;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.operator.ErrorSource;
+import dev.handofffence.operator.FailingCall;
+import dev.handofffence.operator.WorkView;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.UUID;
+import org.jooq.Field;
+import org.jooq.ResultQuery;
+import org.jooq.Table;
+import org.jooq.impl.SQLDataType;
+
+/** Counts, lists and retries the completion callbacks and reconcilers that are failing. */
+public final class FailingCallSql {
+
+  private static final Field<Instant> NEXT_CALL_AT = FAILING_CALL.DUE_AT.as("next_call_at");
+  static final Field<String> CONTRACT_NAME =
+      select(CONTRACT.NAME)
+          .from(CONTRACT)
+          .where(CONTRACT.CONTRACT_KEY.eq(FAILING_CALL.CONTRACT_KEY))
+          .asField("contract_name");
+
+  /**
+   * Counts the failing calls in a batch of scopes, by contract and by source (completion callback
+   * or reconciler).
+   */
+  public static final Statement COUNTS = counts();
+
+  /** Returns a row for each job in {@link CommandSql#TARGETS} that has a failing call. */
+  static final Statement CALLS = calls();
+
+  /**
+   * Schedules an immediate retry of the failing calls of the jobs in {@link CommandSql#TARGETS},
+   * and adds a history entry to each job. Returns the IDs of the changed jobs.
+   */
+  static final Statement RETRY = retry();
+
+  private FailingCallSql() {}
+
+  private static Statement counts() {
+    Table<?> calls =
+        select(FAILING_CALL.WORK_ID, FAILING_CALL.CONTRACT_KEY, FAILING_CALL.SOURCE)
+            .from(FAILING_CALL)
+            .where(FAILING_CALL.SCOPE_KEY.eq(BATCH_SCOPE_KEY))
+            .offset(inline(0)) // forces one scan per scope
+            .asTable("failing");
+    return Statement.ofRows(
+        select(CONTRACT.NAME, column(calls, FAILING_CALL.SOURCE), ROW_COUNT)
+            .from(BATCH_SCOPES, lateral(calls), CONTRACT)
+            .where(CONTRACT.CONTRACT_KEY.eq(column(calls, FAILING_CALL.CONTRACT_KEY)))
+            .groupBy(CONTRACT.NAME, column(calls, FAILING_CALL.SOURCE)));
+  }
+
+  private static Statement calls() {
+    Table<?> call =
+        select(FAILING_CALL.SOURCE, FAILING_CALL.CALLS, NEXT_CALL_AT, FAILING_CALL.EXCEPTION_CLASS)
+            .select(CONTRACT_NAME)
+            .from(FAILING_CALL)
+            .where(FAILING_CALL.SCOPE_KEY.eq(SCOPE_KEY))
+            .and(FAILING_CALL.WORK_ID.eq(CommandSql.WORK_IDS.field()))
+            .limit(inline(1))
+            .asTable("failing");
+    return Statement.ofRows(
+        select(CommandSql.TARGETS.ordinality())
+            .select(call.fields())
+            .from(CommandSql.TARGETS.table(), lateral(call)));
+  }
+
+  private static Statement retry() {
+    var callbacks =
+        name("callbacks")
+            .as(makeDue(COMPLETION_EVENT, COMPLETION_EVENT.WORK_ID, COMPLETION_EVENT.DUE_AT));
+    var reconcilers =
+        name("reconcilers").as(makeDue(DISPATCH, DISPATCH.WORK_ID, DISPATCH.RECONCILE_AT));
+    var jobs =
+        select(column(callbacks, DISPATCH.WORK_ID), inline(0).as(DISPATCH.LEASE_GENERATION))
+            .from(callbacks)
+            .union(select(column(reconcilers, DISPATCH.WORK_ID), inline(0)).from(reconcilers));
+    var changed = name("changed").as(jobs);
+    var history = CommandSql.insertHistory(changed, NOW, inline(null, SQLDataType.VARCHAR));
+    return Statement.ofRows(
+        with(callbacks, reconcilers, changed, history)
+            .select(column(changed, DISPATCH.WORK_ID))
+            .from(changed));
+  }
+
+  /**
+   * Makes the rows of the selected jobs due now, unless they are already due. Skips locked rows,
+   * such as the completion event of a running callback. The update finds the rows by their physical
+   * location ({@code ctid}), so it needs no join.
+   */
+  private static ResultQuery<?> makeDue(Table<?> table, Field<UUID> workId, Field<Instant> dueAt) {
+    Field<Object> ctid = named("ctid", SQLDataType.OTHER);
+    Table<?> locked =
+        select(ctid.as("location"))
+            .from(table)
+            .where(named("scope_key", SQLDataType.BIGINT).eq(SCOPE_KEY))
+            .and(workId.eq(CommandSql.WORK_IDS.field()))
+            .and(Conditions.isTrue(dueAt.isNotNull()))
+            .forNoKeyUpdate()
+            .skipLocked()
+            .asTable("locked");
+    return update(table)
+        .set(dueAt, least(dueAt, NOW))
+        .where(
+            "{0} = any (array({1}))",
+            ctid, select(locked.fields()).from(CommandSql.TARGETS.table(), lateral(locked)))
+        .returningResult(workId);
+  }
+
+  public static FailingCall.Count readCount(Row row) {
+    return new FailingCall.Count(row.get(CONTRACT.NAME), source(row), row.get(ROW_COUNT));
+  }
+
+  static FailingCall readCall(WorkView work, Row row) {
+    return new FailingCall(
+        work,
+        source(row),
+        row.get(FAILING_CALL.CALLS),
+        row.get(NEXT_CALL_AT),
+        Optional.ofNullable(row.get(FAILING_CALL.EXCEPTION_CLASS)));
+  }
+
+  private static ErrorSource source(Row row) {
+    return Enums.of(ErrorSource.class, row.get(FAILING_CALL.SOURCE));
+  }
+}

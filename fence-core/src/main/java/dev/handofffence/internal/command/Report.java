@@ -1,0 +1,83 @@
+package dev.handofffence.internal.command;
+
+import dev.handofffence.Evidence;
+import dev.handofffence.OutcomeStatus;
+import dev.handofffence.WorkContract;
+import dev.handofffence.internal.codec.PayloadCodecs;
+import dev.handofffence.internal.lifecycle.Addressee;
+import dev.handofffence.internal.lifecycle.Cause;
+import dev.handofffence.internal.lifecycle.Change;
+import dev.handofffence.internal.lifecycle.Fact;
+import dev.handofffence.internal.lifecycle.Job;
+import dev.handofffence.internal.lifecycle.Jobs;
+import dev.handofffence.internal.validation.Arguments;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The outcome of an operation, as the application or a reconciler reports it.
+ *
+ * @param resultFormat the format in which the fact's result is encoded
+ */
+public record Report(Fact fact, String resultFormat) {
+
+  /** Validates an outcome that the application reports. */
+  public static <R> Report ofApplication(
+      WorkContract<?, R> contract, String reference, Evidence<R> evidence, int maxResultBytes) {
+    Arguments.reference(reference);
+    if (!evidence.isApplied() && evidence.rejectionCode().isEmpty()) {
+      throw Arguments.invalid("evidence must be applied() or rejected(), but was " + evidence);
+    } else if (!evidence.reference().orElse(reference).equals(reference)) {
+      throw Arguments.invalid("the evidence must not have another reference");
+    }
+    EncodedResult result = EncodedResult.of(evidence, contract.resultCodec());
+    if (result != null) {
+      Arguments.between("result size in bytes", result.bytes().length, 0, maxResultBytes);
+    }
+    return new Report(
+        fact(Fact.Source.APPLICATION, reference, evidence, result),
+        contract.resultCodec().format());
+  }
+
+  /** Converts evidence other than {@link Evidence#unknown}. */
+  public static Fact fact(
+      Fact.Source source,
+      @Nullable String reference,
+      Evidence<?> evidence,
+      @Nullable EncodedResult result) {
+    Optional<String> rejection = evidence.rejectionCode();
+    Fact.Kind withoutEffect = rejection.isPresent() ? Fact.Kind.REJECTED : Fact.Kind.ABSENT;
+    return Fact.reported(
+        evidence.isApplied() ? Fact.Kind.APPLIED : withoutEffect,
+        source,
+        reference,
+        rejection.orElse(null),
+        result == null ? null : result.bytes());
+  }
+
+  /**
+   * Adds the outcome to its job, or keeps it if there is none. The transaction must meet the
+   * conditions of {@link Jobs}.
+   */
+  public OutcomeStatus record(Connection transaction, Addressee addressee) throws SQLException {
+    Optional<Job> job = addressee.lock(transaction);
+    if (job.isEmpty()) {
+      addressee.keep(transaction, fact, resultFormat);
+      return OutcomeStatus.NOT_FOUND;
+    }
+    return apply(transaction, job.get()).status();
+  }
+
+  /** Adds the outcome to a locked job. */
+  public Change apply(Connection transaction, Job job) throws SQLException {
+    String format = job.policy().resultFormat();
+    boolean storesResult =
+        fact.result() != null && !job.isPurged() && !format.equals(PayloadCodecs.NONE);
+    if (storesResult && !format.equals(resultFormat)) {
+      throw Arguments.invalid("the result must have the job's format " + format);
+    }
+    return Jobs.apply(transaction, job, new Cause.Reported(fact));
+  }
+}

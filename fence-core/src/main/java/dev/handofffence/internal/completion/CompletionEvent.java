@@ -1,0 +1,109 @@
+package dev.handofffence.internal.completion;
+
+import dev.handofffence.Effect;
+import dev.handofffence.Work;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkState;
+import dev.handofffence.internal.claim.AttemptOutcome;
+import dev.handofffence.internal.claim.ClaimedWork;
+import dev.handofffence.internal.claim.ContractRow;
+import dev.handofffence.internal.claim.RecordedOutcomes.ClaimedEvent;
+import dev.handofffence.internal.log.JobEvent;
+import dev.handofffence.internal.store.StoredWork;
+import dev.handofffence.internal.store.WorkReader;
+import java.util.Optional;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A completion event that this worker has claimed in order to run its callback.
+ *
+ * @param call describes the call of the callback. Its attempt number counts the event's claims.
+ * @param revision the revision at which the job finished
+ * @param jobVersion the job's version at the time of the claim; see {@link CompletionSql}
+ * @param job null if the event must be deleted without a callback, because the job has finished
+ *     again
+ * @param mayShare whether the callback may share its transaction with others
+ * @param queuedAt {@link System#nanoTime()} when the event began to wait for a slot
+ */
+public record CompletionEvent(
+    Backlog backlog,
+    JobEvent call,
+    int revision,
+    String jobVersion,
+    @Nullable Snapshot job,
+    boolean mayShare,
+    long queuedAt) {
+
+  /** The events of one contract in one scope. */
+  public record Backlog(String contract, long contractKey, long scopeKey) {}
+
+  /** The maximum number of events to claim from a backlog. */
+  public record Quota(Backlog backlog, int limit) {}
+
+  /** A finished job that has not been decoded yet. */
+  public interface Snapshot {
+    <P, R> Work<P, R> decode(WorkContract<P, R> contract);
+
+    /** Whether the effect is unknown only because of a loss that the job has not stored yet. */
+    default boolean needsReview() {
+      return false;
+    }
+  }
+
+  /** Creates the event of a job whose first claim has just succeeded, without reading the job. */
+  public static CompletionEvent ofSuccess(
+      AttemptOutcome outcome, ContractRow row, ClaimedEvent claimed) {
+    ClaimedWork work = outcome.work();
+    byte[] result = outcome.result();
+    Snapshot job =
+        new Snapshot() {
+          @Override
+          public <P, R> Work<P, R> decode(WorkContract<P, R> contract) {
+            return new StoredWork<>(
+                work.claim().workId(),
+                work.providerKey(),
+                work.claim().scope(),
+                work.key(),
+                () ->
+                    WorkReader.payload(
+                        contract, row.version(), row.payloadFormat(), work.payload()),
+                WorkState.SUCCEEDED,
+                Effect.YES,
+                () -> WorkReader.result(contract, row.resultFormat(), result),
+                /* code= */ Optional.empty(),
+                work.claim().attempt(),
+                /* dueAt= */ Optional.empty(),
+                work.headers(),
+                Optional.ofNullable(outcome.reference()));
+          }
+        };
+    return new CompletionEvent(
+        new Backlog(row.name(), row.key(), work.claim().scopeKey()),
+        JobEvent.of(row.name(), work.claim().scope(), work.claim().workId(), 1, work.headers()),
+        claimed.revision(),
+        claimed.serverStart(),
+        job,
+        /* mayShare= */ true,
+        System.nanoTime());
+  }
+
+  public UUID workId() {
+    return call.workId();
+  }
+
+  public boolean needsReview() {
+    return job != null && job.needsReview();
+  }
+
+  /** Returns this event for another turn in the queue. */
+  CompletionEvent requeued() {
+    return new CompletionEvent(
+        backlog, call, revision, jobVersion, job, mayShare, System.nanoTime());
+  }
+
+  /** Returns this event for another turn in the queue, with a transaction of its own. */
+  public CompletionEvent requeuedAlone() {
+    return new CompletionEvent(backlog, call, revision, jobVersion, job, false, System.nanoTime());
+  }
+}

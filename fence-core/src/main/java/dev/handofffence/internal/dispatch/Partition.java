@@ -1,9 +1,0 @@
-package dev.handofffence.internal.dispatch;
-
-/**
- * The jobs that share a contract, scope and priority, ordered by due time. Partitions are the unit
- * of round-robin scheduling.
- *
- * @param rank nine minus the priority; lower ranks run first
- */
-public record Partition(long contractKey, long scopeKey, short rank) {}

@@ -1,0 +1,134 @@
+package dev.handofffence.internal.enqueue;
+
+import dev.handofffence.OperationResult;
+import dev.handofffence.Problem;
+import dev.handofffence.WorkState;
+import dev.handofffence.internal.sql.Results;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.SqlFailure;
+import dev.handofffence.internal.store.StoreCheck;
+import dev.handofffence.internal.store.StoreIdentity;
+import dev.handofffence.internal.store.StoreSql;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Enqueues one batch, usually in one round trip. If some jobs are not inserted, a second round trip
+ * determines why, and a third inserts those whose scope or contract row was missing.
+ */
+final class EnqueueCall {
+
+  /** A consistent insert order prevents deadlocks between batches with overlapping keys. */
+  private static final Comparator<NewWork> ORDER =
+      Comparator.comparingLong(NewWork::scopeKey)
+          .thenComparing(work -> work.request().key())
+          .thenComparing(work -> work.contract().name());
+
+  /**
+   * The maximum number of times that the insert is tried. The second try also creates missing scope
+   * and contract rows. A third is needed if an existing job with the same key prevented the insert,
+   * but retention has deleted that job since.
+   */
+  private static final int MAX_ROUNDS = 3;
+
+  private final StoreIdentity store;
+  private final EnqueueSql sql;
+  private final Map<UUID, OperationResult<Enqueued>> results = new HashMap<>();
+
+  /** The requests that have no result yet. */
+  private List<NewWork> remaining;
+
+  EnqueueCall(StoreIdentity store, EnqueueSql sql, List<NewWork> jobs) {
+    this.store = store;
+    this.sql = sql;
+    this.remaining = jobs.stream().sorted(ORDER).toList();
+  }
+
+  /** Returns each request's result, keyed by {@link NewWork#id}. */
+  Map<UUID, OperationResult<Enqueued>> run(Connection connection) throws SQLException {
+    try {
+      for (int round = 0; round < MAX_ROUNDS && !remaining.isEmpty(); round++) {
+        sql.insert(connection, store, remaining, round > 0).forEach(this::succeed);
+        removeResolved();
+        if (!remaining.isEmpty()) {
+          resolve(sql.diagnose(connection, store, remaining));
+        }
+      }
+      rejectAll(Problem.COMMAND_IN_PROGRESS);
+    } catch (SQLException e) {
+      if (!SqlFailure.isSchemaMissing(e)) {
+        throw e;
+      }
+      rejectAll(Problem.SCHEMA_MISSING);
+    }
+    return results;
+  }
+
+  /**
+   * Determines the results of the requests that were not inserted. Protocol section 6 defines which
+   * problem is reported if several apply.
+   */
+  private void resolve(Results diagnosis) {
+    StoreCheck.problem(StoreSql.store(diagnosis.of(StoreSql.READ)), store)
+        .ifPresentOrElse(
+            this::rejectAll, () -> diagnosis.of(DiagnosisSql.QUERY).forEach(this::resolve));
+    removeResolved();
+  }
+
+  /**
+   * Records the result of one request. If the row shows no reason why the insert was skipped, the
+   * request gets no result yet, and {@link #run} retries the insert.
+   */
+  private void resolve(Row request) {
+    UUID id = request.get(RequestTable.WORK_ID.field());
+    UUID existingId = request.get(DiagnosisSql.EXISTING_ID);
+    if (id.equals(existingId)) {
+      // An earlier insert of this request committed, but its response was lost.
+      succeed(id);
+    } else if (isTrue(request.get(DiagnosisSql.SCOPE_COLLIDES))) {
+      reject(id, Problem.SCOPE_COLLISION);
+    } else if (isTrue(request.get(DiagnosisSql.IS_DISABLED))) {
+      reject(id, Problem.SCOPE_DISABLED);
+    } else if (existingId != null && request.get(DiagnosisSql.STATE) == null) {
+      reject(id, Problem.SCHEMA_INCONSISTENT);
+    } else if (isTrue(request.get(DiagnosisSql.IS_DUPLICATE))) {
+      WorkState state = WorkState.valueOf(request.get(DiagnosisSql.STATE).toUpperCase(Locale.ROOT));
+      results.put(id, OperationResult.success(new Enqueued(existingId, true, state)));
+    } else if (existingId != null) {
+      reject(id, Problem.IDEMPOTENCY_CONFLICT);
+    } else if (isTrue(request.get(DiagnosisSql.DEADLINE_PASSED))) {
+      reject(id, Problem.DEADLINE_PASSED);
+    }
+  }
+
+  /**
+   * Treats null as false. A {@link DiagnosisSql} column is null if the scope, job or deadline that
+   * it tests does not exist.
+   */
+  private static boolean isTrue(@Nullable Boolean value) {
+    return Boolean.TRUE.equals(value);
+  }
+
+  private void succeed(UUID id) {
+    results.put(id, OperationResult.success(new Enqueued(id, false, WorkState.READY)));
+  }
+
+  private void reject(UUID id, Problem problem) {
+    results.put(id, OperationResult.failure(problem));
+  }
+
+  private void rejectAll(Problem problem) {
+    remaining.forEach(work -> reject(work.id(), problem));
+  }
+
+  private void removeResolved() {
+    remaining = remaining.stream().filter(work -> !results.containsKey(work.id())).toList();
+  }
+}

@@ -1,0 +1,149 @@
+package dev.handofffence.internal.enqueue;
+
+import dev.handofffence.EnqueueResult;
+import dev.handofffence.FenceException;
+import dev.handofffence.OperationResult;
+import dev.handofffence.Problem;
+import dev.handofffence.WorkRequest;
+import dev.handofffence.internal.jdbc.AutocommitConnection;
+import dev.handofffence.internal.jdbc.OwnTransaction;
+import dev.handofffence.internal.sql.NamedSavepoint;
+import dev.handofffence.internal.store.ProviderKey;
+import dev.handofffence.internal.store.StoreIdentity;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+
+/** Enqueues jobs in the caller's transaction or in a new one. Thread-safe. */
+public final class Enqueuer {
+
+  public static final String OPERATION = "Enqueueing a job";
+
+  private static final NamedSavepoint SAVEPOINT = NamedSavepoint.of("durable_enqueue_all");
+
+  /**
+   * The largest payload that is batched with the requests of other threads, 16 KiB. A larger one
+   * would delay the other callers.
+   */
+  private static final int MAX_BATCHED_BYTES = 16 << 10;
+
+  private final StoreIdentity store;
+  private final DataSource runtime;
+  private final RequestEncoder encoder;
+  private final @Nullable EnqueueBatcher batcher;
+
+  /** Creates an enqueuer. A null {@code maxBatchWait} disables the {@link EnqueueBatcher}. */
+  public Enqueuer(
+      StoreIdentity store,
+      DataSource runtime,
+      int maxPayloadBytes,
+      @Nullable Duration maxBatchWait) {
+    this.store = store;
+    this.runtime = runtime;
+    this.encoder = new RequestEncoder(store.storeId(), maxPayloadBytes);
+    this.batcher =
+        maxBatchWait == null
+            ? null
+            : new EnqueueBatcher(
+                jobs -> autocommit(EnqueueSql.GROUP_COMMIT, jobs), this::sendSingle, maxBatchWait);
+  }
+
+  /** Enqueues all jobs or none. The transaction remains usable if a request cannot be enqueued. */
+  public List<EnqueueResult> enqueue(
+      Connection transaction, String scope, List<WorkRequest<?, ?>> requests) throws SQLException {
+    List<NewWork> jobs = encoder.encode(scope, requests);
+
+    return jobs.size() <= 1
+        ? sendAll(transaction, EnqueueSql.CALLER_TRANSACTION, jobs)
+        : SAVEPOINT.run(
+            transaction, () -> sendAll(transaction, EnqueueSql.CALLER_TRANSACTION, jobs));
+  }
+
+  /**
+   * Enqueues all jobs or none in a new transaction. A single job is sent in autocommit mode.
+   * Several jobs need an explicit transaction, which is rolled back if one of them cannot be
+   * enqueued.
+   */
+  public List<EnqueueResult> enqueueAndCommit(String scope, List<WorkRequest<?, ?>> requests) {
+    List<NewWork> jobs = encoder.encode(scope, requests);
+    if (jobs.isEmpty()) {
+      return List.of();
+    }
+    if (jobs.size() == 1) {
+      NewWork job = jobs.get(0);
+      boolean small = job.payload().length <= MAX_BATCHED_BYTES;
+      return List.of(
+          (batcher != null && small ? batcher.enqueue(job) : sendSingle(job)).orElseThrow());
+    }
+    return AutocommitConnection.withAnyIsolation(
+        runtime,
+        OPERATION,
+        connection ->
+            OwnTransaction.run(
+                connection, tx -> sendAll(tx, EnqueueSql.LIBRARY_TRANSACTION, jobs)));
+  }
+
+  public NewWork encode(String scope, WorkRequest<?, ?> request) {
+    return encoder.encode(scope, List.of(request)).get(0);
+  }
+
+  /**
+   * Enqueues the job for a run of a schedule. Returns empty if a job with the request's key already
+   * exists.
+   *
+   * <p>Unlike other jobs, this job gets a provider key that does not depend on the payload. If a
+   * failover loses the job, its replacement gets the same provider key even if the schedule's
+   * payload has changed.
+   */
+  public Optional<NewWork> enqueueRun(
+      Connection transaction, String scope, WorkRequest<?, ?> request) throws SQLException {
+    UUID providerKey =
+        ProviderKey.of(
+            store.storeId(), scope, request.contract().name(), request.key(), new byte[0]);
+    NewWork job = encode(scope, request).withProviderKey(providerKey);
+    EnqueueCall call = new EnqueueCall(store, EnqueueSql.SCOPE_WRITE, List.of(job));
+    OperationResult<Enqueued> result = Objects.requireNonNull(call.run(transaction).get(job.id()));
+    boolean conflicts =
+        result instanceof OperationResult.Failure<Enqueued> rejection
+            && rejection.problem() == Problem.IDEMPOTENCY_CONFLICT;
+    return conflicts || result.orElseThrow().isDuplicate() ? Optional.empty() : Optional.of(job);
+  }
+
+  /**
+   * Returns the results in request order. Throws for the first request that could not be enqueued.
+   */
+  private List<EnqueueResult> sendAll(Connection transaction, EnqueueSql sql, List<NewWork> jobs)
+      throws SQLException {
+    var results = new EnqueueCall(store, sql, jobs).run(transaction);
+    List<EnqueueResult> enqueued = new ArrayList<>(jobs.size());
+    for (NewWork job : jobs) {
+      OperationResult<Enqueued> result = Objects.requireNonNull(results.get(job.id()));
+      if (jobs.size() > 1 && result instanceof OperationResult.Failure<Enqueued> rejection) {
+        // The key is application data, so the message identifies the request by its index.
+        throw new FenceException(
+            rejection.problem(),
+            "requests[%d] for contract %s".formatted(enqueued.size(), job.contract().name()));
+      }
+      enqueued.add(result.orElseThrow());
+    }
+    return enqueued;
+  }
+
+  private OperationResult<Enqueued> sendSingle(NewWork job) {
+    return Objects.requireNonNull(
+        autocommit(EnqueueSql.LIBRARY_TRANSACTION, List.of(job)).get(job.id()));
+  }
+
+  private Map<UUID, OperationResult<Enqueued>> autocommit(EnqueueSql sql, List<NewWork> jobs) {
+    return AutocommitConnection.withAnyIsolation(
+        runtime, OPERATION, new EnqueueCall(store, sql, jobs)::run);
+  }
+}

@@ -1,0 +1,98 @@
+package dev.handofffence.internal.enqueue;
+
+import static org.jooq.impl.DSL.array;
+import static org.jooq.impl.DSL.inline;
+import static org.jooq.impl.DSL.param;
+import static org.jooq.impl.DSL.resultQuery;
+import static org.jooq.impl.DSL.select;
+
+import dev.handofffence.internal.sql.Columns;
+import dev.handofffence.internal.sql.NamedSavepoint;
+import dev.handofffence.internal.sql.PlannerSql;
+import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.sql.SessionSettings;
+import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.store.ServerSql;
+import dev.handofffence.internal.store.StoreSql;
+import org.jooq.Param;
+import org.jooq.impl.SQLDataType;
+
+/**
+ * The statements that begin and end a {@link ScopeWrite}, which is an atomic change to one scope.
+ */
+final class ScopeWriteSql {
+
+  static final NamedSavepoint SAVEPOINT = NamedSavepoint.of("durable_write");
+
+  static final Param<Long> SCOPE_KEY = param("scope_key", SQLDataType.BIGINT);
+
+  /**
+   * The PostgreSQL setting in which the write saves the previous value of {@link StoreSql#SCOPES},
+   * the list of scopes that are visible under row-level security. The write needs a setting of its
+   * own. A job lookup inside the write also saves the list, and would overwrite a shared setting.
+   */
+  private static final String SAVED_SCOPES = "durable.scopes_before_write";
+
+  /**
+   * The lock timeout in a new transaction. It allows time for a running handoff to unlock a job
+   * that the write needs to change.
+   */
+  private static final String LOCK_TIMEOUT = "10s";
+
+  private static final Script LOCK =
+      Script.of(
+          Statement.of(
+              select(
+                  StoreSql.EPOCH_LOCK,
+                  ServerSql.CHECK,
+                  StoreSql.setScope(SCOPE_KEY),
+                  SessionSettings.lockShared(SCOPE_KEY),
+                  StoreSql.requireCurrentSnapshot(array(SCOPE_KEY)))),
+          StoreSql.READ);
+
+  /**
+   * Configures a new transaction, acquires the locks and reads the row in {@code durable.store}.
+   */
+  static final Script BEGIN =
+      Script.of(
+              StoreSql.SET_READ_COMMITTED,
+              Statement.of(
+                  select(
+                          SessionSettings.setLocally("lock_timeout", inline(LOCK_TIMEOUT)),
+                          StoreSql.durableCommit())
+                      .select(PlannerSql.USE_INDEXES)))
+          .then(LOCK);
+
+  /** Like {@link #BEGIN}, but for the caller's transaction, whose timeouts are left unchanged. */
+  static final Script BEGIN_SAVEPOINT =
+      Script.of(
+              SAVEPOINT.set(),
+              Statement.of(select(SessionSettings.copy(StoreSql.SCOPES, SAVED_SCOPES))),
+              PlannerSql.OVERRIDE)
+          .then(LOCK);
+
+  /** Restores the caller's settings and releases the savepoint, keeping its writes and locks. */
+  static final Script END_SAVEPOINT =
+      Script.of(
+          Statement.of(select(SessionSettings.copy(SAVED_SCOPES, StoreSql.SCOPES))),
+          PlannerSql.RESTORE,
+          SAVEPOINT.release());
+
+  /**
+   * Finds the sessions that are in a handoff and waiting for a lock. A handoff inserts its record
+   * before the callback. In {@code pg_locks}, this appears as a RowExclusiveLock on the {@code
+   * handoff} table.
+   */
+  static final Statement BLOCKED_HANDOFFS =
+      Statement.ofRows(
+          resultQuery(
+                  """
+                  select l.pid from pg_catalog.pg_locks l
+                  where l.relation = 'durable.handoff'::pg_catalog.regclass and l.mode = 'RowExclusiveLock'
+                    and l.database = (select oid from pg_catalog.pg_database where datname = pg_catalog.current_database())
+                    and l.pid in (select pid from pg_catalog.pg_locks where not granted)
+                  """)
+              .coerce(Columns.named("pid", SQLDataType.INTEGER)));
+
+  private ScopeWriteSql() {}
+}

@@ -1,0 +1,133 @@
+package dev.handofffence.internal.facade;
+
+import dev.handofffence.ErrorRedactor;
+import dev.handofffence.TransactionRunner;
+import dev.handofffence.WorkListener;
+import dev.handofffence.WorkQueue;
+import dev.handofffence.internal.enqueue.EnqueueBatcher;
+import dev.handofffence.internal.enqueue.Enqueuer;
+import dev.handofffence.internal.enqueue.Listeners;
+import dev.handofffence.internal.enqueue.QueueContext;
+import dev.handofffence.internal.handoff.Endpoint;
+import dev.handofffence.internal.handoff.FenceSettings;
+import dev.handofffence.internal.handoff.HandoffTimeouts;
+import dev.handofffence.internal.jdbc.DefaultTransactionRunner;
+import dev.handofffence.internal.store.ActiveStore;
+import dev.handofffence.internal.store.StoreIdentity;
+import dev.handofffence.internal.validation.Arguments;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.UUID;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+
+/** The default {@link WorkQueue.Builder}. */
+public final class QueueBuilder implements WorkQueue.Builder {
+
+  private static final int MEBIBYTE = 1 << 20;
+
+  private final DataSource database;
+  private final Set<Endpoint> endpoints = new HashSet<>();
+  private TransactionRunner transactions;
+  private int maxPayloadBytes = MEBIBYTE;
+  private final List<WorkListener> listeners = new ArrayList<>();
+  private ErrorRedactor redactor = Throwable::getMessage;
+  private @Nullable UUID storeId;
+  private @Nullable UUID epoch;
+  private @Nullable Duration lockTimeout;
+  private @Nullable Duration statementTimeout;
+  private @Nullable Duration idleTimeout;
+
+  public QueueBuilder(DataSource database) {
+    this.database = Objects.requireNonNull(database, "database");
+    this.transactions = new DefaultTransactionRunner(database);
+  }
+
+  @Override
+  public WorkQueue.Builder errorRedactor(ErrorRedactor redactor) {
+    this.redactor = Objects.requireNonNull(redactor, "redactor");
+    return this;
+  }
+
+  @Override
+  public QueueBuilder transactions(TransactionRunner transactions) {
+    this.transactions = Objects.requireNonNull(transactions, "transactions");
+    return this;
+  }
+
+  @Override
+  public QueueBuilder handoffLockTimeout(Duration timeout) {
+    this.lockTimeout = Objects.requireNonNull(timeout, "timeout");
+    return this;
+  }
+
+  @Override
+  public QueueBuilder handoffStatementTimeout(Duration timeout) {
+    this.statementTimeout = Objects.requireNonNull(timeout, "timeout");
+    return this;
+  }
+
+  @Override
+  public QueueBuilder handoffIdleTimeout(Duration timeout) {
+    this.idleTimeout = Objects.requireNonNull(timeout, "timeout");
+    return this;
+  }
+
+  @Override
+  public QueueBuilder storeId(UUID id) {
+    this.storeId = Objects.requireNonNull(id, "storeId");
+    return this;
+  }
+
+  @Override
+  public QueueBuilder epoch(UUID epoch) {
+    this.epoch = Objects.requireNonNull(epoch, "epoch");
+    return this;
+  }
+
+  @Override
+  public QueueBuilder allowEndpoint(String jdbcUrl) {
+    try {
+      endpoints.addAll(Endpoint.of(jdbcUrl));
+    } catch (IllegalArgumentException e) {
+      throw Arguments.invalid("jdbcUrl must be a PostgreSQL JDBC URL");
+    }
+    return this;
+  }
+
+  @Override
+  public QueueBuilder listener(WorkListener listener) {
+    listeners.add(Objects.requireNonNull(listener, "listener"));
+    return this;
+  }
+
+  @Override
+  public QueueBuilder maxPayloadBytes(int maxPayloadBytes) {
+    this.maxPayloadBytes = Arguments.between("maxPayloadBytes", maxPayloadBytes, 1, 64 * MEBIBYTE);
+    return this;
+  }
+
+  @Override
+  public StoreQueue build() {
+    HandoffTimeouts timeouts = new HandoffTimeouts(lockTimeout, statementTimeout, idleTimeout);
+    StoreIdentity store =
+        storeId != null && epoch != null
+            ? new StoreIdentity(storeId, epoch)
+            : ActiveStore.find(database, storeId, epoch);
+    Duration maxBatchWait = EnqueueBatcher.supports(database) ? EnqueueBatcher.MAX_WAIT : null;
+    return new StoreQueue(
+        new QueueContext(
+            store,
+            database,
+            transactions,
+            FenceSettings.of(database, endpoints).withTimeouts(timeouts),
+            new Listeners(listeners, redactor),
+            redactor,
+            maxPayloadBytes,
+            new Enqueuer(store, database, maxPayloadBytes, maxBatchWait)));
+  }
+}

@@ -1,0 +1,292 @@
+package dev.handofffence.internal.facade;
+
+import static dev.handofffence.internal.query.OperatorSql.WORK_ID;
+
+import dev.handofffence.Evidence;
+import dev.handofffence.internal.command.BulkCommand;
+import dev.handofffence.internal.command.Command;
+import dev.handofffence.internal.command.CommandSpec;
+import dev.handofffence.internal.command.CommandSql;
+import dev.handofffence.internal.command.ConflictSql;
+import dev.handofffence.internal.command.EncodedResult;
+import dev.handofffence.internal.command.FailingCallSql;
+import dev.handofffence.internal.command.FailingCalls;
+import dev.handofffence.internal.command.ScopeDisabler;
+import dev.handofffence.internal.command.StoreWorkers;
+import dev.handofffence.internal.failover.StoreFailovers;
+import dev.handofffence.internal.flow.StoreFlow;
+import dev.handofffence.internal.jdbc.AutocommitConnection;
+import dev.handofffence.internal.lifecycle.Fact;
+import dev.handofffence.internal.query.CountSql;
+import dev.handofffence.internal.query.OperatorContext;
+import dev.handofffence.internal.query.OperatorSql;
+import dev.handofffence.internal.query.Search;
+import dev.handofffence.internal.query.SearchSql.Candidates;
+import dev.handofffence.internal.query.StatisticsSql;
+import dev.handofffence.internal.query.StoredContent;
+import dev.handofffence.internal.query.WorkDetailsSql;
+import dev.handofffence.internal.schedule.StoreSchedules;
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Enums;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.Rows;
+import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.store.Identifiers;
+import dev.handofffence.internal.store.LookupSql;
+import dev.handofffence.internal.validation.Arguments;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.FailingCall;
+import dev.handofffence.operator.FailoverAdmin;
+import dev.handofffence.operator.FlowAdmin;
+import dev.handofffence.operator.ScheduleAdmin;
+import dev.handofffence.operator.ScopeView;
+import dev.handofffence.operator.WorkConflict;
+import dev.handofffence.operator.WorkContent;
+import dev.handofffence.operator.WorkCount;
+import dev.handofffence.operator.WorkDetails;
+import dev.handofffence.operator.WorkError;
+import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.operator.WorkStatistics;
+import dev.handofffence.operator.WorkView;
+import dev.handofffence.operator.WorkerAdmin;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.BinaryOperator;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import javax.sql.DataSource;
+
+/** Implements {@link WorkOperator}. Each call uses the epoch that is active at that time. */
+public final class StoreOperator implements WorkOperator {
+
+  private static final Duration DISABLE_TIMEOUT = Duration.ofMinutes(1);
+
+  private final OperatorContext context;
+
+  public StoreOperator(DataSource dataSource) {
+    this(Objects.requireNonNull(dataSource, "dataSource"), false, progress -> {});
+  }
+
+  private StoreOperator(DataSource dataSource, boolean dryRun, Consumer<CommandResult> listener) {
+    this.context = new OperatorContext(dataSource, dryRun, listener);
+  }
+
+  @Override
+  public WorkOperator dryRun() {
+    return new StoreOperator(context.dataSource(), true, context.listener());
+  }
+
+  @Override
+  public WorkOperator onProgress(Consumer<CommandResult> listener) {
+    return new StoreOperator(context.dataSource(), context.dryRun(), listener);
+  }
+
+  @Override
+  public WorkStatistics statistics(WorkStatistics.Period period) {
+    return readStatistics(period, StatisticsSql.ALL_CONTRACTS);
+  }
+
+  @Override
+  public WorkStatistics statistics(WorkStatistics.Period period, String contract) {
+    return readStatistics(period, Identifiers.check("contract", contract));
+  }
+
+  private WorkStatistics readStatistics(WorkStatistics.Period period, String contract) {
+    Binds binds = StatisticsSql.binds(Objects.requireNonNull(period, "period"), contract);
+    boolean isAll = contract.equals(StatisticsSql.ALL_CONTRACTS);
+    List<WorkCount> unfinished =
+        countJobs(CountSql.UNFINISHED)
+            .filter(count -> isAll || contract.equals(count.contract()))
+            .toList();
+    return StatisticsSql.read(context.query(StatisticsSql.READ, binds), period, unfinished);
+  }
+
+  @Override
+  public List<WorkCount> counts() {
+    return countJobs(CountSql.COUNTS).toList();
+  }
+
+  private Stream<WorkCount> countJobs(Statement query) {
+    Stream<WorkCount> counts = context.queryAllScopes(query).map(CountSql::read);
+    return merge(
+            counts,
+            count -> List.of(count.contract(), count.status(), count.code(), count.effect()),
+            CountSql::add)
+        .sorted(Comparator.comparingLong(WorkCount::count).reversed());
+  }
+
+  /**
+   * Adds up the counts of each group. Scopes are queried in batches, so a group can have one count
+   * per batch.
+   */
+  private static <T> Stream<T> merge(
+      Stream<T> counts, Function<T, List<?>> group, BinaryOperator<T> add) {
+    Map<List<?>, T> sums = new LinkedHashMap<>();
+    counts.forEach(count -> sums.merge(group.apply(count), count, add));
+    return sums.values().stream();
+  }
+
+  @Override
+  public List<WorkView> list(WorkFilter filter, int limit) {
+    return Search.list(context, filter, Candidates.ALL, limit).limit(limit).toList();
+  }
+
+  @Override
+  public WorkDetails details(WorkView work) {
+    return WorkDetailsSql.details(
+        work, context.query(WorkDetailsSql.READ, OperatorSql.binds(work)));
+  }
+
+  @Override
+  public Optional<WorkContent> content(WorkView work) {
+    Optional<Row> row =
+        AutocommitConnection.withAnyIsolation(
+            context.dataSource(),
+            "Reading the content of a job",
+            connection ->
+                LookupSql.find(connection, work.scope(), work.key(), work.contractName()));
+    return row.flatMap(StoredContent::of);
+  }
+
+  @Override
+  public List<WorkError> errors(WorkView work) {
+    Rows errors =
+        context.query(OperatorSql.USE_SCOPE, WorkDetailsSql.ERRORS, OperatorSql.binds(work));
+    return errors.map(WorkDetailsSql::error);
+  }
+
+  @Override
+  public List<FailingCall.Count> failingCallCounts() {
+    return merge(
+            context.queryAllScopes(FailingCallSql.COUNTS).map(FailingCallSql::readCount),
+            count -> List.of(count.contract(), count.source()),
+            (a, b) -> new FailingCall.Count(a.contract(), a.source(), a.count() + b.count()))
+        .sorted(Comparator.comparingLong(FailingCall.Count::count).reversed())
+        .toList();
+  }
+
+  @Override
+  public List<FailingCall> failingCalls(WorkFilter filter, int limit) {
+    return new FailingCalls(context).list(filter, limit);
+  }
+
+  @Override
+  public CommandResult retryCalls(WorkFilter filter, AuditInfo audit) {
+    return new BulkCommand(context, audit).retryCalls(filter);
+  }
+
+  @Override
+  public List<WorkConflict> conflicts() {
+    context.verifyStore();
+    Rows conflicts = context.query(ConflictSql.USE_SCOPES, ConflictSql.LIST, new Binds());
+    return conflicts.map(ConflictSql::read);
+  }
+
+  @Override
+  public boolean acknowledge(WorkConflict conflict, AuditInfo audit) {
+    UUID id = conflict.work().workId();
+    if (context.dryRun()) {
+      return conflicts().stream()
+          .anyMatch(
+              open ->
+                  open.work().workId().equals(id)
+                      && open.number() == conflict.number()
+                      && open.kind() == conflict.kind());
+    }
+    Binds binds =
+        Command.of(context, "acknowledge", audit).bindJobs(conflict.work().scope(), List.of(id));
+    binds
+        .set(WORK_ID, id)
+        .set(ConflictSql.ENTRY, conflict.number())
+        .set(ConflictSql.CONFLICT_KIND, Enums.text(conflict.kind()));
+    return context.tryUpdate(
+        "Acknowledging a conflict", CommandSql.BEGIN, ConflictSql.ACKNOWLEDGE, binds);
+  }
+
+  @Override
+  public CommandResult retry(WorkFilter filter, AuditInfo audit) {
+    return new BulkCommand(context, audit).changeJobs(CommandSpec.retry(filter));
+  }
+
+  @Override
+  public CommandResult reschedule(WorkFilter filter, Instant runAt, AuditInfo audit) {
+    Instant startTime = Arguments.startTime("runAt", runAt);
+    return new BulkCommand(context, audit).changeJobs(CommandSpec.reschedule(filter, startTime));
+  }
+
+  @Override
+  public CommandResult cancel(WorkFilter filter, AuditInfo audit) {
+    return new BulkCommand(context, audit).changeJobs(CommandSpec.cancel(filter));
+  }
+
+  @Override
+  public CommandResult releaseAfterRestore(WorkFilter filter, AuditInfo audit) {
+    return new BulkCommand(context, audit).changeJobs(CommandSpec.release(filter, true));
+  }
+
+  @Override
+  public CommandResult releaseAfterRotation(WorkFilter filter, AuditInfo audit) {
+    return new BulkCommand(context, audit).changeJobs(CommandSpec.release(filter, false));
+  }
+
+  @Override
+  public CommandResult resolve(WorkFilter filter, Evidence<?> evidence, AuditInfo audit) {
+    if (evidence.isUnknown()) {
+      throw Arguments.invalid(
+          "evidence must be applied(), notApplied() or rejected(), but was unknown()");
+    }
+    EncodedResult result = EncodedResult.of(evidence, this::isJson);
+    return new BulkCommand(context, audit)
+        .changeJobs(CommandSpec.resolve(Fact.Source.OPERATOR, filter, evidence, result));
+  }
+
+  private boolean isJson(String text) {
+    Binds binds = new Binds().set(CommandSql.JSON_TEXT, text);
+    return context.query(CommandSql.VALIDATE_JSON, binds).single().get(CommandSql.IS_VALID_JSON);
+  }
+
+  @Override
+  public List<ScopeView> scopes() {
+    context.verifyStore();
+    return context.allScopes();
+  }
+
+  @Override
+  public long disableScope(String scope, AuditInfo audit) {
+    ScopeDisabler disabler = new ScopeDisabler(context.verifyStore(), context.dataSource());
+    Identifiers.check("scope id", scope);
+    return context.dryRun()
+        ? disabler.dryRun(scope, context.withDefaults(audit))
+        : disabler.disable(scope, context.withDefaults(audit), DISABLE_TIMEOUT);
+  }
+
+  @Override
+  public FlowAdmin flow() {
+    return new StoreFlow(context);
+  }
+
+  @Override
+  public ScheduleAdmin schedules() {
+    return new StoreSchedules(context);
+  }
+
+  @Override
+  public FailoverAdmin failovers() {
+    return new StoreFailovers(context);
+  }
+
+  @Override
+  public WorkerAdmin workers() {
+    return new StoreWorkers(context);
+  }
+}

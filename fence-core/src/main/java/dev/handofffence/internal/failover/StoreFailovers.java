@@ -1,0 +1,182 @@
+package dev.handofffence.internal.failover;
+
+import static dev.handofffence.generated.Tables.FAILOVER;
+import static dev.handofffence.generated.Tables.UNFINISHED_WORK;
+import static dev.handofffence.internal.query.OperatorSql.ROW_COUNT;
+
+import dev.handofffence.WorkState;
+import dev.handofffence.internal.command.Command;
+import dev.handofffence.internal.command.CommandSql;
+import dev.handofffence.internal.command.JobPages;
+import dev.handofffence.internal.jdbc.LockTimeouts;
+import dev.handofffence.internal.lifecycle.Cause;
+import dev.handofffence.internal.lifecycle.Change;
+import dev.handofffence.internal.lifecycle.Job;
+import dev.handofffence.internal.lifecycle.Jobs;
+import dev.handofffence.internal.query.OperatorContext;
+import dev.handofffence.internal.query.OperatorSql;
+import dev.handofffence.internal.query.Search;
+import dev.handofffence.internal.query.SearchSql.Candidates;
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Enums;
+import dev.handofffence.internal.sql.Results;
+import dev.handofffence.internal.sql.RoundTrip;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.validation.Arguments;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.FailoverAdmin;
+import dev.handofffence.operator.FailoverView;
+import dev.handofffence.operator.ScopeView;
+import dev.handofffence.operator.WorkFilter;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The implementation of {@link FailoverAdmin}. */
+public record StoreFailovers(OperatorContext context) implements FailoverAdmin {
+  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
+  private record Snapshot(
+      int id,
+      Instant detectedAt,
+      FailoverView.Kind kind,
+      boolean lossless,
+      Optional<Instant> acknowledgedAt,
+      Optional<String> actor,
+      Optional<String> reason)
+      implements FailoverView {}
+
+  @Override
+  public List<FailoverView> list() {
+    return context.queryStore(FailoverSql.LIST).map(StoreFailovers::view);
+  }
+
+  @Override
+  public Optional<FailoverView.Kind> pending() {
+    String kind = context.queryStore(FailoverSql.PENDING).single().get(FailoverSql.PENDING_KIND);
+    return Optional.ofNullable(kind).map(text -> Enums.of(FailoverView.Kind.class, text));
+  }
+
+  @Override
+  public Map<Integer, Long> ambiguousJobs() {
+    Stream<Row> counts = context.queryAllScopes(FailoverSql.COUNT_BY_FAILOVER);
+    return counts.collect(
+        Collectors.toUnmodifiableMap(
+            row -> row.get(UNFINISHED_WORK.FAILOVER_ID), row -> row.get(ROW_COUNT), Long::sum));
+  }
+
+  @Override
+  public void acknowledge(int id, AuditInfo audit) {
+    Binds binds = bindExisting(id, audit);
+    if (!context.dryRun()) {
+      execute(FailoverSql.ACKNOWLEDGE, binds);
+    }
+  }
+
+  @Override
+  public long confirmNoDataLoss(int id, AuditInfo audit) {
+    Binds binds = bindExisting(id, audit);
+    if (!context.dryRun()) {
+      execute(FailoverSql.CONFIRM_NO_DATA_LOSS, binds);
+    }
+    Change.Audit history = Command.of(context, "no_data_loss", audit).forHistory();
+    long cleared = 0;
+    for (ScopeView scope : context.allScopes()) {
+      for (Statement query :
+          List.of(FailoverSql.UNFINISHED_IN_DOUBT, FailoverSql.FINISHED_IN_DOUBT)) {
+        for (JobPages pages = new JobPages(query, scope.scope()); pages.hasNext(); ) {
+          cleared +=
+              review(scope.scope(), pages, history).stream()
+                  .filter(job -> job.isAmbiguousOnlyBy(id))
+                  .count();
+        }
+      }
+    }
+    return cleared;
+  }
+
+  /** Reviews the next page of jobs in a transaction, and returns the jobs as they were. */
+  private Collection<Job> review(String scope, JobPages pages, Change.Audit history) {
+    return LockTimeouts.inTransaction(
+        context.dataSource(),
+        "Reviewing jobs after a failover",
+        transaction -> {
+          if (context.dryRun()) {
+            return pages.next(transaction, /* lock= */ false);
+          }
+          Script begin = CommandSql.BEGIN.then(CommandSql.LOCK_SCOPE);
+          RoundTrip.execute(transaction, begin, OperatorSql.binds(scope));
+          Collection<Job> jobs = pages.next(transaction, /* lock= */ true);
+          Jobs.write(
+              transaction,
+              jobs.stream().map(job -> Jobs.change(job, new Cause.Review(), history)).toList());
+          return jobs;
+        });
+  }
+
+  @Override
+  public boolean prepareSwitchover(Duration pause) {
+    Arguments.between("pause", pause, Duration.ofSeconds(1), Duration.ofHours(1));
+    context.verifyStore();
+    if (context.dryRun()) {
+      return isDrained();
+    }
+    execute(
+        FailoverSql.PREPARE_SWITCHOVER,
+        new Binds().set(FailoverSql.PAUSE_MICROS, TimeUnit.MICROSECONDS.convert(pause)));
+    long deadline = System.nanoTime() + pause.toNanos() / 2;
+    while (!isDrained()) {
+      LockSupport.parkNanos(POLL_NANOS);
+      if (Thread.currentThread().isInterrupted()) {
+        return false;
+      } else if (deadline - System.nanoTime() <= 0) {
+        return isDrained();
+      }
+    }
+    return true;
+  }
+
+  private boolean isDrained() {
+    return Search.list(context, WorkFilter.byState(WorkState.LEASED), Candidates.ALL, 1)
+        .findAny()
+        .isEmpty();
+  }
+
+  /** Binds the parameters of a failover command, or throws if the failover does not exist. */
+  private Binds bindExisting(int id, AuditInfo audit) {
+    if (list().stream().noneMatch(failover -> failover.id() == id)) {
+      throw Arguments.invalid(
+          "failover " + id + " does not exist; list the failovers to find its ID");
+    }
+    return new Binds()
+        .set(FailoverSql.ID, id)
+        .set(CommandSql.ACTOR, context.withDefaults(audit).actor().orElseThrow())
+        .set(CommandSql.REASON, audit.reason());
+  }
+
+  private Results execute(Statement command, Binds binds) {
+    Script begin = Script.of(CommandSql.REQUIRE_DURABLE_COMMIT);
+    return LockTimeouts.translate(
+        () -> context.update("A failover command", begin, command, binds));
+  }
+
+  private static FailoverView view(Row row) {
+    return new Snapshot(
+        row.get(FAILOVER.FAILOVER_ID),
+        row.get(FAILOVER.DETECTED_AT),
+        Enums.of(FailoverView.Kind.class, row.get(FAILOVER.KIND)),
+        row.get(FAILOVER.LOSSLESS),
+        Optional.ofNullable(row.get(FAILOVER.ACKNOWLEDGED_AT)),
+        Optional.ofNullable(row.get(FAILOVER.ACTOR)),
+        Optional.ofNullable(row.get(FAILOVER.REASON)));
+  }
+}

@@ -1,0 +1,151 @@
+package dev.handofffence.internal.query;
+
+import static dev.handofffence.internal.query.OperatorSql.BATCH_SCOPE_KEYS;
+import static dev.handofffence.internal.query.OperatorSql.ROW_LIMIT;
+import static dev.handofffence.internal.query.OperatorSql.SCOPE_ID;
+
+import dev.handofffence.internal.jdbc.AutocommitConnection;
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Results;
+import dev.handofffence.internal.sql.RoundTrip;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.Rows;
+import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.store.ActiveStore;
+import dev.handofffence.internal.store.ScopeKey;
+import dev.handofffence.internal.store.StoreIdentity;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.ScopeView;
+import dev.handofffence.operator.WorkFilter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import javax.sql.DataSource;
+
+/**
+ * The settings and database access that all operator calls share.
+ *
+ * @param listener receives the running total after each batch of a bulk command
+ */
+public record OperatorContext(
+    DataSource dataSource, boolean dryRun, Consumer<CommandResult> listener) {
+
+  /** The maximum size of a list or a page. */
+  public static final int MAX_ROWS = 1_000;
+
+  /**
+   * The maximum number of scopes in one query. Row-level security compares each row with every
+   * scope in the batch, so a larger batch would be slow.
+   */
+  static final int SCOPES_PER_QUERY = 100;
+
+  /** Returns the store identity, or throws if the schema is incompatible. */
+  public StoreIdentity verifyStore() {
+    return ActiveStore.find(dataSource, null, null);
+  }
+
+  /** Fills in the default actor and command ID. */
+  public AuditInfo withDefaults(AuditInfo audit) {
+    return audit
+        .actor(audit.actor().orElseGet(this::currentRole))
+        .commandId(audit.commandId().orElseGet(() -> UUID.randomUUID().toString()));
+  }
+
+  private String currentRole() {
+    return AutocommitConnection.withAnyIsolation(
+        dataSource,
+        "Reading the current role",
+        connection -> connection.getMetaData().getUserName());
+  }
+
+  public List<ScopeView> allScopes() {
+    List<ScopeView> all = new ArrayList<>();
+    Rows page;
+    do {
+      String after = all.isEmpty() ? "" : all.get(all.size() - 1).scope();
+      page = query(ScopeListSql.LIST, new Binds().set(SCOPE_ID, after).set(ROW_LIMIT, MAX_ROWS));
+      all.addAll(page.map(ScopeListSql::view));
+    } while (page.size() == MAX_ROWS);
+    return all;
+  }
+
+  /** Returns the key of the filter's scope, or the keys of all scopes if the filter has none. */
+  List<Long> scopeKeys(WorkFilter filter) {
+    return filter.scope().isPresent()
+        ? List.of(ScopeKey.of(filter.scope().get()))
+        : allScopes().stream().map(view -> ScopeKey.of(view.scope())).toList();
+  }
+
+  /** Splits a list into consecutive parts of at most the given size. */
+  public static <T> List<List<T>> batches(List<T> list, int size) {
+    return IntStream.iterate(0, from -> from < list.size(), from -> from + size)
+        .mapToObj(from -> list.subList(from, Math.min(from + size, list.size())))
+        .toList();
+  }
+
+  public Results query(Script script, Binds binds) {
+    return AutocommitConnection.withAnyIsolation(
+        dataSource,
+        "An operator query",
+        connection -> RoundTrip.execute(connection, script, binds));
+  }
+
+  public Rows query(Statement query, Binds binds) {
+    return query(Script.of(query), binds).of(query);
+  }
+
+  /**
+   * Runs a query after a statement that makes the required scopes visible to row-level security.
+   */
+  public Rows query(Statement useScopes, Statement query, Binds binds) {
+    return query(Script.of(useScopes, query), binds).of(query);
+  }
+
+  /**
+   * Verifies the store and runs a query that has no parameters, except for an optional row limit.
+   */
+  public Rows queryStore(Statement query) {
+    verifyStore();
+    return query(query, new Binds().set(ROW_LIMIT, MAX_ROWS));
+  }
+
+  /** Runs a query once for each batch of scopes, and returns all rows. */
+  public List<Row> queryScopes(List<Long> scopeKeys, Statement query, Binds binds) {
+    List<Row> rows = new ArrayList<>();
+    for (List<Long> batch : batches(scopeKeys, SCOPES_PER_QUERY)) {
+      binds.set(BATCH_SCOPE_KEYS, batch.toArray(Long[]::new));
+      rows.addAll(query(OperatorSql.USE_SCOPE_BATCH, query, binds));
+    }
+    return rows;
+  }
+
+  /**
+   * Verifies the store and runs a query for all scopes. The scope keys must be the query's only
+   * parameter.
+   */
+  public Stream<Row> queryAllScopes(Statement query) {
+    verifyStore();
+    return queryScopes(scopeKeys(WorkFilter.all()), query, new Binds()).stream();
+  }
+
+  /**
+   * Runs {@code begin} and {@code update} as one transaction, in a single round trip.
+   *
+   * @param operation names the operation in error messages
+   */
+  public Results update(String operation, Script begin, Statement update, Binds binds) {
+    Script script = begin.then(Script.of(update));
+    return AutocommitConnection.with(
+        dataSource, operation, connection -> RoundTrip.execute(connection, script, binds));
+  }
+
+  /** Runs an update in its own transaction, and returns whether it changed a row. */
+  public boolean tryUpdate(String operation, Script begin, Statement update, Binds binds) {
+    return !update(operation, begin, update, binds).of(update).isEmpty();
+  }
+}

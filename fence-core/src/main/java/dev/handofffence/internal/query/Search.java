@@ -1,0 +1,188 @@
+package dev.handofffence.internal.query;
+
+import dev.handofffence.Effect;
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
+import dev.handofffence.WorkState;
+import dev.handofffence.internal.query.SearchSql.Candidates;
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.validation.Arguments;
+import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkRevision;
+import dev.handofffence.operator.WorkView;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Pages through the jobs that match a filter. The search starts with the newest job, so jobs that
+ * are enqueued in the meantime cannot prolong the search.
+ *
+ * @param scopeKeys the scopes to search
+ * @param candidates the set of jobs to which the filter is applied
+ */
+public record Search(
+    OperatorContext context, WorkFilter filter, List<Long> scopeKeys, Candidates candidates) {
+
+  /** The maximum number of candidates that {@link #list} examines if it searches only one scope. */
+  private static final int SINGLE_SCOPE_SCAN_LIMIT = 20_000;
+
+  /**
+   * The maximum number of candidates for a batch of several scopes. This limit is lower, because
+   * the query may read this many rows from each scope.
+   */
+  private static final int MULTI_SCOPE_SCAN_LIMIT = 2_000;
+
+  private static final int MAX_PAGE_SIZE = 4_000;
+  private static final int COMMAND_PAGE_SIZE = 500;
+
+  /** The cursor of the first page. PostgreSQL sorts it after every job ID. */
+  private static final UUID FIRST_CURSOR = new UUID(-1, -1);
+
+  /** The matches in a page of candidates, and the cursor of the next page if there is one. */
+  private record Page(List<WorkView> matches, @Nullable UUID next) {
+
+    /**
+     * Returns each match once. A job appears twice in a page if both its completion callback and
+     * its reconciler are failing.
+     */
+    List<WorkRevision> revisions() {
+      return matches.stream().map(Search::toRevision).distinct().toList();
+    }
+  }
+
+  /**
+   * Creates a search. It examines the set of jobs given by {@code defaults}, unless the filter's
+   * ID, key or state identifies a more specific set.
+   */
+  public static Search of(OperatorContext context, WorkFilter filter, Candidates defaults) {
+    return new Search(context, filter, context.scopeKeys(filter), candidates(filter, defaults));
+  }
+
+  private static Candidates candidates(WorkFilter filter, Candidates defaults) {
+    if (filter.workId().isPresent()) {
+      return Candidates.BY_ID;
+    } else if (filter.key().isPresent()) {
+      return Candidates.BY_KEY;
+    } else if (defaults == Candidates.OLD_EPOCH || defaults == Candidates.FAILING_CALL) {
+      return defaults;
+    } else if (filter.effect().orElse(Effect.YES) != Effect.YES
+        && filter.state().orElse(WorkState.SUCCEEDED) == WorkState.SUCCEEDED) {
+      return Candidates.UNCONFIRMED;
+    } else if (filter.state().isEmpty()) {
+      return defaults;
+    }
+    return switch (filter.state().get()) {
+      case READY -> Candidates.UNFINISHED;
+      case LEASED -> Candidates.LEASED;
+      case PENDING, SUSPENDED -> Candidates.SUSPENDED;
+      case FAILED, CANCELED -> Candidates.FAILED_OR_CANCELED;
+      case SUCCEEDED -> Candidates.SUCCEEDED;
+    };
+  }
+
+  /**
+   * Lists matches, newest first. Each batch of scopes is searched until {@code limit} jobs match or
+   * the maximum number of candidates has been examined. The combined result can exceed {@code
+   * limit}, so the caller must truncate it.
+   */
+  public static Stream<WorkView> list(
+      OperatorContext context, WorkFilter filter, Candidates defaults, int limit) {
+    Arguments.between("limit", limit, 1, OperatorContext.MAX_ROWS);
+    if (filter.jobs().isPresent()) {
+      throw Arguments.invalid("WorkFilter.exactly() applies only to commands");
+    }
+    context.verifyStore();
+    Candidates candidates = candidates(filter, defaults);
+    boolean isLargeSet = candidates == Candidates.ALL || candidates == Candidates.SUCCEEDED;
+    if (isLargeSet && filter.keyPrefix().isPresent()) {
+      candidates = Candidates.BY_KEY_PREFIX;
+    }
+    Search search = new Search(context, filter, context.scopeKeys(filter), candidates);
+    return OperatorContext.batches(search.scopeKeys, OperatorContext.SCOPES_PER_QUERY).stream()
+        .flatMap(scopes -> search.newest(scopes, limit).stream())
+        .sorted(Comparator.comparing((WorkView work) -> work.workId().toString()).reversed());
+  }
+
+  /**
+   * Reads pages until there are enough matches. Each page is up to four times as large as the
+   * previous one.
+   */
+  private List<WorkView> newest(List<Long> scopes, int limit) {
+    List<WorkView> found = new ArrayList<>();
+    int remaining = scopes.size() == 1 ? SINGLE_SCOPE_SCAN_LIMIT : MULTI_SCOPE_SCAN_LIMIT;
+    int pageSize = limit;
+    for (UUID cursor = FIRST_CURSOR; cursor != null && remaining > 0 && found.size() < limit; ) {
+      Page page = read(scopes, cursor, pageSize);
+      found.addAll(page.matches);
+      cursor = page.next;
+      remaining -= pageSize;
+      pageSize = Math.min(Math.min(4 * pageSize, MAX_PAGE_SIZE), remaining);
+    }
+    return found;
+  }
+
+  /**
+   * Passes all matches to the consumer, one page at a time. Unlike {@link #list}, this method
+   * examines all candidates.
+   */
+  public void forEachPage(Consumer<List<WorkRevision>> consumer) {
+    if (filter.jobs().isPresent()) {
+      consumer.accept(filter.jobs().get());
+      return;
+    }
+    for (List<Long> scopes : OperatorContext.batches(scopeKeys, OperatorContext.SCOPES_PER_QUERY)) {
+      Page first = read(scopes, FIRST_CURSOR, COMMAND_PAGE_SIZE);
+      if (first.next == null) {
+        consumer.accept(first.revisions());
+        continue;
+      }
+      // Start over, because a large result is faster to read one scope at a time.
+      for (Long scope : scopes) {
+        for (UUID cursor = FIRST_CURSOR; cursor != null; ) {
+          Page page = read(List.of(scope), cursor, COMMAND_PAGE_SIZE);
+          consumer.accept(page.revisions());
+          cursor = page.next;
+        }
+      }
+    }
+  }
+
+  /** Returns the only match, if any. Throws DUR132 with the given message if several jobs match. */
+  public List<WorkRevision> atMostOne(String message) {
+    List<WorkRevision> matches = new ArrayList<>();
+    forEachPage(
+        page -> {
+          matches.addAll(page);
+          if (matches.size() > 1) {
+            throw new FenceException(Problem.SEVERAL_JOBS_MATCH, message);
+          }
+        });
+    return matches;
+  }
+
+  private Page read(List<Long> scopes, UUID cursor, int size) {
+    Binds binds =
+        SearchSql.binds(filter).set(SearchSql.BEFORE, cursor).set(SearchSql.PAGE_SIZE, size);
+    List<WorkView> matches = new ArrayList<>();
+    UUID next = null;
+    for (Row row : context.queryScopes(scopes, SearchSql.query(candidates), binds)) {
+      if (Boolean.TRUE.equals(row.get(SearchSql.MATCHES))) {
+        matches.add(WorkViewSql.view(row));
+      }
+      if (row.get(SearchSql.POSITION) == size) {
+        next = row.get(SearchSql.ID);
+      }
+    }
+    return new Page(matches, next);
+  }
+
+  public static WorkRevision toRevision(WorkView work) {
+    return new WorkRevision(work.scope(), work.workId(), work.revision());
+  }
+}

@@ -1,0 +1,324 @@
+package dev.handofffence.internal.query;
+
+import static dev.handofffence.generated.Tables.CONTRACT;
+import static dev.handofffence.generated.Tables.DISPATCH;
+import static dev.handofffence.generated.Tables.EPOCH;
+import static dev.handofffence.generated.Tables.FAILING_CALL;
+import static dev.handofffence.generated.Tables.FINISHED_WORK;
+import static dev.handofffence.generated.Tables.PERMIT;
+import static dev.handofffence.generated.Tables.SCOPE;
+import static dev.handofffence.generated.Tables.WORK;
+import static dev.handofffence.generated.Tables.WORK_STATE;
+import static dev.handofffence.internal.query.OperatorSql.ACTIVE_EPOCH;
+import static dev.handofffence.internal.query.OperatorSql.BATCH_SCOPES;
+import static dev.handofffence.internal.query.OperatorSql.BATCH_SCOPE_KEY;
+import static dev.handofffence.internal.query.OperatorSql.BATCH_SCOPE_KEYS;
+import static dev.handofffence.internal.query.OperatorSql.NO_WORK;
+import static dev.handofffence.internal.query.OperatorSql.SCOPE_ID;
+import static dev.handofffence.internal.query.OperatorSql.WORK_ID;
+import static dev.handofffence.internal.sql.Columns.column;
+import static dev.handofffence.internal.sql.Columns.named;
+import static dev.handofffence.internal.sql.Columns.sameColumn;
+import static dev.handofffence.internal.sql.JooqCompat.exists;
+import static org.jooq.impl.DSL.any;
+import static org.jooq.impl.DSL.condition;
+import static org.jooq.impl.DSL.field;
+import static org.jooq.impl.DSL.inline;
+import static org.jooq.impl.DSL.lateral;
+import static org.jooq.impl.DSL.param;
+import static org.jooq.impl.DSL.rowNumber;
+import static org.jooq.impl.DSL.select;
+import static org.jooq.impl.DSL.table;
+import static org.jooq.impl.DSL.trueCondition;
+
+import dev.handofffence.generated.enums.DispatchState;
+import dev.handofffence.generated.enums.PermitState;
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Conditions;
+import dev.handofffence.internal.sql.Enums;
+import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.sql.Times;
+import dev.handofffence.internal.store.ServerSql;
+import dev.handofffence.operator.WorkFilter;
+import java.time.Instant;
+import java.util.Map;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jooq.Condition;
+import org.jooq.Field;
+import org.jooq.Param;
+import org.jooq.Record2;
+import org.jooq.Select;
+import org.jooq.Table;
+import org.jooq.impl.SQLDataType;
+
+/**
+ * Finds jobs in a batch of scopes, newest first. Each query reads one page of jobs (the candidates)
+ * from an index and then applies the {@link WorkFilter} to them. This limits the cost of a query
+ * even if few jobs match.
+ *
+ * <p>Some conditions are wrapped in IS TRUE, which keeps the planner from choosing an index for
+ * them.
+ */
+public final class SearchSql {
+
+  private static final Param<String> KEY = param("key", SQLDataType.VARCHAR);
+  private static final Param<String> KEY_PREFIX = param("key_prefix", SQLDataType.VARCHAR);
+  private static final Param<String> STATUS = param("status", SQLDataType.VARCHAR);
+  private static final Param<String> STATE = param("state", SQLDataType.VARCHAR);
+  private static final Param<String> CONTRACT_NAME = param("contract", SQLDataType.VARCHAR);
+  private static final Param<String> EFFECT = param("effect", SQLDataType.VARCHAR);
+  private static final Param<String> CODE = param("code", SQLDataType.VARCHAR);
+  private static final Param<Double> SINCE = param("since", SQLDataType.DOUBLE);
+
+  /** A set of jobs that can be read from an index. A search applies its filter to one such set. */
+  public enum Candidates {
+    BY_KEY,
+    /**
+     * A limited number of jobs whose keys start with the filter's key prefix. The set may be
+     * incomplete, so commands must not use it.
+     */
+    BY_KEY_PREFIX,
+    /** The job whose ID or provider key equals the UUID in the filter. */
+    BY_ID,
+    UNFINISHED,
+    /** The suspended and pending jobs. */
+    SUSPENDED,
+    LEASED,
+    /**
+     * The unfinished jobs that predate the last epoch rotation and have not been released since.
+     */
+    OLD_EPOCH,
+    FAILED_OR_CANCELED,
+    SUCCEEDED,
+    NOT_SUCCEEDED,
+    /** Like {@link #NOT_SUCCEEDED}, and the succeeded jobs whose effect is disputed. */
+    UNCONFIRMED,
+    /** The jobs with a failing completion callback or reconciler. */
+    FAILING_CALL,
+    ALL
+  }
+
+  private static final int MAX_PREFIX_MATCHES = 1_000;
+
+  /** The bind value that stands for an unset filter condition. Bind values cannot be null. */
+  private static final String ANY = "";
+
+  /** The cursor: a page contains only jobs with a lower ID. Job IDs increase with time. */
+  static final Param<UUID> BEFORE = param("before", SQLDataType.UUID);
+
+  /** The number of candidates that one query examines. */
+  static final Param<Integer> PAGE_SIZE = param("page_size", SQLDataType.INTEGER);
+
+  static final Field<UUID> ID = named("id", SQLDataType.UUID);
+
+  /** The position of a candidate in its page, starting at 1. */
+  static final Field<Integer> POSITION = named("number", SQLDataType.INTEGER);
+
+  /** Whether a candidate matches the filter. */
+  static final Field<Boolean> MATCHES = named("matches", SQLDataType.BOOLEAN);
+
+  private static final Map<Candidates, Statement> QUERIES =
+      Stream.of(Candidates.values()).collect(Collectors.toMap(set -> set, SearchSql::page));
+
+  private SearchSql() {}
+
+  /**
+   * Returns the query that reads the matches in one page of candidates. The query also returns the
+   * last candidate of a full page, even if that job does not match, because its ID is the next
+   * cursor.
+   */
+  static Statement query(Candidates candidates) {
+    return Objects.requireNonNull(QUERIES.get(candidates));
+  }
+
+  /** Selects the scope keys and job IDs of the candidates. */
+  private static Select<Record2<Long, UUID>> keysOf(Candidates candidates) {
+    return switch (candidates) {
+      case BY_KEY -> byKeyRange(KEY, KEY);
+      case BY_KEY_PREFIX -> byKeyPrefix();
+      case BY_ID -> newestPerScope(WORK, WORK.WORK_ID.eq(WORK_ID)).union(byProviderKey());
+      case UNFINISHED -> newestPerScope(DISPATCH, trueCondition());
+      case SUSPENDED -> suspended();
+      case LEASED -> leased();
+      case OLD_EPOCH -> newestPerScope(DISPATCH, DISPATCH.EPOCH_NO.lt(ACTIVE_EPOCH));
+      case FAILED_OR_CANCELED ->
+          newestPerScope(WORK, WORK.FINAL_STATE.isNotNull().and(WORK.PAYLOAD.isNotNull()));
+      case SUCCEEDED -> newestPerScope(PERMIT, PERMIT.STATE.eq(inline(PermitState.applied)));
+      case NOT_SUCCEEDED ->
+          keysOf(Candidates.UNFINISHED).unionAll(keysOf(Candidates.FAILED_OR_CANCELED));
+      case UNCONFIRMED ->
+          keysOf(Candidates.UNFINISHED)
+              .unionAll(newestPerScope(FINISHED_WORK, condition(FINISHED_WORK.UNSUCCESSFUL)));
+      case FAILING_CALL -> newestPerScope(FAILING_CALL, trueCondition());
+      case ALL -> keysOf(Candidates.NOT_SUCCEEDED).unionAll(keysOf(Candidates.SUCCEEDED));
+    };
+  }
+
+  static Binds binds(WorkFilter filter) {
+    return new Binds()
+        .set(SCOPE_ID, filter.scope().orElse(ANY))
+        .set(KEY, filter.key().orElse(ANY))
+        .set(KEY_PREFIX, filter.keyPrefix().orElse(ANY))
+        .set(STATUS, filter.status().map(Enums::text).orElse(ANY))
+        .set(WORK_ID, filter.workId().orElse(NO_WORK))
+        .set(STATE, filter.state().map(Enums::text).orElse(ANY))
+        .set(CONTRACT_NAME, filter.contract().orElse(ANY))
+        .set(CODE, filter.code().orElse(ANY))
+        .set(EFFECT, filter.effect().map(Enums::text).orElse(ANY))
+        .set(SINCE, filter.since().orElse(Instant.EPOCH).toEpochMilli() / 1000.0);
+  }
+
+  private static Statement page(Candidates set) {
+    Field<Long> scopeKey = named("scope_key", SQLDataType.BIGINT);
+    Table<?> candidates = keysOf(set).asTable("source", scopeKey.getName(), ID.getName());
+    Field<UUID> id = column(candidates, ID);
+    Table<?> examined =
+        select(column(candidates, scopeKey), id, rowNumber().over().orderBy(id.desc()).as(POSITION))
+            .from(candidates)
+            .orderBy(id.desc())
+            .limit(PAGE_SIZE)
+            .asTable("examined");
+    Table<?> job =
+        WorkViewSql.selectJob(column(examined, scopeKey), column(examined, ID))
+            .offset(inline(0)) // prevents flattening into a join
+            .asTable("job");
+    return Statement.ofRows(
+        select(column(examined, ID), column(examined, POSITION), field(matches(job)).as(MATCHES))
+            .select(WorkViewSql.COLUMNS.stream().map(each -> column(job, each)).toList())
+            .from(examined)
+            .leftJoin(lateral(job))
+            .on(trueCondition())
+            .where(matches(job))
+            .or(column(examined, POSITION).eq(PAGE_SIZE))
+            .orderBy(column(examined, ID).desc()));
+  }
+
+  private static Condition matches(Table<?> job) {
+    return matchesIfSet(STATE, column(job, WORK_STATE.STATE))
+        .and(matchesIfSet(STATUS, column(job, WorkViewSql.STATUS)))
+        .and(
+            condition(
+                "pg_catalog.starts_with({0}, {1})",
+                column(job, WORK_STATE.IDEMPOTENCY_KEY), KEY_PREFIX))
+        .and(matchesIfSet(SCOPE_ID, column(job, SCOPE.SCOPE_ID)))
+        .and(matchesIfSet(CONTRACT_NAME, column(job, CONTRACT.NAME)))
+        .and(
+            CODE.eq(inline(ANY))
+                .or(column(job, WORK_STATE.CODE).eq(CODE))
+                .or(
+                    column(job, WORK_STATE.REASON)
+                        .isNotNull()
+                        .and(column(job, WORK_STATE.ATTEMPT_CODE).eq(CODE))))
+        .and(matchesIfSet(EFFECT, column(job, WORK_STATE.EFFECT)))
+        .and(column(job, WorkViewSql.CHANGED_AT).ge(Times.since1970(SINCE)));
+  }
+
+  private static Condition matchesIfSet(Param<String> criterion, Field<String> column) {
+    return criterion.eq(inline(ANY)).or(column.eq(criterion));
+  }
+
+  /**
+   * Selects the jobs whose keys start with the filter's key prefix. The query uses a range instead
+   * of LIKE, because a generic plan cannot use an index for a pattern that is a parameter.
+   */
+  private static Select<Record2<Long, UUID>> byKeyPrefix() {
+    Field<String> end =
+        KEY_PREFIX.concat(
+            field("pg_catalog.chr({0})", SQLDataType.VARCHAR, inline(Character.MAX_CODE_POINT)));
+    return byKeyRange(KEY_PREFIX, end);
+  }
+
+  /**
+   * Selects the jobs with keys in an inclusive range. Ordering by key makes the planner use the key
+   * index.
+   */
+  private static Select<Record2<Long, UUID>> byKeyRange(Field<String> first, Field<String> last) {
+    Table<?> keys =
+        select(WORK.WORK_ID)
+            .from(WORK)
+            .where(WORK.SCOPE_KEY.eq(BATCH_SCOPE_KEY))
+            .and(WORK.IDEMPOTENCY_KEY.between(first, last))
+            .orderBy(WORK.IDEMPOTENCY_KEY.desc())
+            .limit(inline(MAX_PREFIX_MATCHES))
+            .asTable("keys");
+    Field<UUID> id = column(keys, WORK.WORK_ID);
+    return select(BATCH_SCOPE_KEY, id).from(BATCH_SCOPES, lateral(keys)).where(id.lt(BEFORE));
+  }
+
+  private static Select<Record2<Long, UUID>> byProviderKey() {
+    return select(WORK.SCOPE_KEY, WORK.WORK_ID)
+        .from(WORK)
+        .where(WORK.PROVIDER_KEY.eq(WORK_ID))
+        .and(Conditions.isTrue(WORK.SCOPE_KEY.eq(any(BATCH_SCOPE_KEYS))))
+        .and(Conditions.isTrue(WORK.WORK_ID.lt(BEFORE)));
+  }
+
+  /**
+   * Selects the leased jobs. The query scans the small index of leases instead of the backlog of
+   * each scope.
+   */
+  private static Select<Record2<Long, UUID>> leased() {
+    return select(DISPATCH.SCOPE_KEY, DISPATCH.WORK_ID)
+        .from(DISPATCH)
+        .where(DISPATCH.STATE.eq(inline(DispatchState.leased)))
+        .and(Conditions.isTrue(DISPATCH.SCOPE_KEY.eq(any(BATCH_SCOPE_KEYS))))
+        .and(Conditions.isTrue(DISPATCH.WORK_ID.lt(BEFORE)))
+        .orderBy(DISPATCH.WORK_ID.desc())
+        .limit(PAGE_SIZE);
+  }
+
+  /** Selects the suspended jobs, and the jobs of earlier epochs, which also count as suspended. */
+  private static Select<Record2<Long, UUID>> suspended() {
+    Condition isSuspended = DISPATCH.STATE.eq(inline(DispatchState.suspended));
+    Condition isOld = DISPATCH.EPOCH_NO.lt(ACTIVE_EPOCH).and(exists(anyJobOfOldEpoch()));
+    return newestPerScope(DISPATCH, isSuspended)
+        .unionAll(newestPerScope(DISPATCH, isSuspended.not().and(isOld)));
+  }
+
+  /**
+   * Returns a row if the scope has a ready or leased job of an earlier epoch. Usually there is no
+   * such job, and this cheap check then avoids a scan of the scope's backlog.
+   */
+  private static Select<?> anyJobOfOldEpoch() {
+    Table<?> ready =
+        select(inline(1).as("found"))
+            .from(DISPATCH)
+            .where(DISPATCH.STATE.eq(inline(DispatchState.ready)))
+            .and(DISPATCH.EPOCH_NO.eq(EPOCH.EPOCH_NO))
+            .and(DISPATCH.FAILOVER_NO.eq(named("failover_number", SQLDataType.INTEGER)))
+            .and(DISPATCH.CONTRACT_KEY.eq(CONTRACT.CONTRACT_KEY))
+            .and(DISPATCH.SCOPE_KEY.eq(BATCH_SCOPE_KEY))
+            .limit(inline(1))
+            .asTable("ready");
+    Table<?> failoverNumbers =
+        table("pg_catalog.generate_series(-{0}, {0})", ServerSql.FAILOVER_NO)
+            .as("failovers", "failover_number");
+    return select(inline(1))
+        .from(EPOCH, failoverNumbers, CONTRACT, lateral(ready))
+        .where(EPOCH.EPOCH_NO.lt(ACTIVE_EPOCH))
+        .unionAll(
+            select(inline(1))
+                .from(DISPATCH)
+                .where(DISPATCH.STATE.eq(inline(DispatchState.leased)))
+                .and(Conditions.isTrue(DISPATCH.SCOPE_KEY.eq(BATCH_SCOPE_KEY)))
+                .and(Conditions.isTrue(DISPATCH.EPOCH_NO.lt(ACTIVE_EPOCH))));
+  }
+
+  /** Selects the newest candidates, with one index scan per scope. */
+  private static Select<Record2<Long, UUID>> newestPerScope(Table<?> table, Condition condition) {
+    Field<UUID> id = sameColumn(table, WORK.WORK_ID);
+    Table<?> newest =
+        select(id)
+            .from(table)
+            .where(sameColumn(table, WORK.SCOPE_KEY).eq(BATCH_SCOPE_KEY))
+            .and(id.lt(BEFORE))
+            .and(condition)
+            .orderBy(id.desc())
+            .limit(PAGE_SIZE)
+            .asTable("newest");
+    return select(BATCH_SCOPE_KEY, column(newest, id)).from(BATCH_SCOPES, lateral(newest));
+  }
+}

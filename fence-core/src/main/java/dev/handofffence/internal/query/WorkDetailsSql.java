@@ -1,0 +1,170 @@
+package dev.handofffence.internal.query;
+
+import static dev.handofffence.generated.Tables.ATTEMPT_ERROR;
+import static dev.handofffence.generated.Tables.HANDOFF;
+import static dev.handofffence.generated.Tables.PERMIT;
+import static dev.handofffence.generated.Tables.WORKER;
+import static dev.handofffence.generated.Tables.WORK_HISTORY;
+import static dev.handofffence.generated.Tables.WORK_STATE;
+import static dev.handofffence.internal.query.OperatorSql.isBoundJob;
+import static org.jooq.impl.DSL.coalesce;
+import static org.jooq.impl.DSL.field;
+import static org.jooq.impl.DSL.inline;
+import static org.jooq.impl.DSL.min;
+import static org.jooq.impl.DSL.rowNumber;
+import static org.jooq.impl.DSL.select;
+
+import dev.handofffence.Effect;
+import dev.handofffence.internal.sql.Enums;
+import dev.handofffence.internal.sql.Results;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.Rows;
+import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.operator.ErrorSource;
+import dev.handofffence.operator.PermitState;
+import dev.handofffence.operator.PermitView;
+import dev.handofffence.operator.WorkDetails;
+import dev.handofffence.operator.WorkError;
+import dev.handofffence.operator.WorkHistoryEntry;
+import dev.handofffence.operator.WorkView;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import org.jooq.Field;
+import org.jooq.Table;
+import org.jooq.impl.SQLDataType;
+
+/** Reads the recent permits, history entries and stored exceptions of one job. */
+public final class WorkDetailsSql {
+
+  private static final int MAX_ROWS = 100;
+
+  private static final Field<Instant> HANDED_OFF_AT =
+      select(min(HANDOFF.RECORDED_AT))
+          .from(HANDOFF)
+          .where(OperatorSql.isSameJob(HANDOFF, PERMIT))
+          .and(HANDOFF.LEASE_GENERATION.eq(PERMIT.LEASE_GENERATION))
+          .asField("handed_off_at");
+
+  private static final Field<Integer> ATTEMPT_NUMBER =
+      rowNumber().over().orderBy(PERMIT.LEASE_GENERATION).as("number");
+
+  private static final Field<String> DISPLAY_NAME =
+      field(
+          select(WORKER.DISPLAY_NAME).from(WORKER).where(WORKER.WORKER_ID.eq(PERMIT.LEASE_OWNER)));
+
+  /** The name of the worker that held a permit, or the worker's ID if its row has been purged. */
+  private static final Field<String> WORKER_NAME =
+      coalesce(DISPLAY_NAME, PERMIT.LEASE_OWNER.cast(SQLDataType.CLOB)).as("worker");
+
+  private static final Statement PERMITS =
+      latestRows(
+          PERMIT,
+          List.of(PERMIT.LEASE_GENERATION),
+          List.of(
+              ATTEMPT_NUMBER,
+              WORKER_NAME,
+              PERMIT.CODE,
+              PERMIT.REFERENCE,
+              PERMIT.STATE,
+              PERMIT.GRANTED_AT,
+              HANDED_OFF_AT,
+              PERMIT.SETTLED_AT));
+
+  private static final Statement HISTORY =
+      latestRows(
+          WORK_HISTORY,
+          List.of(
+              WORK_HISTORY.RECORDED_AT,
+              WORK_HISTORY.LEASE_GENERATION,
+              WORK_HISTORY.STEP,
+              WORK_HISTORY.EVENT),
+          List.of(WORK_HISTORY.CODE, WORK_HISTORY.ACTOR, WORK_HISTORY.REASON));
+
+  private static final Statement JOB =
+      Statement.ofRows(
+          select(WORK_STATE.EFFECT, WORK_STATE.REFERENCE)
+              .from(WORK_STATE)
+              .where(isBoundJob(WORK_STATE)));
+
+  public static final Script READ = Script.of(OperatorSql.USE_SCOPE, PERMITS, HISTORY, JOB);
+
+  public static final Statement ERRORS =
+      Statement.ofRows(
+          select(ATTEMPT_ERROR.fields())
+              .from(ATTEMPT_ERROR)
+              .where(isBoundJob(ATTEMPT_ERROR))
+              .orderBy(ATTEMPT_ERROR.RECORDED_AT));
+
+  private WorkDetailsSql() {}
+
+  public static WorkError error(Row row) {
+    return new WorkError(
+        row.get(ATTEMPT_ERROR.RECORDED_AT),
+        Enums.of(ErrorSource.class, row.get(ATTEMPT_ERROR.SOURCE)),
+        row.get(ATTEMPT_ERROR.NUMBER),
+        row.get(ATTEMPT_ERROR.EXCEPTION_CLASS),
+        row.get(ATTEMPT_ERROR.MESSAGE),
+        row.get(ATTEMPT_ERROR.STACK_TRACE));
+  }
+
+  public static WorkDetails details(WorkView work, Results results) {
+    Optional<Row> job = results.of(JOB).optional();
+    return new WorkDetails(
+        work,
+        oldestFirst(results.of(PERMITS), WorkDetailsSql::permit),
+        oldestFirst(results.of(HISTORY), WorkDetailsSql::entry),
+        job.map(row -> row.get(WORK_STATE.EFFECT))
+            .map(text -> Enums.of(Effect.class, text))
+            .orElse(Effect.UNKNOWN),
+        job.map(row -> row.get(WORK_STATE.REFERENCE)));
+  }
+
+  private static <T> List<T> oldestFirst(Rows newestFirst, Function<Row, T> mapper) {
+    List<T> reversed = new ArrayList<>(newestFirst.map(mapper));
+    Collections.reverse(reversed);
+    return reversed;
+  }
+
+  private static PermitView permit(Row row) {
+    return new PermitView(
+        row.get(ATTEMPT_NUMBER),
+        row.get(PERMIT.LEASE_GENERATION),
+        Enums.of(PermitState.class, row.get(PERMIT.STATE).name()),
+        row.get(PERMIT.GRANTED_AT),
+        Optional.ofNullable(row.get(HANDED_OFF_AT)),
+        Optional.ofNullable(row.get(PERMIT.SETTLED_AT)),
+        Optional.ofNullable(row.get(PERMIT.CODE)),
+        Optional.ofNullable(row.get(PERMIT.REFERENCE)),
+        Optional.ofNullable(row.get(WORKER_NAME)));
+  }
+
+  private static WorkHistoryEntry entry(Row row) {
+    return new WorkHistoryEntry(
+        row.get(WORK_HISTORY.RECORDED_AT),
+        row.get(WORK_HISTORY.EVENT),
+        row.get(WORK_HISTORY.LEASE_GENERATION),
+        Optional.ofNullable(row.get(WORK_HISTORY.CODE)),
+        Optional.ofNullable(row.get(WORK_HISTORY.ACTOR)),
+        Optional.ofNullable(row.get(WORK_HISTORY.REASON)));
+  }
+
+  /**
+   * Selects the newest rows that a table has for the job. The result contains the sort columns and
+   * the extra columns.
+   */
+  private static Statement latestRows(
+      Table<?> table, List<Field<?>> order, List<Field<?>> extraColumns) {
+    return Statement.ofRows(
+        select(order)
+            .select(extraColumns)
+            .from(table)
+            .where(isBoundJob(table))
+            .orderBy(order.stream().map(Field::desc).toList())
+            .limit(inline(MAX_ROWS)));
+  }
+}

@@ -1,0 +1,201 @@
+package dev.handofffence.internal.query;
+
+import static dev.handofffence.generated.Tables.CONTRACT;
+import static dev.handofffence.generated.Tables.PERMIT;
+import static dev.handofffence.generated.Tables.SCOPE;
+import static dev.handofffence.generated.Tables.WORK_STATE;
+import static dev.handofffence.internal.query.OperatorSql.isSameJob;
+import static org.jooq.impl.DSL.coalesce;
+import static org.jooq.impl.DSL.field;
+import static org.jooq.impl.DSL.inline;
+import static org.jooq.impl.DSL.noCondition;
+import static org.jooq.impl.DSL.select;
+import static org.jooq.impl.DSL.when;
+
+import dev.handofffence.Effect;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkState;
+import dev.handofffence.internal.sql.Enums;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.SessionSettings;
+import dev.handofffence.internal.store.WorkReader;
+import dev.handofffence.operator.SuspendReason;
+import dev.handofffence.operator.WorkStatus;
+import dev.handofffence.operator.WorkView;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import org.jooq.Condition;
+import org.jooq.Field;
+import org.jooq.Record;
+import org.jooq.SelectConditionStep;
+import org.jooq.impl.SQLDataType;
+
+/** Selects and decodes the columns of a {@link WorkView}. */
+public final class WorkViewSql {
+
+  /**
+   * The start time of the current statement. A statement may compute a job's status several times,
+   * and a fixed time ensures that the results agree.
+   */
+  private static final Field<Instant> STATEMENT_TIME =
+      SessionSettings.function("statement_timestamp", SQLDataType.INSTANT);
+
+  /**
+   * When the job finished or was suspended. For any other job, this is when its latest permit last
+   * changed, or the enqueue time if it has no permit.
+   */
+  static final Field<Instant> CHANGED_AT =
+      coalesce(
+              WORK_STATE.FINISHED_AT,
+              when(WORK_STATE.STATE.eq(inline("suspended")), WORK_STATE.DUE_AT),
+              fromLatestPermit(
+                  coalesce(PERMIT.RESOLVED_AT, PERMIT.SETTLED_AT, PERMIT.GRANTED_AT),
+                  noCondition()),
+              WORK_STATE.ENQUEUED_AT)
+          .as("changed_at");
+
+  /**
+   * The end of an ambiguous job's idempotency window. If a restore or failover made the job
+   * ambiguous, this time is not stored until the job is released or reviewed. Until then, it is
+   * computed from the enqueue time.
+   */
+  private static final Field<Instant> REPEAT_UNTIL =
+      coalesce(
+              WORK_STATE.REPEAT_UNTIL,
+              when(
+                  WORK_STATE.AMBIGUOUS,
+                  field(
+                      "({0} + {1} - {2})",
+                      SQLDataType.INSTANT,
+                      WORK_STATE.ENQUEUED_AT,
+                      CONTRACT.IDEMPOTENCY_WINDOW,
+                      CONTRACT.ATTEMPT_TIMEOUT)))
+          .as(WORK_STATE.REPEAT_UNTIL);
+
+  /** The declaration of the last attempt, or else the one with which the job was enqueued. */
+  private static final Field<dev.handofffence.generated.enums.ProviderSafety> PROVIDER_SAFETY =
+      coalesce(
+              fromLatestPermit(PERMIT.PROVIDER_SAFETY, PERMIT.LEASE_OWNER.isNotNull()),
+              CONTRACT.PROVIDER_SAFETY)
+          .as(CONTRACT.PROVIDER_SAFETY);
+
+  static final Field<String> STATUS =
+      status(WORK_STATE.STATE, WORK_STATE.ATTEMPT, WORK_STATE.DUE_AT, WORK_STATE.NOT_BEFORE)
+          .as("status");
+
+  private static final Field<Boolean> IS_DUE =
+      field(WORK_STATE.DUE_AT.le(STATEMENT_TIME)).as("is_due");
+
+  static final List<Field<?>> COLUMNS =
+      List.of(
+          WORK_STATE.WORK_ID,
+          WORK_STATE.PROVIDER_KEY,
+          SCOPE.SCOPE_ID,
+          WORK_STATE.IDEMPOTENCY_KEY,
+          WORK_STATE.PURGED,
+          CONTRACT.NAME,
+          CONTRACT.VERSION,
+          PROVIDER_SAFETY,
+          CONTRACT.RESULT_FORMAT,
+          CONTRACT.MAX_ATTEMPTS,
+          WORK_STATE.STATE,
+          STATUS,
+          IS_DUE,
+          WORK_STATE.REASON,
+          WORK_STATE.EFFECT,
+          WORK_STATE.CODE,
+          WORK_STATE.ATTEMPT_CODE,
+          WORK_STATE.REVISION,
+          WORK_STATE.ATTEMPT,
+          WORK_STATE.AMBIGUOUS,
+          WORK_STATE.REJECTED,
+          WORK_STATE.ENQUEUED_AT,
+          CHANGED_AT,
+          WORK_STATE.DUE_AT,
+          WORK_STATE.NOT_BEFORE,
+          REPEAT_UNTIL,
+          WORK_STATE.LEASE_EXPIRES_AT,
+          WORK_STATE.DEADLINE_AT,
+          WORK_STATE.CANCEL_REQUESTED_AT);
+
+  private WorkViewSql() {}
+
+  /**
+   * Derives the lowercase name of a {@link WorkStatus} from a state of the {@code work_state} view.
+   * Every query that lists, filters or counts jobs uses this expression.
+   */
+  static Field<String> status(
+      Field<String> state, Field<Integer> attempt, Field<Instant> dueAt, Field<Instant> notBefore) {
+    return when(state.eq(inline("leased")), inline(Enums.text(WorkStatus.RUNNING)))
+        .when(state.eq(inline("suspended")), inline(Enums.text(WorkStatus.NEEDS_ATTENTION)))
+        .when(state.ne(inline("ready")), state)
+        .when(notBefore.gt(STATEMENT_TIME), inline(Enums.text(WorkStatus.SCHEDULED)))
+        .when(
+            attempt.gt(inline(0)).or(dueAt.gt(STATEMENT_TIME)),
+            inline(Enums.text(WorkStatus.RETRYING)))
+        .otherwise(inline(Enums.text(WorkStatus.QUEUED)));
+  }
+
+  /** Selects the {@link #COLUMNS} of one job, followed by any extra columns. */
+  public static SelectConditionStep<Record> selectJob(
+      Field<Long> scopeKey, Field<UUID> workId, Field<?>... extraColumns) {
+    return select(COLUMNS)
+        .select(extraColumns)
+        .from(WORK_STATE)
+        .join(CONTRACT)
+        .on(CONTRACT.CONTRACT_KEY.eq(WORK_STATE.CONTRACT_KEY))
+        .join(SCOPE)
+        .on(SCOPE.SCOPE_KEY.eq(WORK_STATE.SCOPE_KEY))
+        .where(WORK_STATE.SCOPE_KEY.eq(scopeKey).and(WORK_STATE.WORK_ID.eq(workId)));
+  }
+
+  public static WorkView view(Row row) {
+    WorkState state = WorkReader.state(row.get(WORK_STATE.STATE));
+    boolean hasDueTime =
+        state == WorkState.READY || state == WorkState.LEASED || state == WorkState.PENDING;
+    return new WorkSnapshot(
+        row.get(WORK_STATE.WORK_ID),
+        row.get(WORK_STATE.PROVIDER_KEY),
+        row.get(SCOPE.SCOPE_ID),
+        row.get(WORK_STATE.IDEMPOTENCY_KEY),
+        row.get(WORK_STATE.PURGED),
+        row.get(CONTRACT.NAME),
+        Integer.parseInt(row.get(CONTRACT.VERSION)),
+        Enums.of(ProviderSafety.class, row.get(PROVIDER_SAFETY)),
+        row.get(CONTRACT.RESULT_FORMAT),
+        state,
+        Enums.of(WorkStatus.class, row.get(STATUS)),
+        state == WorkState.READY && row.get(IS_DUE),
+        Optional.ofNullable(row.get(WORK_STATE.REASON))
+            .filter(reason -> state == WorkState.SUSPENDED)
+            .map(reason -> Enums.of(SuspendReason.class, reason)),
+        Enums.of(Effect.class, row.get(WORK_STATE.EFFECT)),
+        Optional.ofNullable(row.get(WORK_STATE.CODE)),
+        Optional.ofNullable(row.get(WORK_STATE.ATTEMPT_CODE)),
+        row.get(WORK_STATE.REVISION),
+        row.get(WORK_STATE.ATTEMPT),
+        row.get(CONTRACT.MAX_ATTEMPTS),
+        Boolean.TRUE.equals(row.get(WORK_STATE.AMBIGUOUS)),
+        row.get(WORK_STATE.REJECTED),
+        row.get(WORK_STATE.ENQUEUED_AT),
+        row.get(CHANGED_AT),
+        Optional.ofNullable(row.get(WORK_STATE.DUE_AT)).filter(due -> hasDueTime),
+        Optional.ofNullable(row.get(WORK_STATE.NOT_BEFORE)),
+        Optional.ofNullable(row.get(REPEAT_UNTIL)),
+        Optional.ofNullable(row.get(WORK_STATE.LEASE_EXPIRES_AT)),
+        Optional.ofNullable(row.get(WORK_STATE.DEADLINE_AT)),
+        Optional.ofNullable(row.get(WORK_STATE.CANCEL_REQUESTED_AT)));
+  }
+
+  private static <T> Field<T> fromLatestPermit(Field<T> column, Condition condition) {
+    return select(column)
+        .from(PERMIT)
+        .where(isSameJob(PERMIT, WORK_STATE))
+        .and(condition)
+        .orderBy(PERMIT.LEASE_GENERATION.desc())
+        .limit(inline(1))
+        .asField();
+  }
+}

@@ -1,0 +1,85 @@
+package dev.handofffence.internal.reconcile;
+
+import static dev.handofffence.generated.Tables.CONTRACT;
+import static dev.handofffence.generated.Tables.DISPATCH;
+import static dev.handofffence.generated.Tables.SCOPE;
+import static dev.handofffence.generated.Tables.WORK;
+
+import dev.handofffence.internal.sql.Headers;
+import dev.handofffence.internal.sql.Row;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * A suspended job that a worker has claimed in order to call its reconciler. Such a claim starts no
+ * attempt.
+ */
+public final class AmbiguousWork {
+
+  private final UUID workId;
+  private final Row row;
+
+  AmbiguousWork(UUID workId, Row row) {
+    this.workId = workId;
+    this.row = row;
+  }
+
+  public String scope() {
+    return row.get(SCOPE.SCOPE_ID);
+  }
+
+  public UUID workId() {
+    return workId;
+  }
+
+  public String contractName() {
+    return row.get(CONTRACT.NAME);
+  }
+
+  public String contractVersion() {
+    return row.get(CONTRACT.VERSION);
+  }
+
+  public String payloadFormat() {
+    return row.get(CONTRACT.PAYLOAD_FORMAT);
+  }
+
+  public String key() {
+    return row.get(WORK.IDEMPOTENCY_KEY);
+  }
+
+  public Map<String, String> headers() {
+    return Headers.of(row.get(WORK.HEADERS));
+  }
+
+  /** Returns the payload without copying it. */
+  public byte[] payload() {
+    return row.get(WORK.PAYLOAD);
+  }
+
+  public int reconcileCount() {
+    return row.get(DISPATCH.RECONCILE_COUNT);
+  }
+
+  public int attempt() {
+    return row.get(DISPATCH.ATTEMPT);
+  }
+
+  /**
+   * Returns the revision at claim time. It is used to detect whether the job changed while the
+   * reconciler was running.
+   */
+  public long revision() {
+    return row.get(DISPATCH.REVISION);
+  }
+
+  public UUID providerKey() {
+    return row.get(WORK.PROVIDER_KEY);
+  }
+
+  /** Returns the reference of an operation that may still have an effect. */
+  public Optional<String> reference() {
+    return Optional.ofNullable(row.get(DISPATCH.REFERENCE));
+  }
+}

@@ -1,0 +1,247 @@
+package dev.handofffence.internal.reconcile;
+
+import static dev.handofffence.generated.Tables.CONTRACT;
+import static dev.handofffence.generated.Tables.DISPATCH;
+import static dev.handofffence.generated.Tables.DISPATCH_QUEUE;
+import static dev.handofffence.generated.Tables.SCOPE;
+import static dev.handofffence.generated.Tables.WORK;
+import static dev.handofffence.internal.query.OperatorSql.ACTIVE_EPOCH;
+import static dev.handofffence.internal.query.OperatorSql.NOW;
+import static dev.handofffence.internal.query.OperatorSql.ROW_LIMIT;
+import static dev.handofffence.internal.query.OperatorSql.SCOPE_KEY;
+import static dev.handofffence.internal.query.OperatorSql.WORK_ID;
+import static dev.handofffence.internal.query.OperatorSql.isBoundJob;
+import static dev.handofffence.internal.sql.Columns.column;
+import static dev.handofffence.internal.sql.Columns.named;
+import static org.jooq.impl.DSL.greatest;
+import static org.jooq.impl.DSL.inline;
+import static org.jooq.impl.DSL.lateral;
+import static org.jooq.impl.DSL.least;
+import static org.jooq.impl.DSL.name;
+import static org.jooq.impl.DSL.param;
+import static org.jooq.impl.DSL.select;
+import static org.jooq.impl.DSL.trueCondition;
+import static org.jooq.impl.DSL.update;
+import static org.jooq.impl.DSL.withRecursive;
+
+import dev.handofffence.generated.tables.Dispatch;
+import dev.handofffence.internal.query.OperatorSql;
+import dev.handofffence.internal.sql.ArrayColumn;
+import dev.handofffence.internal.sql.ArrayTable;
+import dev.handofffence.internal.sql.Conditions;
+import dev.handofffence.internal.sql.PlannerSql;
+import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.sql.SessionSettings;
+import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.sql.Times;
+import dev.handofffence.internal.store.ServerSql;
+import dev.handofffence.internal.store.StoreSql;
+import java.time.Instant;
+import java.util.List;
+import org.jooq.CommonTableExpression;
+import org.jooq.Condition;
+import org.jooq.Field;
+import org.jooq.Param;
+import org.jooq.SelectLimitStep;
+import org.jooq.Table;
+import org.jooq.impl.SQLDataType;
+
+/**
+ * Finds and claims suspended jobs that are due for reconciliation (a call of their reconciler).
+ * Such a claim starts no attempt and takes no lease.
+ */
+final class ReconciliationSql {
+
+  record ContractId(String name, String version) {}
+
+  private static final ArrayColumn<ContractId, String> NAMES =
+      ArrayColumn.of("registered", "name", SQLDataType.VARCHAR, ContractId::name);
+  private static final ArrayColumn<ContractId, String> VERSIONS =
+      ArrayColumn.of("registered", "version", SQLDataType.VARCHAR, ContractId::version);
+
+  /** The contracts for which the worker has a reconciler. */
+  static final ArrayTable<ContractId> CONTRACTS = new ArrayTable<>(List.of(NAMES, VERSIONS));
+
+  static final Param<Long> AFTER_SCOPE = param("after_scope", SQLDataType.BIGINT);
+
+  /** The maximum number of scopes that one poll visits. */
+  static final int MAX_SCOPES = 100;
+
+  /**
+   * The maximum number of jobs that a poll returns per contract and scope. It keeps a scope or
+   * contract with many due jobs from starving the others.
+   */
+  private static final int MAX_JOBS_PER_SCOPE = 4;
+
+  /**
+   * Caps a job's number of reconciliations before it is incremented, so that {@code
+   * reconcile_count} cannot overflow.
+   */
+  private static final short MAX_COUNT = 1_000;
+
+  /**
+   * The maximum exponent of the backoff. It is enough to get from the shortest delay (1 ms) past
+   * the longest (366 days).
+   */
+  private static final int MAX_DOUBLINGS = 40;
+
+  /** The position of a scope among those that one poll visits, starting at 1. */
+  static final Field<Integer> SCOPE_POSITION = named("number", SQLDataType.INTEGER);
+
+  static final Statement DUE_WORK = find();
+
+  /**
+   * Finds due jobs in the scopes that follow {@link #AFTER_SCOPE} in scope key order. A visited
+   * scope without a due job yields one row with a null job ID.
+   */
+  static final Script FIND = Script.of(Statement.of(select(PlannerSql.USE_INDEXES)), DUE_WORK);
+
+  static final Statement CLAIMED_WORK = claim();
+
+  /**
+   * Claims a job by postponing its next reconciliation, so that other workers no longer find the
+   * job due. Returns no job if its row is locked. The commit is asynchronous, because losing it in
+   * a database crash only causes an extra call of the reconciler.
+   */
+  static final Script CLAIM =
+      Script.of(
+          OperatorSql.configure(
+              StoreSql.asyncCommit(),
+              StoreSql.EPOCH_LOCK,
+              ServerSql.CHECK,
+              StoreSql.setScope(SCOPE_KEY)),
+          StoreSql.READ,
+          CLAIMED_WORK);
+
+  private ReconciliationSql() {}
+
+  /**
+   * Builds a recursive query that skips from one scope to the next in the index, and joins the due
+   * jobs of each scope.
+   */
+  private static Statement find() {
+    var anchor = select(AFTER_SCOPE.as(DISPATCH_QUEUE.SCOPE_KEY), inline(0).as(SCOPE_POSITION));
+    // The anchor declares the columns that the recursive term refers to.
+    Table<?> previous = name("visited").as(select(anchor.getSelect()));
+    Field<Long> scopeKey = column(previous, DISPATCH_QUEUE.SCOPE_KEY);
+    Field<Integer> number = column(previous, SCOPE_POSITION);
+
+    CommonTableExpression<?> contracts =
+        name("contracts")
+            .asMaterialized(
+                select(CONTRACT.CONTRACT_KEY)
+                    .from(CONTRACT)
+                    .join(CONTRACTS.table())
+                    .on(CONTRACT.NAME.eq(NAMES.field()))
+                    .and(CONTRACT.VERSION.eq(VERSIONS.field())));
+    Table<?> next =
+        firstPerContract(
+                contracts, DISPATCH_QUEUE.SCOPE_KEY.gt(scopeKey), DISPATCH_QUEUE.SCOPE_KEY, 1)
+            .limit(inline(1))
+            .asTable("next");
+    CommonTableExpression<?> visited =
+        name(previous.getName())
+            .as(
+                anchor.unionAll(
+                    select(column(next, DISPATCH_QUEUE.SCOPE_KEY), number.plus(inline(1)))
+                        .from(previous, lateral(next))
+                        .where(number.lt(inline(MAX_SCOPES)))));
+    Field<Instant> transactionTime = SessionSettings.function("now", SQLDataType.INSTANT);
+    Condition isDue =
+        DISPATCH_QUEUE.SCOPE_KEY.eq(scopeKey).and(DISPATCH_QUEUE.RECONCILE_AT.le(transactionTime));
+    Table<?> due =
+        firstPerContract(contracts, isDue, DISPATCH_QUEUE.RECONCILE_AT, MAX_JOBS_PER_SCOPE)
+            .asTable("due");
+    return Statement.ofRows(
+        withRecursive(contracts, visited)
+            .select(
+                number,
+                scopeKey,
+                column(due, DISPATCH_QUEUE.WORK_ID),
+                column(due, DISPATCH_QUEUE.CONTRACT_KEY))
+            .from(visited)
+            .leftJoin(lateral(due))
+            .on(trueCondition())
+            .where(number.gt(inline(0)))
+            .orderBy(number)
+            .limit(ROW_LIMIT));
+  }
+
+  /**
+   * Selects up to {@code limit} jobs of each contract, with one index scan per contract. Only jobs
+   * that await reconciliation qualify. After a failover, a job must be reviewed first, which gives
+   * a lost request time to reach the provider.
+   */
+  private static SelectLimitStep<?> firstPerContract(
+      Table<?> contracts, Condition condition, Field<?> order, int limit) {
+    Table<?> entry =
+        select(
+                DISPATCH_QUEUE.SCOPE_KEY,
+                DISPATCH_QUEUE.CONTRACT_KEY,
+                DISPATCH_QUEUE.WORK_ID,
+                DISPATCH_QUEUE.RECONCILE_AT)
+            .from(DISPATCH_QUEUE)
+            .where(DISPATCH_QUEUE.EPOCH_NO.eq(ACTIVE_EPOCH))
+            .and(DISPATCH_QUEUE.CONTRACT_KEY.eq(column(contracts, CONTRACT.CONTRACT_KEY)))
+            .and(DISPATCH_QUEUE.RECONCILE_AT.isNotNull())
+            .and(Conditions.isTrue(DISPATCH_QUEUE.FAILOVER_NO.eq(ServerSql.FAILOVER_NO)))
+            .and(condition)
+            .orderBy(order)
+            .limit(inline(limit))
+            .asTable("entry");
+    return select(entry.fields()).from(contracts, lateral(entry)).orderBy(column(entry, order));
+  }
+
+  private static Statement claim() {
+    Dispatch row = DISPATCH.as("candidate");
+    Table<?> locked =
+        select(row.CONTRACT_KEY)
+            .from(row)
+            .where(isBoundJob(row))
+            .and(row.EPOCH_NO.eq(StoreSql.epochNo()))
+            .and(Conditions.isTrue(row.FAILOVER_NO.eq(ServerSql.FAILOVER_NO)))
+            .and(Conditions.isTrue(row.RECONCILE_AT.le(NOW))) // keeps the lookup on the primary key
+            .forNoKeyUpdate()
+            .skipLocked()
+            .asTable("locked");
+    return Statement.ofRows(
+        update(DISPATCH)
+            .set(
+                DISPATCH.RECONCILE_COUNT,
+                least(DISPATCH.RECONCILE_COUNT, inline(MAX_COUNT)).plus(inline((short) 1)))
+            .set(DISPATCH.RECONCILE_AT, nextReconcileAt())
+            .from(locked, CONTRACT, WORK, SCOPE)
+            .where(isBoundJob(DISPATCH))
+            .and(CONTRACT.CONTRACT_KEY.eq(column(locked, DISPATCH.CONTRACT_KEY)))
+            .and(WORK.SCOPE_KEY.eq(SCOPE_KEY))
+            .and(WORK.WORK_ID.eq(WORK_ID))
+            .and(SCOPE.SCOPE_KEY.eq(SCOPE_KEY))
+            .returning(
+                SCOPE.SCOPE_ID,
+                CONTRACT.NAME,
+                CONTRACT.VERSION,
+                CONTRACT.PAYLOAD_FORMAT,
+                WORK.PAYLOAD,
+                WORK.IDEMPOTENCY_KEY,
+                WORK.PROVIDER_KEY,
+                WORK.HEADERS,
+                DISPATCH.REFERENCE,
+                DISPATCH.ATTEMPT,
+                DISPATCH.RECONCILE_COUNT,
+                DISPATCH.REVISION));
+  }
+
+  /**
+   * Returns when to reconcile the job again. The delay doubles each time, and is at least one lease
+   * duration.
+   */
+  private static Field<Instant> nextReconcileAt() {
+    Field<Integer> doublings =
+        least(DISPATCH.RECONCILE_COUNT.cast(SQLDataType.INTEGER), inline(MAX_DOUBLINGS));
+    Field<Double> factor =
+        SessionSettings.function("power", SQLDataType.DOUBLE, inline(2.0), doublings);
+    Field<Double> backoff = Times.seconds(CONTRACT.RETRY_INITIAL).times(factor);
+    Field<Double> capped = least(Times.seconds(CONTRACT.RETRY_MAXIMUM), backoff);
+    return Times.plusSeconds(NOW, greatest(Times.seconds(CONTRACT.LEASE_DURATION), capped));
+  }
+}

@@ -1,0 +1,105 @@
+package dev.handofffence.internal.reconcile;
+
+import dev.handofffence.Evidence;
+import dev.handofffence.Problem;
+import dev.handofffence.WorkContract;
+import dev.handofffence.internal.command.CommandBatch;
+import dev.handofffence.internal.command.CommandSpec;
+import dev.handofffence.internal.command.CommandSql;
+import dev.handofffence.internal.command.EncodedResult;
+import dev.handofffence.internal.command.Report;
+import dev.handofffence.internal.jdbc.LockTimeouts;
+import dev.handofffence.internal.lifecycle.Fact;
+import dev.handofffence.internal.lifecycle.Job;
+import dev.handofffence.internal.lifecycle.JobKey;
+import dev.handofffence.internal.lifecycle.Jobs;
+import dev.handofffence.internal.query.OperatorSql;
+import dev.handofffence.internal.sql.Results;
+import dev.handofffence.internal.sql.RoundTrip;
+import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.store.ScopeKey;
+import dev.handofffence.internal.store.StoreCheck;
+import dev.handofffence.internal.store.StoreIdentity;
+import dev.handofffence.internal.store.StoreSql;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.WorkFilter;
+import java.util.Collections;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.UUID;
+import javax.sql.DataSource;
+
+/**
+ * Stores the evidence that a reconciler has returned. The evidence is processed and audited like an
+ * operator command, but with the runtime role. Thread-safe.
+ */
+public record ReconciliationWriter(StoreIdentity store, DataSource runtime) {
+
+  private static final String ACTOR = "reconciler";
+
+  /**
+   * The diagnostic codes with which a command is refused if the job changed while its reconciler
+   * was running.
+   */
+  private static final Set<Problem> JOB_CHANGED =
+      Set.of(Problem.WORK_TERMINAL, Problem.REVISION_CONFLICT, Problem.IDEMPOTENCY_CONFLICT);
+
+  /**
+   * Resolves a job with a reconciler's evidence, if the job is unchanged since the worker claimed
+   * it for reconciliation. The command ID is derived from the revision, so concurrent reconcilers
+   * apply at most one result.
+   *
+   * <p>As an exception, evidence of an applied effect is kept even if the job has changed, because
+   * such evidence stays true. It is then recorded in the same way as the outcome from a webhook.
+   *
+   * <p>If the reconciler was given a reference, a rejection is also recorded like that of a
+   * webhook. The reconciler may have looked up only that operation, so the rejection proves nothing
+   * about the job's other attempts.
+   */
+  public <R> CommandResult record(
+      AmbiguousWork work, WorkContract<?, R> contract, Evidence<R> evidence) {
+    EncodedResult encoded = EncodedResult.of(evidence, contract.resultCodec());
+    String operation = evidence.reference().or(work::reference).orElse(null);
+    Report report =
+        new Report(
+            Report.fact(Fact.Source.RECONCILER, operation, evidence, encoded),
+            contract.resultCodec().format());
+    if (evidence.rejectionCode().isPresent() && work.reference().isPresent()) {
+      return CommandResult.of(finishes(work, report) ? 1 : 0, Map.of());
+    }
+    String finding = evidence.isApplied() ? "happened" : "did not happen";
+    AuditInfo audit =
+        AuditInfo.reason("The reconciler confirmed that the effect " + finding)
+            .actor(ACTOR)
+            .commandId(ACTOR + ":" + work.revision());
+    CommandSpec spec =
+        CommandSpec.resolve(
+            Fact.Source.RECONCILER, WorkFilter.byId(work.workId()), evidence, encoded);
+    Map<UUID, OptionalLong> job = Map.of(work.workId(), OptionalLong.of(work.revision()));
+    CommandResult result =
+        new CommandBatch(spec, spec.toCommand(store, audit), work.scope(), job).execute(runtime);
+    boolean hasChanged = !Collections.disjoint(result.refused().keySet(), JOB_CHANGED);
+    if (evidence.isApplied() && hasChanged && finishes(work, report)) {
+      return CommandResult.of(1, Map.of());
+    }
+    return result;
+  }
+
+  /** Records a report, and returns whether that finished the job. */
+  private boolean finishes(AmbiguousWork work, Report report) {
+    Script begin = CommandSql.BEGIN.then(CommandSql.LOCK_SCOPE).then(Script.of(StoreSql.READ));
+    return LockTimeouts.inTransaction(
+        runtime,
+        "Recording an outcome",
+        transaction -> {
+          Results results = RoundTrip.execute(transaction, begin, OperatorSql.binds(work.scope()));
+          StoreCheck.verify(StoreSql.store(results.of(StoreSql.READ)), store);
+          Optional<Job> job =
+              Jobs.lock(transaction, JobKey.of(ScopeKey.of(work.scope()), work.workId()));
+          return job.isPresent() && report.apply(transaction, job.get()).finishesJob();
+        });
+  }
+}

@@ -1,0 +1,116 @@
+package dev.handofffence.internal.reconcile;
+
+import static dev.handofffence.generated.Tables.DISPATCH_QUEUE;
+import static dev.handofffence.internal.query.OperatorSql.ROW_LIMIT;
+import static dev.handofffence.internal.query.OperatorSql.SCOPE_KEY;
+import static dev.handofffence.internal.query.OperatorSql.WORK_ID;
+
+import dev.handofffence.internal.reconcile.ReconciliationSql.ContractId;
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Results;
+import dev.handofffence.internal.sql.RoundTrip;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.Rows;
+import dev.handofffence.internal.store.StoreCheck;
+import dev.handofffence.internal.store.StoreIdentity;
+import dev.handofffence.internal.store.StoreSql;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.IntStream;
+
+/**
+ * Polls for and claims jobs that are due for reconciliation (a call of their reconciler). Such a
+ * claim starts no attempt and takes no lease. Not thread-safe.
+ */
+public final class Reconciliations {
+
+  private static final long INITIAL_CURSOR = Long.MIN_VALUE;
+
+  private final StoreIdentity store;
+  private final List<ContractId> contracts;
+  private long lastScope = INITIAL_CURSOR;
+
+  /**
+   * Creates a poller that starts at the first scope.
+   *
+   * @param names the contracts that have a reconciler
+   * @param versions their versions, in the same order
+   */
+  public Reconciliations(StoreIdentity store, List<String> names, List<String> versions) {
+    this.store = store;
+    this.contracts =
+        IntStream.range(0, names.size())
+            .mapToObj(i -> new ContractId(names.get(i), versions.get(i)))
+            .toList();
+  }
+
+  /** A job that is due for reconciliation. */
+  public record Due(long contractKey, long scopeKey, UUID workId) {}
+
+  /**
+   * Finds up to {@code limit} due jobs, visiting scopes round-robin across calls.
+   *
+   * @return an empty list only if no scope has a due job
+   */
+  public List<Due> find(Connection dispatcher, int limit) throws SQLException {
+    boolean startedAtFirstScope = lastScope == INITIAL_CURSOR;
+    while (true) {
+      List<Due> due = findAfterCursor(dispatcher, limit);
+      boolean isAtEnd = lastScope == INITIAL_CURSOR;
+      if (!due.isEmpty() || (isAtEnd && startedAtFirstScope)) {
+        return due;
+      }
+      startedAtFirstScope |= isAtEnd;
+    }
+  }
+
+  /**
+   * Polls the scopes that follow {@link #lastScope}. Advances that cursor, or resets it if no
+   * scopes remain.
+   */
+  private List<Due> findAfterCursor(Connection dispatcher, int limit) throws SQLException {
+    Binds binds =
+        ReconciliationSql.CONTRACTS
+            .bind(new Binds(), contracts)
+            .set(ReconciliationSql.AFTER_SCOPE, lastScope)
+            .set(ROW_LIMIT, limit);
+    Rows rows =
+        RoundTrip.execute(dispatcher, ReconciliationSql.FIND, binds).of(ReconciliationSql.DUE_WORK);
+    lastScope = INITIAL_CURSOR;
+    if (!rows.isEmpty()) {
+      Row last = rows.get(rows.size() - 1);
+      if (rows.size() == limit
+          || last.get(ReconciliationSql.SCOPE_POSITION) == ReconciliationSql.MAX_SCOPES) {
+        lastScope = last.get(DISPATCH_QUEUE.SCOPE_KEY);
+      }
+    }
+    return rows.stream()
+        .filter(row -> row.get(DISPATCH_QUEUE.WORK_ID) != null)
+        .map(
+            row ->
+                new Due(
+                    row.get(DISPATCH_QUEUE.CONTRACT_KEY),
+                    row.get(DISPATCH_QUEUE.SCOPE_KEY),
+                    row.get(DISPATCH_QUEUE.WORK_ID)))
+        .toList();
+  }
+
+  /**
+   * Claims a job in one round trip on an autocommit connection.
+   *
+   * @return empty if the job is locked or no longer due
+   * @throws dev.handofffence.internal.jdbc.UnusableStoreException if the store or epoch has changed
+   */
+  public Optional<AmbiguousWork> claim(Connection runtime, Due due) throws SQLException {
+    Binds binds =
+        StoreSql.bind(new Binds(), store).set(SCOPE_KEY, due.scopeKey()).set(WORK_ID, due.workId());
+    Results results = RoundTrip.execute(runtime, ReconciliationSql.CLAIM, binds);
+    StoreCheck.require(StoreSql.store(results.of(StoreSql.READ)), store);
+    return results.of(ReconciliationSql.CLAIMED_WORK).stream()
+        .map(row -> new AmbiguousWork(due.workId(), row))
+        .findAny();
+  }
+}

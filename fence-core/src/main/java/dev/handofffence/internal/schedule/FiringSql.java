@@ -1,0 +1,287 @@
+package dev.handofffence.internal.schedule;
+
+import static dev.handofffence.generated.Tables.DISPATCH;
+import static dev.handofffence.generated.Tables.EPOCH;
+import static dev.handofffence.generated.Tables.FAILOVER;
+import static dev.handofffence.generated.Tables.SCHEDULE;
+import static dev.handofffence.generated.Tables.SCHEDULE_QUEUE;
+import static dev.handofffence.generated.Tables.SCOPE;
+import static dev.handofffence.internal.schedule.ScheduleSql.IS_TARGET;
+import static dev.handofffence.internal.schedule.ScheduleSql.NEXT_AT;
+import static dev.handofffence.internal.schedule.ScheduleSql.NEXT_LABEL;
+import static dev.handofffence.internal.schedule.ScheduleSql.SCOPE_KEY;
+import static dev.handofffence.internal.schedule.ScheduleSql.inDatabaseTime;
+import static dev.handofffence.internal.sql.SessionSettings.clock;
+import static org.jooq.impl.DSL.any;
+import static org.jooq.impl.DSL.field;
+import static org.jooq.impl.DSL.greatest;
+import static org.jooq.impl.DSL.inline;
+import static org.jooq.impl.DSL.least;
+import static org.jooq.impl.DSL.param;
+import static org.jooq.impl.DSL.select;
+import static org.jooq.impl.DSL.selectOne;
+import static org.jooq.impl.DSL.update;
+import static org.jooq.impl.DSL.when;
+
+import dev.handofffence.Schedule;
+import dev.handofffence.WorkContract;
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.JooqCompat;
+import dev.handofffence.internal.sql.PlannerSql;
+import dev.handofffence.internal.sql.RoundTrip;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.Rows;
+import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.sql.Times;
+import dev.handofffence.internal.store.StoreSql;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.Optional;
+import java.util.UUID;
+import org.jooq.Condition;
+import org.jooq.Field;
+import org.jooq.Param;
+import org.jooq.impl.DSL;
+import org.jooq.impl.SQLDataType;
+
+/**
+ * The statements that find due schedules and record their runs. To fire a schedule is to enqueue
+ * the jobs for its due runs.
+ */
+final class FiringSql {
+  static final Field<Double> SECONDS_UNTIL_DUE =
+      Times.secondsBetween(clock(), SCHEDULE_QUEUE.DUE_AT).as("seconds_until_due");
+  static final Field<Instant> NOW = ScheduleSql.NOW.as("now");
+  static final Field<Boolean> HAS_UNFINISHED_JOB =
+      field(
+              JooqCompat.exists(
+                  selectOne()
+                      .from(DISPATCH)
+                      .where(DISPATCH.SCOPE_KEY.eq(SCHEDULE.SCOPE_KEY))
+                      .and(DISPATCH.WORK_ID.eq(SCHEDULE.LAST_WORK_ID))))
+          .as("has_unfinished_job");
+
+  private static final int POLL_LIMIT = 100;
+  private static final int RETRY_SECONDS = 60;
+  private static final Param<String[]> CONTRACTS = param("contracts", SQLDataType.CLOB.array());
+  private static final Param<String[]> DECLARED_NAMES = param("declared", SQLDataType.CLOB.array());
+  static final Param<UUID> WORK_ID = param("work_id", SQLDataType.UUID);
+  static final Param<Instant> PLANNED_AT = param("planned_at", SQLDataType.INSTANT);
+  static final Param<Instant> SINCE = param("since", SQLDataType.INSTANT);
+  static final Param<Integer> SKIPPED = param("skipped", SQLDataType.INTEGER);
+  static final Param<String> ERROR = param("error", SQLDataType.CLOB);
+
+  /** Finds the schedules of all scopes that are due now or within {@link Scheduler#LOOKAHEAD}. */
+  private static final Statement POLL =
+      Statement.ofRows(
+          select(SCHEDULE_QUEUE.SCOPE_KEY, SECONDS_UNTIL_DUE)
+              .from(SCHEDULE_QUEUE)
+              .where(
+                  SCHEDULE_QUEUE.DUE_AT.le(
+                      Times.plusSeconds(
+                          DSL.currentInstant(), inline(Scheduler.LOOKAHEAD.toSeconds()))))
+              .and(
+                  canFire(
+                      SCHEDULE_QUEUE.CONTRACT_NAME,
+                      SCHEDULE_QUEUE.CONTRACT_VERSION,
+                      SCHEDULE_QUEUE.DECLARED_NAME))
+              .orderBy(SCHEDULE_QUEUE.DUE_AT)
+              .limit(inline(POLL_LIMIT)));
+
+  private static final Script POLL_BY_INDEX =
+      Script.of(Statement.of(select(PlannerSql.USE_INDEXES)), POLL);
+
+  static final Field<String> SCOPE_ID = enabledScope().as("scope_id");
+  private static final Statement LOCK_NEXT_DUE =
+      Statement.ofRows(
+          select(SCHEDULE.fields())
+              .select(SCOPE_ID, NOW)
+              .from(SCHEDULE)
+              .where(SCHEDULE.SCOPE_KEY.eq(SCOPE_KEY))
+              .and(SCHEDULE.DUE_AT.le(DSL.currentInstant()))
+              .and(enabledScope().isNotNull())
+              .and(
+                  canFire(
+                      SCHEDULE.CONTRACT_NAME,
+                      SCHEDULE.CONTRACT_VERSION,
+                      when(SCHEDULE.DECLARED.isTrue(), SCHEDULE.NAME)))
+              .orderBy(SCHEDULE.DUE_AT)
+              .limit(inline(1))
+              .forUpdate()
+              .skipLocked());
+
+  /**
+   * Checks whether the schedule's last job is unfinished. This must be a separate statement after
+   * the schedule has been locked, so that its snapshot includes a job that another worker has just
+   * committed.
+   */
+  static final Statement CHECK_LAST_JOB =
+      Statement.ofRows(select(HAS_UNFINISHED_JOB).from(SCHEDULE).where(IS_TARGET));
+
+  private static final Script LOCK =
+      Script.of(Statement.of(select(StoreSql.LIMIT_IDLE_TIME, PlannerSql.NO_SORT)), LOCK_NEXT_DUE);
+
+  /** {@link #PLANNED_AT} by the database clock. */
+  static final Field<Instant> RUN_TIME = inDatabaseTime(PLANNED_AT).as("run_time");
+
+  private static final Field<Instant> EARLIEST_TIME = inDatabaseTime(least(PLANNED_AT, SINCE));
+
+  /** The earlier of {@link #PLANNED_AT} and {@link #SINCE}, by the database clock. */
+  static final Field<Instant> LOSSES_SINCE = EARLIEST_TIME.as("losses_since");
+
+  /**
+   * Returns a row if a failover or an epoch rotation has occurred after {@link #LOSSES_SINCE}. An
+   * earlier job for the same run may then have been executed and lost.
+   */
+  static final Statement MAY_BE_REPEATED =
+      Statement.ofRows(
+          select(RUN_TIME, LOSSES_SINCE)
+              .from(SCHEDULE)
+              .where(IS_TARGET)
+              .and(
+                  JooqCompat.exists(
+                      selectOne()
+                          .from(FAILOVER)
+                          .where(FAILOVER.LOSSLESS.isFalse())
+                          .and(FAILOVER.DETECTED_AT.ge(EARLIEST_TIME))
+                          .unionAll(
+                              selectOne()
+                                  .from(EPOCH)
+                                  .where(EPOCH.EPOCH_NO.gt(inline(1)))
+                                  .and(EPOCH.ACTIVATED_AT.ge(EARLIEST_TIME))))));
+
+  static final Statement RECORD_RUN =
+      Statement.of(
+          update(SCHEDULE)
+              .set(SCHEDULE.LAST_WORK_ID, WORK_ID)
+              .set(SCHEDULE.LAST_RUN_AT, PLANNED_AT)
+              .where(IS_TARGET));
+
+  static final Statement RECORD_SKIPPED =
+      Statement.of(
+          update(SCHEDULE)
+              .set(SCHEDULE.SKIPPED_RUNS, SCHEDULE.SKIPPED_RUNS.plus(SKIPPED))
+              .set(SCHEDULE.LAST_SKIPPED_AT, PLANNED_AT)
+              .where(IS_TARGET));
+
+  /**
+   * Stores the next run. If that run is already due, the schedule's {@code due_at} is set to the
+   * current time. Schedules are fired in {@code due_at} order, so other due schedules then come
+   * first.
+   */
+  static final Statement ADVANCE =
+      Statement.of(
+          update(SCHEDULE)
+              .set(SCHEDULE.NEXT_AT, NEXT_AT)
+              .set(SCHEDULE.NEXT_LABEL, NEXT_LABEL)
+              .set(SCHEDULE.DUE_AT, greatest(clock(), inDatabaseTime(NEXT_AT)))
+              .set(SCHEDULE.ERROR, inline(null, SCHEDULE.ERROR))
+              .where(IS_TARGET));
+
+  /** Records why a schedule failed, and delays its retry. */
+  static final Statement POSTPONE =
+      Statement.of(
+          update(SCHEDULE)
+              .set(SCHEDULE.DUE_AT, Times.plusSeconds(clock(), inline(RETRY_SECONDS)))
+              .set(SCHEDULE.ERROR, ERROR)
+              .where(IS_TARGET));
+
+  private static final Param<String> EXPRESSION = param("expression", SQLDataType.CLOB);
+  private static final Param<String> ZONE = param("zone", SQLDataType.CLOB);
+  private static final Param<Instant> STARTS_AT = param("starts_at", SQLDataType.INSTANT);
+
+  /**
+   * The time of the schedule's last enqueued run, skipped run or timing change, whichever is
+   * latest.
+   */
+  static final Field<Instant> LAST_ACTIVE_AT =
+      greatest(SCHEDULE.CHANGED_AT, SCHEDULE.LAST_RUN_AT, SCHEDULE.LAST_SKIPPED_AT)
+          .as("last_active_at");
+
+  private static final Statement LOCK_BEFORE_TIMING_CHANGE =
+      Statement.ofRows(
+          select(SCHEDULE.fields())
+              .select(SCOPE_ID, NOW, LAST_ACTIVE_AT)
+              .from(SCHEDULE)
+              .where(IS_TARGET)
+              .and(SCHEDULE.NEXT_AT.le(ScheduleSql.NOW))
+              .and(
+                  DSL.row(SCHEDULE.EXPRESSION, SCHEDULE.ZONE, SCHEDULE.STARTS_AT)
+                      .ne(EXPRESSION, ZONE, STARTS_AT))
+              .forUpdate());
+
+  private FiringSql() {}
+
+  /**
+   * Locks and returns a stored schedule if it has a due run and its timing differs from that of its
+   * replacement. Returns empty if the scope is disabled.
+   */
+  static Optional<Row> lockBeforeTimingChange(
+      Connection transaction, String scope, Schedule replacement) throws SQLException {
+    Binds binds =
+        ScheduleSql.target(scope, replacement.name())
+            .set(EXPRESSION, replacement.expression())
+            .set(ZONE, replacement.zone().orElse(""))
+            .set(STARTS_AT, replacement.start());
+    return RoundTrip.query(transaction, LOCK_BEFORE_TIMING_CHANGE, binds)
+        .optional()
+        .filter(row -> scope.equals(row.get(SCOPE_ID)));
+  }
+
+  /** Returns the parameter values that identify a locked schedule. */
+  static Binds target(Row schedule) {
+    return ScheduleSql.target(schedule.get(SCOPE_ID), schedule.get(SCHEDULE.NAME));
+  }
+
+  /** Returns the scope's name, or SQL NULL if the scope is disabled. */
+  private static Field<String> enabledScope() {
+    return field(
+        select(SCOPE.SCOPE_ID)
+            .from(SCOPE)
+            .where(SCOPE.SCOPE_KEY.eq(SCOPE_KEY))
+            .and(SCOPE.DISABLED_AT.isNull()));
+  }
+
+  /**
+   * Whether this worker may fire a schedule. The worker must support the schedule's contract
+   * version. If the schedule was declared in a worker's configuration, this worker's configuration
+   * must include it too.
+   */
+  private static Condition canFire(
+      Field<String> contract, Field<String> version, Field<String> declaredName) {
+    return contract
+        .concat(inline("/"), version)
+        .eq(any(CONTRACTS))
+        .and(declaredName.isNull().or(declaredName.eq(any(DECLARED_NAMES))));
+  }
+
+  /** Binds the contract versions and declared schedules of a worker, for {@link #canFire}. */
+  static Binds filter(Collection<WorkContract<?, ?>> contracts, Collection<String> declaredNames) {
+    return new Binds()
+        .set(
+            CONTRACTS,
+            contracts.stream()
+                .flatMap(
+                    each -> each.versions().stream().map(version -> each.name() + "/" + version))
+                .toArray(String[]::new))
+        .set(DECLARED_NAMES, declaredNames.toArray(String[]::new));
+  }
+
+  static Rows poll(Connection dispatcher, Binds filter) throws SQLException {
+    return RoundTrip.execute(dispatcher, POLL_BY_INDEX, filter).of(POLL);
+  }
+
+  /**
+   * Locks the scope's due schedule with the earliest due time, skipping schedules that other
+   * workers have locked.
+   */
+  static Optional<Row> lockDue(Connection transaction, long scopeKey, Binds filter)
+      throws SQLException {
+    return RoundTrip.execute(transaction, LOCK, filter.set(SCOPE_KEY, scopeKey))
+        .of(LOCK_NEXT_DUE)
+        .optional();
+  }
+}

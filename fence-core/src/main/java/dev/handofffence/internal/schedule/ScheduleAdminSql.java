@@ -1,0 +1,121 @@
+package dev.handofffence.internal.schedule;
+
+import static dev.handofffence.generated.Tables.ALL_SCHEDULES;
+import static dev.handofffence.generated.Tables.SCHEDULE;
+import static dev.handofffence.generated.Tables.SCOPE;
+import static dev.handofffence.internal.query.OperatorSql.ROW_COUNT;
+import static dev.handofffence.internal.query.OperatorSql.ROW_LIMIT;
+import static dev.handofffence.internal.query.OperatorSql.SCOPE_ID;
+import static dev.handofffence.internal.query.OperatorSql.SCOPE_KEY;
+import static org.jooq.impl.DSL.condition;
+import static org.jooq.impl.DSL.deleteFrom;
+import static org.jooq.impl.DSL.inline;
+import static org.jooq.impl.DSL.param;
+import static org.jooq.impl.DSL.select;
+import static org.jooq.impl.DSL.sum;
+import static org.jooq.impl.DSL.update;
+import static org.jooq.impl.DSL.when;
+
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.validation.Arguments;
+import dev.handofffence.operator.ScheduleView;
+import java.time.Duration;
+import java.util.Optional;
+import org.jooq.Condition;
+import org.jooq.Field;
+import org.jooq.Param;
+import org.jooq.impl.SQLDataType;
+
+/** Lists, pauses and deletes schedules for operators. */
+final class ScheduleAdminSql {
+
+  /** The schedule name in a command, or the search text in {@link #LIST}. */
+  static final Param<String> NAME = param("name", SQLDataType.CLOB);
+
+  private static final Condition IS_TARGET =
+      SCHEDULE.SCOPE_KEY.eq(SCOPE_KEY).and(SCHEDULE.NAME.eq(NAME));
+  private static final Field<String> STATUS =
+      when(ALL_SCHEDULES.PAUSED.isTrue(), inline("PAUSED"))
+          .when(ALL_SCHEDULES.ERROR.isNotNull(), inline("FAILING"))
+          .when(ALL_SCHEDULES.OVERDUE.isTrue(), inline("OVERDUE"))
+          .otherwise(inline("ACTIVE"))
+          .as("status");
+  private static final Field<Long> SKIPPED =
+      sum(ALL_SCHEDULES.SKIPPED_RUNS).cast(SQLDataType.BIGINT).as("skipped");
+
+  static final Statement LIST =
+      Statement.ofRows(
+          select(ALL_SCHEDULES.fields())
+              .select(STATUS)
+              .from(ALL_SCHEDULES)
+              .where(
+                  NAME.in(ALL_SCHEDULES.SCOPE_ID, ALL_SCHEDULES.CONTRACT_NAME)
+                      .or(condition("pg_catalog.starts_with({0}, {1})", ALL_SCHEDULES.NAME, NAME)))
+              .orderBy(ALL_SCHEDULES.NEXT_AT, ALL_SCHEDULES.SCOPE_ID, ALL_SCHEDULES.NAME)
+              .limit(ROW_LIMIT));
+  static final Statement COUNTS =
+      Statement.ofRows(
+          select(ALL_SCHEDULES.CONTRACT_NAME, STATUS, ROW_COUNT, SKIPPED)
+              .from(ALL_SCHEDULES)
+              .groupBy(ALL_SCHEDULES.CONTRACT_NAME, STATUS));
+
+  /** Locks a schedule. Returns no row if it does not exist. */
+  static final Statement LOCK =
+      Statement.ofRows(
+          select(SCHEDULE.SCOPE_KEY)
+              .from(SCHEDULE)
+              .where(IS_TARGET)
+              .and(
+                  SCOPE_ID.eq(
+                      select(SCOPE.SCOPE_ID).from(SCOPE).where(SCOPE.SCOPE_KEY.eq(SCOPE_KEY))))
+              .forUpdate());
+
+  static final Script PAUSE = setPaused(true);
+  static final Script RESUME = setPaused(false);
+  static final Script DELETE =
+      Script.of(
+          Statement.ofRows(
+              deleteFrom(SCHEDULE).where(IS_TARGET).returningResult(SCHEDULE.SCOPE_KEY)));
+
+  private ScheduleAdminSql() {}
+
+  private static Script setPaused(boolean paused) {
+    return Script.of(
+        Statement.ofRows(
+            update(SCHEDULE)
+                .set(SCHEDULE.PAUSED, inline(paused))
+                .where(IS_TARGET)
+                .and(SCHEDULE.PAUSED.ne(inline(paused)))
+                .returningResult(SCHEDULE.SCOPE_KEY)));
+  }
+
+  static ScheduleView view(Row row) {
+    String expression = row.get(ALL_SCHEDULES.EXPRESSION);
+    String zone = row.get(ALL_SCHEDULES.ZONE);
+    return new ScheduleView(
+        row.get(ALL_SCHEDULES.SCOPE_ID),
+        row.get(ALL_SCHEDULES.NAME),
+        row.get(ALL_SCHEDULES.CONTRACT_NAME),
+        zone.isEmpty()
+            ? "every " + Arguments.format(Duration.parse(expression))
+            : expression + " " + zone,
+        row.get(ALL_SCHEDULES.DECLARED),
+        ScheduleView.Status.valueOf(row.get(STATUS)),
+        row.get(ALL_SCHEDULES.NEXT_AT),
+        Optional.ofNullable(row.get(ALL_SCHEDULES.LAST_RUN_AT)),
+        Optional.ofNullable(row.get(ALL_SCHEDULES.LAST_WORK_ID)),
+        row.get(ALL_SCHEDULES.SKIPPED_RUNS),
+        Optional.ofNullable(row.get(ALL_SCHEDULES.LAST_SKIPPED_AT)),
+        Optional.ofNullable(row.get(ALL_SCHEDULES.ERROR)));
+  }
+
+  static ScheduleView.Count count(Row row) {
+    return new ScheduleView.Count(
+        row.get(ALL_SCHEDULES.CONTRACT_NAME),
+        ScheduleView.Status.valueOf(row.get(STATUS)),
+        row.get(ROW_COUNT),
+        row.get(SKIPPED));
+  }
+}

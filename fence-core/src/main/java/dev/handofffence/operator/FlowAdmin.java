@@ -1,0 +1,81 @@
+package dev.handofffence.operator;
+
+import dev.handofffence.FenceException;
+import dev.handofffence.Limit;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Pauses jobs and overrides the limits of providers (protocol section 4). Created by {@link
+ * WorkOperator#flow}, whose settings and errors apply. Thread-safe. Methods may be added in any
+ * release.
+ */
+public interface FlowAdmin {
+
+  /**
+   * Stops workers from claiming the target's jobs until the target is resumed. No permit is granted
+   * after this method returns (protocol section 4). The pause does not affect enqueueing,
+   * reconcilers, completion callbacks or jobs that are already claimed. Paused jobs consume neither
+   * attempts nor retry budget, but their deadlines still apply.
+   *
+   * @param target the jobs to pause
+   * @param audit the reason, actor and command ID
+   * @return false if the target was already paused, or if a command with this ID has paused it
+   *     before
+   * @throws FenceException DUR145 if the provider or contract is unknown, DUR113 if the scope is
+   *     unknown, DUR118 if claims in progress do not finish within a minute, DUR102 if the command
+   *     is repeated with another actor or reason
+   */
+  boolean pause(FlowTarget target, AuditInfo audit);
+
+  /**
+   * Removes the pause with exactly this target; overlapping pauses remain. For a provider, also
+   * closes the circuit breaker and ends a {@code Retry-After} hold. Workers see the change within
+   * about a second.
+   *
+   * @param target the jobs to resume
+   * @param audit the reason, actor and command ID
+   * @return whether anything changed
+   * @throws FenceException as for {@link #pause}
+   */
+  boolean resume(FlowTarget target, AuditInfo audit);
+
+  /**
+   * Overrides the limit that the application declares for a provider, or for that provider's jobs
+   * in one scope. The override replaces both the concurrency limit and the rate limit. It remains
+   * in effect when the application is redeployed.
+   *
+   * @param target a provider, optionally in one scope
+   * @param limit the new limit
+   * @param audit the reason, actor and command ID
+   * @throws FenceException DUR100 if the target is not a provider; otherwise as for {@link #pause}
+   */
+  void overrideLimit(FlowTarget target, Limit limit, AuditInfo audit);
+
+  /**
+   * Removes an override, so that the limit declared by the application applies again.
+   *
+   * @param target a provider, optionally in one scope
+   * @param audit the reason, actor and command ID
+   * @return whether there was an override
+   * @throws FenceException as for {@link #overrideLimit}
+   */
+  boolean resetLimit(FlowTarget target, AuditInfo audit);
+
+  /** {@return the active pauses, oldest first} */
+  List<PauseView> pauses();
+
+  /**
+   * {@return the providers, ordered by name} Each provider is followed by an entry for each scope
+   * that has its own limit override, hold or open circuit breaker.
+   */
+  List<ProviderView> providers();
+
+  /**
+   * Explains why flow control currently prevents a job from being claimed.
+   *
+   * @param work a job from {@link WorkOperator#list}
+   * @return the longest wait, or empty if there is none or the job is not ready
+   */
+  Optional<FlowWait> waiting(WorkView work);
+}

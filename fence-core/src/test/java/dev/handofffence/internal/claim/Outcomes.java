@@ -1,0 +1,29 @@
+package dev.handofffence.internal.claim;
+
+import dev.handofffence.internal.lifecycle.Exit;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/** Creates attempt outcomes for tests. */
+public final class Outcomes {
+
+  private Outcomes() {}
+
+  public static AttemptOutcome succeeded(Claim claim, byte @Nullable [] result) {
+    return new AttemptOutcome(
+        ClaimedWorkFixture.of(claim), Exit.SUCCEEDED, null, result, null, null);
+  }
+
+  public static AttemptOutcome of(Claim claim, Exit exit, String code) {
+    return new AttemptOutcome(ClaimedWorkFixture.of(claim), exit, code, null, null, null);
+  }
+
+  public static AttemptOutcome pending(Claim claim) {
+    return pending(claim, "pi_1");
+  }
+
+  public static AttemptOutcome pending(Claim claim, String reference) {
+    return new AttemptOutcome(
+        ClaimedWorkFixture.of(claim), Exit.PENDING, "pending", null, Duration.ofDays(1), reference);
+  }
+}

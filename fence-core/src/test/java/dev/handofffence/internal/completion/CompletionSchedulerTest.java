@@ -1,0 +1,109 @@
+package dev.handofffence.internal.completion;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.internal.completion.CompletionEvent.Backlog;
+import dev.handofffence.internal.completion.CompletionEvent.Quota;
+import dev.handofffence.internal.log.JobEvent;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Tests which completion events share a transaction, and those that wait long for a slot. {@link
+ * CompletionScheduler} defers such an event: it sets the event aside so that events of other
+ * contracts or scopes can go first. The scheduler must keep the deferred event in memory instead of
+ * claiming it again, because every claim increases the event's retry delay.
+ */
+class CompletionSchedulerTest {
+
+  private static final Backlog BACKLOG = new Backlog("charge-card", 1, 1);
+
+  /** An event that is queued at this time is never deferred. */
+  private static final long FAR_FUTURE = System.nanoTime() + Duration.ofDays(1).toNanos();
+
+  private final CompletionScheduler scheduler = new CompletionScheduler(1, false, contract -> true);
+
+  @Test
+  void eventThatWaitedLong_resumesWithoutAnotherClaim() {
+    addEventClaimedAMinuteAgo();
+    scheduler.start();
+    Quota quota = scheduler.nextClaim().get(0);
+
+    assertThat(scheduler.resumeDeferred(quota)).isTrue();
+    assertThat(scheduler.hasClaims()).isTrue();
+    assertThat(scheduler.resumeDeferred(quota)).isFalse();
+  }
+
+  @Test
+  void eventThatWaitedLong_letsAnotherBacklogGoFirst() {
+    Backlog otherScope = new Backlog("charge-card", 1, 2);
+    addEventClaimedAMinuteAgo();
+    scheduler.markDue(otherScope);
+
+    assertThat(scheduler.start()).isEmpty();
+    assertThat(scheduler.nextClaim()).extracting(Quota::backlog).containsExactly(otherScope);
+  }
+
+  @Test
+  void waitingEvent_isNotClaimedAgain() {
+    addEventClaimedAMinuteAgo();
+    scheduler.markDue(BACKLOG);
+
+    assertThat(scheduler.nextClaim()).isEmpty();
+  }
+
+  @Test
+  void eventThatWaitedLong_doesNotDelayShutdown() {
+    addEventClaimedAMinuteAgo();
+
+    assertThat(scheduler.start()).isEmpty();
+    assertThat(scheduler.hasClaims()).isFalse();
+  }
+
+  @Test
+  void callbacks_shareOnlyOnceTheyAreKnownToBeFast() {
+    for (int i = 0; i < 100; i++) {
+      scheduler.add(List.of(event(BACKLOG, UUID.randomUUID(), FAR_FUTURE)));
+    }
+
+    assertThat(scheduler.start()).hasSize(1);
+    scheduler.finished(BACKLOG, Duration.ofMillis(1).toNanos());
+    assertThat(scheduler.start()).hasSize(64);
+    scheduler.finished(BACKLOG, Duration.ofSeconds(1).toNanos());
+    assertThat(scheduler.start()).hasSize(1);
+  }
+
+  @Test
+  void twoEventsOfOneJob_doNotShare() {
+    UUID job = UUID.randomUUID();
+    scheduler.finished(BACKLOG, 1);
+    scheduler.add(List.of(event(BACKLOG, job, FAR_FUTURE), event(BACKLOG, job, FAR_FUTURE)));
+
+    assertThat(scheduler.start()).hasSize(1);
+    scheduler.finished(BACKLOG, 1);
+    assertThat(scheduler.start()).hasSize(1);
+  }
+
+  @Test
+  void newEvents_doNotOvertakeDueOnes() {
+    scheduler.markDue(BACKLOG);
+    assertThat(scheduler.acceptsEvents()).isFalse();
+
+    scheduler.nextClaim();
+
+    assertThat(scheduler.acceptsEvents()).isTrue();
+  }
+
+  private void addEventClaimedAMinuteAgo() {
+    long claimedAt = System.nanoTime() - Duration.ofMinutes(1).toNanos();
+    scheduler.add(List.of(event(BACKLOG, UUID.randomUUID(), claimedAt)));
+  }
+
+  private static CompletionEvent event(Backlog backlog, UUID job, long claimedAt) {
+    JobEvent call = JobEvent.of(backlog.contract(), "shop", job, 1, Map.of());
+    return new CompletionEvent(backlog, call, 1, "", null, true, claimedAt);
+  }
+}

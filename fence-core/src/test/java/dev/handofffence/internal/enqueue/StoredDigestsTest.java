@@ -1,0 +1,154 @@
+package dev.handofffence.internal.enqueue;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.PayloadCodec;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.RetryPolicy;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkRequest;
+import dev.handofffence.internal.codec.PayloadCodecs;
+import dev.handofffence.internal.store.Fingerprint;
+import dev.handofffence.internal.store.ProviderKey;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Tests the hashes that the library stores: fingerprints, provider keys and contract keys. A
+ * contract key is the hash of a contract's settings. Existing jobs depend on these values, so they
+ * must not change between releases.
+ */
+class StoredDigestsTest {
+
+  private static final PayloadCodec<String> TEXT = PayloadCodecs.text();
+  private static final RetryPolicy RETRY = RetryPolicy.maxAttempts(10);
+  private static final WorkContract<String, String> BASE =
+      contract("name", TEXT, ProviderSafety.IDEMPOTENT);
+
+  @Test
+  void digests_areStable() {
+    assertThat(fingerprint(BASE, "payload"))
+        .isEqualTo("2ca143e68cf10b0fa977db9c0cffaa38b54b8cedecb12bcc104998a6bffd6412");
+    assertThat(key(BASE)).isEqualTo(6213947337311384040L);
+    assertThat(ContractSettings.of(BASE, schedule(3)).key()).isEqualTo(-1669634555140207410L);
+  }
+
+  @Test
+  void fingerprint_coversContractNameAndPayload() {
+    assertThat(
+            Stream.of(
+                fingerprint(BASE, "payload"),
+                fingerprint(BASE, "payload2"),
+                fingerprint(BASE, ""),
+                fingerprint(contract("namep", TEXT, ProviderSafety.IDEMPOTENT), "ayload")))
+        .doesNotHaveDuplicates();
+  }
+
+  /**
+   * A repeated request must count as a duplicate even if a deployment has changed the contract's
+   * settings.
+   */
+  @Test
+  void fingerprint_ignoresPolicies() {
+    WorkRequest<String, String> later =
+        contract("name", TEXT, ProviderSafety.RECONCILE_BEFORE_RETRY)
+            .version(2)
+            .retryPolicy(RetryPolicy.maxAttempts(30))
+            .timeout(Duration.ofHours(2))
+            .leaseDuration(Duration.ofMinutes(1))
+            .request("key", "payload")
+            .priority(9)
+            .deadline(Instant.parse("2030-01-01T00:00:00Z"))
+            .retryPolicy(schedule(2));
+
+    assertThat(fingerprint(later)).isEqualTo(fingerprint(BASE, "payload"));
+  }
+
+  @Test
+  void contractKey_coversEveryColumnOfTheContract() {
+    Stream<Long> keys =
+        Stream.concat(
+            Stream.of(
+                    BASE,
+                    contract("other", TEXT, ProviderSafety.IDEMPOTENT),
+                    BASE.version(11),
+                    contract("name1", TEXT, ProviderSafety.IDEMPOTENT),
+                    contract("name", PayloadCodecs.json(String.class), ProviderSafety.IDEMPOTENT),
+                    WorkContract.of("name", TEXT, PayloadCodecs.bytes(), ProviderSafety.IDEMPOTENT)
+                        .retryPolicy(RETRY),
+                    contract("name", TEXT, ProviderSafety.PROVIDER_KEYED),
+                    contract("name", TEXT, ProviderSafety.PROVIDER_KEYED)
+                        .idempotencyWindow(Duration.ofDays(7)),
+                    BASE.retryPolicy(RETRY.jitter(0)),
+                    BASE.retryPolicy(RetryPolicy.maxAttempts(9)),
+                    BASE.retryPolicy(RETRY.backoff(Duration.ofSeconds(2), RETRY.maxDelay())),
+                    BASE.retryPolicy(RETRY.backoff(RETRY.initialDelay(), Duration.ofMinutes(6))),
+                    BASE.retryPolicy(RETRY.maxAge(Duration.ofHours(1))),
+                    BASE.retryPolicy(RETRY.maxAge(Duration.ofHours(2))),
+                    BASE.leaseDuration(Duration.ofSeconds(31)),
+                    BASE.timeout(Duration.ofHours(2)))
+                .map(StoredDigestsTest::key),
+            Stream.of(
+                    schedule(1),
+                    schedule(2),
+                    RetryPolicy.schedule(List.of(Duration.ZERO)).maxAge(Duration.ofDays(2)),
+                    RetryPolicy.schedule(List.of(Duration.ZERO, Duration.ofSeconds(61)))
+                        .maxAge(Duration.ofDays(1)))
+                .map(schedule -> ContractSettings.of(BASE, schedule).key()));
+
+    assertThat(keys).hasSize(20).doesNotHaveDuplicates();
+  }
+
+  @Test
+  void equalContracts_haveOneKey() {
+    assertThat(key(contract("name", TEXT, ProviderSafety.IDEMPOTENT))).isEqualTo(key(BASE));
+  }
+
+  private static WorkContract<String, String> contract(
+      String name, PayloadCodec<String> payload, ProviderSafety safety) {
+    return WorkContract.of(name, payload, TEXT, safety).retryPolicy(RETRY);
+  }
+
+  private static RetryPolicy schedule(int attempts) {
+    return RetryPolicy.schedule(
+            Stream.iterate(Duration.ZERO, d -> d.plusSeconds(60)).limit(attempts).toList())
+        .maxAge(Duration.ofDays(1));
+  }
+
+  private static long key(WorkContract<?, ?> contract) {
+    return ContractSettings.of(contract, contract.retryPolicy()).key();
+  }
+
+  private static String fingerprint(WorkContract<String, String> contract, String payload) {
+    return fingerprint(contract.request("key", payload));
+  }
+
+  private static String fingerprint(WorkRequest<String, String> request) {
+    byte[] payload = request.payload().getBytes(StandardCharsets.UTF_8);
+    return HexFormat.of()
+        .formatHex(
+            Fingerprint.of(
+                request.contract().name(), request.contract().payloadCodec().format(), payload));
+  }
+
+  @Test
+  void providerKey_isStableAndCoversEveryPart() {
+    UUID store = new UUID(1, 2);
+    byte[] payload = {1};
+    assertThat(ProviderKey.of(store, "a", "b", "c:d", payload))
+        .hasToString("c0073bb9-3f6a-4093-a7ee-7645bae67003")
+        .isNotIn(
+            ProviderKey.of(new UUID(1, 3), "a", "b", "c:d", payload),
+            ProviderKey.of(store, "x", "b", "c:d", payload),
+            ProviderKey.of(store, "a", "x", "c:d", payload),
+            ProviderKey.of(store, "a", "b", "x", payload),
+            ProviderKey.of(store, "a", "b:c", "d", payload),
+            ProviderKey.of(store, "a", "b", "c:d", new byte[] {2}));
+  }
+}

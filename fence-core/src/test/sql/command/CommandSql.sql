@@ -1,0 +1,250 @@
+-- CommandSql.BEGIN[0]
+select
+  pg_catalog.set_config('lock_timeout', '10s', true),
+  (case
+    when pg_catalog.current_setting('synchronous_commit') in (
+      'on', 'remote_apply'
+    ) then pg_catalog.current_setting('synchronous_commit')
+    else pg_catalog.set_config('synchronous_commit', 'on', true)
+  end || pg_catalog.set_config('client_min_messages', 'warning', true)),
+  pg_catalog.pg_advisory_xact_lock_shared(7521414230330205697),
+  durable.check_server(),
+  pg_catalog.set_config(
+    'durable.scopes',
+    '{' || :scope_key || '}',
+    true
+  ),
+  pg_catalog.set_config('plan_cache_mode', 'force_generic_plan', true),
+  pg_catalog.set_config('enable_seqscan', 'off', true),
+  pg_catalog.set_config('enable_bitmapscan', 'off', true),
+  pg_catalog.set_config('enable_hashjoin', 'off', true),
+  pg_catalog.set_config('enable_mergejoin', 'off', true),
+  pg_catalog.set_config('enable_material', 'off', true),
+  pg_catalog.set_config('enable_memoize', 'off', true),
+  pg_catalog.set_config('max_parallel_workers_per_gather', '0', true),
+  pg_catalog.set_config('jit', 'off', true);
+
+-- CommandSql.CHECK_SERVER
+select durable.check_server();
+
+-- CommandSql.COUNT_CHANGED
+select cast(
+  count(*)
+  as bigint
+) as row_count
+from
+  unnest(cast(
+    :scope_keys
+    as bigint[]
+  )) as batch (scope_key),
+  lateral (
+    select 1 as one
+    from durable.operator_command
+    where (
+      durable.operator_command.scope_key = batch.scope_key
+      and durable.operator_command.command_id > (:command_id || ':')
+      and durable.operator_command.command_id < (:command_id || ';')
+      and durable.operator_command.fingerprint = :fingerprint
+    )
+    offset 0 rows
+  ) as command;
+
+-- CommandSql.LOCK_SCOPE[0]
+select pg_catalog.pg_advisory_xact_lock_shared(:scope_key);
+
+-- CommandSql.PREVIOUS_COMMANDS
+select previous.command_id, previous.fingerprint, previous.affected
+from
+  unnest(cast(
+    :target_command_id
+    as varchar[]
+  ), cast(
+    :target_work_id
+    as uuid[]
+  )) with ordinality as target (command_id, work_id, ordinality),
+  lateral (
+    select durable.operator_command.command_id, durable.operator_command.fingerprint, durable.operator_command.affected
+    from durable.operator_command
+    where (
+      durable.operator_command.scope_key = :scope_key
+      and durable.operator_command.command_id = target.command_id
+    )
+    fetch next 1 rows only
+  ) as previous;
+
+-- CommandSql.READ[0]: StoreSql.READ
+-- CommandSql.READ[1]: CommandSql.PREVIOUS_COMMANDS
+-- CommandSql.READ[2]: CommandSql.SCOPE_STATE
+
+-- CommandSql.RECORD[0]
+insert into durable.operator_command (
+  scope_key,
+  command_id,
+  fingerprint,
+  kind,
+  work_id,
+  actor,
+  reason,
+  affected
+)
+select
+  :scope_key,
+  target.command_id,
+  :fingerprint,
+  :kind,
+  nullif(target.work_id, cast('00000000-0000-0000-0000-000000000000' as uuid)),
+  :actor,
+  :reason,
+  :affected
+from unnest(cast(
+  :target_command_id
+  as varchar[]
+), cast(
+  :target_work_id
+  as uuid[]
+)) with ordinality as target (command_id, work_id, ordinality);
+
+-- CommandSql.REQUIRE_DURABLE_COMMIT
+select (case
+  when pg_catalog.current_setting('synchronous_commit') in (
+    'on', 'remote_apply'
+  ) then pg_catalog.current_setting('synchronous_commit')
+  else pg_catalog.set_config('synchronous_commit', 'on', true)
+end || pg_catalog.set_config('client_min_messages', 'warning', true));
+
+-- CommandSql.SCOPE_STATE
+select durable.scope.disabled_at
+from durable.scope
+where (
+  durable.scope.scope_key = :scope_key
+  and durable.scope.scope_id = :scope_id
+);
+
+-- CommandSql.VALIDATE_JSON
+select pg_catalog.pg_input_is_valid(:text, 'json') as valid_json;
+
+-- CommandSql.VIEWS
+select
+  job.work_id,
+  job.provider_key,
+  job.scope_id,
+  job.idempotency_key,
+  job.purged,
+  job.name,
+  job.version,
+  job.provider_safety,
+  job.result_format,
+  job.max_attempts,
+  job.state,
+  job.status,
+  job.is_due,
+  job.reason,
+  job.effect,
+  job.code,
+  job.attempt_code,
+  job.revision,
+  job.attempt,
+  job.ambiguous,
+  job.rejected,
+  job.enqueued_at,
+  job.changed_at,
+  job.due_at,
+  job.not_before,
+  job.repeat_until,
+  job.lease_expires_at,
+  job.deadline_at,
+  job.cancel_requested_at
+from
+  unnest(cast(
+    :target_command_id
+    as varchar[]
+  ), cast(
+    :target_work_id
+    as uuid[]
+  )) with ordinality as target (command_id, work_id, ordinality),
+  lateral (
+    select
+      durable.work_state.work_id,
+      durable.work_state.provider_key,
+      durable.scope.scope_id,
+      durable.work_state.idempotency_key,
+      durable.work_state.purged,
+      durable.contract.name,
+      durable.contract.version,
+      coalesce(
+        (
+          select durable.permit.provider_safety
+          from durable.permit
+          where (
+            durable.permit.scope_key = durable.work_state.scope_key
+            and durable.permit.work_id = durable.work_state.work_id
+            and durable.permit.lease_owner is not null
+          )
+          order by durable.permit.lease_generation desc
+          fetch next 1 rows only
+        ),
+        durable.contract.provider_safety
+      ) as provider_safety,
+      durable.contract.result_format,
+      durable.contract.max_attempts,
+      durable.work_state.state,
+      case
+        when durable.work_state.state = 'leased' then 'running'
+        when durable.work_state.state = 'suspended' then 'needs_attention'
+        when durable.work_state.state <> 'ready' then durable.work_state.state
+        when durable.work_state.not_before > pg_catalog.statement_timestamp() then 'scheduled'
+        when (
+          durable.work_state.attempt > 0
+          or durable.work_state.due_at > pg_catalog.statement_timestamp()
+        ) then 'retrying'
+        else 'queued'
+      end as status,
+      (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
+      durable.work_state.reason,
+      durable.work_state.effect,
+      durable.work_state.code,
+      durable.work_state.attempt_code,
+      durable.work_state.revision,
+      durable.work_state.attempt,
+      durable.work_state.ambiguous,
+      durable.work_state.rejected,
+      durable.work_state.enqueued_at,
+      coalesce(
+        durable.work_state.finished_at,
+        case
+          when durable.work_state.state = 'suspended' then durable.work_state.due_at
+        end,
+        (
+          select coalesce(durable.permit.resolved_at, durable.permit.settled_at, durable.permit.granted_at)
+          from durable.permit
+          where (
+            durable.permit.scope_key = durable.work_state.scope_key
+            and durable.permit.work_id = durable.work_state.work_id
+          )
+          order by durable.permit.lease_generation desc
+          fetch next 1 rows only
+        ),
+        durable.work_state.enqueued_at
+      ) as changed_at,
+      durable.work_state.due_at,
+      durable.work_state.not_before,
+      coalesce(
+        durable.work_state.repeat_until,
+        case
+          when durable.work_state.ambiguous then (durable.work_state.enqueued_at + durable.contract.idempotency_window - durable.contract.attempt_timeout)
+        end
+      ) as repeat_until,
+      durable.work_state.lease_expires_at,
+      durable.work_state.deadline_at,
+      durable.work_state.cancel_requested_at
+    from durable.work_state
+      join durable.contract
+        on durable.contract.contract_key = durable.work_state.contract_key
+      join durable.scope
+        on durable.scope.scope_key = durable.work_state.scope_key
+    where (
+      durable.work_state.scope_key = :scope_key
+      and durable.work_state.work_id = target.work_id
+    )
+    fetch next 1 rows only
+  ) as job;
