@@ -36,7 +36,8 @@ public final class WorkFilter {
 
   /**
    * Selects exactly the given jobs for a command. A job whose revision has changed is refused
-   * (DUR112). Adding a condition to this filter, or using it in a query, throws DUR100.
+   * (DUR112). Adding a condition to this filter, or using it in a query, throws DUR100. Options
+   * such as {@link #includingCanceled} are allowed, and are not taken over from the preview.
    *
    * @param jobs the jobs and their expected revisions, usually from {@link Preview#jobs()}
    * @return the filter
