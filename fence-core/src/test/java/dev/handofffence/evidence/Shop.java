@@ -97,9 +97,12 @@ final class Shop implements AutoCloseable {
   /** Runs at the start of each attempt. */
   volatile Runnable beforeHandoff = () -> {};
 
-  private final Store store = new Store();
+  /** Runs at the start of each completion callback. */
+  volatile Runnable beforeCallback = () -> {};
+
+  final Store store = new Store();
   private final DatabaseClock clock = DatabaseClock.stopAll(store.database);
-  private final WorkQueue queue = store.queue().scope(Store.SCOPE);
+  private WorkQueue queue = store.queue().scope(Store.SCOPE);
   private final WorkOperator operator = store.operator();
   private WorkContract<String, String> deployed = contract(PROVIDER_KEYED);
   private final List<Runnable> releases = new ArrayList<>();
@@ -419,14 +422,26 @@ final class Shop implements AutoCloseable {
 
   /** Returns every table to its contents on the standby, and records a failover. */
   void failOver() {
+    restore();
+    store.database.execute("UPDATE durable.server SET timeline = 0; SELECT durable.check_server()");
+    tick();
+  }
+
+  void rotateEpoch() {
+    tick();
+    store.rotateEpoch();
+    queue = store.queue().scope(Store.SCOPE);
+    tick();
+  }
+
+  /** Returns every table to its contents on the standby, unnoticed by the library. */
+  void restore() {
     tick();
     forEachTable(
         """
         EXECUTE format('DELETE FROM %s', t.name);
         EXECUTE format('INSERT INTO %s (%s) OVERRIDING SYSTEM VALUE SELECT %2$s FROM standby.%I', t.name, t.columns, t.relname);
         """);
-    store.database.execute("UPDATE durable.server SET timeline = 0; SELECT durable.check_server()");
-    tick();
   }
 
   private void forEachTable(String statements) {
@@ -527,6 +542,7 @@ final class Shop implements AutoCloseable {
 
     @Override
     public void onCompletion(DSLContext tx, Work<String, String> work) {
+      beforeCallback.run();
       tx.execute(
           "INSERT INTO public.callback_log (name, state, effect) VALUES (?, ?, ?)",
           work.payload(),
