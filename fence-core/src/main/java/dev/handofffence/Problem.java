@@ -231,7 +231,7 @@ public enum Problem {
       "DUR140",
       "The effect of this job has already happened.",
       "A webhook or a late attempt reported a success or a possible effect, which another attempt"
-          + " could repeat.",
+          + " could repeat, or a rejection.",
       "Check `fence conflicts list`. To cause another effect, enqueue a job with a new key."),
   /** DUR141: The executor's exit contradicts the provider call. */
   EXIT_CONTRADICTS_SEND(

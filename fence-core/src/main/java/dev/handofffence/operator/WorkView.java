@@ -27,7 +27,7 @@ public interface WorkView {
 
   /**
    * {@return whether retention or erasure has removed the job's content and history; such a job is
-   * found only by key or ID, and commands skip it}
+   * found only by key or ID, and commands skip it unless they resolve its unknown effect}
    */
   boolean isPurged();
 

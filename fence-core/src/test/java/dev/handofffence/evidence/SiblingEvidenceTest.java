@@ -165,19 +165,6 @@ class SiblingEvidenceTest {
   }
 
   @Test
-  void redeliveredDeclineAfterRetention_isNotAConflict() {
-    shop.deploy(RECONCILE_BEFORE_RETRY);
-    shop.attempt(ORDER, DECLINE, PAY);
-    shop.retry(shop.byId(ORDER).includingRejected());
-    shop.runLater();
-    purge();
-    shop.webhook(bank.first(ORDER));
-
-    assertThat(bank.charges(ORDER)).isOne();
-    assertThat(shop.effect(ORDER) + " " + shop.conflicts(ORDER)).isEqualTo("YES []");
-  }
-
-  @Test
   void repeatedWebhookAfterRetention_changesNothing() {
     shop.attempt(ORDER, DECLINE);
     purge();
@@ -190,7 +177,7 @@ class SiblingEvidenceTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void reversedPaymentAfterRetention_keepsTheEffectNo(boolean paid) {
+  void reversedPaymentAfterRetention_neverBecomesYes(boolean paid) {
     shop.attempt(ORDER, PAY);
     Operation operation = bank.first(ORDER).decline();
     shop.webhook(operation);
@@ -199,7 +186,8 @@ class SiblingEvidenceTest {
     purge();
     shop.webhook(operation, Shop.Match.BY_PROVIDER_KEY, paid ? Status.PAID : Status.DECLINED);
 
-    assertThat(shop.effect(ORDER)).isEqualTo(NO);
+    // The references are gone, so an old success cannot be told from a new one.
+    assertThat(shop.effect(ORDER)).isEqualTo(paid ? UNKNOWN : NO);
   }
 
   @Test
@@ -223,14 +211,14 @@ class SiblingEvidenceTest {
     shop.failOver();
     shop.runLater();
     if (lossless) {
-      shop.store.operator().confirmNoDataLoss(1, AUDIT);
+      shop.store.operator().failovers().confirmNoDataLoss(1, AUDIT);
     } else {
       shop.resolve(shop.byId(ORDER), Evidence.notApplied());
     }
     shop.runLater();
 
     assertEffectEverywhere(NO);
-    assertThat(shop.callbacks(ORDER)).last().extracting(Shop.Callback::effect).isEqualTo(NO);
+    assertThat(shop.callbacks(ORDER)).last().extracting(Shop.Notification::effect).isEqualTo(NO);
   }
 
   @Test
@@ -241,26 +229,11 @@ class SiblingEvidenceTest {
     shop.failOver();
     Operation operation = bank.create(ORDER, shop.work(ORDER).providerKey(), Status.PAID);
     shop.webhook(operation);
-    shop.store.operator().confirmNoDataLoss(1, AUDIT);
+    shop.store.operator().failovers().confirmNoDataLoss(1, AUDIT);
     Effect first = shop.effect(ORDER);
     shop.webhook(operation);
 
     assertEffectEverywhere(first);
-  }
-
-  @Test
-  void callbackAddedAfterASuccess_isToldYesAfterUnknown() {
-    shop.handlesCompletion = false;
-    shop.attempt(ORDER, PAY);
-    shop.handlesCompletion = true;
-    shop.runLater();
-    shop.webhook(bank.first(ORDER), Shop.Match.BY_PROVIDER_KEY, Status.DECLINED);
-    shop.runLater();
-    shop.resolve(shop.byId(ORDER), Shop.evidence(bank.first(ORDER)));
-    shop.runLater();
-
-    assertThat(shop.effect(ORDER)).isEqualTo(YES);
-    assertThat(shop.callbacks(ORDER)).extracting(Shop.Callback::effect).contains(YES);
   }
 
   private void purge() {

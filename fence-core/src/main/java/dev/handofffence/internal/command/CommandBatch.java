@@ -6,6 +6,7 @@ import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.internal.jdbc.AutocommitConnection;
 import dev.handofffence.internal.jdbc.LockTimeouts;
+import dev.handofffence.internal.lifecycle.Cause;
 import dev.handofffence.internal.lifecycle.Change;
 import dev.handofffence.internal.lifecycle.Job;
 import dev.handofffence.internal.lifecycle.JobKey;
@@ -93,6 +94,12 @@ public record CommandBatch(
                 change.consequence()));
   }
 
+  /** Commands skip purged jobs, except that an unknown effect can still be resolved. */
+  private boolean isResolvable(Job job) {
+    return spec.cause() instanceof Cause.Resolved
+        && spec.refusal(job, OptionalLong.empty()) == null;
+  }
+
   private List<JobKey> keys() {
     long scopeKey = ScopeKey.of(scope);
     return jobs.keySet().stream().map(id -> JobKey.of(scopeKey, id)).toList();
@@ -107,7 +114,8 @@ public record CommandBatch(
   private CommandResult evaluate(Results results, Consumer<Change> eligible) {
     List<Job> found =
         Jobs.found(results).values().stream()
-            .filter(job -> !job.isPurged() && CommandSql.hasScope(results))
+            .filter(job -> CommandSql.hasScope(results))
+            .filter(job -> !job.isPurged() || isResolvable(job))
             .toList();
     Map<Problem, Long> refused = new EnumMap<>(Problem.class);
     Set<UUID> remaining =

@@ -169,10 +169,13 @@ public final class Job {
 
   /** Stands in for the facts that retention has removed, of which only the conclusion remains. */
   private Stream<Fact> purgedFacts() {
-    if (!isPurged() || (row.effect == Effect.NO && !row.is(WorkState.SUCCEEDED))) {
+    boolean wasApplied = row.effect == Effect.YES;
+    boolean wasOpen =
+        row.effect == Effect.UNKNOWN
+            && facts.outcomes().stream().noneMatch(fact -> fact.is(Fact.Kind.APPLIED));
+    if (!isPurged() || !(wasApplied || wasOpen)) {
       return Stream.empty();
     }
-    boolean wasApplied = row.is(WorkState.SUCCEEDED) || row.effect == Effect.YES;
     Fact.Kind kind = wasApplied ? Fact.Kind.APPLIED : Fact.Kind.UNANSWERED;
     return Stream.of(new Fact(kind, Fact.Source.WORKER, 0, 0, null, null, null, enqueued(), 0));
   }

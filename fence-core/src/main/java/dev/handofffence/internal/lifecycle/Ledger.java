@@ -228,9 +228,17 @@ final class Ledger {
     return outcomes.stream()
         .anyMatch(
             fact ->
-                fact.is(ABSENT)
+                (fact.is(ABSENT) || fact.is(REJECTED))
                     && fact.source() == Source.OPERATOR
                     && fact.revision() > lastAttempt);
+  }
+
+  /** Returns the code of the most recent rejection. */
+  String rejectionCode() {
+    return rejection()
+        .map(Rejection::code)
+        .or(() -> rejections().max(comparingInt(Fact::revision)).map(Fact::code))
+        .orElse("rejected");
   }
 
   /** Returns the rejection of the last request that an attempt sent. */
@@ -268,7 +276,11 @@ final class Ledger {
               known ->
                   known.generation() == fact.generation()
                       && Objects.equals(known.code(), fact.code()));
-      case APPLICATION, RECONCILER -> fact.reference() != null && same.findAny().isPresent();
+      case APPLICATION -> fact.reference() != null && same.findAny().isPresent();
+      // Unlike a webhook, a lookup cannot be a late copy of a superseded rejection.
+      case RECONCILER ->
+          fact.reference() != null
+              && same.anyMatch(known -> !known.is(REJECTED) || !isSuperseded(known));
       case OPERATOR, STORE -> false;
     };
   }
@@ -405,9 +417,15 @@ final class Ledger {
             .min(comparingInt(Fact::revision));
   }
 
-  /** Returns the requests that can have created an operation whose reference no attempt knows. */
-  private List<Fact> requestsWithoutReference() {
-    return requests.stream().filter(request -> request.reference() == null).toList();
+  /**
+   * Returns the requests that can have caused a success whose operation no attempt has named. Lost
+   * attempts began after everything that had been reported before the loss.
+   */
+  private List<Fact> possibleOrigins(Fact success) {
+    return requests.stream()
+        .filter(request -> request.reference() == null)
+        .filter(request -> !request.isLoss() || request.revision() < success.revision())
+        .toList();
   }
 
   private boolean isSending() {
@@ -428,7 +446,21 @@ final class Ledger {
   }
 
   private Stream<Fact> rejections() {
-    return reports.stream().filter(fact -> fact.is(REJECTED));
+    return reports.stream().filter(fact -> fact.is(REJECTED) && !isSuperseded(fact));
+  }
+
+  /** Whether an operator has retried the job, and the provider has accepted the operation again. */
+  private boolean isSuperseded(Fact rejection) {
+    Optional<Permit> first =
+        permits.stream()
+            .filter(
+                permit -> permit.report() != null && isSameOperation(rejection, permit.report()))
+            .min(comparingInt(Permit::generation));
+    return first.isPresent()
+        && attempts()
+            .filter(later -> later.is(ACCEPTED) && isSameOperation(rejection, later))
+            .filter(later -> later.generation() > first.get().generation())
+            .anyMatch(later -> position(later) > rejection.revision());
   }
 
   /** Returns the reported successes, except those that an operator has since ruled out. */
@@ -457,7 +489,7 @@ final class Ledger {
         && rejections().noneMatch(rejection -> rejection.revision() > success.revision())) {
       return Standing.CONFIRMED; // the operator knew of every rejection
     }
-    return success.reference() == null ? standingOfUnnamed() : standingOfNamed(success);
+    return success.reference() == null ? standingOfUnnamed(success) : standingOfNamed(success);
   }
 
   private Standing standingOfNamed(Fact success) {
@@ -473,7 +505,7 @@ final class Ledger {
                           .anyMatch(earlier -> earlier.generation() < later.generation()));
       return wasResumed ? Standing.CONFIRMED : Standing.CONTRADICTED;
     }
-    List<Fact> origins = requestsWithoutReference();
+    List<Fact> origins = possibleOrigins(success);
     if (isLinked(success) || isSending() || origins.stream().anyMatch(each -> !each.is(REJECTED))) {
       return Standing.CONFIRMED;
     }
@@ -481,7 +513,7 @@ final class Ledger {
   }
 
   /** A success without a reference stands if the job can have an operation that is not rejected. */
-  private Standing standingOfUnnamed() {
+  private Standing standingOfUnnamed(Fact unnamed) {
     boolean hasLiveOperation =
         openOperation().isPresent()
             || successes()
@@ -489,10 +521,15 @@ final class Ledger {
                 .anyMatch(success -> standingOfNamed(success) == Standing.CONFIRMED);
     long rejected =
         countOperations(rejections().filter(fact -> fact.reference() != null && !isLinked(fact)));
+    // A request that was answered under the same key has no operation of its own.
+    List<Fact> origins =
+        possibleOrigins(unnamed).stream()
+            .filter(request -> isAnswered(request) || answerWithSameKey(request).isEmpty())
+            .toList();
     if (hasLiveOperation
-        || hasLoss()
         || isSending()
-        || requestsWithoutReference().size() > rejected) {
+        || origins.size() > rejected
+        || origins.stream().anyMatch(Fact::isLoss)) {
       return Standing.CONFIRMED;
     }
     return rejections().findAny().isPresent() ? Standing.CONTRADICTED : Standing.UNEXPLAINED;

@@ -29,12 +29,6 @@ final class Losses {
   private final JobRow row;
   private final Declaration declared;
 
-  /**
-   * A job with a reported success sends nothing, so it has no attempt to lose. A loss would also
-   * seem to explain a disputed success that was stored before it.
-   */
-  private final boolean hasSuccess;
-
   private final List<Fact> facts = new ArrayList<>();
   private int generation;
   private @Nullable Instant endedAt;
@@ -42,9 +36,7 @@ final class Losses {
   Losses(Job job) {
     this.job = job;
     this.row = job.row;
-    Ledger stored = job.ledger(job.facts.permits(), List.of());
-    this.declared = stored.present();
-    this.hasSuccess = stored.hasSuccess();
+    this.declared = job.ledger(job.facts.permits(), List.of()).present();
     this.generation = Math.max(row.generation, row.lostGeneration);
   }
 
@@ -74,7 +66,7 @@ final class Losses {
 
   /** Adds the loss of a restore, which is assumed to have preceded an epoch rotation. */
   void addRotation() {
-    if (job.hasOldEpoch() && !hasSuccess) {
+    if (job.hasOldEpoch() && !row.is(WorkState.SUCCEEDED)) {
       add(Fact.Kind.LOST, declared.startingAt(job.identity.enqueuedAt()), 0, job.now());
     }
   }
@@ -99,7 +91,7 @@ final class Losses {
   /** Applies to a job that existed before the failover. */
   private void addIfItCouldHaveRun(Failover failover) {
     boolean couldHaveRun;
-    if (hasSuccess || row.reason == SuspendReason.SCOPE_DISABLED) {
+    if (row.is(WorkState.SUCCEEDED) || row.reason == SuspendReason.SCOPE_DISABLED) {
       couldHaveRun = false;
     } else if (job.isFinished() || row.is(WorkState.LEASED)) {
       couldHaveRun = true; // a finished job may have been retried
