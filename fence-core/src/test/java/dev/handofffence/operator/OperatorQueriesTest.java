@@ -180,7 +180,7 @@ class OperatorQueriesTest {
             Stream.<ThrowingCallable>of(
                 operator::counts,
                 operator::scopes,
-                operator::workers,
+                operator.workers()::list,
                 () -> operator.list(scopeFilter(), 1),
                 () -> operator.workers().drain(UUID.randomUUID())))
         .allSatisfy(

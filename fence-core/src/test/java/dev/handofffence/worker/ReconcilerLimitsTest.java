@@ -118,12 +118,13 @@ class ReconcilerLimitsTest {
 
   /**
    * An executor that has lost its lease may still call the provider. Its worker therefore does not
-   * reconcile the job until the executor returns.
+   * reconcile the job until the executor returns. The late report then restarts the delay, because
+   * the request may still be in flight.
    */
   @Test
   void runningExecutor_defersReconciliationInItsWorker() throws Exception {
     WorkContract<String, String> contract =
-        Store.testContract(ProviderSafety.RECONCILE_BEFORE_RETRY);
+        newContract().timeout(Duration.ofHours(1)).leaseDuration(Duration.ofHours(1));
     UUID[] work = new UUID[1];
     CountDownLatch maySend = new CountDownLatch(1);
     Worker.Builder builder =
@@ -153,7 +154,11 @@ class ReconcilerLimitsTest {
     assertThat(builder.runOnce(100, Duration.ofMinutes(5)).reconcilerCalls()).isZero();
     maySend.countDown();
     assertThat(run).succeedsWithin(300, TimeUnit.SECONDS);
-    assertThat(run.get().reconciled()).isEqualTo(1);
+    assertThat(run.get().reconcilerCalls()).isZero();
+    assertThat(store.dispatch(work[0], "reconcile_count")).isEqualTo("0");
+
+    makeReconciliationDue(work[0]);
+    assertThat(builder.runOnce(100, Duration.ofMinutes(5)).reconciled()).isEqualTo(1);
     assertThat(store.state(work[0])).isEqualTo("ready");
   }
 

@@ -41,7 +41,7 @@ public enum Rule {
    * Detects a dispatch row without a {@code work} row. Such a job has no payload and can never
    * finish.
    */
-  DISPATCH_ROW_HAS_A_JOB("A job has a scope, a contract, a key, a payload and a state.") {
+  DISPATCH_ROW_HAS_A_JOB("The row that determines who may run a job.") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
       return work.has(Work.class) ? Stream.empty() : work.all(Dispatch.class);
@@ -71,7 +71,7 @@ public enum Rule {
    * Detects a job that has an {@code unresolved} permit but is not marked as ambiguous. Such a job
    * could later finish as {@code failed}, although it may have had an effect.
    */
-  UNRESOLVED_PERMIT_IS_AMBIGUOUS("A job is ambiguous if it has an `unresolved` permit") {
+  UNRESOLVED_PERMIT_IS_AMBIGUOUS("a success is disputed, or an operation or request is open") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
       return work.permits("unresolved")
@@ -82,7 +82,7 @@ public enum Rule {
   // Section 2: states
 
   /** Detects a failed or canceled job that had, or may have had, an effect. */
-  AMBIGUOUS_JOB_NEVER_FAILS("An ambiguous job never finishes as `failed` or `canceled`.") {
+  AMBIGUOUS_JOB_NEVER_FAILS("An ambiguous job never becomes `failed` or `canceled`.") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
       return Stream.concat(
@@ -269,7 +269,8 @@ public enum Rule {
   },
 
   /** Detects an effect of an attempt whose permit was settled as {@code no_effect}. */
-  NO_EFFECT_MEANS_NONE("Releasing a claim settles its permit as `no_effect`") {
+  NO_EFFECT_MEANS_NONE(
+      "it is settled as `no_effect`, `unresolved` or `applied`, according to the job's") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
       return work.all(Effect.class)
@@ -308,7 +309,7 @@ public enum Rule {
    * response, or evidence or a command such as {@code resolve} must have reported the success.
    */
   SUCCESS_MATCHES_ITS_CLAIM(
-      "Recording an outcome requires the exact claim, checked on the locked row.") {
+      "An outcome ends its claim only if the locked row still has that exact claim") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
       return work.permits("applied")
@@ -332,7 +333,8 @@ public enum Rule {
    * leased job is exempt, because the store waits for the lease to end before it acts on the
    * report.
    */
-  SUCCESS_IS_NEVER_DISCARDED("A reported success finishes the job or is recorded as a conflict.") {
+  SUCCESS_IS_NEVER_DISCARDED(
+      "Every report about a job takes the same steps: it is added to the job's facts") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
       boolean isHandled =
@@ -342,7 +344,8 @@ public enum Rule {
   },
 
   /** Detects a pending job that was claimed again before it was resolved or rejected. */
-  PENDING_JOB_IS_NOT_RESENT("A timeout never fails or resends the job.") {
+  PENDING_JOB_IS_NOT_RESENT(
+      "An operation is open: `pending` until its timeout, and then suspended") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
       return work.all(Fact.Pending.class)
@@ -359,7 +362,8 @@ public enum Rule {
    * Detects duplicate, wrong, premature and missing completion callbacks. A report about a finished
    * job may cause another callback, but only one callback of a job may see the effect "yes".
    */
-  COMPLETION_CALLBACK_RUNS_ONCE("deletes the event and runs the callback in one transaction") {
+  COMPLETION_CALLBACK_RUNS_ONCE(
+      "deletes the event and runs the callback, whose writes therefore commit exactly once") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
       List<Completion> observed = work.lastCompletions();
@@ -394,7 +398,8 @@ public enum Rule {
    * attempt may have called the provider, or as {@code unresolved} although no such call was
    * possible.
    */
-  RECOVERY_FOLLOWS_THE_HANDOFF_RECORD("A lost claim without a handoff record had no effect.") {
+  RECOVERY_FOLLOWS_THE_HANDOFF_RECORD(
+      "An attempt that throws or loses its lease without a handoff record has not sent.") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
       return work.all(Recovered.class)
@@ -411,7 +416,7 @@ public enum Rule {
    * its review nor was marked as ambiguous by it.
    */
   REPEATED_ENQUEUE_IS_AMBIGUOUS(
-      "a job that is enqueued during the following replay period starts as ambiguous") {
+      "A job that is enqueued during the following replay period gets a loss") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
       return work.all(Work.class)
@@ -434,7 +439,7 @@ public enum Rule {
   },
 
   /** Detects a claim that exceeded the provider's concurrency limit. */
-  CONCURRENCY_IS_LIMITED("At most N jobs of the active epoch are then `leased`") {
+  CONCURRENCY_IS_LIMITED("At most N jobs of the active epoch are `leased`") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
       return work.all(Usage.class).filter(usage -> usage.exceeds("concurrency"));
@@ -442,7 +447,7 @@ public enum Rule {
   },
 
   /** Detects a claim that exceeded the provider's rate limit. */
-  RATE_IS_LIMITED("No interval of that length then contains more than N permits.") {
+  RATE_IS_LIMITED("No interval of that length contains more than N permits.") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
       return work.all(Usage.class).filter(usage -> usage.exceeds("rate"));
@@ -469,8 +474,7 @@ public enum Rule {
   // Section 5: facts and transitions
 
   /** Detects an ambiguous job that was claimed again although its effect is unsafe to repeat. */
-  AMBIGUOUS_EFFECT_IS_NOT_REPEATED(
-      "Suspended as `reconciliation_required` until the reconciler or an operator resolves it") {
+  AMBIGUOUS_EFFECT_IS_NOT_REPEATED("every open request is safe to repeat") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
       return work.consecutiveClaims()
@@ -483,8 +487,7 @@ public enum Rule {
   },
 
   /** Detects a retry that could still be running when the idempotency window ends. */
-  REPEAT_FITS_THE_WINDOW(
-      "An ambiguous job is repeated only if the whole attempt fits into its idempotency window.") {
+  REPEAT_FITS_THE_WINDOW("the whole attempt fits into both idempotency windows") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
       return work.all(Permit.class)
@@ -495,7 +498,7 @@ public enum Rule {
 
   /** Detects a second effect of a job that is unsafe to repeat. */
   NO_SECOND_EFFECT(
-      "The evidence must show that the effect has not happened and can no longer happen.") {
+      "`notApplied` must mean that the effect has not happened and can no longer happen.") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
       return work.all(Effect.class).skip(1).filter(second -> !work.isRepeatable());
@@ -503,7 +506,7 @@ public enum Rule {
   },
 
   /** Detects an attempt beyond the maximum of the retry policy. */
-  ATTEMPTS_ARE_LIMITED("At least one attempt remains.") {
+  ATTEMPTS_ARE_LIMITED("The retry policy allows another attempt if one remains") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
       return work.contract()
@@ -568,7 +571,7 @@ public enum Rule {
   // Section 7: operator commands and reconciliation
 
   /** Detects a handoff after the store knew of a success or of a pending operation. */
-  EVIDENCE_REFUSES_HANDOFFS("If the job is leased, further handoffs are refused (DUR140)") {
+  EVIDENCE_REFUSES_HANDOFFS("a fact has arrived since the claim and the job may no longer send") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
       return work.all(HandoffRecord.class)
@@ -580,7 +583,7 @@ public enum Rule {
    * Detects an unfinished job that is not marked as ambiguous although the provider has accepted
    * its request.
    */
-  EVIDENCE_KEEPS_AMBIGUITY("Jobs with evidence of an accepted request") {
+  EVIDENCE_KEEPS_AMBIGUITY("An accepted operation is *open* until it is applied or rejected.") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
       return work.validEvidence(Instant.MAX)
@@ -589,7 +592,8 @@ public enum Rule {
   },
 
   /** Detects evidence that contradicts the job's record but was not reported as a conflict. */
-  CONTRADICTION_IS_A_CONFLICT("An outcome is a conflict if it reports") {
+  CONTRADICTION_IS_A_CONFLICT(
+      "A new fact is recorded as a conflict if it reveals one of the following") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
       return work.all(Evidence.class)
@@ -602,7 +606,8 @@ public enum Rule {
    * rule assumes that the provider behaves as the contract declares, for example that it
    * deduplicates keyed requests.
    */
-  CONFLICT_HAS_A_CAUSE("an applied or pending operation for a failed or canceled job") {
+  CONFLICT_HAS_A_CAUSE(
+      "No request explains a success, a request that was ruled out is accepted or applied") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
       boolean hasCause =
