@@ -583,7 +583,7 @@ public enum Rule {
    * Detects an unfinished job that is not marked as ambiguous although the provider has accepted
    * its request.
    */
-  EVIDENCE_KEEPS_AMBIGUITY("An accepted operation is *open* until it is applied or rejected.") {
+  EVIDENCE_KEEPS_AMBIGUITY("An accepted operation is *open* until it is applied or rejected") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
       return work.validEvidence(Instant.MAX)

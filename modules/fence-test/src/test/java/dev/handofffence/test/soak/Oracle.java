@@ -7,7 +7,6 @@ import dev.handofffence.WorkState;
 import dev.handofffence.operator.WorkConflict;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkView;
-import dev.handofffence.test.soak.Database.Callback;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -33,7 +32,7 @@ record Oracle(Shop shop) {
   void check() {
     List<WorkConflict> conflicts = shop.operator.conflicts();
     Map<String, WorkView> jobs = shop.jobs();
-    Map<String, List<Callback>> callbacks = shop.database.callbacks();
+    Map<String, List<Database.Callback>> callbacks = shop.database.callbacks();
     for (Order order : shop.orders) {
       checkLedger(order);
       require(jobs.containsKey(order.key), order, "the job was lost");
@@ -130,12 +129,12 @@ record Oracle(Shop shop) {
         "ambiguous although nothing was handed off");
   }
 
-  private void checkCallbacks(Order order, List<Callback> callbacks) {
+  private void checkCallbacks(Order order, List<Database.Callback> callbacks) {
     require(
         callbacks.stream().filter(callback -> callback.effect() == Effect.YES).count() <= 1,
         order,
         "two callbacks with the effect YES");
-    for (Callback callback : callbacks) {
+    for (Database.Callback callback : callbacks) {
       boolean isTrue =
           switch (callback.effect()) {
             case YES -> callback.wasPaid();
@@ -155,7 +154,7 @@ record Oracle(Shop shop) {
    * application its effect, and counts the orders that a {@link KnownLimit} affected.
    */
   void checkFinished() {
-    Map<String, List<Callback>> callbacks = shop.database.callbacks();
+    Map<String, List<Database.Callback>> callbacks = shop.database.callbacks();
     for (WorkView job : shop.jobs().values()) {
       Order order = shop.order(job);
       require(isFinished(job), order, "the job cannot be finished");
@@ -164,7 +163,7 @@ record Oracle(Shop shop) {
             shop.queue.find(order.contract(), order.key).flatMap(Work::result).orElse("");
         require(order.account.receipts().contains(receipt), order, "wrong receipt");
       }
-      List<Callback> own = callbacks.getOrDefault(order.id, List.of());
+      List<Database.Callback> own = callbacks.getOrDefault(order.id, List.of());
       require(
           own.isEmpty()
               ? order.finishedBeforeCallbackWasAdded
