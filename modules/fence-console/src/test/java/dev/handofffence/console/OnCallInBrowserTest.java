@@ -176,7 +176,7 @@ class OnCallInBrowserTest {
     find("payout-conflict");
     PageChecks.verify(page, "conflict");
     submit("Acknowledge");
-    assertThat(text(".effect")).contains("Yes", "failed", "po_82");
+    assertThat(text(".effect")).contains("Unknown", "failed", "po_82");
     assertThat(page.locator(".alert").count()).isZero();
   }
 
