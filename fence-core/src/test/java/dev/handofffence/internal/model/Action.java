@@ -148,6 +148,8 @@ enum Action {
     String result = apply(tables, transitions);
     if (tables.isFinished() && !wasFinished) {
       tables.finalPermits = tables.permitStates();
+    } else if (tables.isFinished()) {
+      tables.clearFinalPermits();
     }
     if (running > 0 && exit == null && tables.dispatch != Dispatch.LEASED) {
       tables.unreportedGeneration = running;

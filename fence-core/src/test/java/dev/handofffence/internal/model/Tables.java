@@ -382,6 +382,17 @@ final class Tables {
     return (hasSucceeded() && applied == 0 ? text.add("applied") : text).toString();
   }
 
+  /** A permit of a finished job keeps its state, unless its effect is ruled out. */
+  void clearFinalPermits() {
+    String[] states = finalPermits.split(" ", -1);
+    for (int i = 0; i < Math.min(states.length, lastPermit()); i++) {
+      if (states[i].equals("unresolved") && !permits[i + 1].mayHaveEffect()) {
+        states[i] = "no_effect";
+      }
+    }
+    finalPermits = String.join(" ", states);
+  }
+
   /** Formats the job's rows for comparison with {@link Library#read}. */
   @Override
   public String toString() {
