@@ -104,7 +104,8 @@ class SendPayoutTest {
             executor(api), BEFORE_FENCE, source -> operator.disableScope(SCOPE, audit)));
 
     assertNoHandoff();
-    assertThat(job().state()).isEqualTo(WorkState.SUSPENDED);
+    assertThat(job().state()).isEqualTo(WorkState.CANCELED);
+    assertThat(job().code()).contains("scope_disabled");
   }
 
   @ParameterizedTest
