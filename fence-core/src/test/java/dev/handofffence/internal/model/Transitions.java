@@ -246,7 +246,8 @@ final class Transitions {
 
   /** Returns whether the fence refuses a handoff because of other facts (DUR140). */
   boolean refusesHandoff(Tables tables) {
-    return (hasSuccess(tables) && has(Rule.SUCCESS_REFUSES_HANDOFF))
+    return tables.rejected
+        || (hasSuccess(tables) && has(Rule.SUCCESS_REFUSES_HANDOFF))
         || (tables.has(Permit.ACCEPTED) && has(Rule.PENDING_REFUSES_HANDOFF))
         || (tables.has(Permit.UNANSWERED) && !contract.isRepeatable());
   }
