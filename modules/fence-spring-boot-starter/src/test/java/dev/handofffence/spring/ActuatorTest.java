@@ -45,9 +45,9 @@ class ActuatorTest {
           "fence_leases_lost_total");
 
   private static final String RETRYING =
-      "fence_work_retrying{code=\"IllegalStateException\",contract=\"charge-card\"}";
+      "fence_work_retrying{code=\"IllegalStateException\",contract=\"charge-card\",effect=\"unknown\"}";
   private static final String SUSPENDED =
-      "fence_work_suspended{code=\"ambiguous_outcome\",contract=\"charge-card\"}";
+      "fence_work_suspended{code=\"ambiguous_outcome\",contract=\"charge-card\",effect=\"unknown\"}";
   private static final String SUCCEEDED =
       "fence_attempts_total{code=\"none\",contract=\"charge-card\",outcome=\"succeeded\"}";
   private static final String RETRIED =
@@ -164,7 +164,7 @@ class ActuatorTest {
     assertThat(seenSamples.stream().map(ActuatorTest::meter).distinct())
         .containsExactlyInAnyOrderElementsOf(METERS);
     assertThat(seenSamples.stream().flatMap(ActuatorTest::labels))
-        .containsOnly("contract", "code", "outcome", "le");
+        .containsOnly("contract", "code", "effect", "outcome", "le");
   }
 
   /** Returns the name of a sample's meter, without the labels and the histogram suffix. */
