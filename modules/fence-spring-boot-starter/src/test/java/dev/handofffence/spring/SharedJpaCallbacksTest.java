@@ -101,7 +101,7 @@ class SharedJpaCallbacksTest {
 
       // Only callbacks that have been fast share a transaction, which may take several rounds.
       int jobs = 0;
-      while (database.queryForObject("select count(distinct tx) from deposit", int.class) == jobs) {
+      while (database.queryForList("select distinct tx from deposit").size() == jobs) {
         assertThat(jobs).as("callbacks without a shared transaction").isLessThan(100 * JOBS);
         int total = jobs + JOBS;
         context
