@@ -10,7 +10,6 @@ import dev.handofffence.internal.query.OperatorContext;
 import dev.handofffence.internal.query.Search;
 import dev.handofffence.internal.query.SearchSql.Candidates;
 import dev.handofffence.internal.sql.Binds;
-import dev.handofffence.internal.sql.Enums;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.operator.AuditInfo;
@@ -19,7 +18,6 @@ import dev.handofffence.operator.Consequence;
 import dev.handofffence.operator.Preview;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkRevision;
-import dev.handofffence.operator.WorkView;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashMap;
@@ -160,11 +158,9 @@ public final class BulkCommand {
         : OptionalLong.of(work.revision());
   }
 
-  private void preview(WorkView work, Consequence consequence) {
-    consequences.merge(consequence, 1L, Long::sum);
-    String label =
-        work.contractName() + " " + Enums.text(work.status()) + " " + work.code().orElse("");
-    preview(Search.toRevision(work), label.strip());
+  private void preview(CommandBatch.Previewed work) {
+    consequences.merge(work.consequence(), 1L, Long::sum);
+    preview(work.job(), work.label());
   }
 
   private void preview(WorkRevision job, String label) {

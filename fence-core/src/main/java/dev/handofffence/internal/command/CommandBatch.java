@@ -12,7 +12,6 @@ import dev.handofffence.internal.lifecycle.Job;
 import dev.handofffence.internal.lifecycle.JobKey;
 import dev.handofffence.internal.lifecycle.Jobs;
 import dev.handofffence.internal.query.OperatorSql;
-import dev.handofffence.internal.query.WorkViewSql;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.RoundTrip;
@@ -21,7 +20,7 @@ import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.store.ScopeKey;
 import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.Consequence;
-import dev.handofffence.operator.WorkView;
+import dev.handofffence.operator.WorkRevision;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -29,11 +28,9 @@ import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
-import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import javax.sql.DataSource;
 
@@ -76,23 +73,30 @@ public record CommandBatch(
   }
 
   /** Passes each job that the command would change to the consumer, without locking or writing. */
-  CommandResult dryRun(DataSource dataSource, BiConsumer<WorkView, Consequence> eligible) {
+  CommandResult dryRun(DataSource dataSource, Consumer<Previewed> eligible) {
     RoundTrip begin =
         new RoundTrip()
             .add(
-                Script.of(OperatorSql.USE_SCOPE, CommandSql.VIEWS),
+                Script.of(OperatorSql.USE_SCOPE, CommandSql.LABELS),
                 command.bindJobs(scope, jobs.keySet()));
     Results results =
         AutocommitConnection.with(dataSource, "The command " + spec.kind(), c -> read(c, begin));
-    Map<UUID, Row> views = new HashMap<>();
-    results.of(CommandSql.VIEWS).forEach(row -> views.put(row.get(WORK_STATE.WORK_ID), row));
+    Map<UUID, String> labels = new HashMap<>();
+    for (Row row : results.of(CommandSql.LABELS)) {
+      labels.put(row.get(WORK_STATE.WORK_ID), row.get(CommandSql.LABEL));
+    }
     return evaluate(
         results,
         change ->
             eligible.accept(
-                WorkViewSql.view(Objects.requireNonNull(views.get(change.workId()))),
-                change.consequence()));
+                new Previewed(
+                    new WorkRevision(scope, change.workId(), change.previousRevision()),
+                    labels.getOrDefault(change.workId(), ""),
+                    change.consequence())));
   }
+
+  /** A job that a command would change. */
+  record Previewed(WorkRevision job, String label, Consequence consequence) {}
 
   /** Commands skip purged jobs, except that an unknown effect can still be resolved. */
   private boolean isResolvable(Job job) {

@@ -4,6 +4,7 @@ import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.OPERATOR_COMMAND;
 import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.generated.Tables.WORK_EVENT;
+import static dev.handofffence.generated.Tables.WORK_STATE;
 import static dev.handofffence.internal.query.OperatorSql.BATCH_SCOPES;
 import static dev.handofffence.internal.query.OperatorSql.BATCH_SCOPE_KEY;
 import static dev.handofffence.internal.query.OperatorSql.NO_WORK;
@@ -129,8 +130,20 @@ public final class CommandSql {
    */
   static final Script READ = Script.of(StoreSql.READ, PREVIOUS_COMMANDS, SCOPE_STATE);
 
-  /** Reads the targets as {@link WorkViewSql} does. */
-  static final Statement VIEWS = views();
+  /** The contract, status and code of a job, for a preview. */
+  static final Field<String> LABEL =
+      SessionSettings.function(
+              "concat_ws",
+              SQLDataType.CLOB,
+              inline(" "),
+              WORK_STATE.CONTRACT_NAME,
+              WorkViewSql.status(
+                  WORK_STATE.STATE, WORK_STATE.ATTEMPT, WORK_STATE.DUE_AT, WORK_STATE.NOT_BEFORE),
+              WORK_STATE.CODE)
+          .as("label");
+
+  /** Reads the ID and {@link #LABEL} of each target. */
+  static final Statement LABELS = labels();
 
   /** Inserts the command's audit records, one per target. */
   static final Script RECORD = Script.of(insertCommands());
@@ -140,9 +153,14 @@ public final class CommandSql {
 
   private CommandSql() {}
 
-  private static Statement views() {
+  private static Statement labels() {
     Table<?> job =
-        WorkViewSql.selectJob(SCOPE_KEY, WORK_IDS.field()).limit(inline(1)).asTable("job");
+        select(WORK_STATE.WORK_ID, LABEL)
+            .from(WORK_STATE)
+            .where(WORK_STATE.SCOPE_KEY.eq(SCOPE_KEY))
+            .and(WORK_STATE.WORK_ID.eq(WORK_IDS.field()))
+            .limit(inline(1))
+            .asTable("job");
     return Statement.ofRows(select(job.fields()).from(TARGETS.table(), lateral(job)));
   }
 

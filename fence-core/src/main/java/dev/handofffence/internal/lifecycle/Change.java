@@ -78,6 +78,11 @@ public final class Change {
     return job.id();
   }
 
+  /** Returns the revision that the job had before the change. */
+  public int previousRevision() {
+    return job.revision();
+  }
+
   public boolean isEmpty() {
     return isEmpty;
   }

@@ -172,7 +172,11 @@ final class JobReadSql {
   }
 
   private static Field<Boolean> hasReconciler() {
-    Field<String> contract = field(select(WORK.CONTRACT_NAME).from(WORK).where(isJob(WORK)));
+    Field<String> contract =
+        field(
+            select(CONTRACT.NAME)
+                .from(CONTRACT)
+                .where(CONTRACT.CONTRACT_KEY.eq(DISPATCH.CONTRACT_KEY)));
     return field(
         select(field(contract.eq(any(WORKER.RECONCILERS))))
             .from(WORKER)
@@ -185,17 +189,21 @@ final class JobReadSql {
     var fact = UNMATCHED_OUTCOME;
     Condition isOfContract =
         isTrue(fact.SCOPE_KEY.eq(SCOPE_KEY.field())) // keeps the planner from the primary key
-            .and(fact.CONTRACT_NAME.eq(select(WORK.CONTRACT_NAME).from(WORK).where(isJob(WORK))));
-    return select(fact.fields())
-        .from(fact)
-        .where(isOfContract)
-        .and(fact.PROVIDER_KEY.eq(select(WORK.PROVIDER_KEY).from(WORK).where(isJob(WORK))))
-        .unionAll(
-            select(fact.fields())
-                .from(fact)
-                .where(isOfContract)
-                .and(fact.PROVIDER_KEY.isNull())
-                .and(fact.REFERENCE.eq(REFERENCE.field())));
+            .and(fact.CONTRACT_NAME.eq(WORK.CONTRACT_NAME));
+    Table<?> facts =
+        select(fact.fields())
+            .from(fact)
+            .where(isOfContract)
+            .and(fact.PROVIDER_KEY.eq(WORK.PROVIDER_KEY))
+            .unionAll(
+                select(fact.fields())
+                    .from(fact)
+                    .where(isOfContract)
+                    .and(fact.PROVIDER_KEY.isNull())
+                    .and(fact.REFERENCE.eq(REFERENCE.field())))
+            .offset(inline(0))
+            .asTable("facts");
+    return select(facts.fields()).from(WORK, lateral(facts)).where(isJob(WORK));
   }
 
   static Map<UUID, Job> jobs(Results results) {

@@ -74,8 +74,11 @@ public record OperatorContext(
     return all;
   }
 
-  /** Returns the key of the filter's scope, or the keys of all scopes if the filter has none. */
+  /** Returns the keys of the filter's scope or jobs, or of all scopes if the filter has neither. */
   List<Long> scopeKeys(WorkFilter filter) {
+    if (filter.jobs().isPresent()) {
+      return filter.jobs().get().stream().map(job -> ScopeKey.of(job.scope())).distinct().toList();
+    }
     return filter.scope().isPresent()
         ? List.of(ScopeKey.of(filter.scope().get()))
         : allScopes().stream().map(view -> ScopeKey.of(view.scope())).toList();

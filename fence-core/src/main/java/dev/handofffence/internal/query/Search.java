@@ -182,7 +182,7 @@ public record Search(
     return new Page(matches, next);
   }
 
-  public static WorkRevision toRevision(WorkView work) {
+  static WorkRevision toRevision(WorkView work) {
     return new WorkRevision(work.scope(), work.workId(), work.revision());
   }
 }

@@ -126,7 +126,7 @@ public final class WorkViewSql {
    * Derives the lowercase name of a {@link WorkStatus} from a state of the {@code work_state} view.
    * Every query that lists, filters or counts jobs uses this expression.
    */
-  static Field<String> status(
+  public static Field<String> status(
       Field<String> state, Field<Integer> attempt, Field<Instant> dueAt, Field<Instant> notBefore) {
     return when(state.eq(inline("leased")), inline(Enums.text(WorkStatus.RUNNING)))
         .when(state.eq(inline("suspended")), inline(Enums.text(WorkStatus.NEEDS_ATTENTION)))

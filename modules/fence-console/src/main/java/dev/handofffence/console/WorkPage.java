@@ -1,5 +1,6 @@
 package dev.handofffence.console;
 
+import dev.handofffence.Effect;
 import dev.handofffence.Problem;
 import dev.handofffence.WorkState;
 import dev.handofffence.console.ConsoleUser.Permission;
@@ -11,10 +12,12 @@ import dev.handofffence.operator.WorkDetails;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkHistoryEntry;
 import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.operator.WorkRevision;
 import dev.handofffence.operator.WorkView;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
@@ -125,14 +128,25 @@ final class WorkPage {
     }
     List<Html> choices = new ArrayList<>();
     List<Html> parts = new ArrayList<>();
+    Map<Action, CommandResult> dryRuns = new EnumMap<>(Action.class);
 
     for (Action action : Action.values()) {
       if (action == Action.RESCHEDULE && work.state() != WorkState.READY) {
         continue; // only ready jobs can be rescheduled, so no dry run is needed
       } else if (action == Action.CANCEL && work.state() == WorkState.SUCCEEDED) {
         continue; // a succeeded job is never retried, so a cancellation would change nothing
+      } else if (action == Action.CANCEL && !work.state().isTerminal()) {
+        // This is never refused, and ends the job unless it may have had its effect.
+        choices.add(
+            choice(
+                action,
+                work,
+                work.effect() == Effect.NO ? Consequence.ENDED : Consequence.NOT_SENT));
+        continue;
       }
-      CommandResult dryRun = dryRun(action, work);
+      // A success is refused when a rejection is, and its description needs no consequence.
+      Action tried = action == Action.APPLIED ? Action.REJECTED : action;
+      CommandResult dryRun = dryRuns.computeIfAbsent(tried, each -> dryRun(each, work));
       Optional<Problem> refusal = dryRun.refused().keySet().stream().findAny();
       if (refusal.isEmpty()) {
         dryRun
@@ -235,20 +249,17 @@ final class WorkPage {
   }
 
   /**
-   * Makes a dry run of an action with every option selected, and with placeholders for the result,
-   * start time, reason and actor.
+   * Makes a dry run of an action with every option selected, and with placeholders for the start
+   * time, reason and actor.
    */
   private CommandResult dryRun(Action action, WorkView work) {
     Map<String, String> fields = new HashMap<>();
     fields.put(ActionInput.RUN_AT, "2000-01-01T00:00");
     fields.put(ActionInput.INCLUDE_CANCELED, ActionInput.CHECKED);
     fields.put(ActionInput.INCLUDE_REJECTED, ActionInput.CHECKED);
-    if (!work.resultFormat().equals("none")) {
-      fields.put(ActionInput.RESULT, "0"); // valid as text and JSON
-    }
     return action.execute(
         context.operator().dryRun(),
-        WorkFilter.byId(work.workId()).withScope(work.scope()),
+        WorkFilter.exactly(List.of(new WorkRevision(work.scope(), work.workId(), work.revision()))),
         new ActionInput(fields),
         AuditInfo.reason("-").actor("-"));
   }
