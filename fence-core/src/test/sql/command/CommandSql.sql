@@ -49,6 +49,43 @@ from
     offset 0 rows
   ) as command;
 
+-- CommandSql.LABELS
+select job.work_id, job.label
+from
+  unnest(cast(
+    :target_command_id
+    as varchar[]
+  ), cast(
+    :target_work_id
+    as uuid[]
+  )) with ordinality as target (command_id, work_id, ordinality),
+  lateral (
+    select
+      durable.work_state.work_id,
+      pg_catalog.concat_ws(
+        ' ',
+        durable.work_state.contract_name,
+        case
+          when durable.work_state.state = 'leased' then 'running'
+          when durable.work_state.state = 'suspended' then 'needs_attention'
+          when durable.work_state.state <> 'ready' then durable.work_state.state
+          when durable.work_state.not_before > pg_catalog.statement_timestamp() then 'scheduled'
+          when (
+            durable.work_state.attempt > 0
+            or durable.work_state.due_at > pg_catalog.statement_timestamp()
+          ) then 'retrying'
+          else 'queued'
+        end,
+        durable.work_state.code
+      ) as label
+    from durable.work_state
+    where (
+      durable.work_state.scope_key = :scope_key
+      and durable.work_state.work_id = target.work_id
+    )
+    fetch next 1 rows only
+  ) as job;
+
 -- CommandSql.LOCK_SCOPE[0]
 select pg_catalog.pg_advisory_xact_lock_shared(:scope_key);
 
@@ -122,129 +159,3 @@ where (
 
 -- CommandSql.VALIDATE_JSON
 select pg_catalog.pg_input_is_valid(:text, 'json') as valid_json;
-
--- CommandSql.VIEWS
-select
-  job.work_id,
-  job.provider_key,
-  job.scope_id,
-  job.idempotency_key,
-  job.purged,
-  job.name,
-  job.version,
-  job.provider_safety,
-  job.result_format,
-  job.max_attempts,
-  job.state,
-  job.status,
-  job.is_due,
-  job.reason,
-  job.effect,
-  job.code,
-  job.attempt_code,
-  job.revision,
-  job.attempt,
-  job.ambiguous,
-  job.rejected,
-  job.enqueued_at,
-  job.changed_at,
-  job.due_at,
-  job.not_before,
-  job.repeat_until,
-  job.lease_expires_at,
-  job.deadline_at,
-  job.cancel_requested_at
-from
-  unnest(cast(
-    :target_command_id
-    as varchar[]
-  ), cast(
-    :target_work_id
-    as uuid[]
-  )) with ordinality as target (command_id, work_id, ordinality),
-  lateral (
-    select
-      durable.work_state.work_id,
-      durable.work_state.provider_key,
-      durable.scope.scope_id,
-      durable.work_state.idempotency_key,
-      durable.work_state.purged,
-      durable.contract.name,
-      durable.contract.version,
-      coalesce(
-        (
-          select durable.permit.provider_safety
-          from durable.permit
-          where (
-            durable.permit.scope_key = durable.work_state.scope_key
-            and durable.permit.work_id = durable.work_state.work_id
-            and durable.permit.lease_owner is not null
-          )
-          order by durable.permit.lease_generation desc
-          fetch next 1 rows only
-        ),
-        durable.contract.provider_safety
-      ) as provider_safety,
-      durable.contract.result_format,
-      durable.contract.max_attempts,
-      durable.work_state.state,
-      case
-        when durable.work_state.state = 'leased' then 'running'
-        when durable.work_state.state = 'suspended' then 'needs_attention'
-        when durable.work_state.state <> 'ready' then durable.work_state.state
-        when durable.work_state.not_before > pg_catalog.statement_timestamp() then 'scheduled'
-        when (
-          durable.work_state.attempt > 0
-          or durable.work_state.due_at > pg_catalog.statement_timestamp()
-        ) then 'retrying'
-        else 'queued'
-      end as status,
-      (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
-      durable.work_state.reason,
-      durable.work_state.effect,
-      durable.work_state.code,
-      durable.work_state.attempt_code,
-      durable.work_state.revision,
-      durable.work_state.attempt,
-      durable.work_state.ambiguous,
-      durable.work_state.rejected,
-      durable.work_state.enqueued_at,
-      coalesce(
-        durable.work_state.finished_at,
-        case
-          when durable.work_state.state = 'suspended' then durable.work_state.due_at
-        end,
-        (
-          select coalesce(durable.permit.resolved_at, durable.permit.settled_at, durable.permit.granted_at)
-          from durable.permit
-          where (
-            durable.permit.scope_key = durable.work_state.scope_key
-            and durable.permit.work_id = durable.work_state.work_id
-          )
-          order by durable.permit.lease_generation desc
-          fetch next 1 rows only
-        ),
-        durable.work_state.enqueued_at
-      ) as changed_at,
-      durable.work_state.due_at,
-      durable.work_state.not_before,
-      coalesce(
-        durable.work_state.repeat_until,
-        case
-          when durable.work_state.ambiguous then (durable.work_state.enqueued_at + durable.contract.idempotency_window - durable.contract.attempt_timeout)
-        end
-      ) as repeat_until,
-      durable.work_state.lease_expires_at,
-      durable.work_state.deadline_at,
-      durable.work_state.cancel_requested_at
-    from durable.work_state
-      join durable.contract
-        on durable.contract.contract_key = durable.work_state.contract_key
-      join durable.scope
-        on durable.scope.scope_key = durable.work_state.scope_key
-    where (
-      durable.work_state.scope_key = :scope_key
-      and durable.work_state.work_id = target.work_id
-    )
-    fetch next 1 rows only
-  ) as job;

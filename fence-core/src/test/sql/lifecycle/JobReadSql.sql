@@ -88,23 +88,17 @@ from
       case
         when durable.dispatch.failover_no < 0 then (
           select ((
-            select durable.work.contract_name
-            from durable.work
-            where (
-              durable.work.scope_key = job.scope_key
-              and durable.work.work_id = job.work_id
-            )
+            select durable.contract.name
+            from durable.contract
+            where durable.contract.contract_key = durable.dispatch.contract_key
           ) = any (
             durable.worker.reconcilers
           ))
           from durable.worker
           where (
-            select durable.work.contract_name
-            from durable.work
-            where (
-              durable.work.scope_key = job.scope_key
-              and durable.work.work_id = job.work_id
-            )
+            select durable.contract.name
+            from durable.contract
+            where durable.contract.contract_key = durable.dispatch.contract_key
           ) = any (
             durable.worker.contracts
           )
@@ -364,73 +358,78 @@ from
   )) with ordinality as job (scope_key, work_id, reference, ordinality),
   lateral (
     select
-      durable.unmatched_outcome.recorded_at,
-      durable.unmatched_outcome.check_at,
-      durable.unmatched_outcome.window_start,
-      durable.unmatched_outcome.window_end,
-      durable.unmatched_outcome.scope_key,
-      durable.unmatched_outcome.lease_generation,
-      durable.unmatched_outcome.kind,
-      durable.unmatched_outcome.provider_safety,
-      durable.unmatched_outcome.id,
-      durable.unmatched_outcome.provider_key,
-      durable.unmatched_outcome.contract_name,
-      durable.unmatched_outcome.result_format,
-      durable.unmatched_outcome.source,
-      durable.unmatched_outcome.reference,
-      durable.unmatched_outcome.code,
-      durable.unmatched_outcome.result
-    from durable.unmatched_outcome
+      facts.recorded_at,
+      facts.check_at,
+      facts.window_start,
+      facts.window_end,
+      facts.scope_key,
+      facts.lease_generation,
+      facts.kind,
+      facts.provider_safety,
+      facts.id,
+      facts.provider_key,
+      facts.contract_name,
+      facts.result_format,
+      facts.source,
+      facts.reference,
+      facts.code,
+      facts.result
+    from
+      durable.work,
+      lateral (
+        select
+          durable.unmatched_outcome.recorded_at,
+          durable.unmatched_outcome.check_at,
+          durable.unmatched_outcome.window_start,
+          durable.unmatched_outcome.window_end,
+          durable.unmatched_outcome.scope_key,
+          durable.unmatched_outcome.lease_generation,
+          durable.unmatched_outcome.kind,
+          durable.unmatched_outcome.provider_safety,
+          durable.unmatched_outcome.id,
+          durable.unmatched_outcome.provider_key,
+          durable.unmatched_outcome.contract_name,
+          durable.unmatched_outcome.result_format,
+          durable.unmatched_outcome.source,
+          durable.unmatched_outcome.reference,
+          durable.unmatched_outcome.code,
+          durable.unmatched_outcome.result
+        from durable.unmatched_outcome
+        where (
+          ((durable.unmatched_outcome.scope_key = job.scope_key) is true)
+          and durable.unmatched_outcome.contract_name = durable.work.contract_name
+          and durable.unmatched_outcome.provider_key = durable.work.provider_key
+        )
+        union all
+        select
+          durable.unmatched_outcome.recorded_at,
+          durable.unmatched_outcome.check_at,
+          durable.unmatched_outcome.window_start,
+          durable.unmatched_outcome.window_end,
+          durable.unmatched_outcome.scope_key,
+          durable.unmatched_outcome.lease_generation,
+          durable.unmatched_outcome.kind,
+          durable.unmatched_outcome.provider_safety,
+          durable.unmatched_outcome.id,
+          durable.unmatched_outcome.provider_key,
+          durable.unmatched_outcome.contract_name,
+          durable.unmatched_outcome.result_format,
+          durable.unmatched_outcome.source,
+          durable.unmatched_outcome.reference,
+          durable.unmatched_outcome.code,
+          durable.unmatched_outcome.result
+        from durable.unmatched_outcome
+        where (
+          ((durable.unmatched_outcome.scope_key = job.scope_key) is true)
+          and durable.unmatched_outcome.contract_name = durable.work.contract_name
+          and durable.unmatched_outcome.provider_key is null
+          and durable.unmatched_outcome.reference = job.reference
+        )
+        offset 0 rows
+      ) as facts
     where (
-      ((durable.unmatched_outcome.scope_key = job.scope_key) is true)
-      and durable.unmatched_outcome.contract_name = (
-        select durable.work.contract_name
-        from durable.work
-        where (
-          durable.work.scope_key = job.scope_key
-          and durable.work.work_id = job.work_id
-        )
-      )
-      and durable.unmatched_outcome.provider_key = (
-        select durable.work.provider_key
-        from durable.work
-        where (
-          durable.work.scope_key = job.scope_key
-          and durable.work.work_id = job.work_id
-        )
-      )
-    )
-    union all
-    select
-      durable.unmatched_outcome.recorded_at,
-      durable.unmatched_outcome.check_at,
-      durable.unmatched_outcome.window_start,
-      durable.unmatched_outcome.window_end,
-      durable.unmatched_outcome.scope_key,
-      durable.unmatched_outcome.lease_generation,
-      durable.unmatched_outcome.kind,
-      durable.unmatched_outcome.provider_safety,
-      durable.unmatched_outcome.id,
-      durable.unmatched_outcome.provider_key,
-      durable.unmatched_outcome.contract_name,
-      durable.unmatched_outcome.result_format,
-      durable.unmatched_outcome.source,
-      durable.unmatched_outcome.reference,
-      durable.unmatched_outcome.code,
-      durable.unmatched_outcome.result
-    from durable.unmatched_outcome
-    where (
-      ((durable.unmatched_outcome.scope_key = job.scope_key) is true)
-      and durable.unmatched_outcome.contract_name = (
-        select durable.work.contract_name
-        from durable.work
-        where (
-          durable.work.scope_key = job.scope_key
-          and durable.work.work_id = job.work_id
-        )
-      )
-      and durable.unmatched_outcome.provider_key is null
-      and durable.unmatched_outcome.reference = job.reference
+      durable.work.scope_key = job.scope_key
+      and durable.work.work_id = job.work_id
     )
     offset 0 rows
   ) as found;
