@@ -79,15 +79,18 @@ SELECT w.scope_key, w.work_id, w.contract_key, w.contract_name, w.idempotency_ke
        attempted.code AS attempt_code,
        coalesce(d.rejected, w.rejected, false) AS rejected,
        coalesce(d.revision, w.revision, 0) AS revision,
-       coalesce(d.attempt, (SELECT max(p.attempt) FROM durable.permit p WHERE p.scope_key = w.scope_key AND p.work_id = w.work_id),
-                0) AS attempt,
+       coalesce(d.attempt, CASE WHEN applied.is_last THEN applied.attempt END,
+                (SELECT max(p.attempt) FROM durable.permit p WHERE p.scope_key = w.scope_key AND p.work_id = w.work_id), 0) AS attempt,
+       coalesce(CASE WHEN applied.is_last THEN applied.provider_safety END,
+                (SELECT p.provider_safety FROM durable.permit p WHERE p.scope_key = w.scope_key AND p.work_id = w.work_id AND p.lease_owner IS NOT NULL
+                 ORDER BY p.lease_generation DESC LIMIT 1)) AS declared_safety,
        d.due_at, d.lease_generation, d.lease_owner, d.lease_expires_at,
        coalesce(d.deadline_at, w.deadline_at) AS deadline_at, coalesce(d.not_before, w.not_before) AS not_before,
        d.repeat_until, coalesce(d.cancel_requested_at, w.cancel_requested_at) AS cancel_requested_at,
-       d.ambiguous IS TRUE AS ambiguous, d.epoch_no, w.finished_at
+       d.ambiguous IS TRUE AS ambiguous, d.epoch_no, coalesce(w.finished_at, CASE WHEN applied.is_last THEN applied.settled_at END) AS finished_at
 FROM durable.finished_work w
          LEFT JOIN LATERAL (SELECT * FROM durable.unfinished_work d WHERE d.scope_key = w.scope_key AND d.work_id = w.work_id OFFSET 0) d ON true
-         LEFT JOIN LATERAL (SELECT 'succeeded' AS state, p.reference
+         LEFT JOIN LATERAL (SELECT 'succeeded' AS state, p.reference, p.attempt, p.provider_safety, p.settled_at, p.resolved_at IS NULL AS is_last
                             FROM durable.permit p
                             WHERE d.work_id IS NULL AND w.final_state IS NULL
                               AND p.scope_key = w.scope_key AND p.work_id = w.work_id AND p.state = 'applied'

@@ -92,20 +92,7 @@ from
       durable.work_state.purged,
       durable.contract.name,
       durable.contract.version,
-      coalesce(
-        (
-          select durable.permit.provider_safety
-          from durable.permit
-          where (
-            durable.permit.scope_key = durable.work_state.scope_key
-            and durable.permit.work_id = durable.work_state.work_id
-            and durable.permit.lease_owner is not null
-          )
-          order by durable.permit.lease_generation desc
-          fetch next 1 rows only
-        ),
-        durable.contract.provider_safety
-      ) as provider_safety,
+      coalesce(durable.work_state.declared_safety, durable.contract.provider_safety) as provider_safety,
       durable.contract.result_format,
       durable.contract.max_attempts,
       durable.work_state.state,

@@ -136,20 +136,7 @@ from (
       durable.work_state.purged,
       durable.contract.name,
       durable.contract.version,
-      coalesce(
-        (
-          select durable.permit.provider_safety
-          from durable.permit
-          where (
-            durable.permit.scope_key = durable.work_state.scope_key
-            and durable.permit.work_id = durable.work_state.work_id
-            and durable.permit.lease_owner is not null
-          )
-          order by durable.permit.lease_generation desc
-          fetch next 1 rows only
-        ),
-        durable.contract.provider_safety
-      ) as provider_safety,
+      coalesce(durable.work_state.declared_safety, durable.contract.provider_safety) as provider_safety,
       durable.contract.result_format,
       durable.contract.max_attempts,
       durable.work_state.state,
@@ -365,20 +352,7 @@ from (
       durable.work_state.purged,
       durable.contract.name,
       durable.contract.version,
-      coalesce(
-        (
-          select durable.permit.provider_safety
-          from durable.permit
-          where (
-            durable.permit.scope_key = durable.work_state.scope_key
-            and durable.permit.work_id = durable.work_state.work_id
-            and durable.permit.lease_owner is not null
-          )
-          order by durable.permit.lease_generation desc
-          fetch next 1 rows only
-        ),
-        durable.contract.provider_safety
-      ) as provider_safety,
+      coalesce(durable.work_state.declared_safety, durable.contract.provider_safety) as provider_safety,
       durable.contract.result_format,
       durable.contract.max_attempts,
       durable.work_state.state,
@@ -581,20 +555,7 @@ from (
       durable.work_state.purged,
       durable.contract.name,
       durable.contract.version,
-      coalesce(
-        (
-          select durable.permit.provider_safety
-          from durable.permit
-          where (
-            durable.permit.scope_key = durable.work_state.scope_key
-            and durable.permit.work_id = durable.work_state.work_id
-            and durable.permit.lease_owner is not null
-          )
-          order by durable.permit.lease_generation desc
-          fetch next 1 rows only
-        ),
-        durable.contract.provider_safety
-      ) as provider_safety,
+      coalesce(durable.work_state.declared_safety, durable.contract.provider_safety) as provider_safety,
       durable.contract.result_format,
       durable.contract.max_attempts,
       durable.work_state.state,
@@ -797,20 +758,7 @@ from (
       durable.work_state.purged,
       durable.contract.name,
       durable.contract.version,
-      coalesce(
-        (
-          select durable.permit.provider_safety
-          from durable.permit
-          where (
-            durable.permit.scope_key = durable.work_state.scope_key
-            and durable.permit.work_id = durable.work_state.work_id
-            and durable.permit.lease_owner is not null
-          )
-          order by durable.permit.lease_generation desc
-          fetch next 1 rows only
-        ),
-        durable.contract.provider_safety
-      ) as provider_safety,
+      coalesce(durable.work_state.declared_safety, durable.contract.provider_safety) as provider_safety,
       durable.contract.result_format,
       durable.contract.max_attempts,
       durable.work_state.state,
@@ -1014,20 +962,7 @@ from (
       durable.work_state.purged,
       durable.contract.name,
       durable.contract.version,
-      coalesce(
-        (
-          select durable.permit.provider_safety
-          from durable.permit
-          where (
-            durable.permit.scope_key = durable.work_state.scope_key
-            and durable.permit.work_id = durable.work_state.work_id
-            and durable.permit.lease_owner is not null
-          )
-          order by durable.permit.lease_generation desc
-          fetch next 1 rows only
-        ),
-        durable.contract.provider_safety
-      ) as provider_safety,
+      coalesce(durable.work_state.declared_safety, durable.contract.provider_safety) as provider_safety,
       durable.contract.result_format,
       durable.contract.max_attempts,
       durable.work_state.state,
@@ -1230,20 +1165,7 @@ from (
       durable.work_state.purged,
       durable.contract.name,
       durable.contract.version,
-      coalesce(
-        (
-          select durable.permit.provider_safety
-          from durable.permit
-          where (
-            durable.permit.scope_key = durable.work_state.scope_key
-            and durable.permit.work_id = durable.work_state.work_id
-            and durable.permit.lease_owner is not null
-          )
-          order by durable.permit.lease_generation desc
-          fetch next 1 rows only
-        ),
-        durable.contract.provider_safety
-      ) as provider_safety,
+      coalesce(durable.work_state.declared_safety, durable.contract.provider_safety) as provider_safety,
       durable.contract.result_format,
       durable.contract.max_attempts,
       durable.work_state.state,
@@ -1443,20 +1365,7 @@ from (
       durable.work_state.purged,
       durable.contract.name,
       durable.contract.version,
-      coalesce(
-        (
-          select durable.permit.provider_safety
-          from durable.permit
-          where (
-            durable.permit.scope_key = durable.work_state.scope_key
-            and durable.permit.work_id = durable.work_state.work_id
-            and durable.permit.lease_owner is not null
-          )
-          order by durable.permit.lease_generation desc
-          fetch next 1 rows only
-        ),
-        durable.contract.provider_safety
-      ) as provider_safety,
+      coalesce(durable.work_state.declared_safety, durable.contract.provider_safety) as provider_safety,
       durable.contract.result_format,
       durable.contract.max_attempts,
       durable.work_state.state,
@@ -1678,20 +1587,7 @@ from (
       durable.work_state.purged,
       durable.contract.name,
       durable.contract.version,
-      coalesce(
-        (
-          select durable.permit.provider_safety
-          from durable.permit
-          where (
-            durable.permit.scope_key = durable.work_state.scope_key
-            and durable.permit.work_id = durable.work_state.work_id
-            and durable.permit.lease_owner is not null
-          )
-          order by durable.permit.lease_generation desc
-          fetch next 1 rows only
-        ),
-        durable.contract.provider_safety
-      ) as provider_safety,
+      coalesce(durable.work_state.declared_safety, durable.contract.provider_safety) as provider_safety,
       durable.contract.result_format,
       durable.contract.max_attempts,
       durable.work_state.state,
@@ -1897,20 +1793,7 @@ from (
       durable.work_state.purged,
       durable.contract.name,
       durable.contract.version,
-      coalesce(
-        (
-          select durable.permit.provider_safety
-          from durable.permit
-          where (
-            durable.permit.scope_key = durable.work_state.scope_key
-            and durable.permit.work_id = durable.work_state.work_id
-            and durable.permit.lease_owner is not null
-          )
-          order by durable.permit.lease_generation desc
-          fetch next 1 rows only
-        ),
-        durable.contract.provider_safety
-      ) as provider_safety,
+      coalesce(durable.work_state.declared_safety, durable.contract.provider_safety) as provider_safety,
       durable.contract.result_format,
       durable.contract.max_attempts,
       durable.work_state.state,
@@ -2113,20 +1996,7 @@ from (
       durable.work_state.purged,
       durable.contract.name,
       durable.contract.version,
-      coalesce(
-        (
-          select durable.permit.provider_safety
-          from durable.permit
-          where (
-            durable.permit.scope_key = durable.work_state.scope_key
-            and durable.permit.work_id = durable.work_state.work_id
-            and durable.permit.lease_owner is not null
-          )
-          order by durable.permit.lease_generation desc
-          fetch next 1 rows only
-        ),
-        durable.contract.provider_safety
-      ) as provider_safety,
+      coalesce(durable.work_state.declared_safety, durable.contract.provider_safety) as provider_safety,
       durable.contract.result_format,
       durable.contract.max_attempts,
       durable.work_state.state,
@@ -2391,20 +2261,7 @@ from (
       durable.work_state.purged,
       durable.contract.name,
       durable.contract.version,
-      coalesce(
-        (
-          select durable.permit.provider_safety
-          from durable.permit
-          where (
-            durable.permit.scope_key = durable.work_state.scope_key
-            and durable.permit.work_id = durable.work_state.work_id
-            and durable.permit.lease_owner is not null
-          )
-          order by durable.permit.lease_generation desc
-          fetch next 1 rows only
-        ),
-        durable.contract.provider_safety
-      ) as provider_safety,
+      coalesce(durable.work_state.declared_safety, durable.contract.provider_safety) as provider_safety,
       durable.contract.result_format,
       durable.contract.max_attempts,
       durable.work_state.state,
@@ -2625,20 +2482,7 @@ from (
       durable.work_state.purged,
       durable.contract.name,
       durable.contract.version,
-      coalesce(
-        (
-          select durable.permit.provider_safety
-          from durable.permit
-          where (
-            durable.permit.scope_key = durable.work_state.scope_key
-            and durable.permit.work_id = durable.work_state.work_id
-            and durable.permit.lease_owner is not null
-          )
-          order by durable.permit.lease_generation desc
-          fetch next 1 rows only
-        ),
-        durable.contract.provider_safety
-      ) as provider_safety,
+      coalesce(durable.work_state.declared_safety, durable.contract.provider_safety) as provider_safety,
       durable.contract.result_format,
       durable.contract.max_attempts,
       durable.work_state.state,
@@ -2841,20 +2685,7 @@ from (
       durable.work_state.purged,
       durable.contract.name,
       durable.contract.version,
-      coalesce(
-        (
-          select durable.permit.provider_safety
-          from durable.permit
-          where (
-            durable.permit.scope_key = durable.work_state.scope_key
-            and durable.permit.work_id = durable.work_state.work_id
-            and durable.permit.lease_owner is not null
-          )
-          order by durable.permit.lease_generation desc
-          fetch next 1 rows only
-        ),
-        durable.contract.provider_safety
-      ) as provider_safety,
+      coalesce(durable.work_state.declared_safety, durable.contract.provider_safety) as provider_safety,
       durable.contract.result_format,
       durable.contract.max_attempts,
       durable.work_state.state,

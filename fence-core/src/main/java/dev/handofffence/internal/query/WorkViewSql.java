@@ -76,10 +76,7 @@ public final class WorkViewSql {
 
   /** The declaration of the last attempt, or else the one with which the job was enqueued. */
   private static final Field<dev.handofffence.generated.enums.ProviderSafety> PROVIDER_SAFETY =
-      coalesce(
-              fromLatestPermit(PERMIT.PROVIDER_SAFETY, PERMIT.LEASE_OWNER.isNotNull()),
-              CONTRACT.PROVIDER_SAFETY)
-          .as(CONTRACT.PROVIDER_SAFETY);
+      coalesce(WORK_STATE.DECLARED_SAFETY, CONTRACT.PROVIDER_SAFETY).as(CONTRACT.PROVIDER_SAFETY);
 
   static final Field<String> STATUS =
       status(WORK_STATE.STATE, WORK_STATE.ATTEMPT, WORK_STATE.DUE_AT, WORK_STATE.NOT_BEFORE)
