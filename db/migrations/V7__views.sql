@@ -63,8 +63,7 @@ SELECT w.scope_key, w.work_id, w.contract_key, w.contract_name, w.idempotency_ke
        (w.final_state IS NOT NULL OR w.effect <> 'yes') AND w.payload IS NOT NULL AS unsuccessful
 FROM durable.work w,
      durable.timeline t,
-     LATERAL (SELECT (w.effect = 'no' AND w.final_state <> 'succeeded'
-         AND (w.epoch_no <> t.epoch_no OR w.failover_no < t.lossy_failover_no)) IS TRUE AS may_have_loss) l;
+     LATERAL (SELECT (w.effect = 'no' AND (w.epoch_no <> t.epoch_no OR w.failover_no < t.lossy_failover_no)) IS TRUE AS may_have_loss) l;
 
 COMMENT ON VIEW durable.finished_work IS 'The work table with the current effect of finished jobs. Other jobs have nulls.';
 

@@ -422,9 +422,10 @@ final class Ledger {
    * attempts began after everything that had been reported before the loss.
    */
   private List<Fact> possibleOrigins(Fact success) {
+    int reportedAt = success.source() == Source.WORKER ? position(success) : success.revision();
     return requests.stream()
         .filter(request -> request.reference() == null)
-        .filter(request -> !request.isLoss() || request.revision() < success.revision())
+        .filter(request -> !request.isLoss() || request.revision() < reportedAt)
         .toList();
   }
 
@@ -460,7 +461,16 @@ final class Ledger {
         && attempts()
             .filter(later -> later.is(ACCEPTED) && isSameOperation(rejection, later))
             .filter(later -> later.generation() > first.get().generation())
-            .anyMatch(later -> position(later) > rejection.revision());
+            .anyMatch(later -> canBeOlder(rejection, later));
+  }
+
+  /** When a webhook or a late report arrives says nothing about which attempt it concerns. */
+  private boolean canBeOlder(Fact rejection, Fact attempt) {
+    return switch (rejection.source()) {
+      case APPLICATION -> true;
+      case WORKER -> rejection.generation() < attempt.generation();
+      case RECONCILER, OPERATOR, STORE -> rejection.revision() < position(attempt);
+    };
   }
 
   /** Returns the reported successes, except those that an operator has since ruled out. */

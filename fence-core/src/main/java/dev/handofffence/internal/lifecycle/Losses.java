@@ -4,6 +4,7 @@ import static dev.handofffence.internal.lifecycle.Instants.earliest;
 import static dev.handofffence.internal.lifecycle.Instants.latest;
 import static dev.handofffence.internal.lifecycle.Instants.reaches;
 
+import dev.handofffence.Effect;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkState;
 import dev.handofffence.internal.lifecycle.Timeline.Failover;
@@ -66,7 +67,7 @@ final class Losses {
 
   /** Adds the loss of a restore, which is assumed to have preceded an epoch rotation. */
   void addRotation() {
-    if (job.hasOldEpoch() && !row.is(WorkState.SUCCEEDED)) {
+    if (job.hasOldEpoch() && !hasSucceeded()) {
       add(Fact.Kind.LOST, declared.startingAt(job.identity.enqueuedAt()), 0, job.now());
     }
   }
@@ -88,10 +89,15 @@ final class Losses {
     }
   }
 
+  /** Whether the job has succeeded, and no operator has ruled out the effect since. */
+  private boolean hasSucceeded() {
+    return row.is(WorkState.SUCCEEDED) && row.effect != Effect.NO;
+  }
+
   /** Applies to a job that existed before the failover. */
   private void addIfItCouldHaveRun(Failover failover) {
     boolean couldHaveRun;
-    if (row.is(WorkState.SUCCEEDED) || row.reason == SuspendReason.SCOPE_DISABLED) {
+    if (hasSucceeded() || row.reason == SuspendReason.SCOPE_DISABLED) {
       couldHaveRun = false;
     } else if (job.isFinished() || row.is(WorkState.LEASED)) {
       couldHaveRun = true; // a finished job may have been retried

@@ -31,7 +31,9 @@ import org.junit.jupiter.params.provider.EnumSource;
  *
  * <p>Some reports have an order of their own, which is part of what they say. A lookup or an answer
  * covers only the requests that had ended before it, and an operator has seen everything that came
- * before. All other orders must give the same effect and the same open operation.
+ * before. A loss stands for attempts that began after every stored report, so it cannot be the
+ * cause of an earlier success. All other orders must give the same effect and the same open
+ * operation.
  */
 @Tag("slow")
 class ArrivalOrderTest {
@@ -154,10 +156,18 @@ class ArrivalOrderTest {
     private String reportsInTheirOwnOrder() {
       StringBuilder key = new StringBuilder();
       List<Character> unordered = new ArrayList<>();
-      for (Step step : steps) {
+      for (int index = 0; index < steps.size(); index++) {
+        Step step = steps.get(index);
         if (step.type == Type.OPERATOR) {
           unordered.stream().sorted().forEach(key::append);
           unordered.clear();
+        }
+        if (step.type == Type.LOSS) {
+          steps.subList(0, index).stream()
+              .filter(earlier -> earlier.type == Type.WEBHOOK && earlier.kind == APPLIED)
+              .map(Step::code)
+              .sorted()
+              .forEach(key::append);
         }
         if (step.isOrdered()) {
           key.append(step.code());
