@@ -151,6 +151,7 @@ class CliSecurityTest {
       WorkQueue.of(PostgresServer.shared().superuser(shell.database))
           .enqueueAndCommit(CHARGE.request("order-1", "a note"));
       shell.sql("UPDATE durable.contract SET name = 'forged' || chr(27)");
+      shell.sql("UPDATE durable.work SET contract_name = 'forged' || chr(27)");
 
       String preview = shell.fence("work cancel --all --dry-run --reason test".split(" ")).out();
       String knownContracts = shell.fence("stats", "--contract", "unknown").err();

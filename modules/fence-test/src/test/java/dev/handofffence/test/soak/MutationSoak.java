@@ -1,9 +1,11 @@
 package dev.handofffence.test.soak;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
@@ -15,17 +17,20 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Verifies that the soak test ({@link LedgerSoak}) can find bugs. Each {@link Mutation} adds a
- * deliberate bug to the library, and a single iteration ({@link Round}) must detect it. To run only
- * some mutations, set {@code -Dsoak.mutation} to a regular expression that matches their names.
+ * deliberate bug to the library, and one of five iterations ({@link Round}) must detect it. To run
+ * only some mutations, set {@code -Dsoak.mutation} to a regular expression that matches their
+ * names.
  */
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 class MutationSoak {
 
-  /**
-   * The default seed is fixed, because many rounds never reach the cases that {@code
-   * NO_REPLAY_PERIOD} and {@code NO_LOSS_INTERVAL} break. This seed's round reaches them.
-   */
   private static final long SEED = Long.getLong("soak.seed", 2);
+
+  /**
+   * Many rounds never reach the cases that {@code NO_REPLAY_PERIOD} and {@code NO_LOSS_INTERVAL}
+   * break, and a seed does not fix the interleaving of threads.
+   */
+  private static final int MAX_ROUNDS = 5;
 
   @Test
   void unchangedLibrary_passesTheRound() {
@@ -36,9 +41,18 @@ class MutationSoak {
   @EnumSource
   void mutation_failsTheRound(Mutation mutation, @TempDir Path classes) throws Exception {
     assumeTrue(mutation.name().matches(System.getProperty("soak.mutation", ".*")));
-    Throwable failure = catchThrowable(mutation.simulation(classes, SEED)::run);
+    Throwable failure = null;
+    for (int round = 0; round < MAX_ROUNDS && failure == null; round++) {
+      Path directory = Files.createDirectory(classes.resolve("round" + round));
+      failure = catchThrowable(mutation.simulation(directory, SEED + round)::run);
+    }
     assertThat(failure).as("%s", mutation).hasMessageStartingWith(Oracle.VIOLATION);
     Simulation.report(
-        mutation + ": " + String.valueOf(failure.getMessage()).lines().findFirst().orElseThrow());
+        mutation
+            + ": "
+            + String.valueOf(requireNonNull(failure).getMessage())
+                .lines()
+                .findFirst()
+                .orElseThrow());
   }
 }
