@@ -436,7 +436,8 @@ from
 
 -- JobReadSql.WORK_ROWS
 select
-  job.work_id as job_id,
+  found.job_id,
+  found.position,
   found.enqueued_at,
   found.scope_key,
   found.finished_at,
@@ -456,57 +457,111 @@ select
   found.provider_key,
   found.contract_name,
   found.code,
-  found.contract_key,
-  found.name,
-  found.version,
-  found.payload_format,
-  found.result_format,
-  found.provider_safety,
-  found.max_attempts,
-  found.retry_initial,
-  found.retry_maximum,
-  found.max_age,
-  found.attempt_offsets,
-  found.lease_duration,
-  found.attempt_timeout,
-  found.idempotency_window,
-  found.retry_jitter,
+  found.job_contract_key,
   found.is_purged,
   found.is_disabled,
-  found.has_callback,
-  found.awaits_callback
-from
-  unnest(cast(
-    :job_scope_key
-    as bigint[]
-  ), cast(
-    :job_work_id
-    as uuid[]
-  ), cast(
-    :job_reference
-    as text[]
-  )) with ordinality as job (scope_key, work_id, reference, ordinality),
-  lateral (
+  found.awaits_callback,
+  c.contract_key,
+  c.name,
+  c.version,
+  c.payload_format,
+  c.result_format,
+  c.provider_safety,
+  c.max_attempts,
+  c.retry_initial,
+  c.retry_maximum,
+  c.max_age,
+  c.attempt_offsets,
+  c.lease_duration,
+  c.attempt_timeout,
+  c.idempotency_window,
+  c.retry_jitter,
+  c.has_callback
+from (
+  select
+    job.work_id as job_id,
+    row_number() over (partition by w.job_contract_key) as position,
+    w.enqueued_at,
+    w.scope_key,
+    w.finished_at,
+    w.deadline_at,
+    w.not_before,
+    w.cancel_requested_at,
+    w.revision,
+    w.epoch_no,
+    w.failover_no,
+    w.final_state,
+    w.effect,
+    w.rank,
+    w.rejected,
+    w.yes_reported,
+    w.reference,
+    w.work_id,
+    w.provider_key,
+    w.contract_name,
+    w.code,
+    w.job_contract_key,
+    w.is_purged,
+    w.is_disabled,
+    w.awaits_callback
+  from
+    unnest(cast(
+      :job_scope_key
+      as bigint[]
+    ), cast(
+      :job_work_id
+      as uuid[]
+    ), cast(
+      :job_reference
+      as text[]
+    )) with ordinality as job (scope_key, work_id, reference, ordinality),
+    lateral (
+      select
+        durable.work.enqueued_at,
+        durable.work.scope_key,
+        durable.work.finished_at,
+        durable.work.deadline_at,
+        durable.work.not_before,
+        durable.work.cancel_requested_at,
+        durable.work.revision,
+        durable.work.epoch_no,
+        durable.work.failover_no,
+        durable.work.final_state,
+        durable.work.effect,
+        durable.work.rank,
+        durable.work.rejected,
+        durable.work.yes_reported,
+        durable.work.reference,
+        durable.work.work_id,
+        durable.work.provider_key,
+        durable.work.contract_name,
+        durable.work.code,
+        durable.work.contract_key as job_contract_key,
+        (durable.work.payload is null) as is_purged,
+        (
+          select (durable.scope.disabled_at is not null)
+          from durable.scope
+          where durable.scope.scope_key = durable.work.scope_key
+        ) as is_disabled,
+        ((
+          select 1 as one
+          from durable.completion_event
+          where (
+            durable.completion_event.scope_key = job.scope_key
+            and durable.completion_event.work_id = job.work_id
+          )
+          fetch next 1 rows only
+        ) is not null) as awaits_callback
+      from durable.work
+      where (
+        durable.work.scope_key = job.scope_key
+        and durable.work.work_id = job.work_id
+      )
+      offset 0 rows
+    ) as w
+) as found
+  left outer join lateral (
     select
-      durable.work.enqueued_at,
-      durable.work.scope_key,
-      durable.work.finished_at,
-      durable.work.deadline_at,
-      durable.work.not_before,
-      durable.work.cancel_requested_at,
-      durable.work.revision,
-      durable.work.epoch_no,
-      durable.work.failover_no,
-      durable.work.final_state,
-      durable.work.effect,
-      durable.work.rank,
-      durable.work.rejected,
-      durable.work.yes_reported,
-      durable.work.reference,
-      durable.work.work_id,
-      durable.work.provider_key,
-      durable.work.contract_name,
-      durable.work.code,
       durable.contract.contract_key,
       durable.contract.name,
       durable.contract.version,
@@ -522,32 +577,16 @@ from
       durable.contract.attempt_timeout,
       durable.contract.idempotency_window,
       durable.contract.retry_jitter,
-      (durable.work.payload is null) as is_purged,
-      (
-        select (durable.scope.disabled_at is not null)
-        from durable.scope
-        where durable.scope.scope_key = durable.work.scope_key
-      ) as is_disabled,
       (((
         select (durable.callback.declared_at is null)
         from durable.callback
-        where durable.callback.contract_name = durable.work.contract_name
-      )) is not true) as has_callback,
-      ((
-        select 1 as one
-        from durable.completion_event
-        where (
-          durable.completion_event.scope_key = job.scope_key
-          and durable.completion_event.work_id = job.work_id
-        )
-        fetch next 1 rows only
-      ) is not null) as awaits_callback
-    from durable.work
-      join durable.contract
-        on durable.contract.contract_key = durable.work.contract_key
+        where durable.callback.contract_name = durable.contract.name
+      )) is not true) as has_callback
+    from durable.contract
     where (
-      durable.work.scope_key = job.scope_key
-      and durable.work.work_id = job.work_id
+      durable.contract.contract_key = found.job_contract_key
+      and found.position = 1
     )
     offset 0 rows
-  ) as found;
+  ) as c
+    on true;

@@ -3,12 +3,12 @@ package dev.handofffence.internal.lifecycle;
 import dev.handofffence.Effect;
 import dev.handofffence.WorkState;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.stream.Stream;
 
 /** Everything that the rules need to know about one job, as read at one time. Immutable. */
 public final class Job {
@@ -156,10 +156,12 @@ public final class Job {
 
   /** Returns the ledger of the stored outcomes, with the given permits and additional facts. */
   Ledger ledger(List<Permit> permits, List<Fact> added) {
-    Stream<Fact> stored = Stream.concat(purgedFacts(), facts.outcomes().stream());
-    List<Fact> all = Stream.concat(stored, added.stream()).toList();
-    Ledger ledger =
-        new Ledger(permits, all.stream().filter(timeline()::supports).toList(), enqueued());
+    List<Fact> all = new ArrayList<>(purgedFacts());
+    all.addAll(facts.outcomes());
+    all.addAll(added);
+    List<Fact> supported = new ArrayList<>(all);
+    supported.removeIf(fact -> !timeline().supports(fact));
+    Ledger ledger = new Ledger(permits, supported, enqueued());
     if (row.effect != Effect.YES || ledger.effect() == Effect.YES) {
       return ledger;
     }
@@ -168,19 +170,19 @@ public final class Job {
   }
 
   /** Stands in for the facts that retention has removed, of which only the conclusion remains. */
-  private Stream<Fact> purgedFacts() {
+  private List<Fact> purgedFacts() {
     boolean wasApplied = row.effect == Effect.YES;
     boolean wasOpen =
         row.effect == Effect.UNKNOWN
             && facts.outcomes().stream().noneMatch(fact -> fact.is(Fact.Kind.APPLIED));
     if (!isPurged() || !(wasApplied || wasOpen)) {
-      return Stream.empty();
+      return List.of();
     }
     Fact.Kind kind = wasApplied ? Fact.Kind.APPLIED : Fact.Kind.UNANSWERED;
-    return Stream.of(new Fact(kind, Fact.Source.WORKER, 0, 0, null, null, null, enqueued(), 0));
+    return List.of(new Fact(kind, Fact.Source.WORKER, 0, 0, null, null, null, enqueued(), 0));
   }
 
-  private Declaration enqueued() {
+  Declaration enqueued() {
     return Declaration.of(policy().safety(), policy().window(), identity.enqueuedAt());
   }
 }

@@ -19,6 +19,7 @@ import dev.handofffence.operator.PermitState;
 import dev.handofffence.operator.SuspendReason;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -33,27 +34,27 @@ import org.jspecify.annotations.Nullable;
 final class JobDecoder {
   private JobDecoder() {}
 
-  static Job.Identity identity(Row work) {
-    Long[] offsets = work.get(CONTRACT.ATTEMPT_OFFSETS);
+  static Job.Identity identity(Row work, Row contract) {
+    Long[] offsets = contract.get(CONTRACT.ATTEMPT_OFFSETS);
     Policy policy =
         new Policy(
-            work.get(CONTRACT.RESULT_FORMAT),
-            Enums.of(ProviderSafety.class, work.get(CONTRACT.PROVIDER_SAFETY)),
-            work.get(CONTRACT.IDEMPOTENCY_WINDOW),
-            work.get(CONTRACT.MAX_ATTEMPTS),
-            work.get(CONTRACT.RETRY_INITIAL),
-            work.get(CONTRACT.RETRY_MAXIMUM),
-            work.get(CONTRACT.RETRY_JITTER),
-            work.get(CONTRACT.MAX_AGE),
+            contract.get(CONTRACT.RESULT_FORMAT),
+            Enums.of(ProviderSafety.class, contract.get(CONTRACT.PROVIDER_SAFETY)),
+            contract.get(CONTRACT.IDEMPOTENCY_WINDOW),
+            contract.get(CONTRACT.MAX_ATTEMPTS),
+            contract.get(CONTRACT.RETRY_INITIAL),
+            contract.get(CONTRACT.RETRY_MAXIMUM),
+            contract.get(CONTRACT.RETRY_JITTER),
+            contract.get(CONTRACT.MAX_AGE),
             offsets == null
                 ? List.of()
                 : Stream.of(offsets).map(each -> Duration.of(each, ChronoUnit.MICROS)).toList(),
-            work.get(CONTRACT.LEASE_DURATION),
-            work.get(CONTRACT.ATTEMPT_TIMEOUT));
+            contract.get(CONTRACT.LEASE_DURATION),
+            contract.get(CONTRACT.ATTEMPT_TIMEOUT));
     return new Job.Identity(
         work.get(WORK.SCOPE_KEY),
         work.get(WORK.WORK_ID),
-        work.get(CONTRACT.CONTRACT_KEY),
+        contract.get(CONTRACT.CONTRACT_KEY),
         policy,
         work.get(WORK.ENQUEUED_AT));
   }
@@ -128,29 +129,33 @@ final class JobDecoder {
   }
 
   static Job.Facts facts(
-      Row work,
+      Row contract,
       List<Row> permits,
       Predicate<Row> handedOff,
       List<Row> outcomes,
       List<Row> unmatched) {
     Map<UUID, Fact> waiting = new LinkedHashMap<>();
-    for (Row row : sorted(unmatched, UNMATCHED_OUTCOME.RECORDED_AT).toList()) {
+    for (Row row : sorted(unmatched, UNMATCHED_OUTCOME.RECORDED_AT)) {
       Fact fact = fact(row, 0, 0);
       boolean isReadable =
-          row.get(UNMATCHED_OUTCOME.RESULT_FORMAT).equals(work.get(CONTRACT.RESULT_FORMAT));
+          row.get(UNMATCHED_OUTCOME.RESULT_FORMAT).equals(contract.get(CONTRACT.RESULT_FORMAT));
       waiting.put(row.get(UNMATCHED_OUTCOME.ID), isReadable ? fact : fact.withoutResult());
     }
-    return new Job.Facts(
-        sorted(permits, PERMIT.LEASE_GENERATION)
-            .filter(row -> row.get(PERMIT.LEASE_OWNER) != null)
-            .map(row -> permit(row, handedOff.test(row)))
-            .toList(),
-        sorted(outcomes, OUTCOME.ENTRY).map(JobDecoder::outcome).toList(),
-        waiting);
+    List<Permit> granted = new ArrayList<>();
+    for (Row row : sorted(permits, PERMIT.LEASE_GENERATION)) {
+      if (row.get(PERMIT.LEASE_OWNER) != null) {
+        granted.add(permit(row, handedOff.test(row)));
+      }
+    }
+    List<Fact> reported = new ArrayList<>();
+    sorted(outcomes, OUTCOME.ENTRY).forEach(row -> reported.add(outcome(row)));
+    return new Job.Facts(List.copyOf(granted), List.copyOf(reported), waiting);
   }
 
-  private static <T extends Comparable<T>> Stream<Row> sorted(List<Row> rows, Field<T> column) {
-    return rows.stream().sorted(Comparator.comparing(row -> row.get(column)));
+  private static <T extends Comparable<T>> List<Row> sorted(List<Row> rows, Field<T> column) {
+    List<Row> sorted = new ArrayList<>(rows);
+    sorted.sort(Comparator.comparing(row -> row.get(column)));
+    return sorted;
   }
 
   private static PermitState state(Row permit) {

@@ -13,15 +13,19 @@ import static dev.handofffence.generated.Tables.TIMELINE;
 import static dev.handofffence.generated.Tables.UNMATCHED_OUTCOME;
 import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.generated.Tables.WORKER;
+import static dev.handofffence.internal.sql.Columns.column;
 import static dev.handofffence.internal.sql.Columns.sameColumn;
 import static dev.handofffence.internal.sql.Conditions.isTrue;
+import static java.util.Objects.requireNonNull;
 import static org.jooq.impl.DSL.any;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.lateral;
 import static org.jooq.impl.DSL.noCondition;
+import static org.jooq.impl.DSL.rowNumber;
 import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.selectOne;
+import static org.jooq.impl.DSL.trueCondition;
 import static org.jooq.impl.DSL.when;
 
 import dev.handofffence.internal.sql.ArrayColumn;
@@ -33,6 +37,7 @@ import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -76,12 +81,16 @@ final class JobReadSql {
                   .where(SCOPE.SCOPE_KEY.eq(WORK.SCOPE_KEY)))
           .as("is_disabled");
   private static final Field<Boolean> HAS_CALLBACK =
-      field(CallbackSql.mayHaveCallback(WORK.CONTRACT_NAME)).as("has_callback");
+      field(CallbackSql.mayHaveCallback(CONTRACT.NAME)).as("has_callback");
+  private static final Field<Long> CONTRACT_KEY = WORK.CONTRACT_KEY.as("job_contract_key");
   private static final Field<Boolean> AWAITS_CALLBACK =
       field(isNotEmpty(COMPLETION_EVENT, noCondition())).as("awaits_callback");
 
-  /** The jobs' {@code work} rows with their contracts. */
-  private static final Statement WORK_ROWS = forEachJob(workRows());
+  /**
+   * The jobs' {@code work} rows. Only one row of each contract has the contract's columns, which
+   * are expensive to decode.
+   */
+  private static final Statement WORK_ROWS = workRows();
 
   /** Whether the most recently active worker of the contract has a reconciler. */
   private static final Field<Boolean> HAS_RECONCILER =
@@ -158,17 +167,38 @@ final class JobReadSql {
     return Statement.ofRows(select(ID).select(rows.fields()).from(KEYS.table(), lateral(rows)));
   }
 
-  private static SelectLimitStep<?> workRows() {
+  private static Statement workRows() {
     Set<Field<?>> omitted =
         Set.of(
             WORK.PAYLOAD, WORK.HEADERS, WORK.FINGERPRINT, WORK.IDEMPOTENCY_KEY, WORK.CONTRACT_KEY);
-    return select(WORK.fieldStream().filter(column -> !omitted.contains(column)).toList())
-        .select(CONTRACT.fields())
-        .select(IS_PURGED, IS_DISABLED, HAS_CALLBACK, AWAITS_CALLBACK)
-        .from(WORK)
-        .join(CONTRACT)
-        .on(CONTRACT.CONTRACT_KEY.eq(WORK.CONTRACT_KEY))
-        .where(isJob(WORK));
+    Table<?> work =
+        select(WORK.fieldStream().filter(column -> !omitted.contains(column)).toList())
+            .select(CONTRACT_KEY, IS_PURGED, IS_DISABLED, AWAITS_CALLBACK)
+            .from(WORK)
+            .where(isJob(WORK))
+            .offset(inline(0))
+            .asTable("w");
+    Field<Integer> position =
+        rowNumber().over().partitionBy(column(work, CONTRACT_KEY)).as("position");
+    Table<?> jobs =
+        select(ID, position)
+            .select(work.fields())
+            .from(KEYS.table(), lateral(work))
+            .asTable("found");
+    Table<?> contract =
+        select(CONTRACT.fields())
+            .select(HAS_CALLBACK)
+            .from(CONTRACT)
+            .where(CONTRACT.CONTRACT_KEY.eq(column(jobs, CONTRACT_KEY)))
+            .and(column(jobs, position).eq(inline(1)))
+            .offset(inline(0))
+            .asTable("c");
+    return Statement.ofRows(
+        select(jobs.fields())
+            .select(contract.fields())
+            .from(jobs)
+            .leftJoin(lateral(contract))
+            .on(trueCondition()));
   }
 
   private static Field<Boolean> hasReconciler() {
@@ -213,13 +243,18 @@ final class JobReadSql {
     Map<UUID, List<Row>> permits = byJob(results.of(PERMITS));
     Map<UUID, List<Row>> outcomes = byJob(results.of(OUTCOMES));
     Map<UUID, List<Row>> unmatched = byJob(results.of(UNMATCHED));
+    Map<Long, Row> contracts = new HashMap<>();
+    results.of(WORK_ROWS).stream()
+        .filter(row -> row.get(CONTRACT.CONTRACT_KEY) != null)
+        .forEach(row -> contracts.put(row.get(CONTRACT.CONTRACT_KEY), row));
     Map<UUID, Job> jobs = new LinkedHashMap<>();
     for (Row work : results.of(WORK_ROWS)) {
       UUID id = work.get(ID);
+      Row contract = requireNonNull(contracts.get(work.get(CONTRACT_KEY)));
       List<Row> ownPermits = permits.getOrDefault(id, List.of());
       Job.Facts facts =
           JobDecoder.facts(
-              work,
+              contract,
               ownPermits,
               permit -> permit.get(HANDED_OFF),
               outcomes.getOrDefault(id, List.of()),
@@ -240,9 +275,9 @@ final class JobReadSql {
               work.get(IS_PURGED),
               Boolean.TRUE.equals(work.get(IS_DISABLED)),
               dispatch.map(each -> each.get(HAS_RECONCILER)).orElse(false),
-              work.get(HAS_CALLBACK),
+              contract.get(HAS_CALLBACK),
               work.get(AWAITS_CALLBACK));
-      jobs.put(id, new Job(JobDecoder.identity(work), context, row, facts));
+      jobs.put(id, new Job(JobDecoder.identity(work, contract), context, row, facts));
     }
     return jobs;
   }

@@ -28,12 +28,14 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -75,10 +77,19 @@ final class Ledger {
   private final Declaration present;
 
   /** One fact per request: a loss, or the last word of an attempt that may have been sent. */
-  private final List<Fact> requests = new ArrayList<>();
+  private final List<Fact> requests;
 
   /** What the attempts and everybody else reported. */
   private final List<Fact> reports = new ArrayList<>();
+
+  /** The reported successes, except those that an operator has since ruled out. */
+  private final List<Fact> successes;
+
+  /** The requests that may have created an operation that nobody has seen. */
+  private final List<Fact> openRequests;
+
+  private final Optional<String> openOperation;
+  private final Effect effect;
 
   /**
    * Creates a ledger.
@@ -88,11 +99,7 @@ final class Ledger {
   Ledger(List<Permit> permits, List<Fact> outcomes, Declaration enqueued) {
     this.permits = List.copyOf(permits);
     this.outcomes = List.copyOf(outcomes);
-    this.present =
-        permits.stream()
-            .max(comparingInt(Permit::generation))
-            .map(Permit::declaration)
-            .orElse(enqueued);
+    this.present = present(permits, enqueued);
     for (Permit permit : permits) {
       // An attempt's late report replaces what was assumed when its lease ended.
       if (permit.report() != null && lateReport(permit.generation()).isEmpty()) {
@@ -100,23 +107,58 @@ final class Ledger {
       }
     }
     reports.addAll(outcomes);
-    reports.stream()
-        .filter(fact -> fact.declaration() != null && !fact.is(NOT_SENT))
-        .forEach(requests::add);
+    this.requests = only(reports, fact -> fact.declaration() != null && !fact.is(NOT_SENT));
+    this.successes =
+        only(
+            reports,
+            fact ->
+                fact.is(APPLIED)
+                    && outcomes.stream().noneMatch(finding -> overrules(finding, fact)));
+    this.openRequests =
+        only(
+            requests,
+            each -> !isAnswered(each) && !isRuledOut(each) && answerWithSameKey(each).isEmpty());
+    this.openOperation =
+        requests.isEmpty() ? Optional.empty() : openOperations().max(naturalOrder());
+    this.effect = deriveEffect();
   }
 
-  Effect effect() {
-    if (successes().anyMatch(success -> standing(success) == Standing.CONFIRMED)) {
+  /** Returns the declaration of the last worker that claimed a job. */
+  static Declaration present(List<Permit> permits, Declaration enqueued) {
+    return permits.isEmpty()
+        ? enqueued
+        : Collections.max(permits, comparingInt(Permit::generation)).declaration();
+  }
+
+  /**
+   * Filters with a loop, because these lists are usually empty and streams cost more than the rule.
+   */
+  private static List<Fact> only(List<Fact> facts, Predicate<Fact> condition) {
+    List<Fact> matching = new ArrayList<>();
+    for (Fact fact : facts) {
+      if (condition.test(fact)) {
+        matching.add(fact);
+      }
+    }
+    return matching;
+  }
+
+  private Effect deriveEffect() {
+    if (!only(successes, success -> standing(success) == Standing.CONFIRMED).isEmpty()) {
       return Effect.YES;
     }
-    return hasSuccess() || openOperation().isPresent() || openRequests().findAny().isPresent()
+    return hasSuccess() || openOperation.isPresent() || !openRequests.isEmpty()
         ? Effect.UNKNOWN
         : Effect.NO;
   }
 
+  Effect effect() {
+    return effect;
+  }
+
   /** Whether anyone has reported a success, even a doubtful one. */
   boolean hasSuccess() {
-    return successes().findAny().isPresent();
+    return !successes.isEmpty();
   }
 
   /** Whether a success was reported that the other facts contradict or cannot explain. */
@@ -128,7 +170,7 @@ final class Ledger {
    * Returns the accepted operation whose outcome is missing; the last by name if there are more.
    */
   Optional<String> openOperation() {
-    return openOperations().max(naturalOrder());
+    return openOperation;
   }
 
   /**
@@ -137,7 +179,7 @@ final class Ledger {
    * otherwise draw that conclusion.
    */
   Optional<String> reference() {
-    return successes()
+    return successes.stream()
         .filter(success -> success.reference() != null)
         .min(comparing(this::standing).thenComparingInt(Fact::revision))
         .map(Fact::reference)
@@ -154,7 +196,7 @@ final class Ledger {
 
   /** Returns the result of the effect. The attempt that ended the job takes precedence. */
   byte @Nullable [] result() {
-    for (Fact success : successes().filter(each -> standing(each) == Standing.CONFIRMED).toList()) {
+    for (Fact success : only(successes, each -> standing(each) == Standing.CONFIRMED)) {
       if (success.result() != null) {
         return success.result();
       }
@@ -184,37 +226,38 @@ final class Ledger {
     if (hasSuccess() || openOperation().isPresent()) {
       return Instant.MIN;
     }
-    return openRequests()
-        .filter(request -> request.generation() < generation)
-        .map(
-            request ->
-                request.is(REPLAYED) || request.declared().allowsRepeats()
-                    ? present.repeatUntil(request.declared(), timeout)
-                    : Instant.MIN)
-        .min(naturalOrder())
-        .orElse(Instant.MAX);
+    Instant until = Instant.MAX;
+    for (Fact request : only(openRequests, each -> each.generation() < generation)) {
+      boolean mayRepeat = request.is(REPLAYED) || request.declared().allowsRepeats();
+      until =
+          Instants.earliest(
+              until, mayRepeat ? present.repeatUntil(request.declared(), timeout) : Instant.MIN);
+    }
+    return until;
   }
 
   /** Returns the declaration of the open request whose idempotency window began first. */
   Optional<Declaration> earliestOpenRequest() {
-    return openRequests()
+    return openRequests.stream()
         .map(Fact::declared)
         .min(comparing(Declaration::windowStart, nullsLast(naturalOrder())));
   }
 
   /** Returns the failover that made the effect unknown, if it was known before that failover. */
   OptionalInt failover() {
-    return openRequests().min(comparingInt(Fact::generation)).stream()
-        .mapToInt(Fact::failover)
-        .filter(id -> id > 0)
-        .findAny();
+    int id =
+        openRequests.isEmpty()
+            ? 0
+            : Collections.min(openRequests, comparingInt(Fact::generation)).failover();
+    return id > 0 ? OptionalInt.of(id) : OptionalInt.empty();
   }
 
   /** Whether only a person may decide an unknown effect. */
   boolean needsOperator() {
     return isDisputed()
         || present.safety() == MANUAL_RESOLUTION
-        || openRequests().anyMatch(request -> request.declared().safety() == MANUAL_RESOLUTION);
+        || openRequests.stream()
+            .anyMatch(request -> request.declared().safety() == MANUAL_RESOLUTION);
   }
 
   /** Whether an operator has ruled out an effect, and no attempt has been made since. */
@@ -243,6 +286,9 @@ final class Ledger {
 
   /** Returns the rejection of the last request that an attempt sent. */
   Optional<Rejection> rejection() {
+    if (only(reports, fact -> fact.is(REJECTED)).isEmpty()) {
+      return Optional.empty();
+    }
     Optional<Fact> last = attempts().max(comparingInt(this::position));
     Optional<Fact> own = last.flatMap(this::rejectionOf);
     if (own.isPresent()) {
@@ -302,11 +348,12 @@ final class Ledger {
 
   /** Returns the state of a settled permit while its job has not succeeded. */
   PermitState stateOf(Permit permit) {
-    boolean mayHaveEffect =
-        attempts()
-            .filter(attempt -> attempt.generation() == permit.generation())
-            .anyMatch(this::mayHaveEffect);
-    return mayHaveEffect ? PermitState.UNRESOLVED : PermitState.NO_EFFECT;
+    List<Fact> open =
+        only(
+            requests,
+            each ->
+                !each.isLoss() && each.generation() == permit.generation() && mayHaveEffect(each));
+    return !open.isEmpty() ? PermitState.UNRESOLVED : PermitState.NO_EFFECT;
   }
 
   /** Returns the attempt that most likely had the effect of a job that has succeeded. */
@@ -320,7 +367,10 @@ final class Ledger {
   /** Returns the contradictions among the facts. */
   Set<Conflict> conflicts() {
     Set<Conflict> conflicts = new HashSet<>();
-    for (Fact success : successes().toList()) {
+    if (successes.isEmpty() && requests.isEmpty()) {
+      return conflicts;
+    }
+    for (Fact success : successes) {
       String operation = requireNonNullElse(success.reference(), "");
       Standing standing = standing(success);
       if (standing == Standing.CONTRADICTED) {
@@ -338,7 +388,7 @@ final class Ledger {
       conflicts.add(new Conflict(DUPLICATE_EFFECT, Long.toString(effects)));
     }
     if (hasSuccess() && attempts().filter(this::mayHaveEffect).count() > 1) {
-      openRequests()
+      openRequests.stream()
           .filter(request -> request.is(UNANSWERED) && !request.declared().allowsRepeats())
           .forEach(open -> conflicts.add(new Conflict(POSSIBLE_DUPLICATE, subject(open))));
     }
@@ -364,20 +414,13 @@ final class Ledger {
   }
 
   private Optional<Fact> lateReport(int generation) {
-    return outcomes.stream()
-        .filter(fact -> fact.source() == Source.WORKER && fact.generation() == generation)
-        .findAny();
+    List<Fact> late =
+        only(outcomes, fact -> fact.source() == Source.WORKER && fact.generation() == generation);
+    return late.isEmpty() ? Optional.empty() : Optional.of(late.get(0));
   }
 
   private static boolean isAnswered(Fact request) {
     return !request.is(UNANSWERED) && !request.isLoss();
-  }
-
-  /** Returns the requests that may have created an operation that nobody has seen. */
-  private Stream<Fact> openRequests() {
-    return requests.stream()
-        .filter(request -> !isAnswered(request) && !isRuledOut(request))
-        .filter(request -> answerWithSameKey(request).isEmpty());
   }
 
   private boolean isRuledOut(Fact request) {
@@ -405,7 +448,7 @@ final class Ledger {
   }
 
   private boolean wasApplied(Fact attempt) {
-    return successes()
+    return successes.stream()
         .anyMatch(success -> success.equals(attempt) || isSameOperation(success, attempt));
   }
 
@@ -473,13 +516,6 @@ final class Ledger {
     };
   }
 
-  /** Returns the reported successes, except those that an operator has since ruled out. */
-  private Stream<Fact> successes() {
-    return reports.stream()
-        .filter(fact -> fact.is(APPLIED))
-        .filter(success -> outcomes.stream().noneMatch(finding -> overrules(finding, success)));
-  }
-
   private static boolean overrules(Fact finding, Fact success) {
     return finding.source() == Source.OPERATOR
         && finding.revision() > success.revision()
@@ -526,7 +562,7 @@ final class Ledger {
   private Standing standingOfUnnamed(Fact unnamed) {
     boolean hasLiveOperation =
         openOperation().isPresent()
-            || successes()
+            || successes.stream()
                 .filter(success -> success.reference() != null)
                 .anyMatch(success -> standingOfNamed(success) == Standing.CONFIRMED);
     long rejected =
@@ -549,7 +585,7 @@ final class Ledger {
   private boolean isUnexpected(Fact fact) {
     return hadBeenRuledOut(fact)
         && !(allRequestsAre(ProviderSafety.IDEMPOTENT)
-            && successes().anyMatch(other -> !other.equals(fact)));
+            && successes.stream().anyMatch(other -> !other.equals(fact)));
   }
 
   /** Whether every request that can be the origin of a fact was thought to have had no effect. */
@@ -566,7 +602,7 @@ final class Ledger {
     return fact.source() != Source.OPERATOR
         && !isLinked(fact)
         && !isSending()
-        && successes().noneMatch(success -> success.source() == Source.OPERATOR)
+        && successes.stream().noneMatch(success -> success.source() == Source.OPERATOR)
         && requests.stream().noneMatch(this::mayHaveEffect);
   }
 
@@ -581,9 +617,11 @@ final class Ledger {
     Stream<Fact> accepted =
         attempts().filter(each -> each.is(ACCEPTED) && mayHaveEffect(each) && !hasLoss());
     List<Fact> named =
-        Stream.concat(successes(), accepted).filter(fact -> fact.reference() != null).toList();
+        Stream.concat(successes.stream(), accepted)
+            .filter(fact -> fact.reference() != null)
+            .toList();
     List<Fact> unnamed =
-        successes()
+        successes.stream()
             .filter(fact -> fact.source() == Source.WORKER && fact.reference() == null)
             .toList();
     if (allRequestsAre(ProviderSafety.PROVIDER_KEYED)) {

@@ -37,7 +37,7 @@ final class Losses {
   Losses(Job job) {
     this.job = job;
     this.row = job.row;
-    this.declared = job.ledger(job.facts.permits(), List.of()).present();
+    this.declared = Ledger.present(job.facts.permits(), job.enqueued());
     this.generation = Math.max(row.generation, row.lostGeneration);
   }
 

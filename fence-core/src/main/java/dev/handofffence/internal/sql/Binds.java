@@ -7,6 +7,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.StringJoiner;
 import java.util.UUID;
 import org.jooq.Param;
 import org.jspecify.annotations.Nullable;
@@ -67,6 +68,9 @@ public final class Binds {
       statement.setObject(index, typed(value.getClass(), value.toString()));
     } else if (value instanceof TypedNull typedNull) {
       statement.setObject(index, typed(typedNull.type, null));
+    } else if (value instanceof Instant[] || value instanceof UUID[]) {
+      String arrayType = "_" + typeName(value.getClass().getComponentType());
+      statement.setObject(index, typed(arrayType, literal((Object[]) value)));
     } else if (value instanceof Object[] array) {
       String elementType = typeName(array.getClass().getComponentType());
       statement.setArray(index, statement.getConnection().createArrayOf(elementType, array));
@@ -80,10 +84,32 @@ public final class Binds {
    * without a type if the JDBC URL has {@code stringtype=unspecified}.
    */
   private static PGobject typed(Class<?> type, @Nullable String value) throws SQLException {
+    return typed(typeName(type), value);
+  }
+
+  private static PGobject typed(String type, @Nullable String value) throws SQLException {
     PGobject object = new PGobject();
-    object.setType(typeName(type));
+    object.setType(type);
     object.setValue(value);
     return object;
+  }
+
+  /**
+   * Returns the array literal of values that need no quotes. A run of equal values is formatted
+   * only once, because the rows of a batch often share their timestamps.
+   */
+  private static String literal(@Nullable Object[] values) {
+    StringJoiner literal = new StringJoiner(",", "{", "}");
+    Object previous = null;
+    String text = "NULL";
+    for (Object value : values) {
+      if (!Objects.equals(value, previous)) {
+        text = value == null ? "NULL" : value.toString();
+        previous = value;
+      }
+      literal.add(text);
+    }
+    return literal.toString();
   }
 
   private static String typeName(Class<?> type) {

@@ -3,16 +3,22 @@ package dev.handofffence.internal.sql;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.IdentityHashMap;
 import java.util.List;
 import org.jooq.Field;
 import org.jspecify.annotations.Nullable;
 
-/** Converts the JDBC result set of one query to {@link Rows}. Immutable. */
+/** Converts the JDBC result set of one query to {@link Rows}. Thread-safe. */
 final class RowDecoder {
+  /** Fields are normally constants. The bound protects against callers that create them. */
+  private static final int MAX_REMEMBERED_FIELDS = 128;
 
   private final List<Field<?>> fields;
   private final List<String> names;
   private final List<ColumnDecoder> decoders;
+
+  /** The answers of {@link #indexOf} so far. The map is replaced, never modified. */
+  private volatile IdentityHashMap<Field<?>, Integer> indexes = new IdentityHashMap<>();
 
   RowDecoder(List<? extends Field<?>> fields) {
     this.fields = List.copyOf(fields);
@@ -49,6 +55,20 @@ final class RowDecoder {
    * @throws IllegalArgumentException if no column matches
    */
   int indexOf(Field<?> field) {
+    Integer known = indexes.get(field);
+    if (known != null) {
+      return known;
+    }
+    int index = find(field);
+    if (indexes.size() < MAX_REMEMBERED_FIELDS) {
+      IdentityHashMap<Field<?>, Integer> copy = new IdentityHashMap<>(indexes);
+      copy.put(field, index);
+      indexes = copy;
+    }
+    return index;
+  }
+
+  private int find(Field<?> field) {
     for (int i = 0; i < fields.size(); i++) {
       if (fields.get(i) == field) {
         return i;
