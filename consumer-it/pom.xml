@@ -46,7 +46,7 @@
       <artifactId>fence-test</artifactId>
       <scope>test</scope>
     </dependency>
-    <dependency><!-- Needed, with jooq-codegen, to test the getting-started guide. -->
+    <dependency><!-- Needed, with jooq-codegen, to test the documented generator settings. -->
       <groupId>dev.handofffence</groupId>
       <artifactId>fence-codegen</artifactId>
       <version>${project.version}</version>

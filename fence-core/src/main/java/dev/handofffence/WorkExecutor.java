@@ -1,7 +1,8 @@
 package dev.handofffence;
 
 /**
- * Executes the jobs of one contract. A worker calls the same instance concurrently, so
+ * Executes the jobs of one contract. Most job types need only a {@link WorkDefinition}; implement
+ * this interface for full control of an attempt. A worker calls the same instance concurrently, so
  * implementations must be thread-safe. An executor may also implement {@link WorkReconciler} and
  * {@link WorkCompletionHandler}.
  *

@@ -68,9 +68,6 @@ class GettingStartedTest {
     if (command.startsWith("psql -d postgres ")) {
       SQL.matcher(command).results().forEach(sql -> execute(sql.group(1)));
       return "";
-    } else if (command.equals("mvn -q generate-sources")) {
-      generateSources();
-      return "";
     }
     assertThat(command).isEqualTo("mvn -q compile exec:java -Dexec.mainClass=shop.Main");
     compile();
@@ -81,11 +78,13 @@ class GettingStartedTest {
     DSL.using(server.superuser("postgres"), SQLDialect.POSTGRES).execute(sql);
   }
 
-  /** Runs the jOOQ generator with the configuration from the tutorial's POM. */
-  private void generateSources() throws Exception {
+  @Test
+  void documentedGenerator_writesTheTypes() throws Exception {
+    Path migrations = Files.createDirectories(folder.resolve("src/main/resources/db/migration"));
+    Files.writeString(migrations.resolve("V1__shop.sql"), "CREATE TABLE orders (id integer)");
     String generator =
         GENERATOR
-            .matcher(Files.readString(folder.resolve("pom.xml")))
+            .matcher(Files.readString(Path.of("../docs/flyway.md")))
             .results()
             .findAny()
             .orElseThrow()
@@ -99,6 +98,11 @@ class GettingStartedTest {
     configuration.getGenerator().getTarget().setDirectory(folder.resolve("generated").toString());
     System.setProperty("FENCE_CODEGEN_URL", server.superuserUrl());
     GenerationTool.generate(configuration);
+
+    assertThat(folder.resolve("generated/shop/db/Tables.java")).content().contains("ORDERS");
+    assertThat(folder.resolve("generated/shop/db/durable/Routines.java"))
+        .content()
+        .contains("readScope");
   }
 
   private void compile() throws Exception {
@@ -152,10 +156,14 @@ class GettingStartedTest {
     String pom = Files.readString(Path.of("../pom.xml"));
     String page = Files.readString(Path.of("../docs/getting-started.md"));
 
-    for (String property :
-        List.of("jackson.version", "flyway.version", "slf4j.version", "jooq.version")) {
-      assertThat(page).contains("<version>" + valueOf(property, pom) + "</version>");
+    for (String property : List.of("jackson.version", "flyway.version", "slf4j.version")) {
+      String version = valueOf(property, pom);
+      assertThat(page).contains("<version>" + version + "</version>", ":" + version + "\")");
     }
+    assertThat(Path.of("../docs/flyway.md"))
+        .content()
+        .contains("<version>" + valueOf("jooq.version", pom) + "</version>");
+    assertThat(page).contains("fence-core:" + valueOf("revision", pom));
     assertThat(page).contains("<fence.version>" + valueOf("revision", pom) + "<");
   }
 

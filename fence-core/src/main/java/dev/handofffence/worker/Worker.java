@@ -64,11 +64,13 @@ public interface Worker extends AutoCloseable {
   interface Builder {
 
     /**
-     * Registers executors. The worker claims only jobs of their contracts.
+     * Registers {@linkplain dev.handofffence.WorkDefinition definitions} and other executors. The
+     * worker claims only jobs of their contracts.
      *
      * @param executors one executor per contract name
      * @return this builder
-     * @throws FenceException DUR100 if a contract already has an executor
+     * @throws FenceException DUR100 if a contract already has an executor, or a definition lacks
+     *     the reconciler that its contract requires
      */
     Builder register(WorkExecutor<?, ?>... executors);
 

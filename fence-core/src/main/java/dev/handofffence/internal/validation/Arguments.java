@@ -2,12 +2,14 @@ package dev.handofffence.internal.validation;
 
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
+import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.Set;
 
 /**
  * Validates arguments of the public API. Each check returns its argument, or throws DUR100 with the
@@ -19,6 +21,10 @@ public final class Arguments {
       List.of(ChronoUnit.DAYS, ChronoUnit.HOURS, ChronoUnit.MINUTES, ChronoUnit.SECONDS);
 
   private static final Instant YEAR_10000 = Instant.parse("+10000-01-01T00:00:00Z");
+
+  /** These can be thrown both before and after an effect, so they say nothing about the outcome. */
+  private static final Set<Class<?>> TOO_BROAD =
+      Set.of(Throwable.class, Exception.class, RuntimeException.class, IOException.class);
 
   private Arguments() {}
 
@@ -70,6 +76,15 @@ public final class Arguments {
       throw invalid("reference must not contain control characters");
     }
     return value;
+  }
+
+  /** Checks an exception type that is mapped to an exit. */
+  public static void specificException(Class<?> type) {
+    if (TOO_BROAD.contains(Objects.requireNonNull(type, "type"))) {
+      throw invalid(
+          "ifThrown(%s) is too broad: use an exception type that identifies the outcome"
+              .formatted(type.getSimpleName()));
+    }
   }
 
   /** Returns a DUR100 exception. The message should name the parameter and the rule. */

@@ -25,6 +25,7 @@ import picocli.CommandLine.Option;
 /** The {@code fence work} commands, which inspect and change jobs. */
 @Command(
     name = "work",
+    aliases = {"job", "jobs"},
     description = "Lists, retries, resolves and cancels jobs.",
     synopsisSubcommandLabel = "COMMAND",
     subcommands = {

@@ -41,7 +41,12 @@ class CommandSnapshotTest {
         .sorted()
         .forEach(line -> text.append("  ").append(line).append('\n'));
     new TreeMap<>(command.getSubcommands())
-        .forEach((childName, child) -> text.append(describeCommand(name + " " + childName, child)));
+        .forEach(
+            (childName, child) ->
+                text.append(
+                    childName.equals(child.getCommandName())
+                        ? describeCommand(name + " " + childName, child)
+                        : name + " " + childName + " (alias of " + child.getCommandName() + ")\n"));
     return text.toString();
   }
 

@@ -313,6 +313,12 @@ class FenceTest {
         .contains("CANCELED", "scope_disabled");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"job", "jobs"})
+  void job_isAnotherNameForWork(String alias) {
+    assertThat(SHELL.fence(alias, "show", "4711").exit()).isEqualTo(ExitCode.NO_MATCH);
+  }
+
   @Test
   void partialKey_doesNotMatch() {
     Shell.Result result = SHELL.fence("work", "show", "4711");

@@ -19,7 +19,9 @@ import javax.sql.DataSource;
 import org.jooq.Configuration;
 import org.jooq.DSLContext;
 import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -59,6 +61,11 @@ class FenceAutoConfiguration {
   @Bean
   Database fenceDatabase(FenceProperties properties, BeanFactory beans) {
     return Database.of(properties, beans);
+  }
+
+  @Bean
+  SmartInitializingSingleton fenceDefinitionCheck(ListableBeanFactory beans) {
+    return () -> ExecutorValidator.rejectIncompleteDefinitions(beans);
   }
 
   @Bean

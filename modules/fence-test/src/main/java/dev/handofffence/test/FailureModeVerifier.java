@@ -49,7 +49,7 @@ final class FailureModeVerifier<P, R> implements Faults.OtherWorkers {
     this.contract = requests.get().contract();
     WorkExecutor<P, R> executor = applicationWorker.executor(contract);
     this.hasReconciler =
-        executor instanceof WorkReconciler<?, ?>
+        WorkReconciler.of(executor).isPresent()
             && contract.providerSafety() != ProviderSafety.MANUAL_RESOLUTION;
     storeTime.attach(provider);
     this.worker =

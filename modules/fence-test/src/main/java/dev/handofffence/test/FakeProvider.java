@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>{@code
  * FakeProvider<String> bank = FakeProvider.returning(() -> "ch_1");
- * worker.register(new ChargeCard((key, charge) -> bank.callWith(key, charge)));
+ * worker.register(ChargeCard.definition((key, charge) -> bank.callWith(key, charge)));
  * bank.dropResponse();
  * }</pre>
  *

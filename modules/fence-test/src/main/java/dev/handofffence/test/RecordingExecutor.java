@@ -26,7 +26,7 @@ class RecordingExecutor<P, R> implements WorkExecutor<P, R>, WorkCompletionHandl
 
   static <P, R> WorkExecutor<P, R> of(
       WorkExecutor<P, R> delegate, Supplier<ScenarioRun> currentRun) {
-    return delegate instanceof WorkReconciler<?, ?>
+    return WorkReconciler.of(delegate).isPresent()
         ? new Reconciling<>(delegate, currentRun)
         : new RecordingExecutor<>(delegate, currentRun);
   }
@@ -66,11 +66,11 @@ class RecordingExecutor<P, R> implements WorkExecutor<P, R>, WorkCompletionHandl
   }
 
   @Override
-  @SuppressWarnings("unchecked") // the executor and the handler share a contract
   public void onCompletion(DSLContext tx, Work<P, R> work) throws Exception {
-    if (delegate instanceof WorkCompletionHandler<?, ?> handler) {
+    WorkCompletionHandler<P, R> handler = WorkCompletionHandler.of(delegate).orElse(null);
+    if (handler != null) {
       try {
-        ((WorkCompletionHandler<P, R>) handler).onCompletion(tx, work);
+        handler.onCompletion(tx, work);
       } catch (Throwable e) {
         currentRun.get().completionThrew(e);
         throw e;
@@ -87,10 +87,9 @@ class RecordingExecutor<P, R> implements WorkExecutor<P, R>, WorkCompletionHandl
 
     private final WorkReconciler<P, R> reconciler;
 
-    @SuppressWarnings("unchecked") // the executor and the reconciler share a contract
     Reconciling(WorkExecutor<P, R> delegate, Supplier<ScenarioRun> currentRun) {
       super(delegate, currentRun);
-      this.reconciler = (WorkReconciler<P, R>) delegate;
+      this.reconciler = WorkReconciler.of(delegate).orElseThrow();
     }
 
     @Override

@@ -4,30 +4,21 @@ import static dev.handofffence.ProviderSafety.PROVIDER_KEYED;
 import static dev.handofffence.WorkExit.failedWithoutEffect;
 
 import dev.handofffence.Work;
-import dev.handofffence.WorkCompletionHandler;
-import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
-import dev.handofffence.WorkExecutor;
-import dev.handofffence.WorkExit;
+import dev.handofffence.WorkDefinition;
 import java.util.UUID;
 import org.jooq.DSLContext;
 
 /**
- * An example executor that charges a card. Its handoff checks the customer's authorization and
- * records the charge in a ledger table. Its completion callback updates the order.
+ * An example job that charges a card. Its handoff checks the customer's authorization and records
+ * the charge in a ledger table. Its completion callback updates the order.
  */
-final class ChargeCard
-    implements WorkExecutor<ChargeCard.Charge, String>,
-        WorkCompletionHandler<ChargeCard.Charge, String> {
+final class ChargeCard {
 
   static final WorkContract<Charge, String> CONTRACT =
       WorkContract.of("charge-card", Charge.class, String.class, PROVIDER_KEYED);
 
-  private final PaymentProvider provider;
-
-  ChargeCard(PaymentProvider provider) {
-    this.provider = provider;
-  }
+  private ChargeCard() {}
 
   record Charge(UUID orderId, int customerId, long cents) {}
 
@@ -41,17 +32,13 @@ final class ChargeCard
     }
   }
 
-  @Override
-  public WorkContract<Charge, String> contract() {
-    return CONTRACT;
-  }
-
-  @Override
-  public WorkExit<String> execute(WorkContext<Charge, String> work) {
-    return work.handOff(tx -> mayCharge(tx, work.payload()) && recordInLedger(tx, work))
+  static WorkDefinition<Charge, String> definition(PaymentProvider provider) {
+    return WorkDefinition.of(CONTRACT)
+        .authorize((tx, work) -> mayCharge(tx, work.payload()) && recordInLedger(tx, work))
+        .send(work -> provider.charge(work.providerKey(), work.payload()))
         .ifDenied(failedWithoutEffect("not_authorized"))
         .ifThrown(PaymentProvider.Declined.class, e -> failedWithoutEffect("card_declined"))
-        .thenSend(key -> provider.charge(key, work.payload()));
+        .onCompletion(ChargeCard::updateOrder);
   }
 
   private static boolean mayCharge(DSLContext tx, Charge charge) {
@@ -60,7 +47,7 @@ final class ChargeCard
         .get(0, Boolean.class);
   }
 
-  private static boolean recordInLedger(DSLContext tx, WorkContext<Charge, String> work) {
+  private static boolean recordInLedger(DSLContext tx, Work<Charge, String> work) {
     tx.execute(
         "insert into charge values (?, ?) on conflict do nothing",
         work.providerKey(),
@@ -68,8 +55,7 @@ final class ChargeCard
     return true;
   }
 
-  @Override
-  public void onCompletion(DSLContext tx, Work<Charge, String> work) {
+  private static void updateOrder(DSLContext tx, Work<Charge, String> work) {
     tx.execute(
         "update orders set payment = ?, reference = ? where id = ?",
         work.state().name(),

@@ -24,7 +24,7 @@ class ChargeCardTest {
 
   @BeforeEach
   void register(TestWorker worker) {
-    worker.register(new ChargeCard((key, charge) -> bank.call(key)));
+    worker.register(ChargeCard.definition((key, charge) -> bank.call(key)));
   }
 
   @Test

@@ -24,7 +24,7 @@ final class RestrictedRolesTest {
 
   @Test
   void runtimeRole_runsJobsWithoutOwningTheSchema(TestWorker worker, DSLContext db) {
-    worker.register(new ChargeCard((key, charge) -> bank.call(key)));
+    worker.register(ChargeCard.definition((key, charge) -> bank.call(key)));
     assertThat(worker.run(ChargeCard.CONTRACT.request("order-1", charge)).state())
         .isEqualTo(WorkState.SUCCEEDED);
     assertThatThrownBy(() -> db.execute("delete from durable.work"))

@@ -1,0 +1,201 @@
+package dev.handofffence;
+
+import static dev.handofffence.ProviderSafety.MANUAL_RESOLUTION;
+import static dev.handofffence.ProviderSafety.PROVIDER_KEYED;
+import static dev.handofffence.ProviderSafety.RECONCILE_BEFORE_RETRY;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.handofffence.fixture.SourceFiles;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.worker.Worker;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Tests that each part of a definition takes effect, and that no required part can be omitted. */
+class WorkDefinitionTest {
+
+  private static Store store;
+
+  private final List<UUID> sent = new CopyOnWriteArrayList<>();
+  private final List<Effect> completions = new CopyOnWriteArrayList<>();
+
+  @BeforeAll
+  static void open() {
+    store = new Store();
+  }
+
+  @AfterAll
+  static void close() {
+    store.close();
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"IDEMPOTENT", "PROVIDER_KEYED", "MANUAL_RESOLUTION"})
+  void authorizedJob_isSentAndCompleted(ProviderSafety safety) {
+    Work<String, String> job =
+        run(
+            define(safety)
+                .authorize((tx, work) -> work.key().equals("order-1"))
+                .send(this::charge)
+                .onCompletion((tx, work) -> completions.add(work.effect()))
+                .withReference(id -> "ref_" + id));
+
+    assertThat(sent).containsExactly(job.providerKey());
+    assertThat(job.result()).contains("ch_1");
+    assertThat(job.reference()).contains("ref_ch_1");
+    assertThat(completions).containsExactly(Effect.YES);
+  }
+
+  @Test
+  void deniedJob_isNotSent() {
+    var definition = define(PROVIDER_KEYED).authorize((tx, work) -> false).send(this::charge);
+    definition.ifDenied(WorkExit.failedWithoutEffect("of_a_copy"));
+    assertThat(run(definition).code()).contains("denied");
+
+    var custom = define(PROVIDER_KEYED).authorize((tx, work) -> false).send(this::charge);
+    assertThat(run(custom.ifDenied(WorkExit.failedWithoutEffect("revoked"))).code())
+        .contains("revoked");
+    assertThat(sent).isEmpty();
+  }
+
+  @Test
+  void submit_choosesTheExit() {
+    var definition =
+        define(PROVIDER_KEYED)
+            .alwaysAuthorized()
+            .submit(work -> WorkExit.pending("op_1", Duration.ofDays(1)));
+
+    assertThat(run(definition).state()).isEqualTo(WorkState.PENDING);
+  }
+
+  @Test
+  void exceptionMappings_applyInOrderAndBeforeTheAdapters() {
+    var definition =
+        define(PROVIDER_KEYED)
+            .alwaysAuthorized()
+            .sendWith(
+                (work, handoff) ->
+                    handoff
+                        .ifThrown(NumberFormatException.class, e -> WorkExit.rejected("adapter"))
+                        .thenSend(key -> "ch_" + Integer.parseInt("declined")))
+            .ifThrown(IllegalStateException.class, e -> WorkExit.rejected("unrelated"))
+            .ifThrown(IllegalArgumentException.class, e -> WorkExit.rejected("first"))
+            .ifThrown(NumberFormatException.class, e -> WorkExit.rejected("second"));
+
+    assertThat(run(definition).code()).contains("first");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, of_the_adapter", "true, of_the_application"})
+  void ambiguousJob_isReconciled(boolean replacesReconciler, String result) {
+    var definition = define(RECONCILE_BEFORE_RETRY).alwaysAuthorized().sendWith(new LosesReplies());
+    if (replacesReconciler) {
+      definition = definition.reconcile((work, token) -> Evidence.applied("of_the_application"));
+    }
+    definition = definition.onCompletion((tx, work) -> completions.add(work.effect()));
+    Work<String, String> job = run(definition);
+    assertThat(job.state()).isEqualTo(WorkState.SUSPENDED);
+
+    store.change("dispatch", job.id(), "reconcile_at = clock_timestamp() - interval '1 second'");
+
+    assertThat(run(definition).result()).contains(result);
+    assertThat(completions).containsExactly(Effect.YES);
+  }
+
+  @Test
+  void definitionWithoutOptionalParts_hasNoneOfThem() {
+    var definition = define(PROVIDER_KEYED).alwaysAuthorized().send(this::charge);
+
+    assertThat(WorkReconciler.of(definition)).isEmpty();
+    assertThat(WorkCompletionHandler.of(definition)).isEmpty();
+  }
+
+  @Test
+  void mistakes_areRefusedBeforeAJobRuns() {
+    var lookUp = define(RECONCILE_BEFORE_RETRY).alwaysAuthorized().send(this::charge);
+    var manual = define(MANUAL_RESOLUTION).alwaysAuthorized().send(this::charge);
+
+    assertInvalid(() -> store.builder().register(lookUp), "has no reconciler");
+    assertInvalid(() -> manual.reconcile((work, token) -> Evidence.unknown()), "would never run");
+    assertInvalid(
+        () -> manual.ifThrown(IOException.class, e -> WorkExit.rejected("io")), "too broad");
+    assertInvalid(
+        () -> manual.onCompletion((tx, work) -> {}).onCompletion((tx, work) -> {}),
+        "two completion callbacks");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        ".alwaysAuthorized().send(work -> \"\") | true",
+        ".send(work -> \"\")                    | false",
+        ".alwaysAuthorized()                    | false",
+        ".alwaysAuthorized().send(work -> 1)    | false"
+      })
+  void incompleteDefinition_doesNotCompile(String steps, boolean compiles, @TempDir Path classes) {
+    String source =
+        """
+        import dev.handofffence.*;
+        class Jobs {
+          WorkExecutor<?, ?> define(WorkContract<String, String> contract) {
+            return WorkDefinition.of(contract)%s;
+          }
+        }
+        """
+            .formatted(steps);
+
+    assertThat(SourceFiles.compile(Map.of("Jobs", source), classes).isEmpty()).isEqualTo(compiles);
+  }
+
+  private static final class LosesReplies implements ProviderAdapter<String, String> {
+    @Override
+    public WorkExit<String> execute(
+        WorkContext<String, String> work, Handoff<Void, String> handoff) {
+      return handoff.thenSubmit(key -> WorkExit.ambiguous("lost"));
+    }
+
+    @Override
+    public Optional<WorkReconciler<String, String>> reconciler() {
+      return Optional.of((work, token) -> Evidence.applied("of_the_adapter"));
+    }
+  }
+
+  private String charge(Work<String, String> work) {
+    sent.add(work.providerKey());
+    return "ch_1";
+  }
+
+  private static WorkDefinition.AuthorizationStep<String, String> define(ProviderSafety safety) {
+    return WorkDefinition.of(Store.testContract(safety));
+  }
+
+  private static Work<String, String> run(WorkDefinition<String, String> definition) {
+    store.queue().enqueueAndCommit(definition.contract().request("order-1", "1999"));
+    Worker.Builder worker = store.builder().register(definition);
+    worker.runOnce(10, Duration.ofMinutes(5));
+    worker.runOnce(10, Duration.ofMinutes(5));
+    return store.queue().find(definition.contract(), "order-1").orElseThrow();
+  }
+
+  private static void assertInvalid(ThrowingCallable mistake, String message) {
+    assertThatThrownBy(mistake)
+        .isInstanceOf(FenceException.class)
+        .hasMessageContainingAll("DUR100", message);
+  }
+}

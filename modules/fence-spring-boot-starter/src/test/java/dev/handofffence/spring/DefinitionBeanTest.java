@@ -1,0 +1,75 @@
+package dev.handofffence.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
+import dev.handofffence.WorkQueue;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Test;
+import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import org.springframework.context.annotation.Bean;
+
+/** Verifies that the starter runs {@link WorkDefinition} beans and refuses incomplete ones. */
+class DefinitionBeanTest {
+
+  private static final WorkContract<String, String> CHARGE =
+      WorkContract.of("charge", String.class, String.class, ProviderSafety.PROVIDER_KEYED);
+  private static final WorkContract<String, String> RECEIPT =
+      WorkContract.of("receipt", String.class, String.class, ProviderSafety.IDEMPOTENT);
+
+  /** The definition depends on a bean that enqueues, which must not be a cycle. */
+  static class Chain {
+    final List<String> receipts = new CopyOnWriteArrayList<>();
+
+    @Bean
+    WorkDefinition<String, String> charge(WorkQueue queue) {
+      return WorkDefinition.of(CHARGE)
+          .alwaysAuthorized()
+          .send(work -> "ch_1")
+          .onCompletion(
+              (tx, work) -> queue.enqueue(RECEIPT.request("1", work.result().orElseThrow())));
+    }
+
+    @Bean
+    WorkDefinition<String, String> receipt() {
+      return WorkDefinition.of(RECEIPT)
+          .alwaysAuthorized()
+          .send(work -> work.payload())
+          .onCompletion((tx, work) -> receipts.add(work.result().orElseThrow()));
+    }
+  }
+
+  static class Incomplete {
+    @Bean
+    WorkDefinition.CallStep<String, String> charge() {
+      return WorkDefinition.of(CHARGE).alwaysAuthorized();
+    }
+  }
+
+  @Test
+  void definitionBeans_runAndEnqueueFromTheirCallbacks() {
+    try (var context = start(Chain.class)) {
+      context.getBean(WorkQueue.class).enqueueAndCommit(CHARGE.request("1", "1999"));
+      Eventually.that(() -> assertThat(context.getBean(Chain.class).receipts).contains("ch_1"));
+    }
+  }
+
+  @Test
+  void definitionWithoutACall_failsTheStart() {
+    assertThatThrownBy(() -> start(Incomplete.class))
+        .hasMessageContaining("'charge' is a WorkDefinition without a provider call");
+  }
+
+  private static AnnotationConfigApplicationContext start(Class<?> beans) {
+    return SmallContext.start(
+        TestDatabase.create(),
+        Map.of("fence.schema.mode", "deploy"),
+        SmallContext.OneDatabase.class,
+        beans);
+  }
+}
