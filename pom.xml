@@ -41,6 +41,7 @@
     <module>fence-generated</module>
     <module>fence-core</module>
     <module>modules/fence-test</module>
+    <module>modules/fence-okhttp</module>
     <module>modules/fence-telemetry</module>
     <module>modules/fence-spring-boot-starter</module>
     <module>examples/spring-shop</module>
@@ -64,7 +65,7 @@
     <flatten.mode>resolveCiFriendliesOnly</flatten.mode>
     <javadoc.doclint>all</javadoc.doclint>
     <!-- The compiler requires complete Javadoc in these packages. -->
-    <javadoc.packages>dev.handofffence,dev.handofffence.worker,dev.handofffence.operator,dev.handofffence.store,dev.handofffence.test,dev.handofffence.telemetry,dev.handofffence.console,dev.handofffence.codegen,dev.handofffence.cli,dev.handofffence.spring</javadoc.packages>
+    <javadoc.packages>dev.handofffence,dev.handofffence.worker,dev.handofffence.operator,dev.handofffence.store,dev.handofffence.test,dev.handofffence.okhttp,dev.handofffence.telemetry,dev.handofffence.console,dev.handofffence.codegen,dev.handofffence.cli,dev.handofffence.spring</javadoc.packages>
 
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
@@ -93,6 +94,7 @@
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>6.1.3</junit.version>
     <nullaway.version>0.14.3</nullaway.version>
+    <okhttp.version>4.12.0</okhttp.version><!-- oldest supported release -->
     <picocli.version>4.7.7</picocli.version>
     <playwright.version>1.64.0</playwright.version>
     <postgresql.version>42.7.14</postgresql.version>
@@ -144,6 +146,11 @@
       <dependency>
         <groupId>dev.handofffence</groupId>
         <artifactId>fence-test</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.handofffence</groupId>
+        <artifactId>fence-okhttp</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -40,6 +40,11 @@
       </dependency>
       <dependency>
         <groupId>dev.handofffence</groupId>
+        <artifactId>fence-okhttp</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.handofffence</groupId>
         <artifactId>fence-telemetry</artifactId>
         <version>${project.version}</version>
       </dependency>

@@ -57,7 +57,9 @@ public interface Handoff<T, R> {
   /**
    * Runs and commits the handoff, then calls the provider once on the current thread, without
    * holding a transaction or connection. The provider call is skipped if the handoff is denied, is
-   * refused or fails. It is also skipped if the attempt has been canceled.
+   * refused or fails. It is also skipped if the attempt has been canceled or the {@linkplain
+   * WorkContract#sendTimeLimit() time limit} has passed. A transport can repeat these two checks
+   * with {@link SendCheck}.
    *
    * @param send the provider call
    * @return the exit to return from {@link WorkExecutor#execute}; the cause of a failure is logged

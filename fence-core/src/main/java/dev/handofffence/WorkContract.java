@@ -29,7 +29,7 @@ import java.util.regex.Pattern;
  *
  * <p>The name is part of each job's identity and must remain stable, so do not derive it from a
  * class name. Changing a contract's settings does not affect jobs that are already enqueued, except
- * for {@link #provider(Provider) provider} and {@link #isolateCompletionCallbacks}.
+ * where a setting says so.
  *
  * @param <P> the payload type
  * @param <R> the result type
@@ -54,6 +54,7 @@ public final class WorkContract<P, R> {
     Duration window = DAY;
     Duration timeout = Duration.ofHours(1);
     Duration lease = Duration.ofSeconds(30);
+    Duration sendTimeLimit = Duration.ofSeconds(10);
 
     boolean isolateCompletionCallbacks;
     Optional<Provider> provider = Optional.empty();
@@ -66,6 +67,7 @@ public final class WorkContract<P, R> {
       copy.window = window;
       copy.timeout = timeout;
       copy.lease = lease;
+      copy.sendTimeLimit = sendTimeLimit;
 
       copy.isolateCompletionCallbacks = isolateCompletionCallbacks;
       copy.provider = provider;
@@ -212,6 +214,22 @@ public final class WorkContract<P, R> {
   }
 
   /**
+   * Sets how long a handoff authorizes a send (protocol section 8). After this time, {@code
+   * thenSend} does not call the provider and the {@link SendCheck} refuses. If nothing was sent,
+   * the job runs a new handoff without using an attempt. The limit does not apply to the wait for a
+   * response. The worker's declaration decides, so this also affects jobs that are already
+   * enqueued. Default: 10 seconds.
+   *
+   * @param limit 100 ms to 1 day; enough to commit the handoff, connect and start the last request
+   * @return a copy with this setting
+   * @throws FenceException DUR100 if the value is out of range
+   */
+  public WorkContract<P, R> sendTimeLimit(Duration limit) {
+    between("sendTimeLimit", limit, MIN_DURATION, DAY);
+    return with(copy -> copy.sendTimeLimit = limit);
+  }
+
+  /**
    * Gives each completion callback a transaction of its own, which lowers throughput. Use it if a
    * callback depends on transaction-local state or must release its locks promptly. The worker's
    * declaration decides, so this also affects jobs that are already enqueued. Default: callbacks
@@ -332,6 +350,11 @@ public final class WorkContract<P, R> {
   /** {@return how long a lease lasts without renewal} */
   public Duration leaseDuration() {
     return options.lease;
+  }
+
+  /** {@return how long a handoff authorizes a send} */
+  public Duration sendTimeLimit() {
+    return options.sendTimeLimit;
   }
 
   /** {@return whether each completion callback has a transaction of its own} */

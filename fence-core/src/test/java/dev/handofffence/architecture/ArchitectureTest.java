@@ -18,6 +18,7 @@ import dev.handofffence.CancellationSource;
 import dev.handofffence.HandoffFence;
 import dev.handofffence.Provider;
 import dev.handofffence.Schedule;
+import dev.handofffence.SendCheck;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkRequest;
@@ -78,6 +79,7 @@ class ArchitectureTest {
       JavaClass.Predicates.belongToAnyOf(
           WorkQueue.class,
           WorkContract.class,
+          SendCheck.class,
           Provider.class,
           FlowTarget.class,
           WorkRequest.class,
@@ -223,9 +225,14 @@ class ArchitectureTest {
           .should()
           .accessTargetWhere(startsAThread());
 
+  /** {@code SendWindow} is exempt: only the wall clock shows that the machine was suspended. */
   @ArchTest
   static final ArchRule jvmClock_isNotUsed =
-      noClasses().should().accessTargetWhere(readsSystemClock());
+      noClasses()
+          .that()
+          .doNotHaveSimpleName("SendWindow")
+          .should()
+          .accessTargetWhere(readsSystemClock());
 
   @ArchTest
   static final ArchRule classes_areFinal =

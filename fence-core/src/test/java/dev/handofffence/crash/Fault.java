@@ -273,7 +273,7 @@ enum Fault {
       return List.of(
           new Mutation(
               "worker/Invoker",
-              "applyExit(attempt, registration.contract(), ExitCheck.verify(attempt, invocation, exit));",
+              "applyExit(work, registration.contract(), ExitCheck.verify(attempt, invocation, exit));",
               "attempt.setOutcome(Exit.CLAIM_RELEASED, \"no_free_slot\");"));
     }
   };

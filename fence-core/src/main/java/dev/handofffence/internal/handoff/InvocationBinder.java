@@ -4,7 +4,6 @@ import dev.handofffence.internal.claim.Claim;
 import dev.handofffence.internal.store.StoreIdentity;
 import java.lang.invoke.MethodHandles.Lookup;
 import java.util.Objects;
-import java.util.function.BooleanSupplier;
 
 /**
  * The factory for invocations. Only the worker may use it, so that application code cannot create a
@@ -53,12 +52,10 @@ public final class InvocationBinder {
    * Creates an invocation whose fence is not active yet. The first call opens a connection to read
    * the database's address from the connection's JDBC URL.
    *
-   * @param isCurrent returns false once the attempt is canceled, has timed out or has lost its
-   *     lease
    * @throws dev.handofffence.FenceException DUR103 if no connection is available
    */
-  public Invocation prepare(Claim claim, BooleanSupplier isCurrent) {
+  public Invocation prepare(Claim claim, Invocation.Limits limits) {
     settings.endpoints().discover();
-    return new Invocation(claim, store, settings, verifier, isCurrent);
+    return new Invocation(claim, store, settings, verifier, limits);
   }
 }

@@ -30,6 +30,8 @@ public enum Exit {
   THROTTLED(Fact.Kind.NOT_SENT, Retry.WITHOUT_USING_AN_ATTEMPT),
   /** This worker cannot decode the payload or create the executor. */
   UNAVAILABLE(Fact.Kind.NOT_SENT, Retry.WITHOUT_USING_AN_ATTEMPT),
+  /** Nothing was sent within the handoff's time limit. Like a lost lease, this is a stall. */
+  SEND_EXPIRED(Fact.Kind.NOT_SENT, Retry.AFTER_LOSS),
   /** The executor reports that it is unknown whether there was an effect. */
   UNKNOWN(Fact.Kind.UNANSWERED, Retry.AFTER_FAILURE),
   /** Like {@link #UNKNOWN}, but the executor requests reconciliation instead of a retry. */
@@ -62,8 +64,8 @@ public enum Exit {
   public boolean isFailure() {
     return switch (this) {
       case SUCCEEDED, PENDING, SNOOZED, CLAIM_RELEASED, POSTPONED -> false;
-      case RETRY, NO_EFFECT, REJECTED, THROTTLED, UNAVAILABLE, UNKNOWN, RECONCILE, THREW, LOST ->
-          true;
+      case RETRY, NO_EFFECT, REJECTED, THROTTLED, UNAVAILABLE, UNKNOWN, RECONCILE, THREW -> true;
+      case SEND_EXPIRED, LOST -> true;
     };
   }
 

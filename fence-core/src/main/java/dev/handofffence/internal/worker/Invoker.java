@@ -83,7 +83,8 @@ final class Invoker {
     listener.onAttemptStarted(attempt.event(WorkState.LEASED, null, waited));
     try {
       WorkExit<R> exit = invocation.run(() -> registration.executor().execute(work));
-      applyExit(attempt, registration.contract(), ExitCheck.verify(attempt, invocation, exit));
+      exit = exit == null ? null : invocation.afterSendChecks(exit);
+      applyExit(work, registration.contract(), ExitCheck.verify(attempt, invocation, exit));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       applyException(attempt, invocation, "executor_interrupted", e);
@@ -113,7 +114,8 @@ final class Invoker {
           WorkReader.payload(
               contract, row.version(), row.payloadFormat(), attempt.work().payload());
       failureCode = "executor_unavailable";
-      Invocation invocation = binder.prepare(attempt.claim(), () -> isCurrent(attempt));
+      var limits = new Invocation.Limits(contract.sendTimeLimit(), now -> isCurrent(attempt, now));
+      Invocation invocation = binder.prepare(attempt.claim(), limits);
       return new RunningWork<>(attempt, payload, invocation);
     } catch (Throwable e) { // including Errors such as NoClassDefFoundError
       if (e.getCause() instanceof InterruptedException) { // not a decoding failure
@@ -159,19 +161,20 @@ final class Invoker {
     return contract.hasResult() && !row.resultFormat().equals(PayloadCodecs.NONE);
   }
 
-  private static boolean isCurrent(Attempt attempt) {
+  private static boolean isCurrent(Attempt attempt, long now) {
     return !attempt.token().isCancelled()
         && !attempt.leaseToken().isCancelled()
-        && attempt.hasLease(System.nanoTime());
+        && attempt.hasLease(now);
   }
 
   private <R> void applyExit(
-      Attempt attempt, WorkContract<?, R> contract, @Nullable WorkExit<R> exit) {
+      RunningWork<?, R> work, WorkContract<?, R> contract, @Nullable WorkExit<R> exit) {
+    Attempt attempt = work.attempt;
     if (exit instanceof WorkExit.Succeeded<R> succeeded) {
       succeeded(attempt, contract, succeeded.result());
       attempt.setReference(succeeded.reference());
     } else if (exit instanceof WorkExit.RetryBeforeEffect<R> retry) {
-      attempt.setOutcome(wasStopped(attempt) ? Exit.CLAIM_RELEASED : Exit.RETRY, retry.code());
+      attempt.setOutcome(retryExit(attempt, work.invocation), retry.code());
     } else if (exit instanceof WorkExit.Snooze<R> snooze) {
       attempt.setOutcome(Exit.SNOOZED, snooze.code(), snooze.delay());
     } else if (exit instanceof WorkExit.Throttled<R> throttled) {
@@ -191,6 +194,13 @@ final class Invoker {
       attempt.setOutcome(Exit.UNKNOWN, "no_exit");
       attempt.failed(new IllegalStateException("execute() returned null instead of a WorkExit"));
     }
+  }
+
+  private static Exit retryExit(Attempt attempt, Invocation invocation) {
+    if (wasStopped(attempt)) {
+      return Exit.CLAIM_RELEASED;
+    }
+    return invocation.hasSendExpired() ? Exit.SEND_EXPIRED : Exit.RETRY;
   }
 
   /**
@@ -233,12 +243,15 @@ final class Invoker {
 
   /**
    * Sets the outcome of an executor that threw. Its handoff record decides whether it may have
-   * sent, unless the send has already reported a pending operation.
+   * sent, unless the send has reported a pending operation or the send check knows better.
    */
   private static void applyException(
       Attempt attempt, Invocation invocation, String code, Throwable failure) {
     if (invocation.observed() instanceof WorkExit.Pending<?> pending) {
       attempt.setPending(pending);
+    } else if (invocation.afterSendChecks(WorkExit.ambiguous(code))
+        instanceof WorkExit.RetryBeforeEffect<?> refused) {
+      attempt.setOutcome(retryExit(attempt, invocation), refused.code());
     } else {
       attempt.setOutcome(Exit.THREW, code);
     }

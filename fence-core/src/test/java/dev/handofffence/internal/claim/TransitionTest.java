@@ -236,7 +236,7 @@ class TransitionTest {
           };
       Exit sameAs =
           switch (exit) {
-            case SNOOZED, THROTTLED -> Exit.POSTPONED;
+            case SNOOZED, THROTTLED, SEND_EXPIRED -> Exit.POSTPONED;
             // The attempt has no handoff record.
             case THREW -> safety == ProviderSafety.IDEMPOTENT ? Exit.UNKNOWN : Exit.RETRY;
             default -> exit;

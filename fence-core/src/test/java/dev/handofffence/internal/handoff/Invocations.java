@@ -6,6 +6,7 @@ import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.RunningJob;
 import dev.handofffence.internal.claim.Claim;
 import dev.handofffence.internal.store.StoreIdentity;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
@@ -32,6 +33,10 @@ public final class Invocations {
             database.name(), name -> FenceSettings.of(database.runtime(), Set.of()));
     settings.endpoints().discover();
     return new Invocation(
-        claim, store, settings, new CommitVerifier(database.runtime(), store), () -> true);
+        claim,
+        store,
+        settings,
+        new CommitVerifier(database.runtime(), store),
+        new Invocation.Limits(Duration.ofDays(1), now -> true));
   }
 }

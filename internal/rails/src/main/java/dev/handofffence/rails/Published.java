@@ -16,6 +16,7 @@ final class Published {
           "fence-generated",
           "fence-core",
           "fence-test",
+          "fence-okhttp",
           "fence-telemetry",
           "fence-spring-boot-starter",
           "fence-console",

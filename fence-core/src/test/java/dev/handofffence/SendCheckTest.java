@@ -1,0 +1,218 @@
+package dev.handofffence;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.awaitility.Awaitility.await;
+
+import dev.handofffence.fixture.Application;
+import dev.handofffence.fixture.Application.Executor;
+import dev.handofffence.fixture.Body;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests what the library concludes from the answers of the send check. */
+@Timeout(300)
+class SendCheckTest {
+
+  private static final Duration SHORT_LIMIT = Duration.ofMillis(100);
+
+  @AutoClose private static final Application APPLICATION = new Application();
+
+  private final CancellationSource shutdown = new CancellationSource();
+  private final WorkContract<String, String> contract =
+      Application.contract(ProviderSafety.MANUAL_RESOLUTION)
+          .retryPolicy(RetryPolicy.maxAttempts(1))
+          .sendTimeLimit(Duration.ofDays(1));
+
+  /** In the first column, P is a check that passes, and R is one that refuses. */
+  @ParameterizedTest
+  @CsvSource({
+    "R, throws, ready",
+    "RR, throws, ready",
+    "R, failedWithoutEffect, ready",
+    "R, rejected, ready",
+    "R, reconcile, ready",
+    "R, succeeded, suspended/manual_resolution",
+    "R, pending, pending/awaiting_outcome",
+    "PR, throws, suspended/manual_resolution",
+    "PR, retryBeforeEffect, suspended/manual_resolution",
+    "PPRR, failedWithoutEffect, suspended/manual_resolution",
+    "PR, succeeded, succeeded",
+    "PR, rejected, failed",
+    "PR, pending, pending/awaiting_outcome",
+    "P, throws, suspended/manual_resolution",
+    "P, failedWithoutEffect, failed",
+    "'', throws, suspended/manual_resolution"
+  })
+  void exit_isCorrectedByTheChecks(String checks, String exit, String state) {
+    for (boolean isManaged : List.of(true, false)) {
+      CancellationSource stop = new CancellationSource();
+      StringBuilder answers = new StringBuilder();
+      Body<String, String> send =
+          work -> {
+            for (int i = 0; i < checks.length(); i++) {
+              if (checks.charAt(i) == 'R') {
+                stop.cancel();
+                await().until(work.cancellation()::isCancelled);
+              }
+              answers.append(catchThrowable(SendCheck.current()::verify) == null ? 'P' : 'R');
+            }
+            return exit(exit);
+          };
+      var own =
+          Application.contract(ProviderSafety.MANUAL_RESOLUTION).sendTimeLimit(Duration.ofDays(1));
+
+      UUID job =
+          run(
+              own,
+              stop,
+              work -> {
+                if (isManaged) {
+                  return work.handOff(tx -> true).thenSubmit(key -> send.run(work));
+                }
+                work.fence().requireCommitted(handOffInOwnTransaction(work));
+                return send.run(work);
+              });
+
+      assertThat(answers).hasToString(checks);
+      assertThat(APPLICATION.store.state(job)).as("managed: %s", isManaged).isEqualTo(state);
+    }
+  }
+
+  private static WorkExit<String> exit(String name) throws IOException {
+    return switch (name) {
+      case "succeeded" -> WorkExit.succeeded("sent");
+      case "pending" -> WorkExit.pending(UUID.randomUUID().toString(), Duration.ofDays(1));
+      case "rejected" -> WorkExit.rejected("declined");
+      case "reconcile" -> WorkExit.reconcile("io");
+      case "retryBeforeEffect" -> WorkExit.retryBeforeEffect("io");
+      case "failedWithoutEffect" -> WorkExit.failedWithoutEffect("io");
+      default -> throw new IOException("wrapped by an SDK");
+    };
+  }
+
+  /** The job was enqueued with a long limit. The worker's own limit applies. */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void stallBeforeTheSend_needsNoCheckAndUsesNoAttempt(boolean isManaged) {
+    UUID job = APPLICATION.store.enqueue(contract);
+    List<UUID> sent = new ArrayList<>();
+    WorkListener stall =
+        new WorkListener() {
+          @Override
+          public void onHandoff(Event event) {
+            outlastTheLimit();
+          }
+        };
+    Body<String, String> body =
+        work -> {
+          if (isManaged) {
+            return work.handOff(tx -> true).thenSend(key -> String.valueOf(sent.add(key)));
+          }
+          HandoffResult handoff = handOffInOwnTransaction(work);
+          outlastTheLimit();
+          assertThatThrownBy(() -> work.fence().requireCommitted(handoff))
+              .isInstanceOf(CancellationException.class)
+              .hasMessageContaining("sendTimeLimit of 100 ms");
+          return WorkExit.retryBeforeEffect("send_time_limit_passed");
+        };
+
+    APPLICATION
+        .worker(
+            WorkQueue.builder(APPLICATION.store.runtime()).listener(stall).build(),
+            new Executor<>(contract.sendTimeLimit(SHORT_LIMIT), body))
+        .runOnce(1, Duration.ofMinutes(5));
+
+    assertThat(sent).isEmpty();
+    assertThat(APPLICATION.store.state(job)).isEqualTo("ready");
+    assertThat(APPLICATION.store.history(job)).endsWith("no_effect:send_time_limit_passed");
+    assertThat(APPLICATION.store.dispatch(job, "attempt")).isEqualTo("0");
+    assertThat(APPLICATION.store.dispatch(job, "lost_lease_count")).isEqualTo("1");
+  }
+
+  /** The executor may have sent without a check between its two calls. */
+  @Test
+  void requireCommittedThatThrows_doesNotProveThatNothingWasSent() {
+    UUID job =
+        run(
+            contract.sendTimeLimit(SHORT_LIMIT),
+            shutdown,
+            work -> {
+              HandoffResult handoff = handOffInOwnTransaction(work);
+              outlastTheLimit();
+              work.fence().requireCommitted(handoff);
+              return WorkExit.succeeded("sent");
+            });
+
+    assertThat(APPLICATION.store.state(job)).isEqualTo("suspended/manual_resolution");
+  }
+
+  @Test
+  void check_appliesOnlyDuringItsSend() {
+    List<SendCheck> captured = new ArrayList<>();
+
+    UUID job =
+        run(
+            contract,
+            shutdown,
+            work -> {
+              captured.add(SendCheck.current());
+              WorkExit<String> exit =
+                  CompletableFuture.supplyAsync(
+                          () ->
+                              work.handOff(tx -> true)
+                                  .thenSend(
+                                      key -> String.valueOf(captured.add(SendCheck.current()))))
+                      .join();
+              assertThatThrownBy(captured.get(1)::verify).isInstanceOf(SendRefusedException.class);
+              captured.add(SendCheck.current());
+              return exit;
+            });
+
+    assertThat(APPLICATION.store.state(job)).isEqualTo("succeeded");
+    assertThat(List.of(captured.get(0), captured.get(2), SendCheck.current()))
+        .allSatisfy(SendCheck::verify);
+  }
+
+  @Test
+  void timeLimit_hasADefaultAndARange() {
+    var plain = Application.contract(ProviderSafety.IDEMPOTENT);
+
+    assertThat(plain.sendTimeLimit()).isEqualTo(Duration.ofSeconds(10));
+    assertThatThrownBy(() -> plain.sendTimeLimit(Duration.ZERO))
+        .hasMessageContainingAll("DUR100", "sendTimeLimit");
+  }
+
+  private static void outlastTheLimit() {
+    await().pollDelay(SHORT_LIMIT).pollInterval(SHORT_LIMIT).until(() -> true);
+  }
+
+  private static HandoffResult handOffInOwnTransaction(WorkContext<?, ?> work) {
+    return DSL.using(APPLICATION.store.runtime(), SQLDialect.POSTGRES)
+        .transactionResult(tx -> work.fence().execute(tx, (c, token) -> true, work.cancellation()))
+        .orElseThrow();
+  }
+
+  private static UUID run(
+      WorkContract<String, String> contract, CancellationSource stop, Body<String, String> body) {
+    UUID job = APPLICATION.store.enqueue(contract);
+    APPLICATION
+        .worker(new Executor<>(contract, body))
+        .runOnce(1, Duration.ofMinutes(5), stop.token());
+    return job;
+  }
+}
