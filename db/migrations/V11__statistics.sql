@@ -113,7 +113,7 @@ BEGIN
     FROM (SELECT coalesce(c.name, '') AS name, coalesce(sum(d.jobs), 0) AS jobs
           FROM (SELECT contract_key, count(*) AS jobs
                 FROM durable.dispatch
-                WHERE state = 'ready'
+                WHERE state = 'ready' AND NOT blocked
                   AND epoch_no = (SELECT epoch_no FROM durable.store)
                   AND (not_before > now()) IS NOT TRUE
                 GROUP BY contract_key) d

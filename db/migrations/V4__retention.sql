@@ -58,6 +58,7 @@ BEGIN
     SET payload     = NULL,
         headers     = NULL,
         reference   = NULL,
+        ordering_key = NULL,
         final_state = coalesce(w.final_state, (SELECT 'succeeded'::durable.final_state
                                                FROM durable.permit p
                                                WHERE p.scope_key = scope AND p.work_id = w.work_id AND p.state = 'applied'

@@ -5,7 +5,7 @@ SET LOCAL citus.enable_ddl_propagation = off;
 -- Workers poll this view for due jobs. It reads with the owner's privileges, so it bypasses row-level security and shows all
 -- scopes. For that reason, it exposes no application data.
 CREATE VIEW durable.dispatch_queue AS
-SELECT state, epoch_no, failover_no, contract_key, scope_key, rank, due_at, lease_generation, lease_expires_at, reconcile_at, work_id,
+SELECT state, epoch_no, failover_no, contract_key, scope_key, rank, due_at, lease_generation, lease_expires_at, reconcile_at, work_id, blocked,
        least(deadline_at, repeat_until) AS expires_at
 FROM durable.dispatch;
 
@@ -46,7 +46,7 @@ SELECT d.scope_key, d.work_id, d.contract_key,
            WHEN d.effect = 'unknown' THEN d.failover_id END AS failover_id,
        d.revision + 1000 * (t.failover_no - abs(d.failover_no)) AS revision,
        d.rejected, d.reference, d.attempt, d.due_at, d.lease_generation, d.lease_owner, d.leased_at, d.lease_expires_at, d.deadline_at,
-       d.not_before, d.repeat_until, d.cancel_requested_at, d.epoch_no
+       d.not_before, d.repeat_until, d.cancel_requested_at, d.epoch_no, d.blocked
 FROM durable.dispatch d,
      durable.timeline t,
      LATERAL (SELECT (d.epoch_no <> t.epoch_no OR d.failover_no < t.lossy_failover_no) IS TRUE AS may_have_loss) l;
@@ -59,7 +59,7 @@ SELECT w.scope_key, w.work_id, w.contract_key, w.contract_name, w.idempotency_ke
        CASE WHEN l.may_have_loss THEN 'unknown' ELSE w.effect::text END AS effect,
        w.revision + 1000 * (t.failover_no - w.failover_no) AS revision,
        CASE WHEN NOT l.may_have_loss THEN w.reference END AS reference,
-       w.rejected, w.deadline_at, w.not_before, w.cancel_requested_at,
+       w.rejected, w.deadline_at, w.not_before, w.cancel_requested_at, w.ordering_key,
        (w.final_state IS NOT NULL OR w.effect <> 'yes') AND w.payload IS NOT NULL AS unsuccessful
 FROM durable.work w,
      durable.timeline t,
@@ -83,7 +83,7 @@ SELECT w.scope_key, w.work_id, w.contract_key, w.contract_name, w.idempotency_ke
        coalesce(CASE WHEN applied.is_last THEN applied.provider_safety END,
                 (SELECT p.provider_safety FROM durable.permit p WHERE p.scope_key = w.scope_key AND p.work_id = w.work_id AND p.lease_owner IS NOT NULL
                  ORDER BY p.lease_generation DESC LIMIT 1)) AS declared_safety,
-       d.due_at, d.lease_generation, d.lease_owner, d.lease_expires_at,
+       d.due_at, d.lease_generation, d.lease_owner, d.lease_expires_at, w.ordering_key, d.blocked IS TRUE AS blocked,
        coalesce(d.deadline_at, w.deadline_at) AS deadline_at, coalesce(d.not_before, w.not_before) AS not_before,
        d.repeat_until, coalesce(d.cancel_requested_at, w.cancel_requested_at) AS cancel_requested_at,
        d.ambiguous IS TRUE AS ambiguous, d.epoch_no, coalesce(w.finished_at, CASE WHEN applied.is_last THEN applied.settled_at END) AS finished_at

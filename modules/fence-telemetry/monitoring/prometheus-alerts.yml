@@ -36,6 +36,14 @@ groups:
         annotations:
           summary: "The oldest {{ $labels.contract }} job has been due for {{ $value | humanizeDuration }}"
           description: "Workers are too few or lack an executor for this contract, or a pause or limit applies (fence flow status)."
+      - alert: FenceWorkBlocked
+        expr: max by (contract) (fence_work_blocked_age_seconds) > 3600
+        for: 1m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "The oldest blocked {{ $labels.contract }} job has waited for {{ $value | humanizeDuration }}"
+          description: "An earlier job with its ordering key has not finished. Run fence work show for the blocked job to find it."
       - alert: FenceWorkSuspended
         expr: sum by (contract, code) (max by (contract, code, effect) (fence_work_suspended)) > 0
         for: 10m

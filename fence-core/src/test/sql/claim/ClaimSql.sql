@@ -71,6 +71,7 @@ with
           from durable.dispatch as r
           where (
             r.state = cast('ready' as durable.dispatch_state)
+            and not (r.blocked)
             and r.epoch_no = (
               select durable.store.epoch_no
               from durable.store
@@ -202,6 +203,7 @@ select
   job.idempotency_key,
   job.provider_key,
   job.headers,
+  job.is_ordered,
   job.has_unmatched,
   pg_catalog.date_part(
     'epoch',
@@ -216,6 +218,7 @@ from
       durable.work.idempotency_key,
       durable.work.provider_key,
       durable.work.headers,
+      (durable.work.ordering_key is not null) as is_ordered,
       ((
         select 1 as one
         from durable.unmatched_outcome

@@ -24,8 +24,7 @@ select
     false as is_fact
   from durable.dispatch_queue as p
   where (
-    p.state = cast('leased' as durable.dispatch_state)
-    and p.epoch_no = (
+    p.epoch_no = (
       select durable.store.epoch_no
       from durable.store
       where (
@@ -37,6 +36,7 @@ select
         and durable.store.min_writer_version <= durable.store.schema_version
       )
     )
+    and p.state = cast('leased' as durable.dispatch_state)
     and (((
       p.lease_expires_at <= pg_catalog.now()
       or p.failover_no < (
@@ -54,8 +54,7 @@ union all (
     false as is_fact
   from durable.dispatch_queue as p
   where (
-    p.state = cast('ready' as durable.dispatch_state)
-    and p.epoch_no = (
+    p.epoch_no = (
       select durable.store.epoch_no
       from durable.store
       where (
@@ -67,6 +66,7 @@ union all (
         and durable.store.min_writer_version <= durable.store.schema_version
       )
     )
+    and p.state = cast('ready' as durable.dispatch_state)
     and p.expires_at <= pg_catalog.now()
   )
   order by p.expires_at
@@ -79,8 +79,7 @@ union all (
     false as is_fact
   from durable.dispatch_queue as p
   where (
-    p.state = cast('ready' as durable.dispatch_state)
-    and p.epoch_no = (
+    p.epoch_no = (
       select durable.store.epoch_no
       from durable.store
       where (
@@ -92,11 +91,13 @@ union all (
         and durable.store.min_writer_version <= durable.store.schema_version
       )
     )
+    and p.state = cast('ready' as durable.dispatch_state)
     and p.failover_no < (
       select durable.server.failover_no
       from durable.server
       where durable.server.singleton
     )
+    and not (p.blocked)
   )
   order by p.failover_no
   fetch next :limit rows only
@@ -108,8 +109,7 @@ union all (
     false as is_fact
   from durable.dispatch_queue as p
   where (
-    p.state = cast('suspended' as durable.dispatch_state)
-    and p.epoch_no = (
+    p.epoch_no = (
       select durable.store.epoch_no
       from durable.store
       where (
@@ -120,6 +120,10 @@ union all (
         and durable.store.min_reader_version <= durable.store.min_writer_version
         and durable.store.min_writer_version <= durable.store.schema_version
       )
+    )
+    and (
+      p.state = cast('suspended' as durable.dispatch_state)
+      or p.blocked
     )
     and p.failover_no < (
       select durable.server.failover_no
@@ -169,6 +173,7 @@ with recursive
         from durable.dispatch_queue as p
         where (
           p.state = cast('ready' as durable.dispatch_state)
+          and not (p.blocked)
           and p.epoch_no = (
             select durable.store.epoch_no
             from durable.store
@@ -213,6 +218,7 @@ select
         from durable.dispatch_queue as p
         where (
           p.state = cast('ready' as durable.dispatch_state)
+          and not (p.blocked)
           and p.epoch_no = (
             select durable.store.epoch_no
             from durable.store
@@ -242,3 +248,9 @@ select
   ) as due_in
 from part
 where part.step > 0;
+
+-- PollSql.POSTPONED
+select durable.due_unblock.scope_key
+from durable.due_unblock
+order by durable.due_unblock.checked_at
+fetch next 100 rows only;

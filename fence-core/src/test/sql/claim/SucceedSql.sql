@@ -64,6 +64,7 @@ with
               and r.effect = cast('no' as durable.effect)
               and not (r.has_outcome)
               and r.cancel_requested_at is null
+              and r.ordering_key is null
               and r.failover_no = (
                 select durable.server.failover_no
                 from durable.server

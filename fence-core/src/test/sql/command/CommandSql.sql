@@ -70,6 +70,7 @@ from
           when durable.work_state.state = 'suspended' then 'needs_attention'
           when durable.work_state.state <> 'ready' then durable.work_state.state
           when durable.work_state.not_before > pg_catalog.statement_timestamp() then 'scheduled'
+          when durable.work_state.blocked then 'blocked'
           when (
             durable.work_state.attempt > 0
             or durable.work_state.due_at > pg_catalog.statement_timestamp()

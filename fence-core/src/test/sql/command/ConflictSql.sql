@@ -60,6 +60,8 @@ select
   job.state,
   job.status,
   job.is_due,
+  job.ordering_key,
+  job.blocked_by,
   job.reason,
   job.effect,
   job.code,
@@ -101,6 +103,7 @@ from
         when durable.work_state.state = 'suspended' then 'needs_attention'
         when durable.work_state.state <> 'ready' then durable.work_state.state
         when durable.work_state.not_before > pg_catalog.statement_timestamp() then 'scheduled'
+        when durable.work_state.blocked then 'blocked'
         when (
           durable.work_state.attempt > 0
           or durable.work_state.due_at > pg_catalog.statement_timestamp()
@@ -108,6 +111,29 @@ from
         else 'queued'
       end as status,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
+      durable.work_state.ordering_key,
+      case
+        when durable.work_state.blocked then (
+          select durable.work.idempotency_key
+          from durable.work
+          where (
+            durable.work.scope_key = durable.work_state.scope_key
+            and durable.work.work_id = nullif(
+              (
+                select durable.dispatch.work_id
+                from durable.dispatch
+                where (
+                  durable.dispatch.scope_key = durable.work_state.scope_key
+                  and durable.dispatch.ordering_key = durable.work_state.ordering_key
+                )
+                order by durable.dispatch.ordering_position
+                fetch next 1 rows only
+              ),
+              durable.work_state.work_id
+            )
+          )
+        )
+      end as blocked_by,
       durable.work_state.reason,
       durable.work_state.effect,
       durable.work_state.code,

@@ -39,6 +39,7 @@ with
       fingerprint,
       contract_name,
       idempotency_key,
+      ordering_key,
       payload,
       headers
     )
@@ -51,6 +52,7 @@ with
       :single_fingerprint,
       :single_name,
       :single_idempotency_key,
+      :single_ordering_key,
       :single_payload,
       cast(:single_headers as text[])
     from durable.store
@@ -435,6 +437,7 @@ with
       fingerprint,
       contract_name,
       idempotency_key,
+      ordering_key,
       payload,
       headers
     )
@@ -447,6 +450,7 @@ with
       :single_fingerprint,
       :single_name,
       :single_idempotency_key,
+      :single_ordering_key,
       :single_payload,
       cast(:single_headers as text[])
     from durable.store

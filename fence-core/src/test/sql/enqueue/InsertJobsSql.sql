@@ -11,6 +11,7 @@ with
       request.name,
       request.idempotency_key,
       request.payload,
+      request.ordering_key,
       request.rank,
       request.delay,
       request.not_before,
@@ -57,6 +58,10 @@ with
           as bytea[]
         ),
         cast(
+          :request_ordering_key
+          as text[]
+        ),
+        cast(
           :request_rank
           as int[]
         ),
@@ -86,6 +91,7 @@ with
         name,
         idempotency_key,
         payload,
+        ordering_key,
         rank,
         delay,
         not_before,
@@ -132,6 +138,7 @@ with
       fingerprint,
       contract_name,
       idempotency_key,
+      ordering_key,
       payload,
       headers
     )
@@ -144,6 +151,7 @@ with
       eligible.fingerprint,
       eligible.name,
       eligible.idempotency_key,
+      eligible.ordering_key,
       eligible.payload,
       cast(eligible.headers as text[])
     from eligible

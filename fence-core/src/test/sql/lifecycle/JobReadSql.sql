@@ -36,6 +36,9 @@ select
   found.failover_id,
   found.lost_generation,
   found.reference,
+  found.blocked,
+  found.ordering_position,
+  found.ordering_key,
   found.has_reconciler
 from
   unnest(cast(
@@ -85,6 +88,9 @@ from
       durable.dispatch.failover_id,
       durable.dispatch.lost_generation,
       durable.dispatch.reference,
+      durable.dispatch.blocked,
+      durable.dispatch.ordering_position,
+      durable.dispatch.ordering_key,
       case
         when durable.dispatch.failover_no < 0 then (
           select ((
@@ -444,6 +450,7 @@ select
   found.deadline_at,
   found.not_before,
   found.cancel_requested_at,
+  found.ordering_position,
   found.revision,
   found.epoch_no,
   found.failover_no,
@@ -456,6 +463,7 @@ select
   found.work_id,
   found.provider_key,
   found.contract_name,
+  found.ordering_key,
   found.code,
   found.job_contract_key,
   found.is_purged,
@@ -487,6 +495,7 @@ from (
     w.deadline_at,
     w.not_before,
     w.cancel_requested_at,
+    w.ordering_position,
     w.revision,
     w.epoch_no,
     w.failover_no,
@@ -499,6 +508,7 @@ from (
     w.work_id,
     w.provider_key,
     w.contract_name,
+    w.ordering_key,
     w.code,
     w.job_contract_key,
     w.is_purged,
@@ -523,6 +533,7 @@ from (
         durable.work.deadline_at,
         durable.work.not_before,
         durable.work.cancel_requested_at,
+        durable.work.ordering_position,
         durable.work.revision,
         durable.work.epoch_no,
         durable.work.failover_no,
@@ -535,6 +546,7 @@ from (
         durable.work.work_id,
         durable.work.provider_key,
         durable.work.contract_name,
+        durable.work.ordering_key,
         durable.work.code,
         durable.work.contract_key as job_contract_key,
         (durable.work.payload is null) as is_purged,

@@ -786,6 +786,70 @@ select pg_catalog.set_config(
   true
 );
 
+-- JobSql.UNBLOCK[0]
+select pg_catalog.pg_notify(
+  'durable_work',
+  cast(chosen.worker_id as varchar)
+)
+from
+  (
+    select
+      job.contract_name,
+      count(*) as jobs
+    from unnest((
+      select durable.unblock_successors(
+        scopes := scopes,
+        keys := keys,
+        positions := positions
+      )
+      from (
+        select
+          array_agg(bound.scope_key) as scopes,
+          array_agg(bound.ordering_key) as keys,
+          array_agg(bound.ordering_position) as positions
+        from unnest(cast(
+          :bound_scope_key
+          as bigint[]
+        ), cast(
+          :bound_work_id
+          as uuid[]
+        ), cast(
+          :bound_ordering_key
+          as text[]
+        ), cast(
+          :bound_ordering_position
+          as bigint[]
+        )) with ordinality as bound (
+          scope_key,
+          work_id,
+          ordering_key,
+          ordering_position,
+          ordinality
+        )
+        where (((bound.work_id = any ((select cast(
+          coalesce(
+            pg_catalog.current_setting('durable.accepted_jobs', true),
+            ''
+          )
+          as uuid[]
+        ))::uuid[]))) is true)
+      ) as released
+    )) as job (contract_name)
+    group by job.contract_name
+  ) as counts,
+  lateral (
+    select durable.worker.worker_id
+    from durable.worker
+    where (
+      durable.worker.idle_until > pg_catalog.statement_timestamp()
+      and counts.contract_name = any (
+        durable.worker.contracts
+      )
+    )
+    order by pg_catalog.random()
+    fetch next counts.jobs rows only
+  ) as chosen;
+
 -- JobSql.UPDATE_DISPATCH[0]
 update durable.dispatch
 set
@@ -1109,6 +1173,7 @@ set
   rejected = bound.rejected,
   reference = bound.reference,
   code = bound.code,
+  ordering_position = bound.ordering_position,
   yes_reported = bound.yes_reported
 from unnest(
   cast(
@@ -1172,6 +1237,10 @@ from unnest(
     as text[]
   ),
   cast(
+    :bound_ordering_position
+    as bigint[]
+  ),
+  cast(
     :bound_yes_reported
     as boolean[]
   )
@@ -1191,6 +1260,7 @@ from unnest(
   rejected,
   reference,
   code,
+  ordering_position,
   yes_reported,
   ordinality
 )

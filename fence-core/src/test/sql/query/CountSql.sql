@@ -23,6 +23,7 @@ from
         when durable.unfinished_work.state = 'suspended' then 'needs_attention'
         when durable.unfinished_work.state <> 'ready' then durable.unfinished_work.state
         when durable.unfinished_work.not_before > pg_catalog.statement_timestamp() then 'scheduled'
+        when durable.unfinished_work.blocked then 'blocked'
         when (
           durable.unfinished_work.attempt > 0
           or durable.unfinished_work.due_at > pg_catalog.statement_timestamp()
@@ -111,6 +112,7 @@ from
         when durable.unfinished_work.state = 'suspended' then 'needs_attention'
         when durable.unfinished_work.state <> 'ready' then durable.unfinished_work.state
         when durable.unfinished_work.not_before > pg_catalog.statement_timestamp() then 'scheduled'
+        when durable.unfinished_work.blocked then 'blocked'
         when (
           durable.unfinished_work.attempt > 0
           or durable.unfinished_work.due_at > pg_catalog.statement_timestamp()

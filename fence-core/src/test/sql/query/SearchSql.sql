@@ -47,6 +47,8 @@ select
   job.state,
   job.status,
   job.is_due,
+  job.ordering_key,
+  job.blocked_by,
   job.reason,
   job.effect,
   job.code,
@@ -145,6 +147,7 @@ from (
         when durable.work_state.state = 'suspended' then 'needs_attention'
         when durable.work_state.state <> 'ready' then durable.work_state.state
         when durable.work_state.not_before > pg_catalog.statement_timestamp() then 'scheduled'
+        when durable.work_state.blocked then 'blocked'
         when (
           durable.work_state.attempt > 0
           or durable.work_state.due_at > pg_catalog.statement_timestamp()
@@ -152,6 +155,29 @@ from (
         else 'queued'
       end as status,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
+      durable.work_state.ordering_key,
+      case
+        when durable.work_state.blocked then (
+          select durable.work.idempotency_key
+          from durable.work
+          where (
+            durable.work.scope_key = durable.work_state.scope_key
+            and durable.work.work_id = nullif(
+              (
+                select durable.dispatch.work_id
+                from durable.dispatch
+                where (
+                  durable.dispatch.scope_key = durable.work_state.scope_key
+                  and durable.dispatch.ordering_key = durable.work_state.ordering_key
+                )
+                order by durable.dispatch.ordering_position
+                fetch next 1 rows only
+              ),
+              durable.work_state.work_id
+            )
+          )
+        )
+      end as blocked_by,
       durable.work_state.reason,
       durable.work_state.effect,
       durable.work_state.code,
@@ -287,6 +313,8 @@ select
   job.state,
   job.status,
   job.is_due,
+  job.ordering_key,
+  job.blocked_by,
   job.reason,
   job.effect,
   job.code,
@@ -361,6 +389,7 @@ from (
         when durable.work_state.state = 'suspended' then 'needs_attention'
         when durable.work_state.state <> 'ready' then durable.work_state.state
         when durable.work_state.not_before > pg_catalog.statement_timestamp() then 'scheduled'
+        when durable.work_state.blocked then 'blocked'
         when (
           durable.work_state.attempt > 0
           or durable.work_state.due_at > pg_catalog.statement_timestamp()
@@ -368,6 +397,29 @@ from (
         else 'queued'
       end as status,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
+      durable.work_state.ordering_key,
+      case
+        when durable.work_state.blocked then (
+          select durable.work.idempotency_key
+          from durable.work
+          where (
+            durable.work.scope_key = durable.work_state.scope_key
+            and durable.work.work_id = nullif(
+              (
+                select durable.dispatch.work_id
+                from durable.dispatch
+                where (
+                  durable.dispatch.scope_key = durable.work_state.scope_key
+                  and durable.dispatch.ordering_key = durable.work_state.ordering_key
+                )
+                order by durable.dispatch.ordering_position
+                fetch next 1 rows only
+              ),
+              durable.work_state.work_id
+            )
+          )
+        )
+      end as blocked_by,
       durable.work_state.reason,
       durable.work_state.effect,
       durable.work_state.code,
@@ -503,6 +555,8 @@ select
   job.state,
   job.status,
   job.is_due,
+  job.ordering_key,
+  job.blocked_by,
   job.reason,
   job.effect,
   job.code,
@@ -564,6 +618,7 @@ from (
         when durable.work_state.state = 'suspended' then 'needs_attention'
         when durable.work_state.state <> 'ready' then durable.work_state.state
         when durable.work_state.not_before > pg_catalog.statement_timestamp() then 'scheduled'
+        when durable.work_state.blocked then 'blocked'
         when (
           durable.work_state.attempt > 0
           or durable.work_state.due_at > pg_catalog.statement_timestamp()
@@ -571,6 +626,29 @@ from (
         else 'queued'
       end as status,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
+      durable.work_state.ordering_key,
+      case
+        when durable.work_state.blocked then (
+          select durable.work.idempotency_key
+          from durable.work
+          where (
+            durable.work.scope_key = durable.work_state.scope_key
+            and durable.work.work_id = nullif(
+              (
+                select durable.dispatch.work_id
+                from durable.dispatch
+                where (
+                  durable.dispatch.scope_key = durable.work_state.scope_key
+                  and durable.dispatch.ordering_key = durable.work_state.ordering_key
+                )
+                order by durable.dispatch.ordering_position
+                fetch next 1 rows only
+              ),
+              durable.work_state.work_id
+            )
+          )
+        )
+      end as blocked_by,
       durable.work_state.reason,
       durable.work_state.effect,
       durable.work_state.code,
@@ -706,6 +784,8 @@ select
   job.state,
   job.status,
   job.is_due,
+  job.ordering_key,
+  job.blocked_by,
   job.reason,
   job.effect,
   job.code,
@@ -767,6 +847,7 @@ from (
         when durable.work_state.state = 'suspended' then 'needs_attention'
         when durable.work_state.state <> 'ready' then durable.work_state.state
         when durable.work_state.not_before > pg_catalog.statement_timestamp() then 'scheduled'
+        when durable.work_state.blocked then 'blocked'
         when (
           durable.work_state.attempt > 0
           or durable.work_state.due_at > pg_catalog.statement_timestamp()
@@ -774,6 +855,29 @@ from (
         else 'queued'
       end as status,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
+      durable.work_state.ordering_key,
+      case
+        when durable.work_state.blocked then (
+          select durable.work.idempotency_key
+          from durable.work
+          where (
+            durable.work.scope_key = durable.work_state.scope_key
+            and durable.work.work_id = nullif(
+              (
+                select durable.dispatch.work_id
+                from durable.dispatch
+                where (
+                  durable.dispatch.scope_key = durable.work_state.scope_key
+                  and durable.dispatch.ordering_key = durable.work_state.ordering_key
+                )
+                order by durable.dispatch.ordering_position
+                fetch next 1 rows only
+              ),
+              durable.work_state.work_id
+            )
+          )
+        )
+      end as blocked_by,
       durable.work_state.reason,
       durable.work_state.effect,
       durable.work_state.code,
@@ -909,6 +1013,8 @@ select
   job.state,
   job.status,
   job.is_due,
+  job.ordering_key,
+  job.blocked_by,
   job.reason,
   job.effect,
   job.code,
@@ -971,6 +1077,7 @@ from (
         when durable.work_state.state = 'suspended' then 'needs_attention'
         when durable.work_state.state <> 'ready' then durable.work_state.state
         when durable.work_state.not_before > pg_catalog.statement_timestamp() then 'scheduled'
+        when durable.work_state.blocked then 'blocked'
         when (
           durable.work_state.attempt > 0
           or durable.work_state.due_at > pg_catalog.statement_timestamp()
@@ -978,6 +1085,29 @@ from (
         else 'queued'
       end as status,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
+      durable.work_state.ordering_key,
+      case
+        when durable.work_state.blocked then (
+          select durable.work.idempotency_key
+          from durable.work
+          where (
+            durable.work.scope_key = durable.work_state.scope_key
+            and durable.work.work_id = nullif(
+              (
+                select durable.dispatch.work_id
+                from durable.dispatch
+                where (
+                  durable.dispatch.scope_key = durable.work_state.scope_key
+                  and durable.dispatch.ordering_key = durable.work_state.ordering_key
+                )
+                order by durable.dispatch.ordering_position
+                fetch next 1 rows only
+              ),
+              durable.work_state.work_id
+            )
+          )
+        )
+      end as blocked_by,
       durable.work_state.reason,
       durable.work_state.effect,
       durable.work_state.code,
@@ -1113,6 +1243,8 @@ select
   job.state,
   job.status,
   job.is_due,
+  job.ordering_key,
+  job.blocked_by,
   job.reason,
   job.effect,
   job.code,
@@ -1174,6 +1306,7 @@ from (
         when durable.work_state.state = 'suspended' then 'needs_attention'
         when durable.work_state.state <> 'ready' then durable.work_state.state
         when durable.work_state.not_before > pg_catalog.statement_timestamp() then 'scheduled'
+        when durable.work_state.blocked then 'blocked'
         when (
           durable.work_state.attempt > 0
           or durable.work_state.due_at > pg_catalog.statement_timestamp()
@@ -1181,6 +1314,29 @@ from (
         else 'queued'
       end as status,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
+      durable.work_state.ordering_key,
+      case
+        when durable.work_state.blocked then (
+          select durable.work.idempotency_key
+          from durable.work
+          where (
+            durable.work.scope_key = durable.work_state.scope_key
+            and durable.work.work_id = nullif(
+              (
+                select durable.dispatch.work_id
+                from durable.dispatch
+                where (
+                  durable.dispatch.scope_key = durable.work_state.scope_key
+                  and durable.dispatch.ordering_key = durable.work_state.ordering_key
+                )
+                order by durable.dispatch.ordering_position
+                fetch next 1 rows only
+              ),
+              durable.work_state.work_id
+            )
+          )
+        )
+      end as blocked_by,
       durable.work_state.reason,
       durable.work_state.effect,
       durable.work_state.code,
@@ -1316,6 +1472,8 @@ select
   job.state,
   job.status,
   job.is_due,
+  job.ordering_key,
+  job.blocked_by,
   job.reason,
   job.effect,
   job.code,
@@ -1374,6 +1532,7 @@ from (
         when durable.work_state.state = 'suspended' then 'needs_attention'
         when durable.work_state.state <> 'ready' then durable.work_state.state
         when durable.work_state.not_before > pg_catalog.statement_timestamp() then 'scheduled'
+        when durable.work_state.blocked then 'blocked'
         when (
           durable.work_state.attempt > 0
           or durable.work_state.due_at > pg_catalog.statement_timestamp()
@@ -1381,6 +1540,29 @@ from (
         else 'queued'
       end as status,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
+      durable.work_state.ordering_key,
+      case
+        when durable.work_state.blocked then (
+          select durable.work.idempotency_key
+          from durable.work
+          where (
+            durable.work.scope_key = durable.work_state.scope_key
+            and durable.work.work_id = nullif(
+              (
+                select durable.dispatch.work_id
+                from durable.dispatch
+                where (
+                  durable.dispatch.scope_key = durable.work_state.scope_key
+                  and durable.dispatch.ordering_key = durable.work_state.ordering_key
+                )
+                order by durable.dispatch.ordering_position
+                fetch next 1 rows only
+              ),
+              durable.work_state.work_id
+            )
+          )
+        )
+      end as blocked_by,
       durable.work_state.reason,
       durable.work_state.effect,
       durable.work_state.code,
@@ -1516,6 +1698,8 @@ select
   job.state,
   job.status,
   job.is_due,
+  job.ordering_key,
+  job.blocked_by,
   job.reason,
   job.effect,
   job.code,
@@ -1596,6 +1780,7 @@ from (
         when durable.work_state.state = 'suspended' then 'needs_attention'
         when durable.work_state.state <> 'ready' then durable.work_state.state
         when durable.work_state.not_before > pg_catalog.statement_timestamp() then 'scheduled'
+        when durable.work_state.blocked then 'blocked'
         when (
           durable.work_state.attempt > 0
           or durable.work_state.due_at > pg_catalog.statement_timestamp()
@@ -1603,6 +1788,29 @@ from (
         else 'queued'
       end as status,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
+      durable.work_state.ordering_key,
+      case
+        when durable.work_state.blocked then (
+          select durable.work.idempotency_key
+          from durable.work
+          where (
+            durable.work.scope_key = durable.work_state.scope_key
+            and durable.work.work_id = nullif(
+              (
+                select durable.dispatch.work_id
+                from durable.dispatch
+                where (
+                  durable.dispatch.scope_key = durable.work_state.scope_key
+                  and durable.dispatch.ordering_key = durable.work_state.ordering_key
+                )
+                order by durable.dispatch.ordering_position
+                fetch next 1 rows only
+              ),
+              durable.work_state.work_id
+            )
+          )
+        )
+      end as blocked_by,
       durable.work_state.reason,
       durable.work_state.effect,
       durable.work_state.code,
@@ -1738,6 +1946,8 @@ select
   job.state,
   job.status,
   job.is_due,
+  job.ordering_key,
+  job.blocked_by,
   job.reason,
   job.effect,
   job.code,
@@ -1802,6 +2012,7 @@ from (
         when durable.work_state.state = 'suspended' then 'needs_attention'
         when durable.work_state.state <> 'ready' then durable.work_state.state
         when durable.work_state.not_before > pg_catalog.statement_timestamp() then 'scheduled'
+        when durable.work_state.blocked then 'blocked'
         when (
           durable.work_state.attempt > 0
           or durable.work_state.due_at > pg_catalog.statement_timestamp()
@@ -1809,6 +2020,29 @@ from (
         else 'queued'
       end as status,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
+      durable.work_state.ordering_key,
+      case
+        when durable.work_state.blocked then (
+          select durable.work.idempotency_key
+          from durable.work
+          where (
+            durable.work.scope_key = durable.work_state.scope_key
+            and durable.work.work_id = nullif(
+              (
+                select durable.dispatch.work_id
+                from durable.dispatch
+                where (
+                  durable.dispatch.scope_key = durable.work_state.scope_key
+                  and durable.dispatch.ordering_key = durable.work_state.ordering_key
+                )
+                order by durable.dispatch.ordering_position
+                fetch next 1 rows only
+              ),
+              durable.work_state.work_id
+            )
+          )
+        )
+      end as blocked_by,
       durable.work_state.reason,
       durable.work_state.effect,
       durable.work_state.code,
@@ -1944,6 +2178,8 @@ select
   job.state,
   job.status,
   job.is_due,
+  job.ordering_key,
+  job.blocked_by,
   job.reason,
   job.effect,
   job.code,
@@ -2005,6 +2241,7 @@ from (
         when durable.work_state.state = 'suspended' then 'needs_attention'
         when durable.work_state.state <> 'ready' then durable.work_state.state
         when durable.work_state.not_before > pg_catalog.statement_timestamp() then 'scheduled'
+        when durable.work_state.blocked then 'blocked'
         when (
           durable.work_state.attempt > 0
           or durable.work_state.due_at > pg_catalog.statement_timestamp()
@@ -2012,6 +2249,29 @@ from (
         else 'queued'
       end as status,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
+      durable.work_state.ordering_key,
+      case
+        when durable.work_state.blocked then (
+          select durable.work.idempotency_key
+          from durable.work
+          where (
+            durable.work.scope_key = durable.work_state.scope_key
+            and durable.work.work_id = nullif(
+              (
+                select durable.dispatch.work_id
+                from durable.dispatch
+                where (
+                  durable.dispatch.scope_key = durable.work_state.scope_key
+                  and durable.dispatch.ordering_key = durable.work_state.ordering_key
+                )
+                order by durable.dispatch.ordering_position
+                fetch next 1 rows only
+              ),
+              durable.work_state.work_id
+            )
+          )
+        )
+      end as blocked_by,
       durable.work_state.reason,
       durable.work_state.effect,
       durable.work_state.code,
@@ -2147,6 +2407,8 @@ select
   job.state,
   job.status,
   job.is_due,
+  job.ordering_key,
+  job.blocked_by,
   job.reason,
   job.effect,
   job.code,
@@ -2222,6 +2484,7 @@ from (
               from durable.dispatch
               where (
                 durable.dispatch.state = cast('ready' as durable.dispatch_state)
+                and not (durable.dispatch.blocked)
                 and durable.dispatch.epoch_no = durable.epoch.epoch_no
                 and durable.dispatch.failover_no = failover_number
                 and durable.dispatch.contract_key = durable.contract.contract_key
@@ -2243,6 +2506,18 @@ from (
               select durable.store.epoch_no
               from durable.store
             )) is true)
+          )
+          union all
+          select 1
+          from durable.dispatch
+          where (
+            durable.dispatch.blocked
+            and durable.dispatch.failover_no is not null
+            and durable.dispatch.epoch_no < (
+              select durable.store.epoch_no
+              from durable.store
+            )
+            and ((durable.dispatch.scope_key = batch.scope_key) is true)
           )))
         )
         order by durable.dispatch.work_id desc
@@ -2270,6 +2545,7 @@ from (
         when durable.work_state.state = 'suspended' then 'needs_attention'
         when durable.work_state.state <> 'ready' then durable.work_state.state
         when durable.work_state.not_before > pg_catalog.statement_timestamp() then 'scheduled'
+        when durable.work_state.blocked then 'blocked'
         when (
           durable.work_state.attempt > 0
           or durable.work_state.due_at > pg_catalog.statement_timestamp()
@@ -2277,6 +2553,29 @@ from (
         else 'queued'
       end as status,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
+      durable.work_state.ordering_key,
+      case
+        when durable.work_state.blocked then (
+          select durable.work.idempotency_key
+          from durable.work
+          where (
+            durable.work.scope_key = durable.work_state.scope_key
+            and durable.work.work_id = nullif(
+              (
+                select durable.dispatch.work_id
+                from durable.dispatch
+                where (
+                  durable.dispatch.scope_key = durable.work_state.scope_key
+                  and durable.dispatch.ordering_key = durable.work_state.ordering_key
+                )
+                order by durable.dispatch.ordering_position
+                fetch next 1 rows only
+              ),
+              durable.work_state.work_id
+            )
+          )
+        )
+      end as blocked_by,
       durable.work_state.reason,
       durable.work_state.effect,
       durable.work_state.code,
@@ -2412,6 +2711,8 @@ select
   job.state,
   job.status,
   job.is_due,
+  job.ordering_key,
+  job.blocked_by,
   job.reason,
   job.effect,
   job.code,
@@ -2491,6 +2792,7 @@ from (
         when durable.work_state.state = 'suspended' then 'needs_attention'
         when durable.work_state.state <> 'ready' then durable.work_state.state
         when durable.work_state.not_before > pg_catalog.statement_timestamp() then 'scheduled'
+        when durable.work_state.blocked then 'blocked'
         when (
           durable.work_state.attempt > 0
           or durable.work_state.due_at > pg_catalog.statement_timestamp()
@@ -2498,6 +2800,29 @@ from (
         else 'queued'
       end as status,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
+      durable.work_state.ordering_key,
+      case
+        when durable.work_state.blocked then (
+          select durable.work.idempotency_key
+          from durable.work
+          where (
+            durable.work.scope_key = durable.work_state.scope_key
+            and durable.work.work_id = nullif(
+              (
+                select durable.dispatch.work_id
+                from durable.dispatch
+                where (
+                  durable.dispatch.scope_key = durable.work_state.scope_key
+                  and durable.dispatch.ordering_key = durable.work_state.ordering_key
+                )
+                order by durable.dispatch.ordering_position
+                fetch next 1 rows only
+              ),
+              durable.work_state.work_id
+            )
+          )
+        )
+      end as blocked_by,
       durable.work_state.reason,
       durable.work_state.effect,
       durable.work_state.code,
@@ -2633,6 +2958,8 @@ select
   job.state,
   job.status,
   job.is_due,
+  job.ordering_key,
+  job.blocked_by,
   job.reason,
   job.effect,
   job.code,
@@ -2694,6 +3021,7 @@ from (
         when durable.work_state.state = 'suspended' then 'needs_attention'
         when durable.work_state.state <> 'ready' then durable.work_state.state
         when durable.work_state.not_before > pg_catalog.statement_timestamp() then 'scheduled'
+        when durable.work_state.blocked then 'blocked'
         when (
           durable.work_state.attempt > 0
           or durable.work_state.due_at > pg_catalog.statement_timestamp()
@@ -2701,6 +3029,29 @@ from (
         else 'queued'
       end as status,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
+      durable.work_state.ordering_key,
+      case
+        when durable.work_state.blocked then (
+          select durable.work.idempotency_key
+          from durable.work
+          where (
+            durable.work.scope_key = durable.work_state.scope_key
+            and durable.work.work_id = nullif(
+              (
+                select durable.dispatch.work_id
+                from durable.dispatch
+                where (
+                  durable.dispatch.scope_key = durable.work_state.scope_key
+                  and durable.dispatch.ordering_key = durable.work_state.ordering_key
+                )
+                order by durable.dispatch.ordering_position
+                fetch next 1 rows only
+              ),
+              durable.work_state.work_id
+            )
+          )
+        )
+      end as blocked_by,
       durable.work_state.reason,
       durable.work_state.effect,
       durable.work_state.code,

@@ -33,6 +33,148 @@ where (
 order by durable.work_history.recorded_at desc, durable.work_history.lease_generation desc, durable.work_history.step desc, durable.work_history.event desc
 fetch next 100 rows only;
 
+-- WorkDetailsSql.IN_ORDER
+select
+  job.work_id,
+  job.provider_key,
+  job.scope_id,
+  job.idempotency_key,
+  job.purged,
+  job.name,
+  job.version,
+  job.provider_safety,
+  job.result_format,
+  job.max_attempts,
+  job.state,
+  job.status,
+  job.is_due,
+  job.ordering_key,
+  job.blocked_by,
+  job.reason,
+  job.effect,
+  job.code,
+  job.attempt_code,
+  job.revision,
+  job.attempt,
+  job.ambiguous,
+  job.rejected,
+  job.enqueued_at,
+  job.changed_at,
+  job.due_at,
+  job.not_before,
+  job.repeat_until,
+  job.lease_expires_at,
+  job.deadline_at,
+  job.cancel_requested_at
+from
+  unnest(array(select durable.dispatch.work_id
+  from durable.dispatch
+  where (
+    durable.dispatch.scope_key = :scope_key
+    and durable.dispatch.ordering_key = :ordering_key
+  )
+  order by durable.dispatch.ordering_position
+  fetch next :limit rows only)) with ordinality as ids (id, number),
+  lateral (
+    select
+      durable.work_state.work_id,
+      durable.work_state.provider_key,
+      durable.scope.scope_id,
+      durable.work_state.idempotency_key,
+      durable.work_state.purged,
+      durable.contract.name,
+      durable.contract.version,
+      coalesce(durable.work_state.declared_safety, durable.contract.provider_safety) as provider_safety,
+      durable.contract.result_format,
+      durable.contract.max_attempts,
+      durable.work_state.state,
+      case
+        when durable.work_state.state = 'leased' then 'running'
+        when durable.work_state.state = 'suspended' then 'needs_attention'
+        when durable.work_state.state <> 'ready' then durable.work_state.state
+        when durable.work_state.not_before > pg_catalog.statement_timestamp() then 'scheduled'
+        when durable.work_state.blocked then 'blocked'
+        when (
+          durable.work_state.attempt > 0
+          or durable.work_state.due_at > pg_catalog.statement_timestamp()
+        ) then 'retrying'
+        else 'queued'
+      end as status,
+      (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
+      durable.work_state.ordering_key,
+      case
+        when durable.work_state.blocked then (
+          select durable.work.idempotency_key
+          from durable.work
+          where (
+            durable.work.scope_key = durable.work_state.scope_key
+            and durable.work.work_id = nullif(
+              (
+                select durable.dispatch.work_id
+                from durable.dispatch
+                where (
+                  durable.dispatch.scope_key = durable.work_state.scope_key
+                  and durable.dispatch.ordering_key = durable.work_state.ordering_key
+                )
+                order by durable.dispatch.ordering_position
+                fetch next 1 rows only
+              ),
+              durable.work_state.work_id
+            )
+          )
+        )
+      end as blocked_by,
+      durable.work_state.reason,
+      durable.work_state.effect,
+      durable.work_state.code,
+      durable.work_state.attempt_code,
+      durable.work_state.revision,
+      durable.work_state.attempt,
+      durable.work_state.ambiguous,
+      durable.work_state.rejected,
+      durable.work_state.enqueued_at,
+      coalesce(
+        durable.work_state.finished_at,
+        case
+          when durable.work_state.state = 'suspended' then durable.work_state.due_at
+        end,
+        (
+          select coalesce(durable.permit.resolved_at, durable.permit.settled_at, durable.permit.granted_at)
+          from durable.permit
+          where (
+            durable.permit.scope_key = durable.work_state.scope_key
+            and durable.permit.work_id = durable.work_state.work_id
+          )
+          order by durable.permit.lease_generation desc
+          fetch next 1 rows only
+        ),
+        durable.work_state.enqueued_at
+      ) as changed_at,
+      durable.work_state.due_at,
+      durable.work_state.not_before,
+      coalesce(
+        durable.work_state.repeat_until,
+        case
+          when durable.work_state.ambiguous then (durable.work_state.enqueued_at + durable.contract.idempotency_window - durable.contract.attempt_timeout)
+        end
+      ) as repeat_until,
+      durable.work_state.lease_expires_at,
+      durable.work_state.deadline_at,
+      durable.work_state.cancel_requested_at
+    from durable.work_state
+      join durable.contract
+        on durable.contract.contract_key = durable.work_state.contract_key
+      join durable.scope
+        on durable.scope.scope_key = durable.work_state.scope_key
+    where (
+      durable.work_state.scope_key = :scope_key
+      and durable.work_state.work_id = id
+      and durable.scope.scope_id = :scope_id
+    )
+    offset 0 rows
+  ) as job
+order by number;
+
 -- WorkDetailsSql.JOB
 select durable.work_state.effect, durable.work_state.reference
 from durable.work_state

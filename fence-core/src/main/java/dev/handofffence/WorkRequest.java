@@ -46,7 +46,8 @@ public final class WorkRequest<P, R> {
       Optional<Instant> deadline,
       int priority,
       Optional<RetryPolicy> retry,
-      Map<String, String> headers) {}
+      Map<String, String> headers,
+      Optional<String> orderingKey) {}
 
   WorkRequest(WorkContract<P, R> contract, String key, P payload) {
     this(
@@ -59,7 +60,8 @@ public final class WorkRequest<P, R> {
             Optional.empty(),
             DEFAULT_PRIORITY,
             Optional.empty(),
-            Map.of()));
+            Map.of(),
+            Optional.empty()));
   }
 
   private WorkRequest(WorkContract<P, R> contract, String key, P payload, Options options) {
@@ -82,7 +84,14 @@ public final class WorkRequest<P, R> {
     Duration value = Objects.requireNonNull(delay, "delay").isNegative() ? Duration.ZERO : delay;
     between("delay", value, Duration.ZERO, MAX_DELAY);
     return with(
-        new Options(value, Optional.empty(), deadline(), priority(), retryPolicy(), headers()));
+        new Options(
+            value,
+            Optional.empty(),
+            deadline(),
+            priority(),
+            retryPolicy(),
+            headers(),
+            orderingKey()));
   }
 
   /**
@@ -98,7 +107,8 @@ public final class WorkRequest<P, R> {
   public WorkRequest<P, R> runAt(Instant runAt) {
     Optional<Instant> start = Optional.of(Arguments.startTime("runAt", runAt));
     return with(
-        new Options(Duration.ZERO, start, deadline(), priority(), retryPolicy(), headers()));
+        new Options(
+            Duration.ZERO, start, deadline(), priority(), retryPolicy(), headers(), orderingKey()));
   }
 
   /**
@@ -114,7 +124,14 @@ public final class WorkRequest<P, R> {
       throw invalid("deadline must be in the years 1970 to 9999, but was " + deadline);
     }
     return with(
-        new Options(delay(), runAt(), Optional.of(deadline), priority(), retryPolicy(), headers()));
+        new Options(
+            delay(),
+            runAt(),
+            Optional.of(deadline),
+            priority(),
+            retryPolicy(),
+            headers(),
+            orderingKey()));
   }
 
   /**
@@ -127,7 +144,9 @@ public final class WorkRequest<P, R> {
    */
   public WorkRequest<P, R> priority(int priority) {
     between("priority", priority, 0, 9);
-    return with(new Options(delay(), runAt(), deadline(), priority, retryPolicy(), headers()));
+    return with(
+        new Options(
+            delay(), runAt(), deadline(), priority, retryPolicy(), headers(), orderingKey()));
   }
 
   /**
@@ -140,7 +159,14 @@ public final class WorkRequest<P, R> {
    */
   public WorkRequest<P, R> retryPolicy(RetryPolicy policy) {
     return with(
-        new Options(delay(), runAt(), deadline(), priority(), Optional.of(policy), headers()));
+        new Options(
+            delay(),
+            runAt(),
+            deadline(),
+            priority(),
+            Optional.of(policy),
+            headers(),
+            orderingKey()));
   }
 
   /**
@@ -163,7 +189,33 @@ public final class WorkRequest<P, R> {
     }
     return with(
         new Options(
-            delay(), runAt(), deadline(), priority(), retryPolicy(), Map.copyOf(newHeaders)));
+            delay(),
+            runAt(),
+            deadline(),
+            priority(),
+            retryPolicy(),
+            Map.copyOf(newHeaders),
+            orderingKey()));
+  }
+
+  /**
+   * Sets the ordering key, such as an account ID. Within a scope and across contracts, the job
+   * starts only after every job that was committed before it with this key has finished (protocol
+   * section 4). A job that is delayed, retrying, pending or suspended keeps blocking its key,
+   * without a timeout. One that fails or is canceled releases it. Default: none.
+   *
+   * <p>Enqueueing locks the key until the transaction ends. Transactions that lock several keys, or
+   * a key and application rows, must do so in the same order. {@link WorkQueue#enqueueAll} sorts
+   * its keys, and runs the jobs of each key in list order.
+   *
+   * @param orderingKey 1 to 200 printable characters
+   * @return a copy with this setting
+   * @throws FenceException DUR100 if the key is invalid
+   */
+  public WorkRequest<P, R> orderingKey(String orderingKey) {
+    Optional<String> value = Optional.of(Identifiers.key("orderingKey", orderingKey));
+    return with(
+        new Options(delay(), runAt(), deadline(), priority(), retryPolicy(), headers(), value));
   }
 
   /** {@return the job's contract} */
@@ -204,6 +256,11 @@ public final class WorkRequest<P, R> {
   /** {@return this request's retry policy, or empty if the contract's policy applies} */
   public Optional<RetryPolicy> retryPolicy() {
     return options.retry;
+  }
+
+  /** {@return the ordering key, if set} */
+  public Optional<String> orderingKey() {
+    return options.orderingKey;
   }
 
   /** {@return the headers as an unmodifiable map} */

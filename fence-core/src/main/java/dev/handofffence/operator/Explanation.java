@@ -22,7 +22,7 @@ public record Explanation(String text, Optional<Instant> until) {
    * @return the explanation
    */
   public static Explanation of(WorkView work, Optional<FlowWait> flow) {
-    return flow.filter(wait -> outlastsDueTime(wait, work))
+    return flow.filter(wait -> work.status() != WorkStatus.BLOCKED && outlastsDueTime(wait, work))
         .map(Explanation::of)
         .orElseGet(() -> ofStatus(work));
   }
@@ -59,6 +59,11 @@ public record Explanation(String text, Optional<Instant> until) {
   private static Explanation ofStatus(WorkView work) {
     return switch (work.status()) {
       case SCHEDULED -> new Explanation("Waiting for its start time", work.dueAt());
+      case BLOCKED ->
+          untimed(
+              work.blockedBy()
+                  .map(key -> "Blocked by " + key + ", which has the same ordering key")
+                  .orElse("Next in line, and waiting for a worker to unblock it"));
       case QUEUED, RETRYING ->
           work.isDue()
               ? untimed("Waiting for a free worker that has an executor for this contract")

@@ -94,6 +94,17 @@ public interface WorkOperator {
   WorkDetails details(WorkView work);
 
   /**
+   * Lists the unfinished jobs that have an ordering key, in the order in which they run. The first
+   * one blocks the others.
+   *
+   * @param scope the scope of the jobs
+   * @param orderingKey their {@linkplain WorkView#orderingKey ordering key}
+   * @param limit the maximum number of jobs, from 1 to 1,000
+   * @return the first jobs
+   */
+  List<WorkView> listInOrder(String scope, String orderingKey, int limit);
+
+  /**
    * Loads the payload, result and headers of a job.
    *
    * @param work a job from {@link #list}

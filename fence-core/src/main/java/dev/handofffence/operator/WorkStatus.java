@@ -9,6 +9,8 @@ import dev.handofffence.WorkState;
 public enum WorkStatus {
   /** Waiting for a start time that was set by a delay, {@code runAt}, reschedule or snooze. */
   SCHEDULED(WorkState.READY),
+  /** Waiting for an earlier job with the same ordering key to finish. */
+  BLOCKED(WorkState.READY),
   /** Due, and waiting for a worker or for flow control. */
   QUEUED(WorkState.READY),
   /** Claimed by a worker. */

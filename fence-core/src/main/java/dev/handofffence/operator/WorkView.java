@@ -55,6 +55,15 @@ public interface WorkView {
   /** {@return whether the job is ready and its due time has passed} */
   boolean isDue();
 
+  /** {@return the job's ordering key, if it has one and is not purged} */
+  Optional<String> orderingKey();
+
+  /**
+   * {@return the key of the job that blocks this one: the first unfinished job with the same
+   * ordering key} It is empty if there is no earlier one.
+   */
+  Optional<String> blockedBy();
+
   /** {@return the suspend reason, if the job is suspended} */
   Optional<SuspendReason> suspendReason();
 

@@ -123,6 +123,7 @@ class PrivilegesTest {
         "UPDATE durable.completion_event SET revision = 9",
         "SELECT * FROM durable.dispatch_queue",
         "SELECT * FROM durable.due_completion_event",
+        "SELECT * FROM durable.due_unblock",
         "SELECT * FROM durable.all_scopes",
         "SELECT durable.lock_exclusively(durable.epoch_lock_key(), interval '1 second')",
         "SET ROLE fence_it_owner",
@@ -156,7 +157,7 @@ class PrivilegesTest {
     }
     assertThat(columnsForTheDispatcher("dispatch_queue"))
         .isEqualTo(
-            "contract_key due_at epoch_no expires_at failover_no lease_expires_at lease_generation rank reconcile_at scope_key state work_id");
+            "blocked contract_key due_at epoch_no expires_at failover_no lease_expires_at lease_generation rank reconcile_at scope_key state work_id");
     assertThat(columnsForTheDispatcher("due_completion_event"))
         .isEqualTo("attempts contract_key due_at revision scope_key work_id");
   }

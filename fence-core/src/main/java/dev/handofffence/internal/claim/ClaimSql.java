@@ -99,6 +99,7 @@ final class ClaimSql {
 
   static final Field<Double> DUE_SECONDS = named("due_seconds", SQLDataType.DOUBLE);
   static final Field<Boolean> HAS_UNMATCHED = named("has_unmatched", SQLDataType.BOOLEAN);
+  static final Field<Boolean> IS_ORDERED = named("is_ordered", SQLDataType.BOOLEAN);
   static final Field<Double> WAIT_SECONDS = named("wait_seconds", SQLDataType.DOUBLE);
   static final Field<Double> LEASE_SECONDS = named("lease_seconds", SQLDataType.DOUBLE);
 
@@ -172,6 +173,7 @@ final class ClaimSql {
                 WORK.IDEMPOTENCY_KEY,
                 WORK.PROVIDER_KEY,
                 WORK.HEADERS,
+                field(WORK.ORDERING_KEY.isNotNull()).as(IS_ORDERED),
                 field(MatchSql.hasUnmatched(WORK.SCOPE_KEY, WORK.CONTRACT_NAME, WORK.PROVIDER_KEY))
                     .as(HAS_UNMATCHED))
             .from(WORK)
@@ -257,6 +259,7 @@ final class ClaimSql {
         select(rowId)
             .from(candidate)
             .where(candidate.STATE.eq(inline(DispatchState.ready)))
+            .andNot(candidate.BLOCKED)
             .and(candidate.EPOCH_NO.eq(StoreSql.epochNo()))
             .and(candidate.FAILOVER_NO.eq(ServerSql.FAILOVER_NO))
             .and(candidate.CONTRACT_KEY.eq(CONTRACT_KEY.field()))

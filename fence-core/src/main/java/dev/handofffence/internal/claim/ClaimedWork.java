@@ -29,6 +29,7 @@ public record ClaimedWork(
     byte[] fingerprint,
     String key,
     Map<String, String> headers,
+    boolean isOrdered,
     Declaration declaration,
     boolean maySend) {
 

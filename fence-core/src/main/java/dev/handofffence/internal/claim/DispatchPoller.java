@@ -1,6 +1,7 @@
 package dev.handofffence.internal.claim;
 
 import static dev.handofffence.generated.Tables.DISPATCH_QUEUE;
+import static dev.handofffence.generated.Tables.DUE_UNBLOCK;
 
 import dev.handofffence.internal.lifecycle.JobKey;
 import dev.handofffence.internal.sql.Binds;
@@ -37,7 +38,8 @@ public final class DispatchPoller {
   private static final Partition END =
       new Partition(Long.MAX_VALUE, Long.MAX_VALUE, Short.MAX_VALUE);
 
-  private static final Script POLL = Script.of(StoreSql.READ, PollSql.ENTER, PollSql.POLL);
+  private static final Script POLL =
+      Script.of(StoreSql.READ, PollSql.ENTER, PollSql.POLL, PollSql.POSTPONED);
   private static final Script OVERDUE =
       Script.of(PollSql.ENTER, PollSql.OVERDUE, PollSql.ANY_SCHEDULE);
 
@@ -75,16 +77,17 @@ public final class DispatchPoller {
    *     or epoch is not the expected one
    */
   public PollResult poll(Connection dispatcher) throws SQLException {
-    Rows partitions = scan(dispatcher);
-    while (loadNewContracts(dispatcher, partitions)) {
-      partitions = scan(dispatcher);
+    Results results = scan(dispatcher);
+    while (loadNewContracts(dispatcher, results.of(PollSql.POLL))) {
+      results = scan(dispatcher);
     }
+    Rows partitions = results.of(PollSql.POLL);
     boolean isComplete = partitions.size() < MAX_PARTITIONS;
     cursor = isComplete ? END : resumePosition(partitions);
-    return toResult(partitions, isComplete);
+    return toResult(results, isComplete);
   }
 
-  private Rows scan(Connection dispatcher) throws SQLException {
+  private Results scan(Connection dispatcher) throws SQLException {
     Binds binds =
         StoreSql.bind(new Binds(), store)
             .set(PollSql.AFTER_CONTRACT, cursor.contractKey())
@@ -96,7 +99,7 @@ public final class DispatchPoller {
             .set(PollSql.LIMIT, MAX_PARTITIONS);
     Results results = new RoundTrip().add(POLL, binds).executePrepared(dispatcher);
     StoreCheck.require(StoreSql.store(results.of(StoreSql.READ)), store);
-    return results.of(PollSql.POLL);
+    return results;
   }
 
   /**
@@ -136,10 +139,10 @@ public final class DispatchPoller {
         : new Partition(last.get(PollSql.CONTRACT_KEY), Long.MIN_VALUE, (short) 0);
   }
 
-  private static PollResult toResult(Rows rows, boolean isComplete) {
+  private static PollResult toResult(Results results, boolean isComplete) {
     List<Partition> due = new ArrayList<>();
     double nextDueIn = Double.POSITIVE_INFINITY;
-    for (Row row : rows) {
+    for (Row row : results.of(PollSql.POLL)) {
       double dueIn = row.get(PollSql.DUE_IN);
       if (row.get(PollSql.SUPPORTED)) {
         if (dueIn <= 0) {
@@ -149,7 +152,8 @@ public final class DispatchPoller {
         }
       }
     }
-    return new PollResult(due, duration(nextDueIn), isComplete);
+    List<Long> scopes = results.of(PollSql.POSTPONED).map(row -> row.get(DUE_UNBLOCK.SCOPE_KEY));
+    return new PollResult(due, duration(nextDueIn), isComplete, scopes);
   }
 
   private static @Nullable Duration duration(double seconds) {

@@ -228,6 +228,7 @@ public final class Leases {
         row.get(WORK.FINGERPRINT),
         row.get(WORK.IDEMPOTENCY_KEY),
         Headers.of(row.get(WORK.HEADERS)),
+        row.get(ClaimSql.IS_ORDERED),
         declaration,
         mayRepeat && !row.get(ClaimSql.HAS_UNMATCHED));
   }
@@ -274,7 +275,8 @@ public final class Leases {
     List<Integer> others = new ArrayList<>();
     for (int i = 0; i < outcomes.size(); i++) {
       AttemptOutcome outcome = outcomes.get(i);
-      (outcome.exit() == Exit.SUCCEEDED && outcome.code() == null ? successes : others).add(i);
+      boolean isPlain = outcome.exit() == Exit.SUCCEEDED && outcome.code() == null;
+      (isPlain && !outcome.work().isOrdered() ? successes : others).add(i);
     }
     Binds binds = binds(outcomes.stream().mapToLong(o -> o.claim().scopeKey()).toArray());
     Map<Change, Integer> changes = decide(runtime, binds, outcomes, others);

@@ -12,6 +12,10 @@ import org.jspecify.annotations.Nullable;
  *     jobs are considered. The value is null if there are no such partitions.
  * @param isComplete whether the scan reached the last partition; if false, the next poll continues
  *     the scan
+ * @param scopesToUnblock the scopes to pass to {@link Reviews#unblock}
  */
 public record PollResult(
-    List<Partition> partitions, @Nullable Duration nextDueIn, boolean isComplete) {}
+    List<Partition> partitions,
+    @Nullable Duration nextDueIn,
+    boolean isComplete,
+    List<Long> scopesToUnblock) {}

@@ -1,6 +1,7 @@
 package dev.handofffence.internal.claim;
 
 import static dev.handofffence.generated.Tables.DISPATCH_QUEUE;
+import static dev.handofffence.generated.Tables.DUE_UNBLOCK;
 import static dev.handofffence.generated.Tables.DUE_UNMATCHED_OUTCOME;
 import static dev.handofffence.generated.Tables.SCHEDULE_QUEUE;
 import static dev.handofffence.internal.sql.Columns.column;
@@ -89,6 +90,14 @@ final class PollSql {
    */
   static final Statement POLL = poll();
 
+  /** Returns the scopes in which a job is still blocked although it is next in order. */
+  static final Statement POSTPONED =
+      Statement.ofRows(
+          select(DUE_UNBLOCK.SCOPE_KEY)
+              .from(DUE_UNBLOCK)
+              .orderBy(DUE_UNBLOCK.CHECKED_AT)
+              .limit(inline(100)));
+
   /** Whether a row of {@link #OVERDUE} stands for an unmatched fact instead of a job. */
   static final Field<Boolean> IS_FACT = named("is_fact", SQLDataType.BOOLEAN);
 
@@ -175,6 +184,7 @@ final class PollSql {
    */
   private static Statement overdue() {
     Condition isUnreviewed = JOB.FAILOVER_NO.lt(ServerSql.FAILOVER_NO);
+    Condition isSuspendedOrBlocked = JOB.STATE.eq(inline(DispatchState.suspended)).or(JOB.BLOCKED);
     var fact = DUE_UNMATCHED_OUTCOME;
     // Each ORDER BY makes the planner use the index that is meant for the condition.
     return Statement.ofRows(
@@ -183,9 +193,12 @@ final class PollSql {
                 jobs(DispatchState.ready, JOB.EXPIRES_AT.le(NOW))
                     .orderBy(JOB.EXPIRES_AT)
                     .limit(LIMIT))
-            .unionAll(jobs(DispatchState.ready, isUnreviewed).orderBy(JOB.FAILOVER_NO).limit(LIMIT))
             .unionAll(
-                jobs(DispatchState.suspended, isUnreviewed).orderBy(JOB.FAILOVER_NO).limit(LIMIT))
+                jobs(DispatchState.ready, isUnreviewed.andNot(JOB.BLOCKED))
+                    .orderBy(JOB.FAILOVER_NO)
+                    .limit(LIMIT))
+            .unionAll(
+                jobs(isSuspendedOrBlocked.and(isUnreviewed)).orderBy(JOB.FAILOVER_NO).limit(LIMIT))
             .unionAll(
                 select(fact.SCOPE_KEY, fact.ID, inline(true))
                     .from(fact)
@@ -197,16 +210,20 @@ final class PollSql {
 
   private static SelectConditionStep<Record3<Long, UUID, Boolean>> jobs(
       DispatchState state, Condition condition) {
+    return jobs(JOB.STATE.eq(inline(state)).and(condition));
+  }
+
+  private static SelectConditionStep<Record3<Long, UUID, Boolean>> jobs(Condition condition) {
     return select(JOB.SCOPE_KEY, JOB.WORK_ID, inline(false).as(IS_FACT))
         .from(JOB)
-        .where(JOB.STATE.eq(inline(state)))
-        .and(JOB.EPOCH_NO.eq(StoreSql.epochNo()))
+        .where(JOB.EPOCH_NO.eq(StoreSql.epochNo()))
         .and(condition);
   }
 
   private static Condition isReady(DispatchQueue row) {
     return row.STATE
         .eq(inline(DispatchState.ready))
+        .andNot(row.BLOCKED)
         .and(row.EPOCH_NO.eq(StoreSql.epochNo()))
         .and(row.FAILOVER_NO.eq(ServerSql.FAILOVER_NO));
   }

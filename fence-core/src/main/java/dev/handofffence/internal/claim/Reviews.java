@@ -8,6 +8,7 @@ import dev.handofffence.internal.lifecycle.Job;
 import dev.handofffence.internal.lifecycle.JobKey;
 import dev.handofffence.internal.lifecycle.Jobs;
 import dev.handofffence.internal.lifecycle.MatchSql;
+import dev.handofffence.internal.lifecycle.OrderingSql;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.RoundTrip;
@@ -84,6 +85,13 @@ public final class Reviews {
       }
     }
     return jobs.size();
+  }
+
+  /** Unblocks the jobs that could not be unblocked when their predecessors finished. */
+  public Results unblock(Connection runtime, List<Long> scopeKeys) throws SQLException {
+    long[] scopes = scopeKeys.stream().mapToLong(Long::longValue).distinct().toArray();
+    RoundTrip enter = new RoundTrip().add(ENTER, PreambleSql.binds(store, scopes));
+    return OrderingSql.unblockPostponed(enter, store, scopes).executePrepared(runtime);
   }
 
   private static boolean addFacts(Connection transaction, Binds binds, JobKey key)

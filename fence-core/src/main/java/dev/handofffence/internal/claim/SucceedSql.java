@@ -45,7 +45,7 @@ import org.jooq.impl.SQLDataType;
  * row in {@code work} needs no update, because the applied permit records the success.
  *
  * <p>The statement skips a job that is locked, and one that has anything else to consider: an
- * unknown effect, other evidence, a cancellation or a failover.
+ * unknown effect, other evidence, a cancellation, an ordering key or a failover.
  */
 final class SucceedSql {
 
@@ -111,6 +111,7 @@ final class SucceedSql {
             .and(job.EFFECT.eq(inline(Effect.no)))
             .andNot(job.HAS_OUTCOME)
             .and(job.CANCEL_REQUESTED_AT.isNull())
+            .and(job.ORDERING_KEY.isNull())
             .and(job.FAILOVER_NO.eq(ServerSql.FAILOVER_NO));
     Table<?> row =
         select(job.SCOPE_KEY, job.WORK_ID)

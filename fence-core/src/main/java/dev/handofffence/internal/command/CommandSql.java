@@ -138,7 +138,11 @@ public final class CommandSql {
               inline(" "),
               WORK_STATE.CONTRACT_NAME,
               WorkViewSql.status(
-                  WORK_STATE.STATE, WORK_STATE.ATTEMPT, WORK_STATE.DUE_AT, WORK_STATE.NOT_BEFORE),
+                  WORK_STATE.STATE,
+                  WORK_STATE.ATTEMPT,
+                  WORK_STATE.DUE_AT,
+                  WORK_STATE.NOT_BEFORE,
+                  WORK_STATE.BLOCKED),
               WORK_STATE.CODE)
           .as("label");
 

@@ -11,7 +11,6 @@ import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.internal.store.StoreSql;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -24,12 +23,6 @@ import org.jspecify.annotations.Nullable;
  * determines why, and a third inserts those whose scope or contract row was missing.
  */
 final class EnqueueCall {
-
-  /** A consistent insert order prevents deadlocks between batches with overlapping keys. */
-  private static final Comparator<NewWork> ORDER =
-      Comparator.comparingLong(NewWork::scopeKey)
-          .thenComparing(work -> work.request().key())
-          .thenComparing(work -> work.contract().name());
 
   /**
    * The maximum number of times that the insert is tried. The second try also creates missing scope
@@ -48,14 +41,16 @@ final class EnqueueCall {
   EnqueueCall(StoreIdentity store, EnqueueSql sql, List<NewWork> jobs) {
     this.store = store;
     this.sql = sql;
-    this.remaining = jobs.stream().sorted(ORDER).toList();
+    this.remaining = jobs;
   }
 
   /** Returns each request's result, keyed by {@link NewWork#id}. */
   Map<UUID, OperationResult<Enqueued>> run(Connection connection) throws SQLException {
     try {
       for (int round = 0; round < MAX_ROUNDS && !remaining.isEmpty(); round++) {
-        sql.insert(connection, store, remaining, round > 0).forEach(this::succeed);
+        // A job that had to wait for its contract row would fall behind later ones with its key.
+        boolean firstUse = round > 0 || remaining.stream().filter(NewWork::isOrdered).count() > 1;
+        sql.insert(connection, store, remaining, firstUse).forEach(this::succeed);
         removeResolved();
         if (!remaining.isEmpty()) {
           resolve(sql.diagnose(connection, store, remaining));

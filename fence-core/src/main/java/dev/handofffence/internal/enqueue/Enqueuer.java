@@ -79,9 +79,10 @@ public final class Enqueuer {
     }
     if (jobs.size() == 1) {
       NewWork job = jobs.get(0);
-      boolean small = job.payload().length <= MAX_BATCHED_BYTES;
+      // Waiting for an ordering key would also delay the other callers.
+      boolean quick = job.payload().length <= MAX_BATCHED_BYTES && !job.isOrdered();
       return List.of(
-          (batcher != null && small ? batcher.enqueue(job) : sendSingle(job)).orElseThrow());
+          (batcher != null && quick ? batcher.enqueue(job) : sendSingle(job)).orElseThrow());
     }
     return AutocommitConnection.withAnyIsolation(
         runtime,

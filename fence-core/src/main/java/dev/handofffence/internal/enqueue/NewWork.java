@@ -20,6 +20,10 @@ public record NewWork(
     return request.contract();
   }
 
+  boolean isOrdered() {
+    return request.orderingKey().isPresent();
+  }
+
   NewWork withProviderKey(UUID key) {
     return new NewWork(scope, request, id, key, scopeKey, settings, payload, fingerprint);
   }

@@ -60,6 +60,9 @@ final class RequestTable {
   static final ArrayColumn<NewWork, String> HEADERS =
       column("headers", SQLDataType.CLOB, job -> headers(job.request().headers()));
 
+  static final ArrayColumn<NewWork, String> ORDERING_KEY =
+      column(WORK.ORDERING_KEY, job -> job.request().orderingKey().orElse(null));
+
   static final ArrayColumn<NewWork, String> SCOPE_ID = column(SCOPE.SCOPE_ID, NewWork::scope);
   static final ArrayColumn<NewWork, String> CONTRACT_NAME =
       column(CONTRACT.NAME, job -> job.contract().name());
@@ -77,6 +80,7 @@ final class RequestTable {
               CONTRACT_NAME,
               IDEMPOTENCY_KEY,
               PAYLOAD,
+              ORDERING_KEY,
               RANK,
               DELAY,
               RUN_AT,

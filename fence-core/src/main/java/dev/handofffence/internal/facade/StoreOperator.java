@@ -25,6 +25,7 @@ import dev.handofffence.internal.query.SearchSql.Candidates;
 import dev.handofffence.internal.query.StatisticsSql;
 import dev.handofffence.internal.query.StoredContent;
 import dev.handofffence.internal.query.WorkDetailsSql;
+import dev.handofffence.internal.query.WorkViewSql;
 import dev.handofffence.internal.schedule.StoreSchedules;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Enums;
@@ -139,6 +140,19 @@ public final class StoreOperator implements WorkOperator {
   @Override
   public List<WorkView> list(WorkFilter filter, int limit) {
     return Search.list(context, filter, Candidates.ALL, limit).limit(limit).toList();
+  }
+
+  @Override
+  public List<WorkView> listInOrder(String scope, String orderingKey, int limit) {
+    Binds binds =
+        OperatorSql.binds(Identifiers.check("scope", scope))
+            .set(WorkDetailsSql.ORDERING_KEY, Identifiers.key("orderingKey", orderingKey))
+            .set(
+                OperatorSql.ROW_LIMIT,
+                Arguments.between("limit", limit, 1, OperatorContext.MAX_ROWS));
+    return context
+        .query(OperatorSql.USE_SCOPE, WorkDetailsSql.IN_ORDER, binds)
+        .map(WorkViewSql::view);
   }
 
   @Override

@@ -90,6 +90,9 @@ final class JobDecoder {
     row.effect = Enums.of(Effect.class, dispatch.get(DISPATCH.EFFECT));
     row.repeatUntil = dispatch.get(DISPATCH.REPEAT_UNTIL);
     row.failoverId = dispatch.get(DISPATCH.FAILOVER_ID);
+    row.orderingKey = dispatch.get(DISPATCH.ORDERING_KEY);
+    row.orderingPosition = requireNonNullElse(dispatch.get(DISPATCH.ORDERING_POSITION), 0L);
+    row.blocked = dispatch.get(DISPATCH.BLOCKED);
     return row;
   }
 
@@ -117,6 +120,8 @@ final class JobDecoder {
     row.cancelRequestedAt = work.get(WORK.CANCEL_REQUESTED_AT);
     row.rejected = Boolean.TRUE.equals(work.get(WORK.REJECTED));
     row.code = work.get(WORK.CODE);
+    row.orderingKey = work.get(WORK.ORDERING_KEY);
+    row.orderingPosition = requireNonNullElse(work.get(WORK.ORDERING_POSITION), 0L);
     row.dueAt = requireNonNullElse(row.finishedAt, work.get(WORK.ENQUEUED_AT));
     for (Row permit : permits) {
       row.generation = Math.max(row.generation, permit.get(PERMIT.LEASE_GENERATION));

@@ -43,6 +43,11 @@ final class JobRow implements Cloneable {
   @Nullable String code;
   boolean yesReported;
 
+  // The job's place among those with its ordering key. No rule reads or changes it.
+  @Nullable String orderingKey;
+  long orderingPosition;
+  boolean blocked;
+
   // Copies of the ledger's answers, for queries, claims and the fence.
   Effect effect = Effect.NO;
   boolean maySend = true;

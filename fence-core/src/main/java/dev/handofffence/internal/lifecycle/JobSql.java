@@ -14,6 +14,7 @@ import static dev.handofffence.internal.sql.Columns.named;
 import static dev.handofffence.internal.sql.Columns.sameColumn;
 import static dev.handofffence.internal.sql.Conditions.isTrue;
 import static dev.handofffence.internal.sql.SessionSettings.setLocally;
+import static org.jooq.impl.DSL.arrayAgg;
 import static org.jooq.impl.DSL.condition;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
@@ -24,6 +25,7 @@ import static org.jooq.impl.DSL.selectOne;
 import static org.jooq.impl.SQLDataType.VARCHAR;
 
 import dev.handofffence.WorkState;
+import dev.handofffence.generated.Routines;
 import dev.handofffence.internal.lifecycle.Change.PermitUpdate;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Enums;
@@ -35,6 +37,7 @@ import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.ServerSql;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.internal.store.StoreSql;
+import dev.handofffence.internal.store.WakeSql;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashSet;
@@ -112,6 +115,13 @@ final class JobSql {
   private static final BoundRowsSql<Change> DISCARDED_CALLBACKS =
       rowsOf(COMPLETION_EVENT, Function.identity());
 
+  private static final BoundRowsSql<Change> RELEASED_KEYS =
+      rowsOf(DISPATCH, Function.<Change>identity())
+          .set(DISPATCH.ORDERING_KEY, change -> change.row.orderingKey)
+          .set(DISPATCH.ORDERING_POSITION, change -> change.row.orderingPosition);
+
+  private static final Script UNBLOCK = Script.of(unblockSuccessors());
+
   private static final Script UPDATE_DISPATCH =
       script(DISPATCH_ROWS.update(isAccepted(DISPATCH_ROWS, DISPATCH), Set.of()));
   private static final Script INSERT_DISPATCH =
@@ -181,10 +191,14 @@ final class JobSql {
   static RoundTrip write(RoundTrip trip, List<Change> changes) {
     List<Change> wereUnfinished = only(changes, change -> !change.job.isFinished());
     List<Change> wereFinished = only(changes, change -> change.job.isFinished());
+    List<OrderingSql.OrderedJob> reopened = OrderingSql.reopened(wereFinished);
+    OrderingSql.lockKeys(trip, reopened);
     add(trip, UPDATE_WORK, WORK_ROWS, only(changes, c -> c.job.isFinished() || isFinished(c)));
     add(trip, UPDATE_DISPATCH, DISPATCH_ROWS, only(wereUnfinished, c -> !isFinished(c)));
     add(trip, DELETE_DISPATCH, FINISHED, only(wereUnfinished, JobSql::isFinished));
     add(trip, INSERT_DISPATCH, DISPATCH_ROWS, only(wereFinished, c -> !isFinished(c)));
+    OrderingSql.append(trip, reopened);
+    add(trip, UNBLOCK, RELEASED_KEYS, only(wereUnfinished, JobSql::releasesOrderingKey));
     add(trip, UPDATE_PERMITS, PERMITS, parts(changes, change -> change.permits));
     add(trip, INSERT_PERMITS, NEW_PERMITS, parts(changes, c -> listOf(c.createdPermit)));
     add(trip, INSERT_OUTCOMES, OUTCOMES, parts(changes, change -> change.facts));
@@ -212,6 +226,27 @@ final class JobSql {
 
   private static boolean isFinished(Change change) {
     return change.row.state.isTerminal();
+  }
+
+  private static boolean releasesOrderingKey(Change change) {
+    return isFinished(change) && change.row.orderingKey != null && !change.row.blocked;
+  }
+
+  /** Unblocks the successors of the accepted jobs, and wakes a worker for each. */
+  private static Statement unblockSuccessors() {
+    Field<Long[]> scopes = named("scopes", SQLDataType.BIGINT.array());
+    Field<String[]> keys = named("keys", SQLDataType.CLOB.array());
+    Field<Long[]> positions = named("positions", SQLDataType.BIGINT.array());
+    Table<?> released =
+        select(
+                arrayAgg(RELEASED_KEYS.get(DISPATCH.SCOPE_KEY)).as(scopes),
+                arrayAgg(RELEASED_KEYS.get(DISPATCH.ORDERING_KEY)).as(keys),
+                arrayAgg(RELEASED_KEYS.get(DISPATCH.ORDERING_POSITION)).as(positions))
+            .from(RELEASED_KEYS.rows())
+            .where(isAccepted(RELEASED_KEYS, DISPATCH))
+            .asTable("released");
+    return WakeSql.notifyOnePerElement(
+        field(select(Routines.unblockSuccessors(scopes, keys, positions)).from(released)));
   }
 
   private static List<Change> only(List<Change> changes, Predicate<Change> condition) {
@@ -371,6 +406,9 @@ final class JobSql {
         .set(WORK.REJECTED, ifFinished(row -> row.rejected))
         .set(WORK.REFERENCE, ifFinished(row -> row.reference))
         .set(WORK.CODE, ifFinished(row -> row.code))
+        .set(
+            WORK.ORDERING_POSITION,
+            ifFinished(row -> row.orderingKey == null ? null : row.orderingPosition))
         .set(WORK.YES_REPORTED, c -> c.row.yesReported);
   }
 

@@ -80,7 +80,8 @@ public final class CountSql {
     Field<Instant> firstFailure = ofFailedAttempt(PERMIT.SETTLED_AT, PERMIT.LEASE_GENERATION.asc());
     return select(
             job.CONTRACT_KEY,
-            WorkViewSql.status(job.STATE, job.ATTEMPT, job.DUE_AT, job.NOT_BEFORE).as(STATUS),
+            WorkViewSql.status(job.STATE, job.ATTEMPT, job.DUE_AT, job.NOT_BEFORE, job.BLOCKED)
+                .as(STATUS),
             coalesce(job.REASON, when(wasClaimed, lastCode)).as(CODE),
             job.EFFECT,
             coalesce(job.LEASED_AT, job.DUE_AT).as(SINCE),

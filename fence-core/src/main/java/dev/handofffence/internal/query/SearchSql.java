@@ -287,6 +287,7 @@ public final class SearchSql {
         select(inline(1).as("found"))
             .from(DISPATCH)
             .where(DISPATCH.STATE.eq(inline(DispatchState.ready)))
+            .andNot(DISPATCH.BLOCKED)
             .and(DISPATCH.EPOCH_NO.eq(EPOCH.EPOCH_NO))
             .and(DISPATCH.FAILOVER_NO.eq(named("failover_number", SQLDataType.INTEGER)))
             .and(DISPATCH.CONTRACT_KEY.eq(CONTRACT.CONTRACT_KEY))
@@ -304,7 +305,14 @@ public final class SearchSql {
                 .from(DISPATCH)
                 .where(DISPATCH.STATE.eq(inline(DispatchState.leased)))
                 .and(Conditions.isTrue(DISPATCH.SCOPE_KEY.eq(BATCH_SCOPE_KEY)))
-                .and(Conditions.isTrue(DISPATCH.EPOCH_NO.lt(ACTIVE_EPOCH))));
+                .and(Conditions.isTrue(DISPATCH.EPOCH_NO.lt(ACTIVE_EPOCH))))
+        .unionAll(
+            select(inline(1))
+                .from(DISPATCH)
+                .where(DISPATCH.BLOCKED)
+                .and(DISPATCH.FAILOVER_NO.isNotNull())
+                .and(DISPATCH.EPOCH_NO.lt(ACTIVE_EPOCH))
+                .and(Conditions.isTrue(DISPATCH.SCOPE_KEY.eq(BATCH_SCOPE_KEY))));
   }
 
   /** Selects the newest candidates, with one index scan per scope. */

@@ -3,6 +3,7 @@ package dev.handofffence.internal.query;
 import static dev.handofffence.generated.Tables.ATTEMPT_ERROR;
 import static dev.handofffence.generated.Tables.HANDOFF;
 import static dev.handofffence.generated.Tables.PERMIT;
+import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.generated.Tables.WORKER;
 import static dev.handofffence.generated.Tables.WORK_HISTORY;
 import static dev.handofffence.generated.Tables.WORK_STATE;
@@ -10,11 +11,15 @@ import static dev.handofffence.internal.query.OperatorSql.isBoundJob;
 import static org.jooq.impl.DSL.coalesce;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
+import static org.jooq.impl.DSL.lateral;
 import static org.jooq.impl.DSL.min;
+import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.rowNumber;
 import static org.jooq.impl.DSL.select;
+import static org.jooq.impl.DSL.table;
 
 import dev.handofffence.Effect;
+import dev.handofffence.internal.sql.Columns;
 import dev.handofffence.internal.sql.Enums;
 import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.Row;
@@ -35,6 +40,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import org.jooq.Field;
+import org.jooq.Param;
 import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
 
@@ -100,7 +106,30 @@ public final class WorkDetailsSql {
               .where(isBoundJob(ATTEMPT_ERROR))
               .orderBy(ATTEMPT_ERROR.RECORDED_AT));
 
+  public static final Param<String> ORDERING_KEY = param("ordering_key", SQLDataType.VARCHAR);
+
+  /** Reads the first unfinished jobs that have an ordering key. */
+  public static final Statement IN_ORDER = inOrder();
+
   private WorkDetailsSql() {}
+
+  private static Statement inOrder() {
+    Field<Long> position = Columns.named("number", SQLDataType.BIGINT);
+    Table<?> ids =
+        table(
+                "unnest(array({0})) with ordinality",
+                WorkViewSql.inOrder(OperatorSql.SCOPE_KEY, ORDERING_KEY, OperatorSql.ROW_LIMIT))
+            .as("ids", "id", position.getName());
+    Table<?> job =
+        WorkViewSql.selectJob(OperatorSql.SCOPE_KEY, Columns.named("id", SQLDataType.UUID))
+            .and(SCOPE.SCOPE_ID.eq(OperatorSql.SCOPE_ID))
+            .offset(inline(0)) // prevents flattening into a join
+            .asTable("job");
+    return Statement.ofRows(
+        select(WorkViewSql.COLUMNS.stream().map(each -> Columns.column(job, each)).toList())
+            .from(ids, lateral(job))
+            .orderBy(position));
+  }
 
   public static WorkError error(Row row) {
     return new WorkError(

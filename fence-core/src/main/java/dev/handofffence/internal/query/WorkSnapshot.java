@@ -24,6 +24,8 @@ record WorkSnapshot(
     WorkState state,
     WorkStatus status,
     boolean isDue,
+    Optional<String> orderingKey,
+    Optional<String> blockedBy,
     Optional<SuspendReason> suspendReason,
     Effect effect,
     Optional<String> code,

@@ -1,14 +1,17 @@
 package dev.handofffence.internal.query;
 
 import static dev.handofffence.generated.Tables.CONTRACT;
+import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.generated.Tables.SCOPE;
+import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.generated.Tables.WORK_STATE;
 import static dev.handofffence.internal.query.OperatorSql.isSameJob;
 import static org.jooq.impl.DSL.coalesce;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.noCondition;
+import static org.jooq.impl.DSL.nullif;
 import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.when;
 
@@ -29,6 +32,8 @@ import java.util.UUID;
 import org.jooq.Condition;
 import org.jooq.Field;
 import org.jooq.Record;
+import org.jooq.Record1;
+import org.jooq.Select;
 import org.jooq.SelectConditionStep;
 import org.jooq.impl.SQLDataType;
 
@@ -79,11 +84,19 @@ public final class WorkViewSql {
       coalesce(WORK_STATE.DECLARED_SAFETY, CONTRACT.PROVIDER_SAFETY).as(CONTRACT.PROVIDER_SAFETY);
 
   static final Field<String> STATUS =
-      status(WORK_STATE.STATE, WORK_STATE.ATTEMPT, WORK_STATE.DUE_AT, WORK_STATE.NOT_BEFORE)
+      status(
+              WORK_STATE.STATE,
+              WORK_STATE.ATTEMPT,
+              WORK_STATE.DUE_AT,
+              WORK_STATE.NOT_BEFORE,
+              WORK_STATE.BLOCKED)
           .as("status");
 
   private static final Field<Boolean> IS_DUE =
       field(WORK_STATE.DUE_AT.le(STATEMENT_TIME)).as("is_due");
+
+  private static final Field<String> BLOCKED_BY =
+      when(WORK_STATE.BLOCKED, keyOfBlockingJob()).as("blocked_by");
 
   static final List<Field<?>> COLUMNS =
       List.of(
@@ -100,6 +113,8 @@ public final class WorkViewSql {
           WORK_STATE.STATE,
           STATUS,
           IS_DUE,
+          WORK_STATE.ORDERING_KEY,
+          BLOCKED_BY,
           WORK_STATE.REASON,
           WORK_STATE.EFFECT,
           WORK_STATE.CODE,
@@ -124,11 +139,16 @@ public final class WorkViewSql {
    * Every query that lists, filters or counts jobs uses this expression.
    */
   public static Field<String> status(
-      Field<String> state, Field<Integer> attempt, Field<Instant> dueAt, Field<Instant> notBefore) {
+      Field<String> state,
+      Field<Integer> attempt,
+      Field<Instant> dueAt,
+      Field<Instant> notBefore,
+      Field<Boolean> blocked) {
     return when(state.eq(inline("leased")), inline(Enums.text(WorkStatus.RUNNING)))
         .when(state.eq(inline("suspended")), inline(Enums.text(WorkStatus.NEEDS_ATTENTION)))
         .when(state.ne(inline("ready")), state)
         .when(notBefore.gt(STATEMENT_TIME), inline(Enums.text(WorkStatus.SCHEDULED)))
+        .when(blocked, inline(Enums.text(WorkStatus.BLOCKED)))
         .when(
             attempt.gt(inline(0)).or(dueAt.gt(STATEMENT_TIME)),
             inline(Enums.text(WorkStatus.RETRYING)))
@@ -165,6 +185,8 @@ public final class WorkViewSql {
         state,
         Enums.of(WorkStatus.class, row.get(STATUS)),
         state == WorkState.READY && row.get(IS_DUE),
+        Optional.ofNullable(row.get(WORK_STATE.ORDERING_KEY)),
+        Optional.ofNullable(row.get(BLOCKED_BY)),
         Optional.ofNullable(row.get(WORK_STATE.REASON))
             .filter(reason -> state == WorkState.SUSPENDED)
             .map(reason -> Enums.of(SuspendReason.class, reason)),
@@ -184,6 +206,28 @@ public final class WorkViewSql {
         Optional.ofNullable(row.get(WORK_STATE.LEASE_EXPIRES_AT)),
         Optional.ofNullable(row.get(WORK_STATE.DEADLINE_AT)),
         Optional.ofNullable(row.get(WORK_STATE.CANCEL_REQUESTED_AT)));
+  }
+
+  /**
+   * Selects the IDs of the unfinished jobs with an ordering key, in the order in which they run.
+   */
+  static Select<Record1<UUID>> inOrder(
+      Field<Long> scopeKey, Field<String> orderingKey, Field<Integer> limit) {
+    return select(DISPATCH.WORK_ID)
+        .from(DISPATCH)
+        .where(DISPATCH.SCOPE_KEY.eq(scopeKey))
+        .and(DISPATCH.ORDERING_KEY.eq(orderingKey))
+        .orderBy(DISPATCH.ORDERING_POSITION)
+        .limit(limit);
+  }
+
+  private static Field<String> keyOfBlockingJob() {
+    Field<UUID> first = field(inOrder(WORK_STATE.SCOPE_KEY, WORK_STATE.ORDERING_KEY, inline(1)));
+    return field(
+        select(WORK.IDEMPOTENCY_KEY)
+            .from(WORK)
+            .where(WORK.SCOPE_KEY.eq(WORK_STATE.SCOPE_KEY))
+            .and(WORK.WORK_ID.eq(nullif(first, WORK_STATE.WORK_ID))));
   }
 
   private static <T> Field<T> fromLatestPermit(Field<T> column, Condition condition) {

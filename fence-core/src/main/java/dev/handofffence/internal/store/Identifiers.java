@@ -35,10 +35,16 @@ public final class Identifiers {
 
   /** Checks a job key, which may be any text without control characters. */
   public static String key(String key) {
-    Arguments.length("key", key, 1, MAX_LENGTH);
+    return key("key", key);
+  }
+
+  /** Like {@link #key(String)}, for an argument with another name. */
+  public static String key(String name, String key) {
+    Arguments.length(name, key, 1, MAX_LENGTH);
     for (int i = 0; i < key.length(); i++) {
       if (Character.isISOControl(key.charAt(i))) {
-        throw Arguments.invalid("key must be printable, but has a control character at index " + i);
+        throw Arguments.invalid(
+            name + " must be printable, but has a control character at index " + i);
       }
     }
     return key;

@@ -22,7 +22,6 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jooq.Condition;
 import org.jooq.Field;
-import org.jooq.Param;
 import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
 import org.postgresql.PGConnection;
@@ -66,7 +65,7 @@ public final class WakeSql {
    *
    * @param contracts the contract name of each job
    */
-  public static Statement notifyOnePerElement(Param<String[]> contracts) {
+  public static Statement notifyOnePerElement(Field<String[]> contracts) {
     Table<?> jobs = unnest(contracts).as("job", WORK.CONTRACT_NAME.getName());
     Field<String> contract = column(jobs, WORK.CONTRACT_NAME);
     Field<Integer> jobCount = count().as("jobs");

@@ -40,6 +40,7 @@ public final class ClaimedWorkFixture {
         new byte[32],
         "key",
         Map.of(),
+        /* isOrdered= */ false,
         new Declaration(ProviderSafety.IDEMPOTENT, null, null),
         /* maySend= */ true);
   }

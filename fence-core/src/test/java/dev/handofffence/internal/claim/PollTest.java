@@ -65,7 +65,7 @@ class PollTest {
 
   @Test
   void emptyStore_hasNothingToDo() throws SQLException {
-    assertThat(poller.poll(dispatcher)).isEqualTo(new PollResult(List.of(), null, true));
+    assertThat(poller.poll(dispatcher)).isEqualTo(new PollResult(List.of(), null, true, List.of()));
   }
 
   @Test

@@ -18,6 +18,7 @@ import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkReconciler;
+import dev.handofffence.WorkRequest;
 import dev.handofffence.WorkState;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.DurableDatabase;
@@ -105,6 +106,7 @@ final class PlanWorkload {
     unmatchedEvidence();
     disputes();
     commands();
+    orderingKeys();
     searches();
     flowControl();
     schedules();
@@ -315,6 +317,24 @@ final class PlanWorkload {
     operator.releaseAfterRotation(WorkFilter.all().withScope(scope), AUDIT);
     operator.cancel(WorkFilter.all().withScope(scope), AUDIT);
     store.eraseScope(scope, "anna", "test");
+  }
+
+  private void orderingKeys() throws SQLException {
+    String account = newKey();
+    List<String> keys = List.of(newKey(), newKey(), newKey());
+    List<WorkRequest<String, String>> jobs =
+        keys.stream().map(key -> CHARGE.request(key, "").orderingKey(account).delay(DAY)).toList();
+    queue.enqueueAllAndCommit(jobs.subList(0, 2));
+    operator.listInOrder(SCOPE, account, 10);
+    queue.cancel(CHARGE, keys.get(0));
+    try (Connection tx = runtime.getConnection()) {
+      tx.setAutoCommit(false);
+      queue.in(tx).enqueue(jobs.get(2));
+      queue.cancel(CHARGE, keys.get(1));
+      tx.commit();
+    }
+    runDue();
+    operator.retry(byKey(keys.get(0)).includingCanceled(), AUDIT);
   }
 
   private void searches() {

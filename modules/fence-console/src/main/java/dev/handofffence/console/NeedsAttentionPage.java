@@ -62,6 +62,10 @@ final class NeedsAttentionPage {
         "Overdue",
         "The oldest job has been due for over five minutes. Check pauses, limits and workers.",
         late(counts, WorkStatus.QUEUED));
+    addJobs(
+        "Blocked",
+        "The oldest job has waited over five minutes for an earlier job with its ordering key.",
+        late(counts, WorkStatus.BLOCKED));
     addWorkers();
     if (sections.isEmpty()) {
       sections.add(Layout.messageBox("good", "Nothing is stuck."));

@@ -42,6 +42,8 @@ final class WorkPage {
   private static final Set<Problem> NOT_APPLICABLE =
       Set.of(Problem.TRANSITION_REJECTED, Problem.WORK_TERMINAL, Problem.NOT_AMBIGUOUS);
 
+  private static final int MAX_ORDERED_JOBS = 20;
+
   private final PageContext context;
 
   WorkPage(PageContext context) {
@@ -80,18 +82,44 @@ final class WorkPage {
     Html content =
         Html.of(
             """
-    {}{}{}{}<div class="columns"><div>{}{}</div><div>{}{}{}</div></div>
+    {}{}{}{}<div class="columns"><div>{}{}{}</div><div>{}{}{}</div></div>
     """,
             message,
             new EffectSection(details, operator.flow().waiting(work), stored).render(),
             new ConflictSection(context).render(details),
             new FailingCallsPage(context).section(work),
+            work.orderingKey().map(key -> ordering(work, key)),
             new AttemptsSection(details, operator.errors(work), readsPayloads).render(),
             Layout.section("History", timeline(details)),
             choices(work),
             Layout.section("Details", detailList(work)),
             stored.map(WorkPage::content));
     return context.page(status, "/work", work.key(), content);
+  }
+
+  /** Renders what blocks the job and what it blocks. */
+  private Html ordering(WorkView work, String key) {
+    List<WorkView> jobs = context.operator().listInOrder(work.scope(), key, MAX_ORDERED_JOBS + 1);
+    List<List<Object>> rows =
+        jobs.stream()
+            .limit(MAX_ORDERED_JOBS)
+            .map(
+                job ->
+                    List.<Object>of(
+                        job.workId().equals(work.workId()) ? "This job" : context.link(job),
+                        job.contractName(),
+                        Labels.status(job.status()),
+                        Labels.effect(job.effect())))
+            .toList();
+    return Layout.section(
+        Html.of("Ordering key {}", Labels.code(key)),
+        rows.isEmpty()
+            ? Html.of("<p>No unfinished job has this key.</p>")
+            : Html.of(
+                "<p>Each of these jobs blocks the ones below it until it finishes.{}</p>{}",
+                jobs.size() > rows.size() ? " The first " + MAX_ORDERED_JOBS + " are shown." : "",
+                Layout.table(
+                    "Jobs in order", List.of("Key", "Contract", "State", "Effect"), rows)));
   }
 
   private static Html timeline(WorkDetails details) {

@@ -18,6 +18,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
@@ -54,6 +55,26 @@ class WaitingJobsTest {
     assertThat(preview.body()).contains("2 jobs would change", "New start time");
     console.post("anna", "/work", ConsoleFixture.form(preview));
     assertThat(jobsDueAt("2998-01-01 00:00Z")).isEqualTo("2");
+  }
+
+  @Test
+  void blockedJob_andItsBlocker_linkToEachOther() {
+    List<String> pages =
+        Stream.of("debit-1", "payout-1")
+            .map(key -> ConsoleFixture.CHARGE.request(key, "").orderingKey("account-7"))
+            .map(request -> WorkPage.PATH + console.queue().enqueueAndCommit(request).workId())
+            .toList();
+    run(ConsoleFixture.CHARGE);
+    console.sql("UPDATE durable.dispatch SET due_at = now() - interval '1 hour' WHERE blocked");
+
+    assertThat(console.get("vera", pages.get(0)).body()).contains("account-7", pages.get(1));
+    assertThat(console.get("vera", pages.get(1)).body())
+        .contains("Blocked by debit-1", pages.get(0));
+    assertThat(console.get("vera", "/work?state=blocked").body())
+        .contains("payout-1", "Blocked by debit-1");
+    assertThat(console.get("vera", "/attention").body())
+        .contains("state=blocked")
+        .doesNotContain("Overdue");
   }
 
   @Test

@@ -3,6 +3,7 @@ package dev.handofffence.spring;
 import dev.handofffence.WorkState;
 import dev.handofffence.operator.WorkCount;
 import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.operator.WorkStatus;
 import dev.handofffence.operator.WorkerView;
 import dev.handofffence.worker.Worker;
 import java.time.Duration;
@@ -54,7 +55,9 @@ final class FenceEndpoint {
   }
 
   private static boolean isOverdue(WorkCount count) {
-    return count.state() == WorkState.READY && count.age().compareTo(OVERDUE_AFTER) > 0;
+    return count.state() == WorkState.READY
+        && count.status() != WorkStatus.BLOCKED
+        && count.age().compareTo(OVERDUE_AFTER) > 0;
   }
 
   private static boolean isRetrying(WorkCount count) {

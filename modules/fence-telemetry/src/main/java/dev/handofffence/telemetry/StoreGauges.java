@@ -47,6 +47,7 @@ final class StoreGauges implements AutoCloseable {
   private final CountGauge schedules;
   private final MultiGauge failovers;
   private final MultiGauge queueLag;
+  private final MultiGauge blockedAge;
   private final CountGauge retrying;
   private final CountGauge suspended;
   private final CountGauge failingCalls;
@@ -70,6 +71,11 @@ final class StoreGauges implements AutoCloseable {
     this.queueLag =
         MultiGauge.builder(WorkMetrics.QUEUE_LAG)
             .description("Time since the oldest ready job became due")
+            .baseUnit("seconds")
+            .register(registry);
+    this.blockedAge =
+        MultiGauge.builder(WorkMetrics.BLOCKED_AGE)
+            .description("Time since the oldest job that its ordering key blocks became due")
             .baseUnit("seconds")
             .register(registry);
     this.retrying = new CountGauge(registry, WorkMetrics.RETRYING, "Jobs waiting for a retry");
@@ -141,15 +147,11 @@ final class StoreGauges implements AutoCloseable {
   }
 
   void update(List<WorkCount> counts) {
-    queueLag.register(
-        counts.stream()
-            .filter(each -> each.state() == WorkState.READY)
-            .collect(groupingBy(WorkCount::contract))
-            .entrySet()
-            .stream()
-            .map(each -> Row.of(Tags.of("contract", each.getKey()), maxAgeSeconds(each.getValue())))
-            .toList(),
-        true);
+    setAge(
+        queueLag,
+        counts,
+        each -> each.state() == WorkState.READY && each.status() != WorkStatus.BLOCKED);
+    setAge(blockedAge, counts, each -> each.status() == WorkStatus.BLOCKED);
     setJobs(
         retrying, counts, each -> each.status() == WorkStatus.RETRYING && each.code().isPresent());
     setJobs(suspended, counts, each -> each.state() == WorkState.SUSPENDED);
@@ -180,6 +182,16 @@ final class StoreGauges implements AutoCloseable {
         counts.stream(),
         each -> tags(each.contract(), "source", each.source()),
         FailingCall.Count::count);
+  }
+
+  /** Sets a gauge to the age of the oldest matching job, by contract. */
+  private static void setAge(
+      MultiGauge gauge, List<WorkCount> counts, Predicate<WorkCount> filter) {
+    gauge.register(
+        counts.stream().filter(filter).collect(groupingBy(WorkCount::contract)).entrySet().stream()
+            .map(each -> Row.of(Tags.of("contract", each.getKey()), maxAgeSeconds(each.getValue())))
+            .toList(),
+        true);
   }
 
   private static double maxAgeSeconds(List<WorkCount> counts) {

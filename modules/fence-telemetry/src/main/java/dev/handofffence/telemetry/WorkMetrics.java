@@ -31,6 +31,9 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
   /** Gauge: seconds since the oldest ready job became due. */
   public static final String QUEUE_LAG = "fence.queue.lag";
 
+  /** Gauge: seconds since the oldest job that its ordering key blocks became due. */
+  public static final String BLOCKED_AGE = "fence.work.blocked.age";
+
   /** Gauge: jobs waiting for a retry, by contract, code and effect (yes, no or unknown). */
   public static final String RETRYING = "fence.work.retrying";
 

@@ -158,6 +158,14 @@ class WorkMetricsTest {
                   Duration.ZERO),
               new WorkCount(
                   "charge-card",
+                  WorkStatus.BLOCKED,
+                  Optional.empty(),
+                  Effect.NO,
+                  2,
+                  Duration.ofHours(1),
+                  Duration.ZERO),
+              new WorkCount(
+                  "charge-card",
                   WorkStatus.FAILED,
                   Optional.of("declined"),
                   Effect.NO,
@@ -176,6 +184,7 @@ class WorkMetricsTest {
             "fence_work_retrying{code=\"provider_503\",contract=\"charge-card\",effect=\"no\"} 2.0",
             "fence_work_retrying{code=\"provider_503\",contract=\"charge-card\",effect=\"unknown\"} 4.0",
             "fence_work_suspended{code=\"ambiguous_outcome\",contract=\"charge-card\",effect=\"unknown\"} 1.0",
+            "fence_work_blocked_age_seconds{contract=\"charge-card\"} 3600.0",
             "fence_worker_healthy 1.0",
             "fence_calls_failing{contract=\"charge-card\",source=\"callback\"} 4.0",
             "fence_worker_utilization 0.25",

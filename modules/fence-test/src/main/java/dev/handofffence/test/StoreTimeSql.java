@@ -23,7 +23,7 @@ final class StoreTimeSql {
    */
   private static final String EVENTS =
       """
-      (select due_at as at, revision as changes from durable.dispatch where state = 'ready'
+      (select due_at as at, revision as changes from durable.dispatch where state = 'ready' and not blocked
        union all select deadline_at, revision from durable.dispatch where state = 'ready'
        union all select repeat_until, revision from durable.dispatch where state = 'ready'
        union all select a.until, 0 from durable.provider_state s, durable.provider_allowance(s.provider, s.scope_key, false) a
@@ -192,6 +192,8 @@ final class StoreTimeSql {
     tx.execute("delete from durable.attempt_rollup");
     tx.execute("delete from durable.backlog_sample");
     tx.execute("delete from durable.dispatch");
+    tx.execute("delete from durable.pending_unblock");
+    tx.execute("delete from durable.ordering");
     tx.execute("delete from durable.completion_event");
     tx.execute("delete from durable.handoff");
     tx.execute("delete from durable.permit");

@@ -65,6 +65,17 @@ sealed interface Fact {
     }
   }
 
+  /** The job was committed after {@code earlier}, which has the same scope and ordering key. */
+  record CommittedAfter(Instant at, UUID earlier) implements Fact {}
+
+  /**
+   * A job that was committed before this one with the same ordering key.
+   *
+   * @param at when that job finished or had its last effect, whichever is later; {@link
+   *     Instant#MAX} if it is unfinished
+   */
+  record Predecessor(Instant at, UUID work) implements Fact {}
+
   /** An operator wrongly resolved the job as not applied. */
   record WrongResolution(Instant at) implements Fact {}
 

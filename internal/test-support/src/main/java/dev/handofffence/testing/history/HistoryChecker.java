@@ -81,6 +81,7 @@ public final class HistoryChecker {
 
   private List<Violation> violations() {
     linkResultsWithSameKey();
+    linkPredecessors();
     return jobs.entrySet().stream()
         .map(
             work ->
@@ -110,6 +111,29 @@ public final class HistoryChecker {
                 add(enqueued.work(), earlier);
               }
             });
+  }
+
+  /** Tells each job when the jobs ended that precede it in their ordering key. */
+  private void linkPredecessors() {
+    for (List<Fact> facts : jobs.values()) {
+      for (Fact fact : List.copyOf(facts)) {
+        if (fact instanceof Fact.CommittedAfter order) {
+          facts.add(new Fact.Predecessor(endOf(order.earlier()), order.earlier()));
+        }
+      }
+    }
+  }
+
+  private Instant endOf(UUID id) {
+    WorkHistory work = new WorkHistory(id, jobs.getOrDefault(id, List.of()));
+    return Stream.of(
+            work.all(Fact.Dispatch.class).map(row -> Instant.MAX),
+            work.all(Fact.Finished.class).map(Fact::at),
+            work.all(Fact.Effect.class).map(Fact::at),
+            work.all(Fact.Permit.class).flatMap(permit -> Stream.ofNullable(permit.settledAt())))
+        .flatMap(times -> times)
+        .max(Comparator.naturalOrder())
+        .orElse(Instant.MAX);
   }
 
   static Stream<Violation> violations(WorkHistory work) {

@@ -45,6 +45,17 @@ public final class Observations {
   }
 
   /**
+   * Records the commit order of two jobs with the same scope and ordering key. Neither may be
+   * retried after it has finished.
+   *
+   * @param work the job that was committed later
+   * @param earlier the other job
+   */
+  public void committedAfter(UUID work, UUID earlier) {
+    write(work, now -> new Fact.CommittedAfter(now, earlier));
+  }
+
+  /**
    * Records that the store confirmed the cancellation of a job.
    *
    * @param work the job ID

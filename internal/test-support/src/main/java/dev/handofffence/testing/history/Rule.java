@@ -382,6 +382,19 @@ public enum Rule {
     }
   },
 
+  /** Detects a claim before the end of an earlier job with the same ordering key. */
+  JOBS_START_IN_COMMIT_ORDER("every job committed before it with that key has finished") {
+    @Override
+    Stream<? extends Fact> findViolations(WorkHistory work) {
+      return work.all(Fact.Predecessor.class)
+          .filter(
+              earlier ->
+                  work.all(Permit.class)
+                      .anyMatch(
+                          permit -> permit.worker() != null && permit.at().isBefore(earlier.at())));
+    }
+  },
+
   /** Detects a claim before the requested start time, unless a command changed that time. */
   START_TIME_IS_KEPT("No attempt starts before the start time.") {
     @Override

@@ -123,6 +123,10 @@ class RuleTest {
     rule(
         Rule.CLAIMED_ONLY_WHEN_DUE, succeeded("idempotent").and(deadline(10)), ready("idempotent"));
     rule(
+        Rule.JOBS_START_IN_COMMIT_ORDER,
+        succeeded("idempotent").and(new Fact.Predecessor(at(11), OTHER_ID)),
+        succeeded("idempotent").and(new Fact.Predecessor(at(10), OTHER_ID)));
+    rule(
         Rule.CLAIMS_DO_NOT_OVERLAP,
         ambiguous("idempotent").and(permit(2, 1, "unresolved", 59, 300)),
         ambiguous("idempotent").and(permit(2, 1, "unresolved", 60, 300)));

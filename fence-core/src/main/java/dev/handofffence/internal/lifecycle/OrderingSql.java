@@ -1,0 +1,105 @@
+package dev.handofffence.internal.lifecycle;
+
+import static org.jooq.impl.DSL.select;
+import static org.jooq.impl.DSL.when;
+
+import dev.handofffence.generated.Routines;
+import dev.handofffence.generated.routines.AppendJobs;
+import dev.handofffence.generated.routines.LockOrderingKeys;
+import dev.handofffence.internal.sql.ArrayColumn;
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.FunctionCall;
+import dev.handofffence.internal.sql.RoundTrip;
+import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.store.StoreIdentity;
+import dev.handofffence.internal.store.StoreSql;
+import dev.handofffence.internal.store.WakeSql;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.jooq.impl.SQLDataType;
+
+/**
+ * Adds jobs to their ordering keys in commit order (protocol section 4). {@link JobSql} unblocks
+ * the next job when one finishes. Neither changes a job's state or effect, and jobs without a key
+ * need no statement.
+ */
+public final class OrderingSql {
+
+  /** A job that has an ordering key. */
+  public record OrderedJob(long scopeKey, String orderingKey, UUID workId) {}
+
+  private static final ArrayColumn<OrderedJob, Long> SCOPES =
+      ArrayColumn.of("ordered", "scope_key", SQLDataType.BIGINT, OrderedJob::scopeKey);
+  private static final ArrayColumn<OrderedJob, String> KEYS =
+      ArrayColumn.of("ordered", "key", SQLDataType.CLOB, OrderedJob::orderingKey);
+  private static final ArrayColumn<OrderedJob, UUID> IDS =
+      ArrayColumn.of("ordered", "work_id", SQLDataType.UUID, OrderedJob::workId);
+
+  private static final Script LOCK_KEYS =
+      Script.of(
+          Statement.of(
+              select(
+                  new FunctionCall(new LockOrderingKeys())
+                      .set(LockOrderingKeys.SCOPES, SCOPES.parameter())
+                      .set(LockOrderingKeys.KEYS, KEYS.parameter())
+                      .build())));
+
+  private static final Script APPEND =
+      Script.of(
+          Statement.of(
+              select(
+                  new FunctionCall(new AppendJobs())
+                      .set(AppendJobs.SCOPES, SCOPES.parameter())
+                      .set(AppendJobs.KEYS, KEYS.parameter())
+                      .set(AppendJobs.JOBS, IDS.parameter())
+                      .build())));
+
+  private static final Script UNBLOCK_POSTPONED =
+      Script.of(
+          WakeSql.notifyOnePerElement(
+              when(StoreSql.epochNo().isNotNull(), Routines.unblockPostponed(SCOPES.parameter()))));
+
+  private OrderingSql() {}
+
+  /** Locks the jobs' keys, and may wait for other transactions. Must precede the jobs' writes. */
+  public static RoundTrip lockKeys(RoundTrip roundTrip, List<OrderedJob> jobs) {
+    return jobs.isEmpty() ? roundTrip : roundTrip.add(LOCK_KEYS, binds(jobs));
+  }
+
+  /** Puts the jobs at the end of their keys, in list order. Must follow the jobs' writes. */
+  public static RoundTrip append(RoundTrip roundTrip, List<OrderedJob> jobs) {
+    return jobs.isEmpty() ? roundTrip : roundTrip.add(APPEND, binds(jobs));
+  }
+
+  /** Unblocks the successors that {@link JobSql} found locked or uncommitted. Never waits. */
+  public static RoundTrip unblockPostponed(
+      RoundTrip roundTrip, StoreIdentity store, long[] scopes) {
+    return roundTrip.add(
+        UNBLOCK_POSTPONED, StoreSql.bind(new Binds(), store).set(SCOPES.parameter(), scopes));
+  }
+
+  /** Returns the finished jobs that the changes reopen, in their earlier order. */
+  static List<OrderedJob> reopened(List<Change> changes) {
+    return changes.stream()
+        .filter(change -> change.job.row.orderingKey != null)
+        .filter(change -> change.job.isFinished() && !change.row.state.isTerminal())
+        .sorted(Comparator.comparingLong(change -> change.job.row.orderingPosition))
+        .map(
+            change ->
+                new OrderedJob(
+                    change.job.identity.scopeKey(),
+                    Objects.requireNonNull(change.job.row.orderingKey),
+                    change.workId()))
+        .toList();
+  }
+
+  private static Binds binds(List<OrderedJob> jobs) {
+    Binds binds = new Binds();
+    Stream.of(SCOPES, KEYS, IDS).forEach(column -> column.bind(binds, jobs));
+    return binds;
+  }
+}

@@ -1,0 +1,227 @@
+package dev.handofffence.ordering;
+
+import static dev.handofffence.ProviderSafety.RECONCILE_BEFORE_RETRY;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.Effect;
+import dev.handofffence.Evidence;
+import dev.handofffence.Work;
+import dev.handofffence.WorkCompletionHandler;
+import dev.handofffence.WorkContext;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExecutor;
+import dev.handofffence.WorkExit;
+import dev.handofffence.WorkQueue;
+import dev.handofffence.WorkState;
+import dev.handofffence.fixture.Application;
+import dev.handofffence.fixture.Body;
+import dev.handofffence.fixture.DurableDatabase;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.worker.Worker;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.regex.Pattern;
+import org.jooq.DSLContext;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
+/** Runs the recipes of docs/ordering.md, and judges them by what the provider has applied. */
+class OrderingRecipesTest {
+
+  private static final AuditInfo AUDIT = AuditInfo.reason("looked up");
+  private static final WorkContract<Long, String> AUTHORIZE = contract("authorize");
+  private static final WorkContract<Long, String> CAPTURE = contract("capture");
+  private static final WorkContract<Long, String> REFUND = contract("refund");
+  private static final WorkContract<String, String> PAYOUT =
+      WorkContract.of("payout", String.class, String.class, RECONCILE_BEFORE_RETRY);
+  private static final WorkContract<String, String> REPORT =
+      WorkContract.of("report-run", String.class, String.class, RECONCILE_BEFORE_RETRY);
+
+  @AutoClose private final Store store = new Store();
+  private final WorkQueue queue = store.queue();
+  private final DSLContext db = DSL.using(store.runtime(), SQLDialect.POSTGRES);
+
+  /** The provider's ledger. */
+  private final List<String> applied = new CopyOnWriteArrayList<>();
+
+  private final Set<String> declined = ConcurrentHashMap.newKeySet();
+  private final Set<String> unanswered = ConcurrentHashMap.newKeySet();
+
+  @Test
+  void refund_waitsForAnAmbiguousCapture() {
+    unanswered.add("capture order-1");
+    placeOrder("order-1", 500);
+    refund("order-1", 500);
+    runAll();
+    assertThat(applied).containsExactly("authorize order-1", "capture order-1");
+
+    store
+        .operator()
+        .resolve(WorkFilter.byState(WorkState.SUSPENDED), Evidence.applied("id"), AUDIT);
+    runAll();
+
+    assertThat(applied).containsExactly("authorize order-1", "capture order-1", "refund order-1");
+  }
+
+  @Test
+  void declinedAuthorization_isNeitherCapturedNorRefunded() {
+    declined.add("authorize order-1");
+    placeOrder("order-1", 500);
+    refund("order-1", 500);
+    runAll();
+
+    assertThat(applied).isEmpty();
+    assertThat(queue.find(REFUND, "order-1").orElseThrow().state()).isEqualTo(WorkState.FAILED);
+  }
+
+  @Test
+  void payoutRun_closesOnce_whenItsLastItemEnds() {
+    store.database.execute(
+        """
+        CREATE TABLE payout_run (id text PRIMARY KEY, closed boolean NOT NULL DEFAULT false);
+        CREATE TABLE payout_item (id text PRIMARY KEY, run_id text NOT NULL, effect text);
+        GRANT ALL ON payout_run, payout_item TO %s
+        """
+            .formatted(DurableDatabase.RUNTIME));
+    declined.add("payout june-bob");
+    unanswered.add("payout june-carol");
+    db.transaction(tx -> startRun(tx.dsl(), "june", List.of("alice", "bob", "carol", "dave")));
+    runAll();
+    assertThat(applied).hasSize(3).doesNotContain("report-run june");
+
+    store.operator().resolve(WorkFilter.byKey("june-carol"), Evidence.applied("id"), AUDIT);
+    runAll();
+    assertThat(applied).hasSize(4).endsWith("report-run june");
+
+    declined.clear();
+    store.operator().retry(WorkFilter.byKey("june-bob").includingRejected(), AUDIT);
+    runAll();
+    assertThat(applied).contains("payout june-bob").containsOnlyOnce("report-run june");
+  }
+
+  @Test
+  void documentedRecipes_areExcerptsOfThisFile() throws IOException {
+    String source =
+        Files.readString(
+            Path.of("src/test/java", getClass().getName().replace('.', '/') + ".java"));
+    List<String> excerpts =
+        Pattern.compile("(?s)```java OrderingRecipesTest.java\n(.*?)```")
+            .matcher(Files.readString(Path.of("../docs/ordering.md")))
+            .results()
+            .map(block -> block.group(1).replaceAll("\\s", ""))
+            .toList();
+
+    assertThat(excerpts).hasSize(4);
+    assertThat(source.replaceAll("\\s", "")).contains(excerpts);
+  }
+
+  void placeOrder(String order, long cents) {
+    queue.enqueueAllAndCommit(
+        List.of(
+            AUTHORIZE.request(order, cents).orderingKey(order),
+            CAPTURE.request(order, cents).orderingKey(order)));
+  }
+
+  void refund(String order, long cents) {
+    queue.enqueueAndCommit(REFUND.request(order, cents).orderingKey(order));
+  }
+
+  WorkExit<String> sendAfter(
+      WorkContract<Long, String> previous, WorkContext<Long, String> work, String step) {
+    return work.handOff(
+            tx ->
+                queue
+                    .in(tx.configuration())
+                    .scope(work.scope())
+                    .find(previous, work.key())
+                    .filter(job -> job.effect() == Effect.YES)
+                    .isPresent())
+        .thenSubmit(key -> provider(step, work));
+  }
+
+  void startRun(DSLContext tx, String run, List<String> accounts) {
+    queue
+        .in(tx.configuration())
+        .enqueueAll(
+            accounts.stream()
+                .map(account -> PAYOUT.request(run + "-" + account, run).orderingKey(account))
+                .toList());
+    tx.execute("INSERT INTO payout_run (id) VALUES (?)", run);
+    for (String account : accounts) {
+      tx.execute("INSERT INTO payout_item (id, run_id) VALUES (?, ?)", run + "-" + account, run);
+    }
+  }
+
+  private final class SendPayout
+      implements WorkExecutor<String, String>, WorkCompletionHandler<String, String> {
+
+    @Override
+    public WorkContract<String, String> contract() {
+      return PAYOUT;
+    }
+
+    @Override
+    public WorkExit<String> execute(WorkContext<String, String> work) {
+      return work.handOff(tx -> true).thenSubmit(key -> provider("payout", work));
+    }
+
+    @Override
+    public void onCompletion(DSLContext tx, Work<String, String> work) {
+      String run = work.payload();
+      tx.fetch("SELECT 1 FROM payout_run WHERE id = ? FOR UPDATE", run);
+      tx.execute(
+          "UPDATE payout_item SET effect = ? WHERE id = ?", work.effect().name(), work.key());
+      int closed =
+          tx.execute(
+              """
+              UPDATE payout_run r SET closed = true
+              WHERE r.id = ? AND NOT r.closed
+                AND NOT EXISTS (SELECT FROM payout_item i WHERE i.run_id = r.id AND i.effect IS NULL)
+              """,
+              run);
+      if (closed == 1) {
+        queue.in(tx.configuration()).scope(work.scope()).enqueue(REPORT.request(run, run));
+      }
+    }
+  }
+
+  private WorkExit<String> provider(String step, WorkContext<?, ?> work) {
+    String operation = step + " " + work.key();
+    if (declined.contains(operation)) {
+      return WorkExit.rejected("declined");
+    }
+    applied.add(operation);
+    return unanswered.contains(operation)
+        ? WorkExit.ambiguous("timeout")
+        : WorkExit.succeeded("id");
+  }
+
+  private static WorkContract<Long, String> contract(String name) {
+    return WorkContract.of(name, Long.class, String.class, RECONCILE_BEFORE_RETRY);
+  }
+
+  private void runAll() {
+    Worker.Builder worker =
+        store
+            .builder()
+            .register(
+                Body.executor(AUTHORIZE, work -> provider("authorize", work)),
+                new Application.Executor<>(CAPTURE, work -> sendAfter(AUTHORIZE, work, "capture")),
+                new Application.Executor<>(REFUND, work -> sendAfter(CAPTURE, work, "refund")),
+                new SendPayout(),
+                Body.executor(REPORT, work -> provider("report-run", work)));
+    for (int idleRuns = 0; idleRuns < 2; ) { // the first idle run may still run a callback
+      idleRuns = worker.runOnce(100, Duration.ofMinutes(5)).claimed() == 0 ? idleRuns + 1 : 0;
+    }
+  }
+}
