@@ -18,7 +18,7 @@ $$
 $$;
 
 -- Every migration first acquires the epoch lock, so that no runtime writes during a schema change. Later migrations use
--- lock_exclusively(), which does not exist yet.
+-- lock_exclusively() or begin_migration(), which do not exist yet.
 SELECT pg_advisory_xact_lock(7521414230330205697);
 
 -- Every migration also keeps Citus from copying its objects to the data nodes. Without Citus, the setting has no effect.
@@ -101,6 +101,51 @@ CREATE FUNCTION durable.lock_holders(lock_key bigint) RETURNS text
               AND l.objid::bigint = (lock_key & 4294967295)
               AND l.granted
               AND l.pid <> pg_catalog.pg_backend_pid());
+
+-- Begins a migration of a store that is in use (docs/upgrades.md): acquires the epoch lock and locks the given tables and views.
+-- Each try takes at most 200 ms and releases all its locks if it fails, so a backup or a long transaction delays only the
+-- migration. The timeouts stay set, so that a slow step or a forgotten table fails the migration instead of blocking the queue.
+CREATE FUNCTION durable.begin_migration(tables regclass[] DEFAULT '{}') RETURNS void
+    LANGUAGE plpgsql
+    SET search_path = pg_catalog, pg_temp
+AS
+$$
+DECLARE
+    max_wait constant interval    := coalesce(nullif(current_setting('durable.migration_timeout', true), ''), '10 minutes');
+    deadline constant timestamptz := clock_timestamp() + max_wait;
+    try_ends          timestamptz;
+    target            regclass;
+BEGIN
+    LOOP
+        BEGIN
+            target := NULL;
+            try_ends := clock_timestamp() + interval '200 milliseconds';
+            SET LOCAL lock_timeout = '200ms';
+            PERFORM pg_advisory_xact_lock(durable.epoch_lock_key());
+            FOREACH target IN ARRAY tables
+                LOOP
+                    PERFORM set_config('lock_timeout', greatest(1, extract(epoch FROM try_ends - clock_timestamp()) * 1000)::integer::text, true);
+                    EXECUTE format('LOCK TABLE %s', target);
+                END LOOP;
+            EXIT;
+        EXCEPTION
+            WHEN lock_not_available OR deadlock_detected THEN
+                IF clock_timestamp() >= deadline THEN
+                    RAISE EXCEPTION 'The migration could not lock % within %. Backends holding it: %', coalesce(target::text, 'the epoch'), max_wait,
+                        coalesce((SELECT string_agg(DISTINCT l.pid::text, ', ')
+                                  FROM pg_locks l JOIN pg_database d ON d.oid = l.database AND d.datname = current_database()
+                                  WHERE l.relation = target AND l.granted),
+                                 durable.lock_holders(durable.epoch_lock_key()))
+                        USING ERRCODE = 'lock_not_available',
+                            HINT = 'Migrate again after the backup or transaction has ended, or raise durable.migration_timeout';
+                END IF;
+        END;
+        PERFORM pg_sleep(1);
+    END LOOP;
+    SET LOCAL lock_timeout = '200ms';
+    SET LOCAL statement_timeout = '5s';
+END
+$$;
 
 CREATE FUNCTION durable.reject_change() RETURNS trigger
     LANGUAGE plpgsql

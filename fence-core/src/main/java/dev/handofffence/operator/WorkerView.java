@@ -11,6 +11,7 @@ import java.util.UUID;
  * @param workerId the ID under which the worker holds leases
  * @param displayName the name of the worker
  * @param epoch the epoch in which it started
+ * @param schemaVersion the schema version that its library was built for
  * @param startedAt when it registered
  * @param sinceHeartbeat the time since its last heartbeat
  * @param heartbeatInterval the configured time between its heartbeats
@@ -21,6 +22,7 @@ public record WorkerView(
     UUID workerId,
     String displayName,
     UUID epoch,
+    int schemaVersion,
     Instant startedAt,
     Duration sinceHeartbeat,
     Duration heartbeatInterval,

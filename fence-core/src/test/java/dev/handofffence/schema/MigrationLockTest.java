@@ -80,8 +80,9 @@ class MigrationLockTest {
   @ParameterizedTest
   @MethodSource("scripts")
   void script_beginsWithTheLock(String script) throws IOException {
-    assertThat(firstStatement(script))
+    assertThat(firstStatement(script).replaceFirst("\\('\\{.*}'\\)", "()"))
         .isIn(
+            "SELECT durable.begin_migration();",
             "SELECT pg_advisory_xact_lock(" + EPOCH_LOCK_KEY + ");",
             "SELECT durable.lock_exclusively(durable.epoch_lock_key(), interval '60 seconds');");
   }

@@ -151,18 +151,24 @@ final class Doctor {
 
   /**
    * Adds a finding if the driver uses server-side prepared statements through a connection pooler
-   * such as PgBouncer, which may not support them. A pooler is present if the process ID that the
-   * driver received on connecting differs from {@code pg_backend_pid()}.
+   * such as PgBouncer, which may not support them.
    */
   private void checkPooler() throws SQLException {
-    PGConnection driver = connection.unwrap(PGConnection.class);
-    long backendPid = RoundTrip.query(connection, DoctorSql.BACKEND).get(0).get(DoctorSql.PID);
-    if (driver.getBackendPID() != backendPid && driver.getPrepareThreshold() != 0) {
+    if (usesPooler(connection) && connection.unwrap(PGConnection.class).getPrepareThreshold() != 0) {
       add(
           "The connection goes through a pooler, and the driver uses server-side prepared statements.",
           "Set prepareThreshold=0 in the JDBC URL, or use PgBouncer 1.21 or newer with"
               + " max_prepared_statements.");
     }
+  }
+
+  /**
+   * Whether the connection goes through a pooler. If so, the process ID that the driver received on
+   * connecting differs from {@code pg_backend_pid()}.
+   */
+  static boolean usesPooler(Connection connection) throws SQLException {
+    long backendPid = RoundTrip.query(connection, DoctorSql.BACKEND).get(0).get(DoctorSql.PID);
+    return connection.unwrap(PGConnection.class).getBackendPID() != backendPid;
   }
 
   private void checkTransactions(Duration maxTransactionAge) throws SQLException {

@@ -1,5 +1,7 @@
 package dev.handofffence.internal.admin;
 
+import java.util.Map;
+
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.internal.sql.SqlFailure;
@@ -15,7 +17,11 @@ final class Migration {
 
   static void run(DataSource owner, MigrationHistorySql history) {
     try {
+      // CREATE INDEX CONCURRENTLY would wait forever for the transaction in which Flyway holds its
+      // lock by default. A session lock avoids that, but a pooler may never release it.
+      boolean isPooled = OwnerConnection.with(owner, "Migrating the schema", Doctor::usesPooler);
       Flyway.configure()
+          .configuration(Map.of("flyway.postgresql.transactional.lock", String.valueOf(isPooled)))
           .dataSource(owner)
           .locations("classpath:durable/migration")
           .failOnMissingLocations(true)

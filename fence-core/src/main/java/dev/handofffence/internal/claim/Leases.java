@@ -375,7 +375,7 @@ public final class Leases {
             .executePrepared(transaction);
     StoreRecord actual = StoreSql.store(results.of(StoreSql.READ));
     StoreIdentity active = store.inEpochOf(actual);
-    StoreCheck.require(actual, outcome.exit().mayHaveEffect() ? active : store);
+    StoreCheck.requireForOutcome(actual, outcome.exit().mayHaveEffect() ? active : store);
     Cause.Ended cause = outcome.toCause(active.equals(store));
     Job job = Jobs.found(results).get(cause.workId());
     if (job == null) {

@@ -59,6 +59,7 @@ final class WorkerAdminSql {
         worker.getWorkerId(),
         worker.getDisplayName(),
         worker.getEpoch(),
+        worker.getSchemaVersion(),
         worker.getStartedAt(),
         row.get(SINCE_HEARTBEAT),
         worker.getHeartbeatInterval(),

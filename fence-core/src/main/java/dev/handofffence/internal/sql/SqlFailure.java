@@ -1,5 +1,7 @@
 package dev.handofffence.internal.sql;
 
+import java.util.List;
+
 import static java.util.Map.entry;
 
 import dev.handofffence.FenceException;
@@ -51,6 +53,10 @@ public final class SqlFailure {
           entry("57P01", "the server terminated the session"),
           entry("57P02", "the server crashed"),
           entry("57P03", "the server is starting or stopping"));
+
+  /** The code blocks and functions in which a bundled script raises its own errors. */
+  private static final List<String> SCRIPT_FUNCTIONS =
+      List.of("inline_code_block", "configure_citus(", "begin_migration(", "guard_writer_version(");
 
   private SqlFailure() {}
 
@@ -161,7 +167,7 @@ public final class SqlFailure {
     String where = error.getWhere();
     return "exec_stmt_raise".equals(error.getRoutine())
         && where != null
-        && (where.contains("inline_code_block") || where.contains("configure_citus()"))
+        && SCRIPT_FUNCTIONS.stream().anyMatch(where::contains)
         && !where.contains("\n");
   }
 

@@ -23,14 +23,31 @@ public final class StoreCheck {
     if (store == null) {
       return Optional.of(Problem.SCHEMA_INCONSISTENT);
     }
-    return schemaProblem(store)
-        .or(() -> when(!store.getStoreId().equals(expected.storeId()), Problem.STORE_MISMATCH))
+    return schemaProblem(store).or(() -> identityProblem(store, expected));
+  }
+
+  private static Optional<Problem> identityProblem(StoreRecord store, StoreIdentity expected) {
+    return when(!store.getStoreId().equals(expected.storeId()), Problem.STORE_MISMATCH)
         .or(() -> when(!expected.epoch().equals(store.getActiveEpoch()), Problem.EPOCH_MISMATCH));
   }
 
   /** Throws {@link UnusableStoreException} for the first failed check. */
   public static void require(@Nullable StoreRecord store, StoreIdentity expected) {
     Optional<Problem> problem = problem(store, expected);
+    if (problem.isPresent()) {
+      throw new UnusableStoreException(problem.get());
+    }
+  }
+
+  /**
+   * Like {@link #require}, but accepts a schema that is too new. Nobody else knows the outcome of an
+   * attempt, so a worker records it even after a migration has locked the worker out.
+   */
+  public static void requireForOutcome(@Nullable StoreRecord store, StoreIdentity expected) {
+    Optional<Problem> problem = problem(store, expected);
+    if (store != null && problem.equals(Optional.of(Problem.SCHEMA_TOO_NEW))) {
+      problem = identityProblem(store, expected);
+    }
     if (problem.isPresent()) {
       throw new UnusableStoreException(problem.get());
     }

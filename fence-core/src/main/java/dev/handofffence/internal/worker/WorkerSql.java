@@ -1,5 +1,7 @@
 package dev.handofffence.internal.worker;
 
+import dev.handofffence.internal.store.StoreCheck;
+
 import static dev.handofffence.generated.Tables.STORE;
 import static dev.handofffence.generated.Tables.WORKER;
 import static org.jooq.impl.DSL.excluded;
@@ -167,6 +169,7 @@ final class WorkerSql {
             .set(WORKER.WORKER_ID, WORKER_ID)
             .set(WORKER.DISPLAY_NAME, DISPLAY_NAME)
             .set(WORKER.EPOCH, EPOCH)
+            .set(WORKER.SCHEMA_VERSION, inline(StoreCheck.SCHEMA_VERSION))
             .set(WORKER.CONTRACTS, CONTRACTS)
             .set(WORKER.RECONCILERS, RECONCILERS)
             .set(WORKER.HEARTBEAT_INTERVAL, Times.ofMicros(INTERVAL))

@@ -25,13 +25,14 @@ final class WorkerCommands {
 
     @Override
     public Integer call() {
-      Rows rows = Rows.of("worker", "state", "started", "heartbeatAge", "epoch", "id");
+      Rows rows = Rows.of("worker", "state", "started", "heartbeatAge", "schemaVersion", "epoch", "id");
       for (WorkerView worker : operator().workers().list()) {
         rows.add(
             worker.displayName(),
             state(worker),
             worker.startedAt(),
             worker.sinceHeartbeat(),
+            worker.schemaVersion(),
             worker.epoch(),
             worker.workerId());
       }

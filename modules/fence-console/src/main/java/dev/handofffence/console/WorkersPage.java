@@ -57,7 +57,7 @@ final class WorkersPage {
   }
 
   private List<String> columns() {
-    List<String> columns = new ArrayList<>(List.of("Worker", "State", "Started", "Last heartbeat"));
+    List<String> columns = new ArrayList<>(List.of("Worker", "State", "Started", "Last heartbeat", "Schema version"));
     if (context.canOperate()) {
       columns.add("Actions");
     }
@@ -71,7 +71,8 @@ final class WorkersPage {
                 worker.displayName(),
                 badge(worker),
                 Labels.timestamp(worker.startedAt()),
-                Labels.duration(worker.sinceHeartbeat()) + " ago"));
+                Labels.duration(worker.sinceHeartbeat()) + " ago",
+ worker.schemaVersion()));
     if (context.canOperate()) {
       cells.add(worker.stoppedAt().isPresent() ? Html.EMPTY : form(worker));
     }

@@ -1,0 +1,128 @@
+package dev.handofffence.schema;
+
+import dev.handofffence.fixture.Application;
+import org.junit.jupiter.api.AutoClose;
+import dev.handofffence.fixture.Body;
+import java.sql.Connection;
+import org.jooq.impl.DSL;
+import java.time.Duration;
+import org.junit.jupiter.params.ParameterizedTest;
+import dev.handofffence.ProviderSafety;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import java.util.UUID;
+import org.junit.jupiter.params.provider.ValueSource;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExit;
+import dev.handofffence.worker.Worker;
+
+import static dev.handofffence.schema.NextRelease.BREAKING;
+import static dev.handofffence.schema.NextRelease.COMPATIBLE;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.handofffence.fixture.Store;
+import java.sql.SQLException;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Applies the migrations of later releases to a store that this release is using. */
+@Timeout(300)
+class UpgradeTest {
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
+
+  @AutoClose private final Store store = new Store();
+  private final WorkContract<String, String> contract =
+      Store.testContract(ProviderSafety.MANUAL_RESOLUTION, Store.LONG_BACKOFF);
+
+  @Test
+  void nextSchema_runsThisRelease_evenAfterARollback() {
+    NextRelease.deploy(store.database.owner(), COMPATIBLE);
+
+    assertThat(store.workStore().deploy().check()).isEmpty();
+    UUID job = store.enqueue(contract);
+    worker(work -> WorkExit.succeeded("paid")).runOnce(1, TIMEOUT);
+
+    assertThat(store.database.queryValue("SELECT schema_version FROM durable.store"))
+        .isEqualTo("2");
+    assertThat(store.state(job)).isEqualTo("succeeded");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void migrationThatLocksOutALiveWorker_isRefused(boolean crashes) {
+    try (Worker worker = worker(work -> WorkExit.succeeded("paid")).name("billing-7").start()) {
+      await().atMost(TIMEOUT).until(() -> worker.health().isHealthy());
+      assertThat(store.operator().workers().list().get(0).schemaVersion()).isOne();
+
+      assertThatThrownBy(() -> NextRelease.deploy(store.database.owner(), COMPATIBLE, BREAKING))
+          .hasMessageContainingAll("billing-7 (schema version 1)", "Upgrade or stop");
+
+      UUID job = store.enqueue(contract);
+      await().atMost(TIMEOUT).until(() -> store.state(job).equals("succeeded"));
+    }
+    if (crashes) {
+      store.database.execute(
+          "UPDATE durable.worker SET stopped_at = NULL, heartbeat_at = now() - interval '61 s'");
+    }
+
+    assertThatThrownBy(this::deployBreakingAndEnqueue).hasMessageContaining("DUR402");
+    assertThat(store.database.queryValue("SELECT min_writer_version FROM durable.store"))
+        .isEqualTo("2");
+  }
+
+  private void deployBreakingAndEnqueue() {
+    NextRelease.deploy(store.database.owner(), COMPATIBLE, BREAKING);
+    store.enqueue(contract);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "succeeded, succeeded",
+    "rejected, failed",
+    "pending, pending",
+    "notSent, ready"
+  })
+  void workerThatBecomesTooOldDuringACall_recordsItsOutcome(String response, String state) {
+    UUID job = store.enqueue(contract);
+
+    worker(
+            work -> {
+              NextRelease.deploy(store.database.owner(), COMPATIBLE, BREAKING);
+              return switch (response) {
+                case "succeeded" -> WorkExit.succeeded("paid");
+                case "rejected" -> WorkExit.rejected("declined");
+                case "pending" -> WorkExit.pending("pi_1", Duration.ofDays(1));
+                default -> WorkExit.retryBeforeEffect("refused");
+              };
+            })
+        .runOnce(1, TIMEOUT);
+
+    assertThat(store.state(job)).isEqualTo(state);
+  }
+
+  @Test
+  void migrationThatCannotLockATable_namesTheSessionAndChangesNothing() throws SQLException {
+    store.database.execute(
+        "ALTER DATABASE %s SET durable.migration_timeout = '0'".formatted(store.database.name()));
+    try (Connection backup = store.database.superuser().getConnection()) {
+      backup.setAutoCommit(false);
+      DSL.using(backup).execute("LOCK TABLE durable.dispatch IN ACCESS SHARE MODE");
+
+      assertThatThrownBy(() -> NextRelease.deploy(store.database.owner(), COMPATIBLE))
+          .hasMessageContainingAll(
+              "could not lock", DSL.using(backup).fetchValue("SELECT pg_backend_pid()").toString());
+      backup.rollback();
+    }
+
+    assertThat(store.workStore().deploy().check()).isEmpty();
+  }
+
+  private Worker.Builder worker(Body<String, String> provider) {
+    return store
+        .builder()
+        .register(
+            new Application.Executor<>(
+                contract, work -> work.handOff(tx -> true).thenSubmit(key -> provider.run(work))));
+  }
+}

@@ -1,0 +1,6 @@
+-- The next release's migration, for UpgradeTest. It follows the rules in docs/upgrades.md.
+SELECT durable.begin_migration('{durable.work, durable.dispatch}');
+SET LOCAL citus.enable_ddl_propagation = off;
+
+ALTER TABLE durable.work ADD COLUMN note text;
+ALTER TABLE durable.dispatch ADD COLUMN note text;

@@ -1,0 +1,3 @@
+SELECT durable.begin_migration();
+
+UPDATE durable.store SET schema_version = 2;
