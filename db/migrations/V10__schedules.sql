@@ -6,6 +6,7 @@ CREATE TABLE durable.schedule
 (
     scope_key        bigint      NOT NULL,
     name             text        COLLATE "C" NOT NULL,
+    new_name         text        COLLATE "C",
     contract_name    text        COLLATE "C" NOT NULL,
     contract_version text        COLLATE "C" NOT NULL,
     payload_format   text        NOT NULL,
@@ -15,7 +16,7 @@ CREATE TABLE durable.schedule
     starts_at        timestamptz NOT NULL,
     catch_up         text        NOT NULL,
     overlap          text        NOT NULL,
-    declared         boolean     NOT NULL,
+    declaration      text,
     changed_at       timestamptz NOT NULL,
     next_at          timestamptz NOT NULL,
     next_label       text        NOT NULL,
@@ -24,50 +25,76 @@ CREATE TABLE durable.schedule
     paused           boolean     NOT NULL DEFAULT false,
     last_work_id     uuid,
     last_run_at      timestamptz,
+    last_label       text,
+    run_requested_at timestamptz,
     skipped_runs     bigint      NOT NULL DEFAULT 0,
     last_skipped_at  timestamptz,
     error            text,
-    saved_at         timestamptz NOT NULL DEFAULT pg_catalog.clock_timestamp(),
+    warning          text,
     CONSTRAINT schedule_pk PRIMARY KEY (scope_key, name)
 );
 
 CREATE INDEX schedule_due_idx ON durable.schedule (due_at);
 -- The WHERE clause is always true. It keeps lookups by name from choosing this index instead of the primary key.
 CREATE INDEX schedule_scope_due_idx ON durable.schedule (scope_key, due_at) WHERE due_at IS NOT NULL;
+CREATE UNIQUE INDEX schedule_new_name_key ON durable.schedule (scope_key, new_name) WHERE new_name IS NOT NULL;
 ALTER TABLE durable.schedule ALTER scope_key SET STATISTICS 0;
 
 COMMENT ON TABLE durable.schedule IS 'Recurring schedules and their next run.';
-COMMENT ON COLUMN durable.schedule.expression IS 'A cron expression, or an ISO 8601 duration if zone is empty.';
-COMMENT ON COLUMN durable.schedule.declared IS
-    'Whether the schedule is defined in the configuration of a worker. If so, only workers that define it fire it.';
+COMMENT ON COLUMN durable.schedule.name IS 'The original name, with which the job keys begin. A renamed schedule also has a new_name.';
+COMMENT ON COLUMN durable.schedule.expression IS 'A calendar rule or a cron expression, or an ISO 8601 duration if zone is empty.';
+COMMENT ON COLUMN durable.schedule.declaration IS
+    'The entry in worker.declarations that the definition came from. If it is set, only workers that declare the schedule fire it.';
 COMMENT ON COLUMN durable.schedule.changed_at IS 'When the timing last changed. The new timing applies only after this time.';
-COMMENT ON COLUMN durable.schedule.next_label IS 'The planned time in the job key. It is stored because time zone data can differ between workers.';
+COMMENT ON COLUMN durable.schedule.next_label IS
+    'The period or planned time in the job key. It is stored because time zone data can differ between workers.';
 COMMENT ON COLUMN durable.schedule.due_at IS 'When a worker next evaluates the row. It is later than next_at after an error.';
 COMMENT ON COLUMN durable.schedule.clock_offset IS
     'How far the test kit has advanced the clock of this schedule. Zero in production.';
-COMMENT ON COLUMN durable.schedule.saved_at IS
-    'When the application or a starting worker last stored the definition. Workers use it to detect that a failover lost an update.';
+COMMENT ON COLUMN durable.schedule.run_requested_at IS 'When an operator asked for a run that no worker has enqueued yet.';
+COMMENT ON COLUMN durable.schedule.warning IS 'The last change or outage that may have added or dropped a run.';
 
 ALTER TABLE durable.schedule ENABLE ROW LEVEL SECURITY;
 CREATE POLICY scope_isolation ON durable.schedule
     USING ((scope_key = ANY ((SELECT nullif(current_setting('durable.scopes', true), '')::bigint[])::bigint[])) IS TRUE);
 
 CREATE VIEW durable.schedule_queue AS
-SELECT r.scope_key, r.contract_name, r.contract_version, CASE WHEN r.declared THEN r.name END AS declared_name, r.due_at
+SELECT r.scope_key, r.contract_name, r.contract_version, r.due_at,
+       CASE WHEN r.declaration IS NOT NULL THEN ARRAY [r.name, r.new_name] END AS declared_names
 FROM durable.schedule r
 WHERE (SELECT s.disabled_at IS NULL FROM durable.scope s WHERE s.scope_key = r.scope_key);
 
 COMMENT ON VIEW durable.schedule_queue IS 'The schedules of all enabled scopes, without application data. For the dispatcher.';
 
 CREATE VIEW durable.all_schedules AS
-SELECT s.scope_id, r.name, r.contract_name, r.expression, r.zone, r.declared, r.paused, r.next_at,
+SELECT s.scope_id, coalesce(r.new_name, r.name) AS name, r.contract_name, r.expression, r.zone, r.declaration IS NOT NULL AS declared,
+       r.paused, r.next_at,
        NOT r.paused AND r.next_at < now() + r.clock_offset - interval '1 minute' AS overdue,
-       r.last_run_at, r.last_work_id, r.skipped_runs, r.last_skipped_at, r.error
+       r.last_run_at, r.last_work_id, r.skipped_runs, r.last_skipped_at, r.error, r.warning
 FROM durable.schedule r
          JOIN durable.scope s USING (scope_key)
 WHERE s.disabled_at IS NULL;
 
 COMMENT ON VIEW durable.all_schedules IS 'The schedules of all enabled scopes, without payloads. For operators.';
+
+-- Describes each schedule, provider and contract whose stored definition differs from that of a live worker.
+CREATE FUNCTION durable.declarations_not_in_effect() RETURNS text[]
+    LANGUAGE sql STABLE SECURITY DEFINER
+    SET search_path = pg_catalog, pg_temp
+    RETURN ARRAY(
+        SELECT d.kind || ' ' || d.subject || ' by ' || string_agg(DISTINCT w.display_name, ', ')
+        FROM durable.live_worker w,
+             unnest(w.declarations) AS entry,
+             LATERAL (SELECT split_part(entry, ' ', 1), split_part(entry, ' ', 2)) AS d (kind, subject)
+        WHERE w.drain_requested_at IS NULL
+          AND entry <> coalesce(
+                durable.stored_flow_declaration(d.kind, d.subject),
+                (SELECT coalesce(r.declaration, '') FROM durable.schedule r
+                 WHERE d.kind = 'schedule' AND r.scope_key = durable.scope_key('default') AND r.name = d.subject),
+                (SELECT coalesce(r.declaration, '') FROM durable.schedule r
+                 WHERE d.kind = 'schedule' AND r.scope_key = durable.scope_key('default') AND r.new_name = d.subject))
+        GROUP BY d.kind, d.subject
+        ORDER BY 1);
 
 REVOKE ALL ON ALL FUNCTIONS IN SCHEMA durable FROM PUBLIC;
 REVOKE ALL ON ALL TABLES IN SCHEMA durable FROM PUBLIC;

@@ -178,6 +178,8 @@ BEGIN
     expired := ARRAY(SELECT w.work_id
                      FROM (SELECT scope, unnest(batch)) k (s, id), durable.work w
                      WHERE w.scope_key = ANY (ARRAY [k.s]) AND w.work_id = k.id AND w.payload IS NULL AND w.finished_at < cutoff
+                       -- The key of a schedule's week or month outlives that period.
+                       AND (w.finished_at < now() - interval '35 days' OR w.idempotency_key !~ '@\d{4}-W?\d\d$')
                          FOR NO KEY UPDATE OF w SKIP LOCKED);
     expired := ARRAY(SELECT pg_catalog.unnest(expired)
                      EXCEPT

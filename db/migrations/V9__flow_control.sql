@@ -20,15 +20,17 @@ CREATE TABLE durable.provider
     failure_threshold integer  NOT NULL DEFAULT 0,
     cooldown          interval NOT NULL DEFAULT '0',
     account_per_scope boolean  NOT NULL DEFAULT false,
+    declaration       text,
     CONSTRAINT provider_pk PRIMARY KEY (provider)
 );
 
-COMMENT ON TABLE durable.provider IS 'Provider settings, as declared by the worker that started last.';
+COMMENT ON TABLE durable.provider IS 'Provider settings, as declared by workers. The declaration is null for a default provider.';
 
 CREATE TABLE durable.provider_contract
 (
     contract_name text COLLATE "C" NOT NULL,
     provider      text COLLATE "C" NOT NULL,
+    declaration   text,
     CONSTRAINT provider_contract_pk PRIMARY KEY (contract_name)
 );
 
@@ -338,6 +340,85 @@ $$
     WHERE EXISTS (SELECT FROM durable.contract c WHERE c.name = of_contract)
     ON CONFLICT DO NOTHING;
 $$;
+
+-- Returns the stored declaration of a provider, or of a contract's provider. A contract without a provider has the definition "-".
+CREATE FUNCTION durable.stored_flow_declaration(kind text, subject text) RETURNS text
+    LANGUAGE sql STABLE
+    RETURN CASE kind
+        WHEN 'provider' THEN (SELECT p.declaration FROM durable.provider p WHERE p.provider = subject)
+        WHEN 'contract' THEN coalesce((SELECT m.declaration FROM durable.provider_contract m WHERE m.contract_name = subject),
+                                      'contract ' || subject || ' -') END;
+
+-- Stores a worker's providers and assigns its contracts to them, unless a live worker holds what is stored. Returns the
+-- declarations that are not in effect. A provider's definition is its row as JSON, and a contract's is the name of its provider.
+CREATE FUNCTION durable.declare_providers(declarations text[]) RETURNS text[]
+    LANGUAGE plpgsql SECURITY DEFINER
+    SET search_path = pg_catalog, pg_temp
+AS
+$$
+DECLARE
+    pending text[] := '{}';
+    d       record;
+    p       durable.provider;
+    stored  text;
+    source  text;
+    target  text;
+BEGIN
+    FOR d IN
+        SELECT *
+        FROM (SELECT entry, split_part(entry, ' ', 1) AS kind, split_part(entry, ' ', 2) AS subject, split_part(entry, ' ', 3) AS definition
+              FROM unnest(declarations) AS entry) e
+        WHERE e.entry IS DISTINCT FROM durable.stored_flow_declaration(e.kind, e.subject)
+        ORDER BY e.kind DESC, e.subject
+        LOOP
+            PERFORM pg_advisory_xact_lock(durable.provider_lock_key('declared by workers'));
+            stored := durable.stored_flow_declaration(d.kind, d.subject);
+            CONTINUE WHEN stored = d.entry;
+            -- Declaring no provider holds nothing, so that a new limit applies at once.
+            IF split_part(stored, ' ', 3) <> '-' AND durable.is_held(stored) THEN
+                pending := pending || d.entry;
+            ELSIF d.kind = 'provider' THEN
+                p := jsonb_populate_record(p, d.definition::jsonb);
+                INSERT INTO durable.provider (provider) VALUES (d.subject) ON CONFLICT DO NOTHING;
+                UPDATE durable.provider
+                SET concurrency = p.concurrency, rate = p.rate, period = p.period,
+                    scope_concurrency = p.scope_concurrency, scope_rate = p.scope_rate, scope_period = p.scope_period,
+                    failure_threshold = p.failure_threshold, cooldown = p.cooldown, account_per_scope = p.account_per_scope,
+                    declaration = d.entry
+                WHERE provider = d.subject;
+            ELSE
+                source := coalesce((SELECT m.provider FROM durable.provider_contract m WHERE m.contract_name = d.subject), d.subject);
+                target := nullif(d.definition, '-');
+                -- A contract stays with a provider that an operator has paused or limited. The claim lock keeps operators out.
+                IF source IS DISTINCT FROM target THEN
+                    IF NOT pg_try_advisory_xact_lock_shared(durable.claim_lock_key()) OR durable.has_operator_setting(source) THEN
+                        pending := pending || d.entry;
+                        CONTINUE;
+                    END IF;
+                END IF;
+                IF target IS NULL THEN
+                    DELETE FROM durable.provider_contract WHERE contract_name = d.subject;
+                ELSE
+                    INSERT INTO durable.provider_contract (contract_name, provider, declaration)
+                    VALUES (d.subject, target, d.entry)
+                    ON CONFLICT (contract_name) DO UPDATE SET provider = target, declaration = d.entry;
+                END IF;
+                DELETE FROM durable.provider x
+                WHERE x.provider = source AND NOT durable.is_held(x.declaration)
+                  AND NOT EXISTS (SELECT FROM durable.provider_contract m WHERE m.provider = source)
+                  AND (x.declaration = ANY (declarations)) IS NOT TRUE;
+            END IF;
+        END LOOP;
+    RETURN pending;
+END
+$$;
+
+-- Returns whether an operator has paused a provider or overridden one of its limits. It is volatile in order to see what
+-- committed before the caller acquired the claim lock.
+CREATE FUNCTION durable.has_operator_setting(of_provider text) RETURNS boolean
+    LANGUAGE sql VOLATILE
+    RETURN EXISTS (SELECT FROM durable.pause x WHERE x.provider = of_provider)
+        OR EXISTS (SELECT FROM durable.provider_state s WHERE s.provider = of_provider AND s.rate IS NOT NULL);
 
 -- Updates holds and circuit breakers from a batch of provider responses. The worker calls it before recording the outcomes,
 -- because responses of ended claims are ignored. Each response is a success, a failure or a Retry-After delay. Successes of a

@@ -41,10 +41,6 @@
       <artifactId>fence-core</artifactId>
     </dependency>
     <dependency>
-      <groupId>com.cronutils</groupId>
-      <artifactId>cron-utils</artifactId>
-    </dependency>
-    <dependency>
       <groupId>dev.handofffence</groupId>
       <artifactId>fence-telemetry</artifactId>
     </dependency>

@@ -14,6 +14,9 @@ from pg_catalog.pg_stat_activity a
 where a.backend_type = 'client backend'
 ;
 
+-- DoctorSql.DECLARATIONS
+select durable.declarations_not_in_effect() as not_in_effect;
+
 -- DoctorSql.OLD_TRANSACTIONS
 select t.name, t.seconds
 from (select 'session ' || a.pid || ' of ' || coalesce(a.usename, 'an unknown role') as name,

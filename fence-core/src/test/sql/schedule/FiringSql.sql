@@ -5,7 +5,7 @@ set
   next_label = :next_label,
   due_at = greatest(
     pg_catalog.clock_timestamp(),
-    (cast(:next_at as timestamp with time zone) - durable.schedule.clock_offset)
+    (least(cast(:next_at as timestamp with time zone), durable.schedule.run_requested_at) - durable.schedule.clock_offset)
   ),
   error = null
 where (
@@ -26,6 +26,15 @@ where (
   and durable.schedule.name = :name
 );
 
+-- FiringSql.END_REQUEST
+update durable.schedule
+set
+  run_requested_at = null
+where (
+  durable.schedule.scope_key = :scope_key
+  and durable.schedule.name = :name
+);
+
 -- FiringSql.LOCK[0]
 select
   case
@@ -35,10 +44,11 @@ select
 
 -- FiringSql.LOCK[1]: FiringSql.LOCK_NEXT_DUE
 
--- FiringSql.LOCK_BEFORE_TIMING_CHANGE
+-- FiringSql.LOCK_BY_NAME
 select
   durable.schedule.scope_key,
   durable.schedule.name,
+  durable.schedule.new_name,
   durable.schedule.contract_name,
   durable.schedule.contract_version,
   durable.schedule.payload_format,
@@ -48,7 +58,7 @@ select
   durable.schedule.starts_at,
   durable.schedule.catch_up,
   durable.schedule.overlap,
-  durable.schedule.declared,
+  durable.schedule.declaration,
   durable.schedule.changed_at,
   durable.schedule.next_at,
   durable.schedule.next_label,
@@ -57,10 +67,12 @@ select
   durable.schedule.paused,
   durable.schedule.last_work_id,
   durable.schedule.last_run_at,
+  durable.schedule.last_label,
+  durable.schedule.run_requested_at,
   durable.schedule.skipped_runs,
   durable.schedule.last_skipped_at,
   durable.schedule.error,
-  durable.schedule.saved_at,
+  durable.schedule.warning,
   (
     select durable.scope.scope_id
     from durable.scope
@@ -70,13 +82,23 @@ select
     )
   ) as scope_id,
   (pg_catalog.clock_timestamp() + durable.schedule.clock_offset) as now,
-  greatest(durable.schedule.changed_at, durable.schedule.last_run_at, durable.schedule.last_skipped_at) as last_active_at
+  durable.is_held(declaration := durable.schedule.declaration) as is_held
 from durable.schedule
 where (
   durable.schedule.scope_key = :scope_key
-  and durable.schedule.name = :name
-  and durable.schedule.next_at <= (pg_catalog.clock_timestamp() + durable.schedule.clock_offset)
-  and (durable.schedule.expression, durable.schedule.zone, durable.schedule.starts_at) <> (:expression, :zone, cast(:starts_at as timestamp with time zone))
+  and durable.schedule.name = (
+    select coalesce(
+      (
+        select renamed.name
+        from durable.schedule as renamed
+        where (
+          renamed.scope_key = :scope_key
+          and renamed.new_name = :name
+        )
+      ),
+      :name
+    )
+  )
 )
 for update;
 
@@ -84,6 +106,7 @@ for update;
 select
   durable.schedule.scope_key,
   durable.schedule.name,
+  durable.schedule.new_name,
   durable.schedule.contract_name,
   durable.schedule.contract_version,
   durable.schedule.payload_format,
@@ -93,7 +116,7 @@ select
   durable.schedule.starts_at,
   durable.schedule.catch_up,
   durable.schedule.overlap,
-  durable.schedule.declared,
+  durable.schedule.declaration,
   durable.schedule.changed_at,
   durable.schedule.next_at,
   durable.schedule.next_label,
@@ -102,10 +125,12 @@ select
   durable.schedule.paused,
   durable.schedule.last_work_id,
   durable.schedule.last_run_at,
+  durable.schedule.last_label,
+  durable.schedule.run_requested_at,
   durable.schedule.skipped_runs,
   durable.schedule.last_skipped_at,
   durable.schedule.error,
-  durable.schedule.saved_at,
+  durable.schedule.warning,
   (
     select durable.scope.scope_id
     from durable.scope
@@ -138,16 +163,14 @@ where (
   )
   and (
     case
-      when durable.schedule.declared = true then durable.schedule.name
+      when durable.schedule.declaration is not null then array[durable.schedule.name, durable.schedule.new_name]
     end is null
-    or case
-      when durable.schedule.declared = true then durable.schedule.name
-    end = any (
-      cast(
-        :declared
-        as text[]
-      )
-    )
+    or (case
+      when durable.schedule.declaration is not null then array[durable.schedule.name, durable.schedule.new_name]
+    end && cast(
+      :declared
+      as text[]
+    ))
   )
 )
 order by durable.schedule.due_at
@@ -155,9 +178,7 @@ fetch next 1 rows only
 for update skip locked;
 
 -- FiringSql.MAY_BE_REPEATED
-select
-  (cast(:planned_at as timestamp with time zone) - durable.schedule.clock_offset) as run_time,
-  (least(cast(:planned_at as timestamp with time zone), cast(:since as timestamp with time zone)) - durable.schedule.clock_offset) as losses_since
+select (cast(:since as timestamp with time zone) - durable.schedule.clock_offset) as losses_since
 from durable.schedule
 where (
   durable.schedule.scope_key = :scope_key
@@ -166,14 +187,14 @@ where (
   from durable.failover
   where (
     durable.failover.lossless = false
-    and durable.failover.detected_at >= (least(cast(:planned_at as timestamp with time zone), cast(:since as timestamp with time zone)) - durable.schedule.clock_offset)
+    and durable.failover.detected_at >= (cast(:since as timestamp with time zone) - durable.schedule.clock_offset)
   )
   union all
   select 1 as one
   from durable.epoch
   where (
     durable.epoch.epoch_no > 1
-    and durable.epoch.activated_at >= (least(cast(:planned_at as timestamp with time zone), cast(:since as timestamp with time zone)) - durable.schedule.clock_offset)
+    and durable.epoch.activated_at >= (cast(:since as timestamp with time zone) - durable.schedule.clock_offset)
   )))
 );
 
@@ -197,13 +218,11 @@ where (
     )
   )
   and (
-    durable.schedule_queue.declared_name is null
-    or durable.schedule_queue.declared_name = any (
-      cast(
-        :declared
-        as text[]
-      )
-    )
+    durable.schedule_queue.declared_names is null
+    or (durable.schedule_queue.declared_names && cast(
+      :declared
+      as text[]
+    ))
   )
 )
 order by durable.schedule_queue.due_at
@@ -237,7 +256,8 @@ where (
 update durable.schedule
 set
   last_work_id = cast(:work_id as uuid),
-  last_run_at = cast(:planned_at as timestamp with time zone)
+  last_run_at = cast(:planned_at as timestamp with time zone),
+  last_label = :label
 where (
   durable.schedule.scope_key = :scope_key
   and durable.schedule.name = :name
@@ -252,3 +272,21 @@ where (
   durable.schedule.scope_key = :scope_key
   and durable.schedule.name = :name
 );
+
+-- FiringSql.RECORD_WARNING
+update durable.schedule
+set
+  warning = :warning
+where (
+  durable.schedule.scope_key = :scope_key
+  and durable.schedule.name = :name
+);
+
+-- FiringSql.WORKERS_SINCE
+select
+  durable.worker.started_at,
+  coalesce(durable.worker.stopped_at, durable.worker.heartbeat_at) as last_seen_at,
+  durable.worker.contracts,
+  durable.worker.declarations
+from durable.worker
+where coalesce(durable.worker.stopped_at, durable.worker.heartbeat_at) > cast(:since as timestamp with time zone);

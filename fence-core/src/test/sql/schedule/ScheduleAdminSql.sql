@@ -22,7 +22,19 @@ group by durable.all_schedules.contract_name, status;
 delete from durable.schedule
 where (
   durable.schedule.scope_key = :scope_key
-  and durable.schedule.name = :name
+  and durable.schedule.name = (
+    select coalesce(
+      (
+        select renamed.name
+        from durable.schedule as renamed
+        where (
+          renamed.scope_key = :scope_key
+          and renamed.new_name = :name
+        )
+      ),
+      :name
+    )
+  )
 )
 returning durable.schedule.scope_key;
 
@@ -42,6 +54,7 @@ select
   durable.all_schedules.skipped_runs,
   durable.all_schedules.last_skipped_at,
   durable.all_schedules.error,
+  durable.all_schedules.warning,
   case
     when durable.all_schedules.paused = true then 'PAUSED'
     when durable.all_schedules.error is not null then 'FAILING'
@@ -58,12 +71,56 @@ where (
 order by durable.all_schedules.next_at, durable.all_schedules.scope_id, durable.all_schedules.name
 fetch next :limit rows only;
 
+-- ScheduleAdminSql.LIVE_DECLARATIONS
+select distinct durable.live_worker.declarations
+from durable.live_worker;
+
 -- ScheduleAdminSql.LOCK
-select durable.schedule.scope_key
+select
+  durable.schedule.scope_key,
+  durable.schedule.name,
+  durable.schedule.new_name,
+  durable.schedule.contract_name,
+  durable.schedule.contract_version,
+  durable.schedule.payload_format,
+  durable.schedule.payload,
+  durable.schedule.expression,
+  durable.schedule.zone,
+  durable.schedule.starts_at,
+  durable.schedule.catch_up,
+  durable.schedule.overlap,
+  durable.schedule.declaration,
+  durable.schedule.changed_at,
+  durable.schedule.next_at,
+  durable.schedule.next_label,
+  durable.schedule.due_at,
+  durable.schedule.clock_offset,
+  durable.schedule.paused,
+  durable.schedule.last_work_id,
+  durable.schedule.last_run_at,
+  durable.schedule.last_label,
+  durable.schedule.run_requested_at,
+  durable.schedule.skipped_runs,
+  durable.schedule.last_skipped_at,
+  durable.schedule.error,
+  durable.schedule.warning,
+  (pg_catalog.clock_timestamp() + durable.schedule.clock_offset) as now
 from durable.schedule
 where (
   durable.schedule.scope_key = :scope_key
-  and durable.schedule.name = :name
+  and durable.schedule.name = (
+    select coalesce(
+      (
+        select renamed.name
+        from durable.schedule as renamed
+        where (
+          renamed.scope_key = :scope_key
+          and renamed.new_name = :name
+        )
+      ),
+      :name
+    )
+  )
   and :scope_id = (
     select durable.scope.scope_id
     from durable.scope
@@ -78,8 +135,45 @@ set
   paused = true
 where (
   durable.schedule.scope_key = :scope_key
-  and durable.schedule.name = :name
+  and durable.schedule.name = (
+    select coalesce(
+      (
+        select renamed.name
+        from durable.schedule as renamed
+        where (
+          renamed.scope_key = :scope_key
+          and renamed.new_name = :name
+        )
+      ),
+      :name
+    )
+  )
   and durable.schedule.paused <> true
+)
+returning durable.schedule.scope_key;
+
+-- ScheduleAdminSql.REQUEST_RUN[0]
+update durable.schedule
+set
+  run_requested_at = (pg_catalog.clock_timestamp() + durable.schedule.clock_offset),
+  due_at = pg_catalog.clock_timestamp()
+where (
+  durable.schedule.scope_key = :scope_key
+  and durable.schedule.name = (
+    select coalesce(
+      (
+        select renamed.name
+        from durable.schedule as renamed
+        where (
+          renamed.scope_key = :scope_key
+          and renamed.new_name = :name
+        )
+      ),
+      :name
+    )
+  )
+  and durable.schedule.run_requested_at is null
+  and :may_run
 )
 returning durable.schedule.scope_key;
 
@@ -89,7 +183,19 @@ set
   paused = false
 where (
   durable.schedule.scope_key = :scope_key
-  and durable.schedule.name = :name
+  and durable.schedule.name = (
+    select coalesce(
+      (
+        select renamed.name
+        from durable.schedule as renamed
+        where (
+          renamed.scope_key = :scope_key
+          and renamed.new_name = :name
+        )
+      ),
+      :name
+    )
+  )
   and durable.schedule.paused <> false
 )
 returning durable.schedule.scope_key;

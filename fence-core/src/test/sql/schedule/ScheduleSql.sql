@@ -2,7 +2,19 @@
 delete from durable.schedule
 where (
   durable.schedule.scope_key = :scope_key
-  and durable.schedule.name = :name
+  and durable.schedule.name = (
+    select coalesce(
+      (
+        select renamed.name
+        from durable.schedule as renamed
+        where (
+          renamed.scope_key = :scope_key
+          and renamed.new_name = :name
+        )
+      ),
+      :name
+    )
+  )
   and :scope_id = (
     select durable.scope.scope_id
     from durable.scope
@@ -22,35 +34,7 @@ do nothing;
 
 -- ScheduleSql.ENSURE_SCOPE[1]: ScheduleSql.READ_SCOPE
 
--- ScheduleSql.LOCK
-select durable.schedule.saved_at
-from durable.schedule
-where (
-  durable.schedule.scope_key = :scope_key
-  and durable.schedule.name = :name
-)
-for update;
-
--- ScheduleSql.READ_SCOPE
-select
-  durable.scope.scope_id,
-  durable.scope.disabled_at,
-  pg_catalog.clock_timestamp() as database_time,
-  coalesce(
-    (
-      select (pg_catalog.clock_timestamp() + durable.schedule.clock_offset)
-      from durable.schedule
-      where (
-        durable.schedule.scope_key = :scope_key
-        and durable.schedule.name = :name
-      )
-    ),
-    pg_catalog.clock_timestamp()
-  ) as schedule_time
-from durable.scope
-where durable.scope.scope_key = :scope_key;
-
--- ScheduleSql.UPSERT[0]
+-- ScheduleSql.INSERT
 insert into durable.schedule (
   scope_key,
   name,
@@ -62,9 +46,9 @@ insert into durable.schedule (
   catch_up,
   overlap,
   payload,
-  declared,
+  declaration,
   starts_at,
-  saved_at,
+  new_name,
   changed_at,
   next_at,
   next_label,
@@ -81,70 +65,45 @@ values (
   :catch_up,
   :overlap,
   :payload,
-  :declared,
+  :declaration,
   cast(:starts_at as timestamp with time zone),
-  cast(:saved_at as timestamp with time zone),
-  pg_catalog.clock_timestamp(),
+  :new_name,
+  cast(:changed_at as timestamp with time zone),
   cast(:next_at as timestamp with time zone),
   :next_label,
   cast(:next_at as timestamp with time zone)
 )
 on conflict (scope_key, name)
-do update
+do nothing
+returning durable.schedule.scope_key;
+
+-- ScheduleSql.READ_SCOPE
+select
+  durable.scope.scope_id,
+  durable.scope.disabled_at,
+  pg_catalog.clock_timestamp() as database_time
+from durable.scope
+where durable.scope.scope_key = :scope_key;
+
+-- ScheduleSql.UPDATE[0]
+update durable.schedule
 set
-  contract_name = excluded.contract_name,
-  contract_version = excluded.contract_version,
-  payload_format = excluded.payload_format,
-  expression = excluded.expression,
-  zone = excluded.zone,
-  catch_up = excluded.catch_up,
-  overlap = excluded.overlap,
-  payload = excluded.payload,
-  declared = excluded.declared,
-  starts_at = excluded.starts_at,
-  saved_at = excluded.saved_at,
-  changed_at = case
-    when (durable.schedule.expression, durable.schedule.zone, durable.schedule.starts_at) = (
-      excluded.expression,
-      excluded.zone,
-      excluded.starts_at
-    ) then durable.schedule.changed_at
-    else (pg_catalog.statement_timestamp() + durable.schedule.clock_offset)
-  end,
-  next_at = case
-    when (
-      (durable.schedule.expression, durable.schedule.zone, durable.schedule.starts_at) = (
-        excluded.expression,
-        excluded.zone,
-        excluded.starts_at
-      )
-      or durable.schedule.next_at <= (pg_catalog.statement_timestamp() + durable.schedule.clock_offset)
-    ) then durable.schedule.next_at
-    else cast(:next_at as timestamp with time zone)
-  end,
-  next_label = case
-    when (
-      (durable.schedule.expression, durable.schedule.zone, durable.schedule.starts_at) = (
-        excluded.expression,
-        excluded.zone,
-        excluded.starts_at
-      )
-      or durable.schedule.next_at <= (pg_catalog.statement_timestamp() + durable.schedule.clock_offset)
-    ) then durable.schedule.next_label
-    else :next_label
-  end,
-  due_at = (case
-    when (
-      (durable.schedule.expression, durable.schedule.zone, durable.schedule.starts_at) = (
-        excluded.expression,
-        excluded.zone,
-        excluded.starts_at
-      )
-      or durable.schedule.next_at <= (pg_catalog.statement_timestamp() + durable.schedule.clock_offset)
-    ) then durable.schedule.next_at
-    else cast(:next_at as timestamp with time zone)
-  end - durable.schedule.clock_offset)
+  contract_name = :contract_name,
+  contract_version = :contract_version,
+  payload_format = :payload_format,
+  expression = :expression,
+  zone = :zone,
+  catch_up = :catch_up,
+  overlap = :overlap,
+  payload = :payload,
+  declaration = :declaration,
+  starts_at = cast(:starts_at as timestamp with time zone),
+  new_name = :new_name,
+  changed_at = cast(:changed_at as timestamp with time zone),
+  next_at = cast(:next_at as timestamp with time zone),
+  next_label = :next_label,
+  due_at = (least(cast(:next_at as timestamp with time zone), durable.schedule.run_requested_at) - durable.schedule.clock_offset)
 where (
-  :is_new
-  or durable.schedule.saved_at < cast(:saved_at as timestamp with time zone)
+  durable.schedule.scope_key = :scope_key
+  and durable.schedule.name = :name
 );

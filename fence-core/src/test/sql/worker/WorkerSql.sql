@@ -31,8 +31,10 @@ insert into durable.worker (
   worker_id,
   display_name,
   epoch,
+  schema_version,
   contracts,
   reconcilers,
+  declarations,
   heartbeat_interval,
   idle_until
 )
@@ -40,12 +42,17 @@ select
   cast(:worker_id as uuid),
   :display_name,
   cast(:epoch as uuid),
+  1,
   cast(
     :contracts
     as varchar[]
   ),
   cast(
     :reconcilers
+    as varchar[]
+  ),
+  cast(
+    :declarations
     as varchar[]
   ),
   (:interval_micros * interval '1 microsecond'),

@@ -262,7 +262,7 @@ public enum Problem {
   SCHEDULE_FAILED(
       "DUR151",
       "A schedule cannot enqueue its job.",
-      "The worker cannot decode the payload, does not know the time zone, or lacks the cron-utils library."
+      "The worker cannot decode the payload or does not know the time zone."
           + " This code is also logged when a schedule is replaced with a new timing and the due runs of the old definition cannot be enqueued, for example because the contract has changed.",
       "Fix the error that the worker logged, or store the schedule again. The schedule is retried every minute."
           + " If the schedule was replaced, only its oldest due run is kept. Enqueue jobs for the other runs if you need them."),
@@ -272,6 +272,28 @@ public enum Problem {
       "The database is not PostgreSQL.",
       "The DataSource connects to another database, such as an in-memory one for tests.",
       "Use PostgreSQL 16 or newer."),
+  /** DUR170: A declaration of the worker is not in effect. */
+  DECLARATION_NOT_IN_EFFECT(
+      "DUR170",
+      "A declaration of the worker is not in effect.",
+      "Another live worker holds a different definition of the schedule or provider, as during a rolling deployment."
+          + " A contract also keeps a provider that an operator has paused or limited, and a schedule that is stored as data keeps its definition.",
+      "Finish the deployment, or stop or drain the other workers. Otherwise resume the old provider and reset its limits, or delete the stored schedule."),
+
+  /** DUR171: A live worker declares the schedule. */
+  SCHEDULE_DECLARED(
+      "DUR171",
+      "A live worker declares the schedule.",
+      "The worker would create the schedule again if it were deleted.",
+      "Pause the schedule. Delete it after you have removed it from the code."),
+
+  /** DUR172: A schedule may have gained or lost a run. */
+  SCHEDULE_RUNS_CHANGED(
+      "DUR172",
+      "A schedule may have gained or lost a run.",
+      "A change of the timing moved the next run, or missed runs were skipped.",
+      "Read the warning in `fence schedule list`. If a run is missing, use `fence schedule run`. For billing, use a calendar schedule."),
+
   /** DUR400: The durable schema is missing. */
   SCHEMA_MISSING(
       "DUR400",

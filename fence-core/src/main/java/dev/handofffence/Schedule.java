@@ -3,14 +3,17 @@ package dev.handofffence;
 import dev.handofffence.internal.schedule.Recurrence;
 import dev.handofffence.internal.store.Identifiers;
 import dev.handofffence.internal.validation.Arguments;
+import java.time.DayOfWeek;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.LocalTime;
 import java.util.Objects;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Enqueues one job for each planned time of a cron expression or interval (protocol, "Schedules").
- * Immutable.
+ * Enqueues one job for each day, week or month, or for each planned time of a cron expression or
+ * interval (protocol, "Schedules"). Immutable.
  *
  * <pre>{@code
  * Schedule nightly = Schedule.cron("invoices", "30 2 * * *", "Europe/Berlin", INVOICE, payload);
@@ -19,11 +22,21 @@ import java.util.Optional;
  *
  * <p>If a schedule is part of your code, declare it on the worker. If it is application data, store
  * it with {@link WorkQueue#schedule}. The key of each job consists of the schedule's name, an
- * {@code @} sign and the planned time.
+ * {@code @} sign and the period or planned time.
+ *
+ * <p><b>For billing, use a calendar schedule:</b> {@link #daily}, {@link #weekly} or {@link
+ * #monthly}. It runs once per period, even if its day, time or time zone changes, and it enqueues
+ * every missed period.
  */
 public final class Schedule {
   /** The job header that contains the planned time as an ISO 8601 instant. */
   public static final String PLANNED_TIME_HEADER = "fence.planned-time";
+
+  /** The job header that contains the period of a calendar schedule's job. */
+  public static final String PERIOD_HEADER = "fence.period";
+
+  /** The day that makes a {@link #monthly} schedule run on the last day of every month. */
+  public static final int LAST_DAY = 31;
 
   /**
    * The maximum name length. The name and the planned time must fit into a 200-character job key.
@@ -52,22 +65,92 @@ public final class Schedule {
   private final Recurrence recurrence;
   private final CatchUp catchUp;
   private final Overlap overlap;
+  private final @Nullable String formerName;
 
   private Schedule(
-      WorkRequest<?, ?> template, Recurrence recurrence, CatchUp catchUp, Overlap overlap) {
-    if (catchUp == CatchUp.ALL && overlap == Overlap.SKIP) {
+      WorkRequest<?, ?> template,
+      Recurrence recurrence,
+      CatchUp catchUp,
+      Overlap overlap,
+      @Nullable String formerName) {
+    Objects.requireNonNull(catchUp, "catchUp");
+    if (recurrence.isCalendar() && (catchUp != CatchUp.ALL || overlap == Overlap.SKIP)) {
+      throw Arguments.invalid(
+          "a calendar schedule runs every period; to skip runs, use Schedule.cron()");
+    } else if (catchUp == CatchUp.ALL && overlap == Overlap.SKIP) {
       throw Arguments.invalid(
           "CatchUp.ALL cannot be combined with Overlap.SKIP, which would skip the missed runs."
               + " To run all of them one at a time, use a Provider with Limit.concurrency(1)");
     }
     this.template = template;
     this.recurrence = recurrence;
-    this.catchUp = Objects.requireNonNull(catchUp, "catchUp");
+    this.catchUp = catchUp;
     this.overlap = Objects.requireNonNull(overlap, "overlap");
+    this.formerName = formerName;
   }
 
   /**
-   * Creates a schedule in local time. Requires {@code com.cronutils:cron-utils}.
+   * Creates a calendar schedule that runs once a day. Its periods look like {@code 2027-01-15}.
+   *
+   * @param <P> the payload type
+   * @param name unique in its scope; 1 to 160 characters from {@code A-Z a-z 0-9 . _ : -}
+   * @param time the local time, in whole seconds; daylight saving time applies as in {@link #cron}
+   * @param zone a time zone ID, such as {@code Europe/Berlin} or {@code UTC}
+   * @param contract the contract of the jobs
+   * @param payload the payload of every job
+   * @return the schedule
+   * @throws FenceException DUR100 if an argument is invalid
+   */
+  public static <P> Schedule daily(
+      String name, LocalTime time, String zone, WorkContract<P, ?> contract, P payload) {
+    return of(name, Recurrence.calendar("daily", time, zone), contract, payload);
+  }
+
+  /**
+   * Creates a calendar schedule that runs once per ISO week, which begins on Monday. Its periods
+   * look like {@code 2027-W02}.
+   *
+   * @param <P> the payload type
+   * @param name unique in its scope; 1 to 160 characters from {@code A-Z a-z 0-9 . _ : -}
+   * @param day the day of the week
+   * @param time the local time, in whole seconds; daylight saving time applies as in {@link #cron}
+   * @param zone a time zone ID, such as {@code Europe/Berlin} or {@code UTC}
+   * @param contract the contract of the jobs
+   * @param payload the payload of every job
+   * @return the schedule
+   * @throws FenceException DUR100 if an argument is invalid
+   */
+  public static <P> Schedule weekly(
+      String name,
+      DayOfWeek day,
+      LocalTime time,
+      String zone,
+      WorkContract<P, ?> contract,
+      P payload) {
+    return of(name, Recurrence.calendar("weekly on " + day.name(), time, zone), contract, payload);
+  }
+
+  /**
+   * Creates a calendar schedule that runs once a month. Its periods look like {@code 2027-01}.
+   *
+   * @param <P> the payload type
+   * @param name unique in its scope; 1 to 160 characters from {@code A-Z a-z 0-9 . _ : -}
+   * @param day 1 to 31; in a shorter month, the schedule runs on the last day
+   * @param time the local time, in whole seconds; daylight saving time applies as in {@link #cron}
+   * @param zone a time zone ID, such as {@code Europe/Berlin} or {@code UTC}
+   * @param contract the contract of the jobs
+   * @param payload the payload of every job
+   * @return the schedule
+   * @throws FenceException DUR100 if an argument is invalid
+   */
+  public static <P> Schedule monthly(
+      String name, int day, LocalTime time, String zone, WorkContract<P, ?> contract, P payload) {
+    Arguments.between("day", day, 1, LAST_DAY);
+    return of(name, Recurrence.calendar("monthly on day " + day, time, zone), contract, payload);
+  }
+
+  /**
+   * Creates a schedule in local time.
    *
    * <p>If a daylight saving transition skips a planned time, the schedule fires as soon as the
    * clocks have moved forward. If a transition repeats a planned time, the schedule fires once.
@@ -77,14 +160,13 @@ public final class Schedule {
    * @param <P> the payload type
    * @param name unique in its scope; 1 to 160 characters from {@code A-Z a-z 0-9 . _ : -}
    * @param expression minute, hour, day of month, month and day of week, as in Unix cron; the day
-   *     of month can be {@code L} for the last day
+   *     of month can include {@code L} for the last day
    * @param zone a time zone ID, such as {@code Europe/Berlin} or {@code UTC}
    * @param contract the contract of the jobs
    * @param payload the payload of every job
    * @return the schedule
-   * @throws FenceException DUR100 if an argument is invalid or cron-utils is missing. An expression
-   *     is also invalid if it never fires, or if it restricts both the day of month and the day of
-   *     week
+   * @throws FenceException DUR100 if an argument is invalid. An expression is also invalid if it
+   *     never fires, or if it restricts both the day of month and the day of week
    */
   public static <P> Schedule cron(
       String name, String expression, String zone, WorkContract<P, ?> contract, P payload) {
@@ -111,12 +193,38 @@ public final class Schedule {
   private static <P> Schedule of(
       String name, Recurrence recurrence, WorkContract<P, ?> contract, P payload) {
     Identifiers.check("name", Arguments.length("name", name, 1, MAX_NAME_LENGTH));
-    return new Schedule(contract.request(name, payload), recurrence, CatchUp.LATEST, Overlap.ALLOW);
+    CatchUp catchUp = recurrence.isCalendar() ? CatchUp.ALL : CatchUp.LATEST;
+    return new Schedule(contract.request(name, payload), recurrence, catchUp, Overlap.ALLOW, null);
   }
 
   /**
-   * Returns the time for which a job was planned. Use it instead of the clock to determine the
-   * period that a run covers.
+   * Returns the period that a job covers.
+   *
+   * @param work a job
+   * @return a day, week or month, such as {@code 2027-01-15}, {@code 2027-W02} or {@code 2027-01};
+   *     empty if no calendar schedule enqueued the job
+   */
+  public static Optional<String> period(Work<?, ?> work) {
+    return Optional.ofNullable(work.headers().get(PERIOD_HEADER));
+  }
+
+  /**
+   * Renames a schedule. It stays one schedule under both names, with its pause and its next run, so
+   * that old and new versions of the application can overlap. Its job keys keep the former name. A
+   * schedule can be renamed once.
+   *
+   * @param name the name under which the schedule was created
+   * @return a copy with this setting
+   * @throws FenceException DUR100 if the name is invalid
+   */
+  public Schedule renamedFrom(String name) {
+    Identifiers.check("name", Arguments.length("name", name, 1, MAX_NAME_LENGTH));
+    return new Schedule(template, recurrence, catchUp, overlap, name);
+  }
+
+  /**
+   * Returns the time for which a job was planned. Use it instead of the clock to determine what a
+   * run covers.
    *
    * @param work a job
    * @return the planned time, or empty if no schedule enqueued the job
@@ -134,18 +242,20 @@ public final class Schedule {
    * @throws FenceException DUR100 if the value is out of range
    */
   public Schedule startingAt(Instant start) {
-    return new Schedule(template, recurrence.startingAt(start), catchUp, overlap);
+    return new Schedule(template, recurrence.startingAt(start), catchUp, overlap, formerName);
   }
 
   /**
-   * Sets the policy for missed runs. Default: {@link CatchUp#LATEST}.
+   * Sets the policy for missed runs. Default: {@link CatchUp#LATEST}, or {@link CatchUp#ALL} for a
+   * calendar schedule, which allows no other.
    *
    * @param policy the policy
    * @return a copy with this setting
-   * @throws FenceException DUR100 for {@link CatchUp#ALL} with {@link Overlap#SKIP}
+   * @throws FenceException DUR100 for {@link CatchUp#ALL} with {@link Overlap#SKIP}, or if a
+   *     calendar schedule would skip runs
    */
   public Schedule catchUp(CatchUp policy) {
-    return new Schedule(template, recurrence, policy, overlap);
+    return new Schedule(template, recurrence, policy, overlap, formerName);
   }
 
   /**
@@ -156,7 +266,7 @@ public final class Schedule {
    * @throws FenceException DUR100 for {@link Overlap#SKIP} with {@link CatchUp#ALL}
    */
   public Schedule overlap(Overlap policy) {
-    return new Schedule(template, recurrence, catchUp, policy);
+    return new Schedule(template, recurrence, catchUp, policy, formerName);
   }
 
   /**
@@ -175,6 +285,11 @@ public final class Schedule {
     return template.key();
   }
 
+  /** {@return the name that was passed to {@link #renamedFrom}} */
+  public Optional<String> formerName() {
+    return Optional.ofNullable(formerName);
+  }
+
   /**
    * {@return a request that holds the contract and payload that all jobs of this schedule share}
    */
@@ -182,7 +297,7 @@ public final class Schedule {
     return template;
   }
 
-  /** {@return the cron expression, or the interval in ISO 8601 format} */
+  /** {@return the calendar rule, the cron expression, or the interval in ISO 8601 format} */
   public String expression() {
     return recurrence.expression();
   }

@@ -18,8 +18,10 @@ import dev.handofffence.worker.Worker;
 import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.DayOfWeek;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.LocalTime;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -103,6 +105,8 @@ class ApiFuzzTest {
     add(WorkRequest.class, CONTRACT.request("new", "payload"));
     addVariants(WorkContract.class, CONTRACT);
     addVariants(WorkRequest.class, CONTRACT.request("new", "payload"));
+    add(LocalTime.class, LocalTime.NOON, LocalTime.MAX);
+    add(DayOfWeek.class, DayOfWeek.SUNDAY);
     add(Schedule.CatchUp.class, (Object[]) Schedule.CatchUp.values());
     add(Schedule.Overlap.class, (Object[]) Schedule.Overlap.values());
     addVariants(

@@ -3,8 +3,8 @@ package dev.handofffence.operator;
 import java.util.List;
 
 /**
- * Lists, pauses and deletes schedules. Created by {@link ScheduleAdmin#list}, whose settings and
- * errors apply. Thread-safe. Methods may be added in any release.
+ * Lists, runs, pauses and deletes schedules. Created by {@link WorkOperator#schedules}, whose
+ * settings and errors apply. Thread-safe. Methods may be added in any release.
  */
 public interface ScheduleAdmin {
 
@@ -20,6 +20,19 @@ public interface ScheduleAdmin {
 
   /** {@return the number of schedules by contract and status} */
   List<ScheduleView.Count> counts();
+
+  /**
+   * Asks the workers to enqueue a run now, even if the schedule is paused. For a calendar schedule,
+   * this is the run of the current period, which then does not run again. Any other schedule gets
+   * an additional run.
+   *
+   * @param scope the schedule's scope
+   * @param name the schedule's name
+   * @param audit the reason and actor to record
+   * @return false if the current period has already run, or an earlier request is still waiting
+   * @throws dev.handofffence.FenceException DUR150 if the schedule does not exist
+   */
+  boolean runNow(String scope, String name, AuditInfo audit);
 
   /**
    * Pauses a schedule. Workers skip its runs until it is resumed; existing jobs are not affected.
@@ -44,14 +57,14 @@ public interface ScheduleAdmin {
   boolean resume(String scope, String name, AuditInfo audit);
 
   /**
-   * Deletes a schedule, but not its jobs. If a worker still declares the schedule, that worker
-   * recreates it within a minute.
+   * Deletes a schedule, but not its jobs.
    *
    * @param scope the schedule's scope
    * @param name the schedule's name
    * @param audit the reason and actor to record
    * @return whether this call changed the schedule
-   * @throws dev.handofffence.FenceException DUR150 if the schedule does not exist
+   * @throws dev.handofffence.FenceException DUR150 if the schedule does not exist, or DUR171 if a
+   *     live worker declares it
    */
   boolean delete(String scope, String name, AuditInfo audit);
 }

@@ -10,7 +10,7 @@ import java.util.UUID;
  * @param scope the scope
  * @param name the name
  * @param contract the contract of its jobs
- * @param timing the cron expression with its time zone, or the interval
+ * @param timing the calendar rule or cron expression with its time zone, or the interval
  * @param declared true if the schedule is declared in code on a worker; false if the application
  *     stored it with {@code WorkQueue.schedule}
  * @param status the current status
@@ -18,10 +18,12 @@ import java.util.UUID;
  * @param lastRunAt the planned time of the last job
  * @param lastWorkId the ID of the last job
  * @param skippedRuns the total number of runs that were skipped because the schedule was paused,
- *     the planned time was missed ({@code Schedule.CatchUp}), or the previous job was unfinished
- *     ({@code Schedule.Overlap})
+ *     the planned time was missed ({@code Schedule.CatchUp}), the previous job was unfinished
+ *     ({@code Schedule.Overlap}), or no worker declared the schedule
  * @param lastSkippedAt the planned time of the last skipped run
  * @param error the code or exception class with which the schedule is failing
+ * @param warning the last change of the timing, or the last missed runs, that may have added or
+ *     dropped a run (DUR172)
  */
 public record ScheduleView(
     String scope,
@@ -35,7 +37,8 @@ public record ScheduleView(
     Optional<UUID> lastWorkId,
     long skippedRuns,
     Optional<Instant> lastSkippedAt,
-    Optional<String> error) {
+    Optional<String> error,
+    Optional<String> warning) {
   /** Whether a schedule is firing. */
   public enum Status {
     /** The schedule is waiting for its next run. */

@@ -77,7 +77,7 @@ public interface Worker extends AutoCloseable {
     /**
      * Declares schedules in the default scope. Only workers that declare a schedule enqueue its
      * jobs, so removing the declaration stops the schedule. If workers define the same schedule
-     * differently, the worker that started last takes precedence.
+     * differently, the stored definition applies until no live worker holds it (DUR170).
      *
      * @param schedules the schedules; register an executor for each of their contracts before
      *     starting the worker

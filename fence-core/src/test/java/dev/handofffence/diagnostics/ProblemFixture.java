@@ -229,6 +229,31 @@ final class ProblemFixture implements AutoCloseable {
     return thrownBy(() -> operator().schedules().pause(SCOPE, "unknown", TICKET));
   }
 
+  Problem declarationOfAStoredSchedule() {
+    Schedule yearly = Schedule.cron("yearly", "0 0 1 1 *", "UTC", SEND, "a note");
+    queue().scope("default").schedule(yearly);
+    try (Worker running = worker(Body.executor(SEND, sending())).schedule(yearly).start()) {
+      return awaitProblem(running, Problem.DECLARATION_NOT_IN_EFFECT);
+    }
+  }
+
+  Problem deleteDeclaredSchedule() {
+    Schedule yearly = Schedule.cron("yearly", "0 0 1 1 *", "UTC", SEND, "a note");
+    try (Worker running = worker(Body.executor(SEND, sending())).schedule(yearly).start()) {
+      Awaitility.await()
+          .atMost(TIMEOUT)
+          .until(() -> running.health().isHealthy() && !operator().schedules().counts().isEmpty());
+      return thrownBy(() -> operator().schedules().delete("default", "yearly", TICKET));
+    }
+  }
+
+  Problem movedSchedule() {
+    queue().schedule(Schedule.cron("yearly", "0 0 1 1 *", "UTC", SEND, "a note"));
+    queue().schedule(Schedule.cron("yearly", "0 0 1 7 *", "UTC", SEND, "a note"));
+    return byCode(
+        operator().schedules().list("", 1).get(0).warning().orElseThrow().split(":", 2)[0]);
+  }
+
   Problem scheduleInAnUnknownZone() {
     queue().schedule(Schedule.cron("daily", "0 0 * * *", "UTC", SEND, "a note"));
     database.execute("UPDATE durable.schedule SET zone = 'Unknown/Zone', due_at = now()");

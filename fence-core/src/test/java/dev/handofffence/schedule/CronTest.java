@@ -12,10 +12,15 @@ import java.time.LocalDateTime;
 import java.time.ZoneId;
 import java.time.zone.ZoneOffsetTransition;
 import java.time.zone.ZoneRules;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.Set;
+import java.util.function.IntFunction;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -118,6 +123,68 @@ class CronTest {
                     Duration.ofDays(1)));
   }
 
+  /** Generates each field together with its values, so that the oracle parses nothing. */
+  @Test
+  void everyAcceptedForm_matchesTheOracle() {
+    long seed = Long.getLong("seed", 1);
+    Random random = new Random(seed);
+    List<String> months = List.of("JAN FEB MAR APR MAY JUN JUL AUG SEP OCT NOV DEC".split(" "));
+    List<String> weekdays = List.of("SUN MON TUE WED THU FRI SAT".split(" "));
+    for (int i = 0; i < 150; i++) {
+      Field minute = Field.random(random, 0, 59, List.of());
+      Field hour = Field.random(random, 0, 23, List.of());
+      check(
+          minute.text + " " + hour.text + " * * *",
+          t -> minute.values.contains(t.getMinute()) && hour.values.contains(t.getHour()),
+          "UTC",
+          Instant.parse("2027-12-31T00:00:00Z"),
+          Duration.ofHours(25),
+          Duration.ofMinutes(1));
+
+      Field month = Field.random(random, 1, 12, months);
+      boolean byWeekday = random.nextBoolean();
+      Field day =
+          byWeekday ? Field.random(random, 0, 7, weekdays) : Field.random(random, 1, 31, List.of());
+      String last = byWeekday ? "%s" : List.of("%s", "L,%s", "%s,L").get(random.nextInt(3));
+      Predicate<LocalDateTime> isDay =
+          byWeekday
+              ? t -> day.values.contains(weekday(t)) || day.values.contains(weekday(t) % 7)
+              : t ->
+                  day.values.contains(t.getDayOfMonth())
+                      || (last.contains("L") && t.plusDays(1).getDayOfMonth() == 1);
+      check(
+          byWeekday
+              ? "0 0 * %s,1 %s".formatted(month.text, day.text)
+              : "0 0 %s %s,1 *".formatted(last.formatted(day.text), month.text),
+          t ->
+              isDay.test(t) && (t.getMonthValue() == 1 || month.values.contains(t.getMonthValue())),
+          "UTC",
+          Instant.parse("2027-01-01T00:00:00Z"),
+          Duration.ofDays(800),
+          Duration.ofDays(1));
+    }
+  }
+
+  private record Field(String text, Set<Integer> values) {
+    static Field random(Random random, int min, int max, List<String> names) {
+      IntFunction<String> word =
+          n -> n - min < names.size() && random.nextBoolean() ? names.get(n - min) : "" + n;
+      List<String> elements = new ArrayList<>();
+      Set<Integer> values = new HashSet<>();
+      do {
+        int form = random.nextInt(5); // n, a-b, a-b/s, */s or *
+        int from = form > 2 ? min : random.nextInt(min, max + 1);
+        int to = form > 2 ? max : form == 0 ? from : random.nextInt(from, max + 1);
+        int step = form == 2 || form == 3 ? random.nextInt(1, max + 1) : 1;
+        elements.add(
+            (form > 2 ? "*" : word.apply(from) + (form == 0 ? "" : "-" + word.apply(to)))
+                + (form == 2 || form == 3 ? "/" + step : ""));
+        IntStream.rangeClosed(from, to).filter(n -> (n - from) % step == 0).forEach(values::add);
+      } while (random.nextBoolean());
+      return new Field(String.join(",", elements), values);
+    }
+  }
+
   /** Steps through the period and asserts that the schedule fires exactly when the oracle does. */
   private static void check(
       String expression,
@@ -163,6 +230,12 @@ class CronTest {
     "*/0 * * * *, UTC, minute 0-59",
     "0 22-2 * * *, UTC, ascending",
     "0 0 * * FRI-MON, UTC, ascending",
+    "5/15 * * * *, UTC, as in 5-59/15",
+    "*/60 * * * *, UTC, minute 0-59",
+    "0 0 L-3 * *, UTC, day 1-31 or L",
+    "0 0 15W * *, UTC, day 1-31 or L",
+    "0 0 * * MON#2, UTC, day of week 0-7",
+    "0 0 * MON *, UTC, month 1-12",
     "0 0 * * 8, UTC, day of week 0-7",
     "0 0 ? * MON, UTC, instead",
     "0 0 1 * MON, UTC, both day fields",

@@ -1,41 +1,40 @@
 package dev.handofffence.schema;
 
-import dev.handofffence.fixture.Application;
-import org.junit.jupiter.api.AutoClose;
-import dev.handofffence.fixture.Background;
-import java.util.concurrent.CompletableFuture;
-import java.sql.Connection;
-import java.util.concurrent.CopyOnWriteArrayList;
-import org.jooq.impl.DSL;
-import javax.sql.DataSource;
-import java.time.Duration;
-import java.nio.file.Files;
-import java.util.List;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import java.util.Map;
-import java.nio.file.Path;
-import dev.handofffence.testing.PostgresCluster;
-import dev.handofffence.ProviderSafety;
-import org.jooq.SQLDialect;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import dev.handofffence.WorkContract;
-import dev.handofffence.WorkQueue;
-import dev.handofffence.WorkState;
-import dev.handofffence.store.WorkStore;
-import dev.handofffence.worker.Worker;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.zaxxer.hikari.HikariDataSource;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkQueue;
+import dev.handofffence.WorkState;
+import dev.handofffence.fixture.Application;
+import dev.handofffence.fixture.Background;
+import dev.handofffence.store.WorkStore;
+import dev.handofffence.testing.PostgresCluster;
+import dev.handofffence.worker.Worker;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import javax.sql.DataSource;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Adds columns and an index while pg_dump holds its table locks, two workers of this release run
@@ -101,7 +100,9 @@ class UpgradeDuringBackupTest {
       assertThat(ledger)
           .allMatch(key -> queue.find(PAYOUT, key).orElseThrow().state() == WorkState.SUCCEEDED);
     }
-    assertThat(query("SELECT indisvalid FROM pg_index WHERE indexrelid = 'durable.work_note_idx'::regclass"))
+    assertThat(
+            query(
+                "SELECT indisvalid FROM pg_index WHERE indexrelid = 'durable.work_note_idx'::regclass"))
         .isEqualTo(true);
     assertThat(query("SELECT schema_version FROM durable.store")).isEqualTo(2);
   }

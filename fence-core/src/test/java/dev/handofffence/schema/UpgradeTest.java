@@ -1,30 +1,29 @@
 package dev.handofffence.schema;
 
-import dev.handofffence.fixture.Application;
-import org.junit.jupiter.api.AutoClose;
-import dev.handofffence.fixture.Body;
-import java.sql.Connection;
-import org.jooq.impl.DSL;
-import java.time.Duration;
-import org.junit.jupiter.params.ParameterizedTest;
-import dev.handofffence.ProviderSafety;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import java.util.UUID;
-import org.junit.jupiter.params.provider.ValueSource;
-import dev.handofffence.WorkContract;
-import dev.handofffence.WorkExit;
-import dev.handofffence.worker.Worker;
-
 import static dev.handofffence.schema.NextRelease.BREAKING;
 import static dev.handofffence.schema.NextRelease.COMPATIBLE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExit;
+import dev.handofffence.fixture.Application;
+import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.Store;
+import dev.handofffence.worker.Worker;
+import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
+import java.util.UUID;
+import org.jooq.impl.DSL;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Applies the migrations of later releases to a store that this release is using. */
 @Timeout(300)
@@ -80,7 +79,7 @@ class UpgradeTest {
   @CsvSource({
     "succeeded, succeeded",
     "rejected, failed",
-    "pending, pending",
+    "pending, pending/awaiting_outcome",
     "notSent, ready"
   })
   void workerThatBecomesTooOldDuringACall_recordsItsOutcome(String response, String state) {

@@ -103,6 +103,7 @@ final class Doctor {
         this::checkLockHolders,
         this::checkRoles,
         this::checkEpoch,
+        this::checkDeclarations,
         () -> FailoverDetection.diagnose(connection, this::add),
         this::checkConflicts);
   }
@@ -154,7 +155,8 @@ final class Doctor {
    * such as PgBouncer, which may not support them.
    */
   private void checkPooler() throws SQLException {
-    if (usesPooler(connection) && connection.unwrap(PGConnection.class).getPrepareThreshold() != 0) {
+    if (usesPooler(connection)
+        && connection.unwrap(PGConnection.class).getPrepareThreshold() != 0) {
       add(
           "The connection goes through a pooler, and the driver uses server-side prepared statements.",
           "Set prepareThreshold=0 in the JDBC URL, or use PgBouncer 1.21 or newer with"
@@ -258,6 +260,15 @@ final class Doctor {
       add(
           "There are unacknowledged conflicts: an effect may be duplicated or misreported.",
           "Run fence conflicts list, check the provider, then run fence conflicts acknowledge.");
+    }
+  }
+
+  private void checkDeclarations() throws SQLException {
+    Row row = RoundTrip.query(connection, DoctorSql.DECLARATIONS).single();
+    for (String declaration : row.get(DoctorSql.NOT_IN_EFFECT)) {
+      add(
+          "The declaration of %s is not in effect.".formatted(declaration),
+          Problem.DECLARATION_NOT_IN_EFFECT.fix());
     }
   }
 

@@ -12,6 +12,7 @@ import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.resultQuery;
 import static org.jooq.impl.DSL.select;
 
+import dev.handofffence.generated.Routines;
 import dev.handofffence.generated.enums.DispatchState;
 import dev.handofffence.internal.sql.JooqCompat;
 import dev.handofffence.internal.sql.Statement;
@@ -171,6 +172,12 @@ final class DoctorSql {
                           .from(DISPATCH_QUEUE)
                           .where(DISPATCH_QUEUE.STATE.eq(DSL.inline(DispatchState.ready)))
                           .and(DISPATCH_QUEUE.EPOCH_NO.lt(STORE.EPOCH_NO)))));
+
+  static final Field<String[]> NOT_IN_EFFECT =
+      Routines.declarationsNotInEffect().as("not_in_effect");
+
+  /** Describes the declarations of live workers that differ from what is stored. */
+  static final Statement DECLARATIONS = Statement.ofRows(select(NOT_IN_EFFECT));
 
   /** Reads the ID of the server process that handles this session. */
   static final Statement BACKEND =

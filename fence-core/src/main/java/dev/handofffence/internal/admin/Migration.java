@@ -1,11 +1,10 @@
 package dev.handofffence.internal.admin;
 
-import java.util.Map;
-
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.internal.sql.SqlFailure;
 import java.sql.SQLException;
+import java.util.Map;
 import javax.sql.DataSource;
 import org.flywaydb.core.Flyway;
 import org.flywaydb.core.api.FlywayException;

@@ -4,7 +4,6 @@ import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.generated.Tables.WORK;
 
-import dev.handofffence.Provider;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
 import dev.handofffence.generated.tables.records.StoreRecord;
@@ -85,6 +84,8 @@ public final class Leases {
   private static final Script SUCCEED = Script.of(SucceedSql.SUCCEED);
   private static final Script DECLARE_CALLBACKS = Script.of(PreambleSql.ENTER, CallbackSql.DECLARE);
 
+  private static final Script DECLARE_PROVIDERS =
+      Script.of(PreambleSql.ENTER, StoreSql.READ, ProviderSql.DECLARE);
   private static final int MAX_CACHED_SCOPES = 100_000;
 
   private final StoreIdentity store;
@@ -156,13 +157,15 @@ public final class Leases {
   }
 
   /**
-   * Stores a contract's provider and that provider's limits. The limits then apply to the claims of
-   * all workers.
+   * Stores the providers of a worker's contracts, unless live workers hold other definitions. Their
+   * limits apply to the claims of all workers. Returns the declarations that are not in effect.
    */
-  public void declare(Connection runtime, String contract, Provider provider) throws SQLException {
-    Binds binds = ProviderSql.bind(binds(), contract, provider);
-    Results results = RoundTrip.execute(runtime, ProviderSql.DECLARE, binds);
+  public List<String> declareProviders(Connection runtime, List<String> declarations)
+      throws SQLException {
+    Binds binds = binds().set(ProviderSql.DECLARATIONS, declarations.toArray(String[]::new));
+    Results results = RoundTrip.execute(runtime, DECLARE_PROVIDERS, binds);
     StoreCheck.require(StoreSql.store(results.of(StoreSql.READ)), store);
+    return List.of(results.of(ProviderSql.DECLARE).single().get(ProviderSql.PENDING));
   }
 
   /** Stores which of the worker's contracts have a completion callback. */

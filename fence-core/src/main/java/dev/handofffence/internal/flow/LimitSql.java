@@ -12,20 +12,20 @@ import org.jooq.Param;
 import org.jooq.impl.SQLDataType;
 
 /** The three bind parameters that pass a provider's {@link Limit} to a statement. */
-public record LimitSql(Param<Integer> concurrency, Param<Integer> rate, Param<Long> periodMicros) {
+record LimitSql(Param<Integer> concurrency, Param<Integer> rate, Param<Long> periodMicros) {
 
-  public static LimitSql named(String prefix) {
+  static LimitSql named(String prefix) {
     return new LimitSql(
         param(prefix + "_concurrency", SQLDataType.INTEGER),
         param(prefix + "_rate", SQLDataType.INTEGER),
         param(prefix + "_period", SQLDataType.BIGINT));
   }
 
-  public Field<Duration> period() {
+  Field<Duration> period() {
     return Times.ofMicros(periodMicros);
   }
 
-  public Binds bind(Binds binds, Limit limit) {
+  Binds bind(Binds binds, Limit limit) {
     return binds
         .set(concurrency, limit.maxConcurrency())
         .set(rate, limit.maxPerPeriod())

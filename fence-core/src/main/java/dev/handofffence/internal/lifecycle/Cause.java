@@ -76,12 +76,9 @@ public sealed interface Cause {
   /**
    * A schedule has just enqueued the job. A job for the same run may have been lost.
    *
-   * @param plannedAt the planned time of the run
-   * @param since the time from which failovers and epoch rotations matter
-   * @param timingChanged whether a change of the schedule's timing fired the run. A lost job may
-   *     then have had another provider key.
+   * @param plannedAt the earliest time at which that job can have been sent
    */
-  record Planned(Instant plannedAt, Instant since, boolean timingChanged) implements Cause {}
+  record Planned(Instant plannedAt) implements Cause {}
 
   /** The job's scope is being disabled. */
   record ScopeDisabled() implements Cause {}

@@ -31,12 +31,7 @@ final class History {
     boolean isPlanned = cause instanceof Cause.Planned;
     if (change.facts.stream()
         .anyMatch(fact -> fact.isLoss() && (fact.failover() > 0 || isPlanned))) {
-      String reason =
-          cause instanceof Cause.Planned run && run.timingChanged()
-              ? "The timing of the schedule changed. This run may have happened at another time,"
-                  + " with another provider key."
-              : null;
-      change.addEvent(old.generation, "failover", row.label(), null, reason);
+      change.addEvent(old.generation, "failover", row.label(), null, null);
     }
     String reporter = null;
     for (Fact fact : change.facts) {

@@ -74,17 +74,14 @@ final class Losses {
 
   /** Adds the losses of an earlier job for the same run of a schedule. */
   void addPlannedRun(Cause.Planned run) {
-    Declaration declaration =
-        run.timingChanged()
-            ? new Declaration(ProviderSafety.MANUAL_RESOLUTION, null, null)
-            : declared.startingAt(run.plannedAt());
+    Declaration declaration = declared.startingAt(run.plannedAt());
     job.timeline()
         .lossy()
-        .filter(failover -> !failover.detectedAt().isBefore(run.since()))
+        .filter(failover -> !failover.detectedAt().isBefore(run.plannedAt()))
         .forEach(
             failover -> add(Fact.Kind.LOST, declaration, failover.id(), failover.detectedAt()));
     Instant rotatedAt = job.timeline().rotatedAt();
-    if (rotatedAt != null && !rotatedAt.isBefore(run.since())) {
+    if (rotatedAt != null && !rotatedAt.isBefore(run.plannedAt())) {
       add(Fact.Kind.LOST, declaration, 0, rotatedAt);
     }
   }

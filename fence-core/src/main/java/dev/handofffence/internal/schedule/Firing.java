@@ -24,9 +24,10 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,15 +36,14 @@ import org.slf4j.LoggerFactory;
  * Fires one schedule: enqueues a job for each due run and stores the time of the next run.
  *
  * @param schedule the schedule's row, which this transaction has locked
- * @param lastActiveAt null unless a timing change fires the schedule. In that case, the {@link
- *     FiringSql#LAST_ACTIVE_AT} before the change.
+ * @param replacement the new timing, if a change of the timing fires the schedule
  */
 record Firing(
     QueueContext context,
     Connection transaction,
     Row schedule,
     WorkContract<?, ?> contract,
-    @Nullable Instant lastActiveAt) {
+    @Nullable Recurrence replacement) {
   private static final Logger LOG = LoggerFactory.getLogger(Firing.class);
   private static final NamedSavepoint SAVEPOINT = NamedSavepoint.of("durable_firing");
 
@@ -74,49 +74,79 @@ record Firing(
     return SAVEPOINT.run(transaction, this::fire);
   }
 
-  /** Returns a function that finds a stored schedule's first run after an instant. */
-  static Function<Instant, PlannedRun> nextRunAfter(Row schedule) {
-    Recurrence recurrence =
-        Recurrence.of(
-            schedule.get(SCHEDULE.EXPRESSION),
-            schedule.get(SCHEDULE.ZONE),
-            schedule.get(SCHEDULE.STARTS_AT));
-    Instant changedAt = schedule.get(SCHEDULE.CHANGED_AT);
-    // A changed schedule has no new runs before the time of the change.
-    return after -> recurrence.next(after.isBefore(changedAt) ? changedAt : after);
+  /** Returns a function that finds the run that follows a run of a stored schedule. */
+  static UnaryOperator<PlannedRun> successor(Row schedule) {
+    Recurrence timing = Recurrence.of(schedule);
+    return run -> timing.successor(run, schedule.get(SCHEDULE.CHANGED_AT));
   }
 
   private List<NewWork> fire() throws SQLException {
+    Instant requestedAt = schedule.get(SCHEDULE.RUN_REQUESTED_AT);
+    if (requestedAt != null && requestedAt.isBefore(schedule.get(SCHEDULE.NEXT_AT))) {
+      return fireRequestedRun(requestedAt);
+    }
     FiringPlan plan = plan();
     List<NewWork> jobs = new ArrayList<>();
-    String scope = schedule.get(FiringSql.SCOPE_ID);
-    Binds binds = FiringSql.target(schedule);
     for (PlannedRun run : plan.enqueued()) {
-      Optional<NewWork> job =
-          context.enqueuer().enqueueRun(transaction, scope, request(contract, run));
-      if (job.isPresent()) {
-        binds
-            .set(FiringSql.WORK_ID, job.get().id())
-            .set(FiringSql.PLANNED_AT, run.at())
-            .set(FiringSql.SINCE, lastActiveAt == null ? run.at() : lastActiveAt);
-        Script record = Script.of(FiringSql.MAY_BE_REPEATED, FiringSql.RECORD_RUN);
-        for (Row times :
-            RoundTrip.execute(transaction, record, binds).of(FiringSql.MAY_BE_REPEATED)) {
-          addLosses(job.get(), times);
-        }
-        jobs.add(job.get());
-      }
+      enqueue(run, earliestSend(run)).ifPresent(jobs::add);
     }
     advance(plan.next(), plan.skipped());
     return jobs;
   }
 
-  private void addLosses(NewWork job, Row times) throws SQLException {
-    JobKey key = JobKey.of(schedule.get(SCHEDULE.SCOPE_KEY), job.id());
-    Cause planned =
-        new Cause.Planned(
-            times.get(FiringSql.RUN_TIME), times.get(FiringSql.LOSSES_SINCE), lastActiveAt != null);
-    Jobs.apply(transaction, Jobs.lock(transaction, key).orElseThrow(), planned);
+  /**
+   * Enqueues the run that an operator asked for. In a calendar schedule, it is its period's run.
+   */
+  private List<NewWork> fireRequestedRun(Instant requestedAt) throws SQLException {
+    CalendarRule calendar = Recurrence.of(schedule).calendarRule();
+    PlannedRun next = PlannedRun.nextOf(schedule);
+    Optional<NewWork> job = Optional.empty();
+    if (calendar == null) {
+      job = enqueue(new PlannedRun(requestedAt, "now-" + requestedAt), requestedAt);
+    } else if (!calendar.hasRun(calendar.periodAt(requestedAt), schedule)) {
+      CalendarPeriod period = calendar.periodAt(requestedAt);
+      // The operator may be repeating a request that a failover lost.
+      Instant periodStart = period.firstDay().atStartOfDay(calendar.zone()).toInstant();
+      job = enqueue(new PlannedRun(requestedAt, period.label()), periodStart);
+      next = next.label().equals(period.label()) ? calendar.runOf(period.next()) : next;
+    }
+    execute(FiringSql.target(schedule), FiringSql.END_REQUEST);
+    advance(next, List.of());
+    return job.stream().toList();
+  }
+
+  /**
+   * Returns when a lost job for the same run can have been sent. A change of the timing may itself
+   * repeat a lost change, so the period's time under the new timing counts as well.
+   */
+  private Instant earliestSend(PlannedRun run) {
+    CalendarRule calendar = replacement == null ? null : replacement.calendarRule();
+    CalendarPeriod period = calendar == null ? null : calendar.period(run.label());
+    return calendar == null || period == null
+        ? run.at()
+        : Collections.min(List.of(run.at(), calendar.runOf(period).at()));
+  }
+
+  /** Enqueues the job of a run, unless a job with its key exists. */
+  private Optional<NewWork> enqueue(PlannedRun run, Instant earliestSend) throws SQLException {
+    String scope = schedule.get(FiringSql.SCOPE_ID);
+    Optional<NewWork> job =
+        context.enqueuer().enqueueRun(transaction, scope, request(contract, run));
+    if (job.isPresent()) {
+      Binds binds =
+          FiringSql.target(schedule)
+              .set(FiringSql.WORK_ID, job.get().id())
+              .set(FiringSql.PLANNED_AT, run.at())
+              .set(FiringSql.LABEL, run.label())
+              .set(FiringSql.SINCE, earliestSend);
+      Script record = Script.of(FiringSql.MAY_BE_REPEATED, FiringSql.RECORD_RUN);
+      for (Row row : RoundTrip.execute(transaction, record, binds).of(FiringSql.MAY_BE_REPEATED)) {
+        JobKey key = JobKey.of(schedule.get(SCHEDULE.SCOPE_KEY), job.get().id());
+        Cause planned = new Cause.Planned(row.get(FiringSql.LOSSES_SINCE));
+        Jobs.apply(transaction, Jobs.lock(transaction, key).orElseThrow(), planned);
+      }
+    }
+    return job;
   }
 
   private void advance(PlannedRun next, List<PlannedRun> skipped) throws SQLException {
@@ -137,19 +167,61 @@ record Firing(
     RoundTrip.execute(transaction, Script.of(statements), binds);
   }
 
-  /** Decides which due runs to enqueue and which to skip. */
+  /** Decides which due runs to enqueue and which to skip, and reports missed runs. */
   private FiringPlan plan() throws SQLException {
     boolean overlaps =
         Schedule.Overlap.valueOf(schedule.get(SCHEDULE.OVERLAP)) == Schedule.Overlap.SKIP
             && RoundTrip.query(transaction, FiringSql.CHECK_LAST_JOB, FiringSql.target(schedule))
                 .single()
                 .get(FiringSql.HAS_UNFINISHED_JOB);
-    return FiringPlan.of(
-        new PlannedRun(schedule.get(SCHEDULE.NEXT_AT), schedule.get(SCHEDULE.NEXT_LABEL)),
-        nextRunAfter(schedule),
-        schedule.get(FiringSql.NOW),
-        Schedule.CatchUp.valueOf(schedule.get(SCHEDULE.CATCH_UP)),
-        schedule.get(SCHEDULE.PAUSED) || overlaps);
+    boolean skipsAll = schedule.get(SCHEDULE.PAUSED) || overlaps;
+    PlannedRun first = PlannedRun.nextOf(schedule);
+    Instant overdueAt = first.at().plus(FiringPlan.MAX_LATENESS);
+    boolean wasMissed = !skipsAll && overdueAt.isBefore(schedule.get(FiringSql.NOW));
+    UndeclaredTime undeclared = wasMissed ? undeclaredTime(overdueAt) : UndeclaredTime.NONE;
+    FiringPlan plan =
+        FiringPlan.of(
+            first,
+            successor(schedule),
+            schedule.get(FiringSql.NOW),
+            Schedule.CatchUp.valueOf(schedule.get(SCHEDULE.CATCH_UP)),
+            run -> skipsAll || undeclared.contains(run));
+    List<PlannedRun> skipped = plan.skipped();
+    if (wasMissed && !skipped.isEmpty()) {
+      String cause =
+          skipped.stream().anyMatch(undeclared::contains)
+              ? "no worker declared the schedule"
+              : "of the catch-up policy";
+      warn(
+          transaction,
+          schedule,
+          "the missed runs from %s to %s were skipped because %s"
+              .formatted(skipped.get(0).label(), skipped.get(skipped.size() - 1).label(), cause));
+    }
+    return plan;
+  }
+
+  /** A calendar schedule runs every period, even one in which no worker declared it. */
+  private UndeclaredTime undeclaredTime(Instant overdueAt) throws SQLException {
+    if (schedule.get(SCHEDULE.DECLARATION) == null || Recurrence.of(schedule).isCalendar()) {
+      return UndeclaredTime.NONE;
+    }
+    Binds binds =
+        new Binds().set(FiringSql.SINCE, overdueAt.minus(schedule.get(SCHEDULE.CLOCK_OFFSET)));
+    return UndeclaredTime.of(
+        schedule, RoundTrip.query(transaction, FiringSql.WORKERS_SINCE, binds));
+  }
+
+  /** Logs that a run may have been added or dropped, and stores the warning for operators. */
+  static void warn(Connection transaction, Row schedule, String warning) throws SQLException {
+    String code = Problem.SCHEDULE_RUNS_CHANGED.code();
+    LOG.warn(
+        "{}: a schedule of contract {} may run too often or too rarely: {}",
+        code,
+        schedule.get(SCHEDULE.CONTRACT_NAME),
+        warning);
+    Binds binds = FiringSql.target(schedule).set(FiringSql.WARNING, code + ": " + warning);
+    RoundTrip.execute(transaction, Script.of(FiringSql.RECORD_WARNING), binds);
   }
 
   /**
@@ -163,11 +235,13 @@ record Firing(
             schedule.get(SCHEDULE.CONTRACT_VERSION),
             schedule.get(SCHEDULE.PAYLOAD_FORMAT),
             schedule.get(SCHEDULE.PAYLOAD));
-    return context
-        .listener()
-        .beforeEnqueue(
-            current
-                .request(schedule.get(SCHEDULE.NAME) + "@" + run.label(), payload)
-                .header(Schedule.PLANNED_TIME_HEADER, run.at().toString()));
+    WorkRequest<P, ?> request =
+        current
+            .request(schedule.get(SCHEDULE.NAME) + "@" + run.label(), payload)
+            .header(Schedule.PLANNED_TIME_HEADER, run.at().toString());
+    if (CalendarPeriod.parse(run.label()) != null) {
+      request = request.header(Schedule.PERIOD_HEADER, run.label());
+    }
+    return context.listener().beforeEnqueue(request);
   }
 }

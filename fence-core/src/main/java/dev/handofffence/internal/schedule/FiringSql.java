@@ -6,6 +6,7 @@ import static dev.handofffence.generated.Tables.FAILOVER;
 import static dev.handofffence.generated.Tables.SCHEDULE;
 import static dev.handofffence.generated.Tables.SCHEDULE_QUEUE;
 import static dev.handofffence.generated.Tables.SCOPE;
+import static dev.handofffence.generated.Tables.WORKER;
 import static dev.handofffence.internal.schedule.ScheduleSql.IS_TARGET;
 import static dev.handofffence.internal.schedule.ScheduleSql.NEXT_AT;
 import static dev.handofffence.internal.schedule.ScheduleSql.NEXT_LABEL;
@@ -16,15 +17,14 @@ import static org.jooq.impl.DSL.any;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.greatest;
 import static org.jooq.impl.DSL.inline;
-import static org.jooq.impl.DSL.least;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.selectOne;
 import static org.jooq.impl.DSL.update;
 import static org.jooq.impl.DSL.when;
 
-import dev.handofffence.Schedule;
 import dev.handofffence.WorkContract;
+import dev.handofffence.generated.Routines;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.JooqCompat;
 import dev.handofffence.internal.sql.PlannerSql;
@@ -72,6 +72,8 @@ final class FiringSql {
   static final Param<Instant> PLANNED_AT = param("planned_at", SQLDataType.INSTANT);
   static final Param<Instant> SINCE = param("since", SQLDataType.INSTANT);
   static final Param<Integer> SKIPPED = param("skipped", SQLDataType.INTEGER);
+  static final Param<String> LABEL = param("label", SQLDataType.CLOB);
+  static final Param<String> WARNING = param("warning", SQLDataType.CLOB);
   static final Param<String> ERROR = param("error", SQLDataType.CLOB);
 
   /** Finds the schedules of all scopes that are due now or within {@link Scheduler#LOOKAHEAD}. */
@@ -87,7 +89,7 @@ final class FiringSql {
                   canFire(
                       SCHEDULE_QUEUE.CONTRACT_NAME,
                       SCHEDULE_QUEUE.CONTRACT_VERSION,
-                      SCHEDULE_QUEUE.DECLARED_NAME))
+                      SCHEDULE_QUEUE.DECLARED_NAMES))
               .orderBy(SCHEDULE_QUEUE.DUE_AT)
               .limit(inline(POLL_LIMIT)));
 
@@ -107,7 +109,9 @@ final class FiringSql {
                   canFire(
                       SCHEDULE.CONTRACT_NAME,
                       SCHEDULE.CONTRACT_VERSION,
-                      when(SCHEDULE.DECLARED.isTrue(), SCHEDULE.NAME)))
+                      when(
+                          SCHEDULE.DECLARATION.isNotNull(),
+                          DSL.array(SCHEDULE.NAME, SCHEDULE.NEW_NAME))))
               .orderBy(SCHEDULE.DUE_AT)
               .limit(inline(1))
               .forUpdate()
@@ -124,12 +128,9 @@ final class FiringSql {
   private static final Script LOCK =
       Script.of(Statement.of(select(StoreSql.LIMIT_IDLE_TIME, PlannerSql.NO_SORT)), LOCK_NEXT_DUE);
 
-  /** {@link #PLANNED_AT} by the database clock. */
-  static final Field<Instant> RUN_TIME = inDatabaseTime(PLANNED_AT).as("run_time");
+  private static final Field<Instant> EARLIEST_TIME = inDatabaseTime(SINCE);
 
-  private static final Field<Instant> EARLIEST_TIME = inDatabaseTime(least(PLANNED_AT, SINCE));
-
-  /** The earlier of {@link #PLANNED_AT} and {@link #SINCE}, by the database clock. */
+  /** {@link #SINCE} by the database clock. */
   static final Field<Instant> LOSSES_SINCE = EARLIEST_TIME.as("losses_since");
 
   /**
@@ -138,7 +139,7 @@ final class FiringSql {
    */
   static final Statement MAY_BE_REPEATED =
       Statement.ofRows(
-          select(RUN_TIME, LOSSES_SINCE)
+          select(LOSSES_SINCE)
               .from(SCHEDULE)
               .where(IS_TARGET)
               .and(
@@ -158,7 +159,17 @@ final class FiringSql {
           update(SCHEDULE)
               .set(SCHEDULE.LAST_WORK_ID, WORK_ID)
               .set(SCHEDULE.LAST_RUN_AT, PLANNED_AT)
+              .set(SCHEDULE.LAST_LABEL, LABEL)
               .where(IS_TARGET));
+
+  static final Statement END_REQUEST =
+      Statement.of(
+          update(SCHEDULE)
+              .set(SCHEDULE.RUN_REQUESTED_AT, inline(null, SCHEDULE.RUN_REQUESTED_AT))
+              .where(IS_TARGET));
+
+  static final Statement RECORD_WARNING =
+      Statement.of(update(SCHEDULE).set(SCHEDULE.WARNING, WARNING).where(IS_TARGET));
 
   static final Statement RECORD_SKIPPED =
       Statement.of(
@@ -177,7 +188,7 @@ final class FiringSql {
           update(SCHEDULE)
               .set(SCHEDULE.NEXT_AT, NEXT_AT)
               .set(SCHEDULE.NEXT_LABEL, NEXT_LABEL)
-              .set(SCHEDULE.DUE_AT, greatest(clock(), inDatabaseTime(NEXT_AT)))
+              .set(SCHEDULE.DUE_AT, greatest(clock(), ScheduleSql.DUE_AT))
               .set(SCHEDULE.ERROR, inline(null, SCHEDULE.ERROR))
               .where(IS_TARGET));
 
@@ -189,46 +200,33 @@ final class FiringSql {
               .set(SCHEDULE.ERROR, ERROR)
               .where(IS_TARGET));
 
-  private static final Param<String> EXPRESSION = param("expression", SQLDataType.CLOB);
-  private static final Param<String> ZONE = param("zone", SQLDataType.CLOB);
-  private static final Param<Instant> STARTS_AT = param("starts_at", SQLDataType.INSTANT);
+  private static final Field<Instant> LAST_SEEN =
+      DSL.coalesce(WORKER.STOPPED_AT, WORKER.HEARTBEAT_AT);
+  static final Field<Instant> LAST_SEEN_AT = LAST_SEEN.as("last_seen_at");
 
-  /**
-   * The time of the schedule's last enqueued run, skipped run or timing change, whichever is
-   * latest.
-   */
-  static final Field<Instant> LAST_ACTIVE_AT =
-      greatest(SCHEDULE.CHANGED_AT, SCHEDULE.LAST_RUN_AT, SCHEDULE.LAST_SKIPPED_AT)
-          .as("last_active_at");
+  /** Reads the workers that were alive after {@link #SINCE}, which is by the database clock. */
+  static final Statement WORKERS_SINCE =
+      Statement.ofRows(
+          select(WORKER.STARTED_AT, LAST_SEEN_AT, WORKER.CONTRACTS, WORKER.DECLARATIONS)
+              .from(WORKER)
+              .where(LAST_SEEN.gt(SINCE)));
 
-  private static final Statement LOCK_BEFORE_TIMING_CHANGE =
+  /** Whether a live worker holds the stored declaration. */
+  static final Field<Boolean> IS_HELD = Routines.isHeld(SCHEDULE.DECLARATION).as("is_held");
+
+  private static final Statement LOCK_BY_NAME =
       Statement.ofRows(
           select(SCHEDULE.fields())
-              .select(SCOPE_ID, NOW, LAST_ACTIVE_AT)
+              .select(SCOPE_ID, NOW, IS_HELD)
               .from(SCHEDULE)
-              .where(IS_TARGET)
-              .and(SCHEDULE.NEXT_AT.le(ScheduleSql.NOW))
-              .and(
-                  DSL.row(SCHEDULE.EXPRESSION, SCHEDULE.ZONE, SCHEDULE.STARTS_AT)
-                      .ne(EXPRESSION, ZONE, STARTS_AT))
+              .where(ScheduleSql.hasName(SCOPE_KEY, ScheduleSql.NAME))
               .forUpdate());
 
   private FiringSql() {}
 
-  /**
-   * Locks and returns a stored schedule if it has a due run and its timing differs from that of its
-   * replacement. Returns empty if the scope is disabled.
-   */
-  static Optional<Row> lockBeforeTimingChange(
-      Connection transaction, String scope, Schedule replacement) throws SQLException {
-    Binds binds =
-        ScheduleSql.target(scope, replacement.name())
-            .set(EXPRESSION, replacement.expression())
-            .set(ZONE, replacement.zone().orElse(""))
-            .set(STARTS_AT, replacement.start());
-    return RoundTrip.query(transaction, LOCK_BEFORE_TIMING_CHANGE, binds)
-        .optional()
-        .filter(row -> scope.equals(row.get(SCOPE_ID)));
+  /** Locks and returns the schedule that has an original or new name. */
+  static Optional<Row> lock(Connection transaction, String scope, String name) throws SQLException {
+    return RoundTrip.query(transaction, LOCK_BY_NAME, ScheduleSql.target(scope, name)).optional();
   }
 
   /** Returns the parameter values that identify a locked schedule. */
@@ -251,11 +249,11 @@ final class FiringSql {
    * must include it too.
    */
   private static Condition canFire(
-      Field<String> contract, Field<String> version, Field<String> declaredName) {
+      Field<String> contract, Field<String> version, Field<String[]> declaredNames) {
     return contract
         .concat(inline("/"), version)
         .eq(any(CONTRACTS))
-        .and(declaredName.isNull().or(declaredName.eq(any(DECLARED_NAMES))));
+        .and(declaredNames.isNull().or(DSL.condition("{0} && {1}", declaredNames, DECLARED_NAMES)));
   }
 
   /** Binds the contract versions and declared schedules of a worker, for {@link #canFire}. */

@@ -1,15 +1,23 @@
 package dev.handofffence.internal.schedule;
 
+import static dev.handofffence.generated.Tables.SCHEDULE;
+
+import dev.handofffence.internal.sql.Row;
 import java.time.Instant;
 
 /**
  * One occurrence of a schedule.
  *
- * @param label the planned time as text, which becomes part of the job's key. It is in UTC if the
- *     schedule has a fixed interval, or if its cron expression matches all 24 hours of the day.
- *     Otherwise it is in local time.
+ * @param label the end of the job's key: the period of a calendar schedule, or else the planned
+ *     time. The time is in UTC if the schedule has a fixed interval, or if its cron expression
+ *     matches all 24 hours of the day. Otherwise it is in local time.
  */
 public record PlannedRun(Instant at, String label) {
+  /** Returns the next run of a stored schedule. */
+  static PlannedRun nextOf(Row schedule) {
+    return new PlannedRun(schedule.get(SCHEDULE.NEXT_AT), schedule.get(SCHEDULE.NEXT_LABEL));
+  }
+
   static PlannedRun of(Instant at) {
     return new PlannedRun(at, at.toString());
   }

@@ -1,33 +1,73 @@
 package dev.handofffence.internal.schedule;
 
+import static dev.handofffence.generated.Tables.SCHEDULE;
+
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
+import dev.handofffence.Schedule;
+import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.validation.Arguments;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.LocalTime;
 import java.time.ZoneId;
 import java.time.temporal.ChronoUnit;
-import java.time.zone.ZoneRules;
 import java.util.Locale;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Calculates when a schedule runs, from a cron expression or a fixed interval.
- *
- * @param expression a cron expression, or an ISO 8601 duration if {@code zone} is empty
- * @param start the earliest time of a run
- * @param cron returns the first run after an instant; null for an interval
- */
-public record Recurrence(
-    String expression, String zone, Instant start, @Nullable Function<Instant, PlannedRun> cron) {
+/** Calculates when a schedule runs, from a calendar rule, a cron expression or a fixed interval. */
+public final class Recurrence {
   private static final Instant YEAR_3000 = Instant.parse("3000-01-01T00:00:00Z");
 
-  /** Parses the columns of a stored schedule. */
-  public static Recurrence of(String expression, String zone, Instant start) {
-    return (zone.isEmpty() ? every(Duration.parse(expression)) : cron(expression, zone))
-        .startingAt(start);
+  private final String expression;
+  private final String zone;
+  private final Instant start;
+  private final @Nullable CronRule cron;
+  private final @Nullable CalendarRule calendar;
+
+  private Recurrence(
+      String expression,
+      String zone,
+      Instant start,
+      @Nullable CronRule cron,
+      @Nullable CalendarRule calendar) {
+    this.expression = expression;
+    this.zone = zone;
+    this.start = start;
+    this.cron = cron;
+    this.calendar = calendar;
+  }
+
+  static Recurrence of(Schedule schedule) {
+    return of(schedule.expression(), schedule.zone().orElse(""), schedule.start());
+  }
+
+  static Recurrence of(Row stored) {
+    return of(
+        stored.get(SCHEDULE.EXPRESSION), stored.get(SCHEDULE.ZONE), stored.get(SCHEDULE.STARTS_AT));
+  }
+
+  private static Recurrence of(String expression, String zone, Instant start) {
+    if (zone.isEmpty()) {
+      return every(Duration.parse(expression)).startingAt(start);
+    }
+    CalendarRule calendar = CalendarRule.parse(expression, zoneId(zone));
+    return calendar == null
+        ? cron(expression, zone).startingAt(start)
+        : new Recurrence(expression, zone, start, null, calendar);
+  }
+
+  /**
+   * Creates a calendar rule.
+   *
+   * @param days "daily", "weekly on MONDAY" or "monthly on day 1"
+   */
+  public static Recurrence calendar(String days, LocalTime time, String zone) {
+    if (!time.equals(time.truncatedTo(ChronoUnit.SECONDS))) {
+      throw Arguments.invalid("time must be whole seconds, but was " + time);
+    }
+    return of(days + " at " + time, Arguments.length("zone", zone, 1, 100), Instant.EPOCH);
   }
 
   public static Recurrence every(Duration interval) {
@@ -36,7 +76,7 @@ public record Recurrence(
       throw Arguments.invalid(
           "interval must be whole seconds, but was " + Arguments.format(interval));
     }
-    return new Recurrence(interval.toString(), "", Instant.EPOCH, null);
+    return new Recurrence(interval.toString(), "", Instant.EPOCH, null, null);
   }
 
   public static Recurrence cron(String expression, String zone) {
@@ -45,25 +85,13 @@ public record Recurrence(
             .strip()
             .replaceAll("\\s+", " ")
             .toUpperCase(Locale.ROOT);
-    ZoneRules rules = rules(zone);
-    try {
-      return new Recurrence(
-          normalized,
-          zone,
-          Instant.EPOCH,
-          new CronRule(new CronExpression(normalized), rules)::next);
-    } catch (NoClassDefFoundError e) {
-      throw new FenceException(
-          Problem.INVALID_REQUEST,
-          "cron schedules need the dependency com.cronutils:cron-utils; on the module path, also"
-              + " add 'requires com.cronutils'",
-          e);
-    }
+    CronRule rule = new CronRule(new CronExpression(normalized), zoneId(zone).getRules());
+    return new Recurrence(normalized, zone, Instant.EPOCH, rule, null);
   }
 
-  private static ZoneRules rules(String zone) {
+  private static ZoneId zoneId(String zone) {
     try {
-      return ZoneId.of(Arguments.length("zone", zone, 1, 100)).getRules();
+      return ZoneId.of(Arguments.length("zone", zone, 1, 100));
     } catch (DateTimeException e) {
       throw new FenceException(
           Problem.INVALID_REQUEST,
@@ -81,17 +109,53 @@ public record Recurrence(
   }
 
   public Recurrence startingAt(Instant time) {
-    return new Recurrence(expression, zone, checkTime("start", time), cron);
+    return new Recurrence(expression, zone, checkTime("start", time), cron, calendar);
   }
 
   /** Returns the first run after an instant. */
   public PlannedRun next(Instant after) {
     long from = Math.max(after.getEpochSecond(), start.getEpochSecond() - 1);
     if (cron != null) {
-      return cron.apply(Instant.ofEpochSecond(from));
+      return cron.next(Instant.ofEpochSecond(from));
+    } else if (calendar != null) {
+      return calendar.runOf(calendar.firstPlannedAfter(Instant.ofEpochSecond(from)));
     }
     long interval = Duration.parse(expression).toSeconds();
     long elapsedIntervals = Math.floorDiv(from - start.getEpochSecond(), interval);
     return PlannedRun.of(start.plusSeconds((elapsedIntervals + 1) * interval));
+  }
+
+  /**
+   * Returns the run that follows another: that of the next period, or else the first one that is
+   * also later than the last change of the timing.
+   */
+  PlannedRun successor(PlannedRun run, Instant changedAt) {
+    CalendarPeriod period = CalendarPeriod.parse(run.label());
+    return calendar != null && period != null
+        ? calendar.runOf(period.next())
+        : next(run.at().isBefore(changedAt) ? changedAt : run.at());
+  }
+
+  /** Returns the calendar rule or cron expression, or the interval in ISO 8601 format. */
+  public String expression() {
+    return expression;
+  }
+
+  /** Returns the time zone ID, which is empty for an interval. */
+  public String zone() {
+    return zone;
+  }
+
+  /** Returns the earliest time of a run. */
+  public Instant start() {
+    return start;
+  }
+
+  public boolean isCalendar() {
+    return calendar != null;
+  }
+
+  @Nullable CalendarRule calendarRule() {
+    return calendar;
   }
 }

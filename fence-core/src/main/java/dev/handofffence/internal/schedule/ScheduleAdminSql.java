@@ -1,6 +1,7 @@
 package dev.handofffence.internal.schedule;
 
 import static dev.handofffence.generated.Tables.ALL_SCHEDULES;
+import static dev.handofffence.generated.Tables.LIVE_WORKER;
 import static dev.handofffence.generated.Tables.SCHEDULE;
 import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.internal.query.OperatorSql.ROW_COUNT;
@@ -18,6 +19,7 @@ import static org.jooq.impl.DSL.when;
 
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.validation.Arguments;
 import dev.handofffence.operator.ScheduleView;
@@ -26,16 +28,16 @@ import java.util.Optional;
 import org.jooq.Condition;
 import org.jooq.Field;
 import org.jooq.Param;
+import org.jooq.impl.DSL;
 import org.jooq.impl.SQLDataType;
 
-/** Lists, pauses and deletes schedules for operators. */
+/** Lists, runs, pauses and deletes schedules for operators. */
 final class ScheduleAdminSql {
 
   /** The schedule name in a command, or the search text in {@link #LIST}. */
   static final Param<String> NAME = param("name", SQLDataType.CLOB);
 
-  private static final Condition IS_TARGET =
-      SCHEDULE.SCOPE_KEY.eq(SCOPE_KEY).and(SCHEDULE.NAME.eq(NAME));
+  private static final Condition IS_TARGET = ScheduleSql.hasName(SCOPE_KEY, NAME);
   private static final Field<String> STATUS =
       when(ALL_SCHEDULES.PAUSED.isTrue(), inline("PAUSED"))
           .when(ALL_SCHEDULES.ERROR.isNotNull(), inline("FAILING"))
@@ -64,13 +66,31 @@ final class ScheduleAdminSql {
   /** Locks a schedule. Returns no row if it does not exist. */
   static final Statement LOCK =
       Statement.ofRows(
-          select(SCHEDULE.SCOPE_KEY)
+          select(SCHEDULE.fields())
+              .select(FiringSql.NOW)
               .from(SCHEDULE)
               .where(IS_TARGET)
               .and(
                   SCOPE_ID.eq(
                       select(SCOPE.SCOPE_ID).from(SCOPE).where(SCOPE.SCOPE_KEY.eq(SCOPE_KEY))))
               .forUpdate());
+
+  static final Statement LIVE_DECLARATIONS =
+      Statement.ofRows(DSL.selectDistinct(LIVE_WORKER.DECLARATIONS).from(LIVE_WORKER));
+
+  /** False if the current period of a calendar schedule has already run. */
+  static final Param<Boolean> MAY_RUN = param("may_run", SQLDataType.BOOLEAN);
+
+  static final Script REQUEST_RUN =
+      Script.of(
+          Statement.ofRows(
+              update(SCHEDULE)
+                  .set(SCHEDULE.RUN_REQUESTED_AT, ScheduleSql.NOW)
+                  .set(SCHEDULE.DUE_AT, SessionSettings.clock())
+                  .where(IS_TARGET)
+                  .and(SCHEDULE.RUN_REQUESTED_AT.isNull())
+                  .and(condition(MAY_RUN))
+                  .returningResult(SCHEDULE.SCOPE_KEY)));
 
   static final Script PAUSE = setPaused(true);
   static final Script RESUME = setPaused(false);
@@ -108,7 +128,8 @@ final class ScheduleAdminSql {
         Optional.ofNullable(row.get(ALL_SCHEDULES.LAST_WORK_ID)),
         row.get(ALL_SCHEDULES.SKIPPED_RUNS),
         Optional.ofNullable(row.get(ALL_SCHEDULES.LAST_SKIPPED_AT)),
-        Optional.ofNullable(row.get(ALL_SCHEDULES.ERROR)));
+        Optional.ofNullable(row.get(ALL_SCHEDULES.ERROR)),
+        Optional.ofNullable(row.get(ALL_SCHEDULES.WARNING)));
   }
 
   static ScheduleView.Count count(Row row) {

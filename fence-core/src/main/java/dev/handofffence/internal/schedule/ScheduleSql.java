@@ -4,12 +4,11 @@ import static dev.handofffence.generated.Tables.SCHEDULE;
 import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.internal.sql.SessionSettings.clock;
 import static org.jooq.impl.DSL.deleteFrom;
-import static org.jooq.impl.DSL.excluded;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.insertInto;
 import static org.jooq.impl.DSL.param;
-import static org.jooq.impl.DSL.row;
 import static org.jooq.impl.DSL.select;
+import static org.jooq.impl.DSL.update;
 
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
@@ -20,7 +19,6 @@ import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
-import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.sql.Times;
 import dev.handofffence.internal.store.ScopeKey;
@@ -30,11 +28,8 @@ import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.function.UnaryOperator;
 import org.jooq.Condition;
 import org.jooq.Field;
-import org.jooq.InsertOnDuplicateStep;
 import org.jooq.Param;
 import org.jooq.impl.DSL;
 import org.jooq.impl.SQLDataType;
@@ -61,9 +56,13 @@ public final class ScheduleSql {
    */
   static final Field<Instant> NOW = Times.plus(clock(), SCHEDULE.CLOCK_OFFSET);
 
+  /** When a worker next looks at a schedule whose next run is {@link #NEXT_AT}. */
+  static final Field<Instant> DUE_AT =
+      inDatabaseTime(DSL.least(NEXT_AT, SCHEDULE.RUN_REQUESTED_AT));
+
   private static final Param<String> SCOPE_ID = parameter(SCOPE.SCOPE_ID);
 
-  /** The columns that hold the application's definition of a schedule. Saving overwrites them. */
+  /** The columns that saving overwrites: a schedule's definition and its next run. */
   private static final List<Field<?>> DEFINITION =
       List.of(
           SCHEDULE.CONTRACT_NAME,
@@ -74,19 +73,17 @@ public final class ScheduleSql {
           SCHEDULE.CATCH_UP,
           SCHEDULE.OVERLAP,
           SCHEDULE.PAYLOAD,
-          SCHEDULE.DECLARED,
+          SCHEDULE.DECLARATION,
           SCHEDULE.STARTS_AT,
-          SCHEDULE.SAVED_AT);
-
-  private static final Param<Instant> SAVED_AT = parameter(SCHEDULE.SAVED_AT);
-  private static final Param<Boolean> IS_NEW = param("is_new", SQLDataType.BOOLEAN);
+          SCHEDULE.NEW_NAME,
+          SCHEDULE.CHANGED_AT,
+          SCHEDULE.NEXT_AT,
+          SCHEDULE.NEXT_LABEL);
 
   private static final Field<Instant> DATABASE_TIME = clock().as("database_time");
-  private static final Field<Instant> SCHEDULE_TIME =
-      DSL.coalesce(field(select(NOW).from(SCHEDULE).where(IS_TARGET)), clock()).as("schedule_time");
   private static final Statement READ_SCOPE =
       Statement.ofRows(
-          select(SCOPE.SCOPE_ID, SCOPE.DISABLED_AT, DATABASE_TIME, SCHEDULE_TIME)
+          select(SCOPE.SCOPE_ID, SCOPE.DISABLED_AT, DATABASE_TIME)
               .from(SCOPE)
               .where(SCOPE.SCOPE_KEY.eq(SCOPE_KEY)));
   private static final Script ENSURE_SCOPE =
@@ -97,14 +94,25 @@ public final class ScheduleSql {
                   .set(SCOPE.SCOPE_ID, SCOPE_ID)
                   .onConflictDoNothing()),
           READ_SCOPE);
-  private static final Statement LOCK =
-      Statement.ofRows(select(SCHEDULE.SAVED_AT).from(SCHEDULE).where(IS_TARGET).forUpdate());
 
-  private static final Script UPSERT = Script.of(upsert());
+  private static final Statement INSERT =
+      Statement.ofRows(
+          insertInto(SCHEDULE)
+              .set(SCHEDULE.SCOPE_KEY, SCOPE_KEY)
+              .set(SCHEDULE.NAME, NAME)
+              .set(definition())
+              .set(SCHEDULE.DUE_AT, NEXT_AT)
+              .onConflict(SCHEDULE.SCOPE_KEY, SCHEDULE.NAME)
+              .doNothing()
+              .returningResult(SCHEDULE.SCOPE_KEY));
+  private static final Script UPDATE =
+      Script.of(
+          Statement.of(
+              update(SCHEDULE).set(definition()).set(SCHEDULE.DUE_AT, DUE_AT).where(IS_TARGET)));
   private static final Statement DELETE =
       Statement.ofRows(
           deleteFrom(SCHEDULE)
-              .where(IS_TARGET)
+              .where(hasName(SCOPE_KEY, NAME))
               .and(
                   SCOPE_ID.eq(
                       select(SCOPE.SCOPE_ID).from(SCOPE).where(SCOPE.SCOPE_KEY.eq(SCOPE_KEY))))
@@ -112,61 +120,84 @@ public final class ScheduleSql {
 
   private ScheduleSql() {}
 
-  /**
-   * Creates or replaces a schedule, and creates its scope if necessary. Returns the schedule's
-   * {@code saved_at}.
-   *
-   * @param template supplies the scope, contract and payload of the schedule's jobs
-   * @param declared whether the schedule is declared in a worker's configuration
-   * @param savedAt null for a new definition. If a worker stores its declaration again, this is the
-   *     result of its first call. The declaration then replaces only an older definition.
-   */
-  static Instant save(
-      Connection transaction,
-      Schedule schedule,
-      NewWork template,
-      boolean declared,
-      @Nullable Instant savedAt)
-      throws SQLException {
-    Binds binds = target(template.scope(), schedule.name());
-    Row scope = RoundTrip.execute(transaction, ENSURE_SCOPE, binds).of(READ_SCOPE).single();
-    if (!scope.get(SCOPE.SCOPE_ID).equals(template.scope())) {
+  /** Matches the schedule that has an original or new name. */
+  static Condition hasName(Field<Long> scopeKey, Field<String> name) {
+    var renamed = SCHEDULE.as("renamed");
+    Field<String> originalName =
+        field(
+            select(renamed.NAME)
+                .from(renamed)
+                .where(renamed.SCOPE_KEY.eq(scopeKey))
+                .and(renamed.NEW_NAME.eq(name)));
+    // Under row-level security, a bare COALESCE cannot be an index condition, but a subquery can.
+    Field<String> storedName = field(select(DSL.coalesce(originalName, name)));
+    return SCHEDULE.SCOPE_KEY.eq(scopeKey).and(SCHEDULE.NAME.eq(storedName));
+  }
+
+  /** Creates a scope if necessary, checks that it is usable and returns the database's time. */
+  static Instant enterScope(Connection transaction, String name) throws SQLException {
+    Row scope =
+        RoundTrip.execute(transaction, ENSURE_SCOPE, target(name, "")).of(READ_SCOPE).single();
+    if (!scope.get(SCOPE.SCOPE_ID).equals(name)) {
       throw new FenceException(Problem.SCOPE_COLLISION);
     } else if (scope.get(SCOPE.DISABLED_AT) != null) {
       throw new FenceException(Problem.SCOPE_DISABLED);
     }
-    PlannedRun next = nextRun(schedule, scope.get(SCHEDULE_TIME));
-    Instant definitionTime = savedAt == null ? scope.get(DATABASE_TIME) : savedAt;
-    binds
-        .set(parameter(SCHEDULE.CONTRACT_NAME), template.contract().name())
-        .set(parameter(SCHEDULE.CONTRACT_VERSION), String.valueOf(template.contract().version()))
-        .set(parameter(SCHEDULE.PAYLOAD_FORMAT), template.contract().payloadCodec().format())
-        .set(parameter(SCHEDULE.PAYLOAD), template.payload())
-        .set(parameter(SCHEDULE.EXPRESSION), schedule.expression())
-        .set(parameter(SCHEDULE.ZONE), schedule.zone().orElse(""))
-        .set(parameter(SCHEDULE.STARTS_AT), schedule.start())
-        .set(parameter(SCHEDULE.CATCH_UP), schedule.catchUp().name())
-        .set(parameter(SCHEDULE.OVERLAP), schedule.overlap().name())
-        .set(parameter(SCHEDULE.DECLARED), declared)
-        .set(SAVED_AT, definitionTime)
-        .set(IS_NEW, savedAt == null)
-        .set(NEXT_AT, next.at())
-        .set(NEXT_LABEL, next.label());
-    RoundTrip.execute(transaction, UPSERT, binds);
-    return definitionTime;
+    return scope.get(DATABASE_TIME);
   }
 
-  private static PlannedRun nextRun(Schedule schedule, Instant after) {
-    return Recurrence.of(schedule.expression(), schedule.zone().orElse(""), schedule.start())
-        .next(after);
+  /**
+   * What to store.
+   *
+   * @param template supplies the scope, contract and payload of the schedule's jobs
+   * @param declaration null unless the schedule is declared in a worker's configuration
+   */
+  record Definition(Schedule schedule, NewWork template, @Nullable String declaration) {
+    private Binds bind(String originalName, @Nullable String newName, PlannedRun next) {
+      return target(template.scope(), originalName)
+          .set(parameter(SCHEDULE.CONTRACT_NAME), template.contract().name())
+          .set(parameter(SCHEDULE.CONTRACT_VERSION), String.valueOf(template.contract().version()))
+          .set(parameter(SCHEDULE.PAYLOAD_FORMAT), template.contract().payloadCodec().format())
+          .set(parameter(SCHEDULE.PAYLOAD), template.payload())
+          .set(parameter(SCHEDULE.EXPRESSION), schedule.expression())
+          .set(parameter(SCHEDULE.ZONE), schedule.zone().orElse(""))
+          .set(parameter(SCHEDULE.STARTS_AT), schedule.start())
+          .set(parameter(SCHEDULE.CATCH_UP), schedule.catchUp().name())
+          .set(parameter(SCHEDULE.OVERLAP), schedule.overlap().name())
+          .setNullable(parameter(SCHEDULE.DECLARATION), declaration)
+          .setNullable(
+              parameter(SCHEDULE.NEW_NAME),
+              originalName.equals(schedule.name()) ? newName : schedule.name())
+          .set(NEXT_AT, next.at())
+          .set(NEXT_LABEL, next.label());
+    }
   }
 
-  /** Locks a schedule and returns its {@code saved_at}, or empty if there is no such schedule. */
-  static Optional<Instant> lock(Connection transaction, String scope, String name)
+  /** Creates a schedule. Returns false if another transaction has just created it. */
+  static boolean insert(Connection transaction, Definition definition, Instant now)
       throws SQLException {
-    return RoundTrip.query(transaction, LOCK, target(scope, name))
-        .optional()
-        .map(row -> row.get(SCHEDULE.SAVED_AT));
+    Schedule schedule = definition.schedule;
+    String name = schedule.formerName().orElse(schedule.name());
+    Binds binds =
+        definition
+            .bind(name, null, Recurrence.of(schedule).next(now))
+            .set(parameter(SCHEDULE.CHANGED_AT), now);
+    return !RoundTrip.query(transaction, INSERT, binds).isEmpty();
+  }
+
+  /**
+   * Replaces the definition of a locked schedule. It keeps its names, its pause and its history.
+   */
+  static void replace(Connection transaction, Definition definition, TimingChange change)
+      throws SQLException {
+    Row old = change.old();
+    Binds binds =
+        definition
+            .bind(old.get(SCHEDULE.NAME), old.get(SCHEDULE.NEW_NAME), change.nextRun())
+            .set(
+                parameter(SCHEDULE.CHANGED_AT),
+                old.get(change.isChanged() ? FiringSql.NOW : SCHEDULE.CHANGED_AT));
+    RoundTrip.execute(transaction, UPDATE, binds);
   }
 
   public static boolean delete(Connection transaction, String scope, String name)
@@ -191,51 +222,10 @@ public final class ScheduleSql {
     return param(column.getName(), column.getDataType());
   }
 
-  /** Assigns a value to each column of {@link #DEFINITION}. */
-  private static Map<Field<?>, Field<?>> definition(UnaryOperator<Field<?>> valueOfColumn) {
+  /** Assigns each column of {@link #DEFINITION} the parameter of the same name. */
+  private static Map<Field<?>, Field<?>> definition() {
     Map<Field<?>, Field<?>> values = new LinkedHashMap<>();
-    DEFINITION.forEach(column -> values.put(column, valueOfColumn.apply(column)));
+    DEFINITION.forEach(column -> values.put(column, parameter(column)));
     return values;
-  }
-
-  private static InsertOnDuplicateStep<?> insert() {
-    return insertInto(SCHEDULE)
-        .set(SCHEDULE.SCOPE_KEY, SCOPE_KEY)
-        .set(SCHEDULE.NAME, NAME)
-        .set(definition(ScheduleSql::parameter))
-        .set(SCHEDULE.CHANGED_AT, clock())
-        .set(SCHEDULE.NEXT_AT, NEXT_AT)
-        .set(SCHEDULE.NEXT_LABEL, NEXT_LABEL)
-        .set(SCHEDULE.DUE_AT, NEXT_AT);
-  }
-
-  /**
-   * Inserts or replaces a schedule. An existing schedule keeps its next run if that run is already
-   * due, or if the expression, time zone and {@code starts_at} are all unchanged.
-   */
-  private static Statement upsert() {
-    Condition sameTiming =
-        row(SCHEDULE.EXPRESSION, SCHEDULE.ZONE, SCHEDULE.STARTS_AT)
-            .eq(
-                excluded(SCHEDULE.EXPRESSION),
-                excluded(SCHEDULE.ZONE),
-                excluded(SCHEDULE.STARTS_AT));
-    // Unlike clock_timestamp(), this time is the same in all assignments below.
-    Field<Instant> now =
-        Times.plus(
-            SessionSettings.function("statement_timestamp", SQLDataType.INSTANT),
-            SCHEDULE.CLOCK_OFFSET);
-    Condition keepsRun = sameTiming.or(SCHEDULE.NEXT_AT.le(now));
-    Field<Instant> nextAt = DSL.when(keepsRun, SCHEDULE.NEXT_AT).otherwise(NEXT_AT);
-    return Statement.of(
-        insert()
-            .onConflict(SCHEDULE.SCOPE_KEY, SCHEDULE.NAME)
-            .doUpdate()
-            .set(definition(DSL::excluded))
-            .set(SCHEDULE.CHANGED_AT, DSL.when(sameTiming, SCHEDULE.CHANGED_AT).otherwise(now))
-            .set(SCHEDULE.NEXT_AT, nextAt)
-            .set(SCHEDULE.NEXT_LABEL, DSL.when(keepsRun, SCHEDULE.NEXT_LABEL).otherwise(NEXT_LABEL))
-            .set(SCHEDULE.DUE_AT, inDatabaseTime(nextAt))
-            .where(DSL.condition(IS_NEW).or(SCHEDULE.SAVED_AT.lt(SAVED_AT))));
   }
 }

@@ -8,10 +8,12 @@ import dev.handofffence.WorkContract;
 import dev.handofffence.internal.enqueue.NewWork;
 import dev.handofffence.internal.enqueue.QueueContext;
 import dev.handofffence.internal.log.Failures;
+import dev.handofffence.internal.schedule.ScheduleSql.Definition;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.validation.Arguments;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -20,7 +22,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,34 +37,74 @@ public record ScheduleWriter(
     QueueContext context, Connection transaction, Map<String, WorkContract<?, ?>> contracts) {
   private static final Logger LOG = LoggerFactory.getLogger(ScheduleWriter.class);
 
-  /**
-   * The result of storing a schedule.
-   *
-   * @param at the schedule's {@code saved_at}
-   * @param jobs the jobs that were enqueued for the old definition
-   */
-  public record Saved(Instant at, List<NewWork> jobs) {}
-
-  /** Stores a new definition. {@code declared} is true if it is from a worker's configuration. */
-  public Saved save(Schedule schedule, NewWork template, boolean declared) throws SQLException {
-    List<NewWork> jobs = fireOldDefinition(template.scope(), schedule);
-    return new Saved(ScheduleSql.save(transaction, schedule, template, declared, null), jobs);
+  /** Stores the application's schedule, and returns the jobs of the old definition's due runs. */
+  public List<NewWork> save(Schedule schedule, NewWork template) throws SQLException {
+    return store(new Definition(schedule, template, null), stored -> true)
+        .orElseThrow(
+            () ->
+                Arguments.invalid(
+                    "the schedule cannot be renamed: another schedule has the new name, or it was"
+                        + " renamed before. Delete one of the two, or keep the current name"));
   }
 
   /**
-   * Stores a declaration again if the schedule is missing or has an older definition, as it can
-   * after a failover. A newer definition is kept, because it may come from a newer version of the
-   * application.
+   * Stores a worker's declaration, unless a live worker holds another definition or the application
+   * has stored the schedule as data.
    *
-   * @param savedAt when the declaration was first stored
+   * @param refresh whether to write an unchanged definition, whose payload may have a new encoding
+   * @return the jobs of the old definition's due runs, or empty if the declaration is not in effect
    */
-  Saved redeclare(Schedule schedule, NewWork template, Instant savedAt) throws SQLException {
-    Optional<Instant> stored = ScheduleSql.lock(transaction, template.scope(), schedule.name());
-    if (stored.isPresent() && !stored.get().isBefore(savedAt)) {
-      return new Saved(savedAt, List.of());
+  Optional<List<NewWork>> declare(DeclaredSchedule declared, boolean refresh) throws SQLException {
+    String own = declared.declaration();
+    if (!refresh) {
+      Optional<Row> stored =
+          FiringSql.lock(transaction, declared.template().scope(), declared.originalName());
+      if (stored.isPresent() && own.equals(stored.get().get(SCHEDULE.DECLARATION))) {
+        return Optional.of(List.of());
+      }
     }
-    List<NewWork> jobs = fireOldDefinition(template.scope(), schedule);
-    return new Saved(ScheduleSql.save(transaction, schedule, template, true, savedAt), jobs);
+    return store(
+        new Definition(declared.schedule(), declared.template(), own),
+        stored -> {
+          String current = stored.get(SCHEDULE.DECLARATION);
+          return own.equals(current) || (current != null && !stored.get(FiringSql.IS_HELD));
+        });
+  }
+
+  /** Returns empty if the stored definition may not be replaced or renamed. */
+  private Optional<List<NewWork>> store(Definition definition, Predicate<Row> mayReplace)
+      throws SQLException {
+    Schedule schedule = definition.schedule();
+    String scope = definition.template().scope();
+    Instant now = ScheduleSql.enterScope(transaction, scope);
+    Optional<Row> former =
+        schedule.formerName().isEmpty()
+            ? Optional.empty()
+            : FiringSql.lock(transaction, scope, schedule.formerName().get());
+    Optional<Row> current = FiringSql.lock(transaction, scope, schedule.name());
+    Row stored = former.or(() -> current).orElse(null);
+    if (stored == null) {
+      return ScheduleSql.insert(transaction, definition, now)
+          ? Optional.of(List.of())
+          : store(definition, mayReplace);
+    }
+    String name = stored.get(SCHEDULE.NAME);
+    boolean mayTakeName =
+        current.isEmpty()
+            ? stored.get(SCHEDULE.NEW_NAME) == null
+            : current.get().get(SCHEDULE.NAME).equals(name);
+    if (!mayTakeName || !mayReplace.test(stored)) {
+      return Optional.empty();
+    }
+    List<NewWork> jobs = new ArrayList<>();
+    TimingChange change =
+        fireOldDefinition(new TimingChange(stored, Recurrence.of(schedule)), jobs);
+    ScheduleSql.replace(transaction, definition, change);
+    String warning = change.warning();
+    if (warning != null) {
+      Firing.warn(transaction, stored, warning);
+    }
+    return Optional.of(jobs);
   }
 
   /**
@@ -70,40 +113,45 @@ public record ScheduleWriter(
    *
    * <p>More runs can become due meanwhile. They are fired only while the backlog shrinks, so that
    * the loop ends even if firing a run takes longer than the schedule's interval.
+   *
+   * @param jobs receives the new jobs
+   * @return the change, applied to the schedule's current row
    */
-  private List<NewWork> fireOldDefinition(String scope, Schedule replacement) throws SQLException {
-    List<NewWork> jobs = new ArrayList<>();
-    Instant startedAt = null;
-    Instant lastActiveAt = null;
+  private TimingChange fireOldDefinition(TimingChange first, List<NewWork> jobs)
+      throws SQLException {
+    Instant startedAt = first.old().get(FiringSql.NOW);
     Duration previousLag = Duration.ZERO;
-    while (true) {
-      Optional<Row> due = FiringSql.lockBeforeTimingChange(transaction, scope, replacement);
-      if (due.isEmpty()) {
-        return jobs;
-      }
-      Row old = due.get();
+    TimingChange change = first;
+    while (change.isChanged() && change.hasDueRun()) {
+      Row old = change.old();
       Instant runAt = old.get(SCHEDULE.NEXT_AT);
       Duration lag = Duration.between(runAt, old.get(FiringSql.NOW));
-      if (startedAt == null) {
-        startedAt = old.get(FiringSql.NOW);
-        lastActiveAt = old.get(FiringSql.LAST_ACTIVE_AT);
-      } else if (runAt.isAfter(startedAt) && lag.compareTo(previousLag) >= 0) {
-        reportSkippedRuns(old, "runs become due faster than they are fired");
-        return jobs;
+      WorkContract<?, ?> contract = contracts.get(old.get(SCHEDULE.CONTRACT_NAME));
+      if (runAt.isAfter(startedAt) && lag.compareTo(previousLag) >= 0) {
+        return skipDueRuns(change, "runs become due faster than they are fired");
+      } else if (contract == null) {
+        return skipDueRuns(change, "the new definition has a different contract");
       }
       previousLag = lag;
-      WorkContract<?, ?> contract = contracts.get(old.get(SCHEDULE.CONTRACT_NAME));
-      if (contract == null) {
-        reportSkippedRuns(old, "the new definition has a different contract");
-        return jobs;
-      }
       try {
-        jobs.addAll(new Firing(context, transaction, old, contract, lastActiveAt).runOrThrow());
+        jobs.addAll(new Firing(context, transaction, old, contract, change.timing()).runOrThrow());
       } catch (RuntimeException | LinkageError e) {
-        reportSkippedRuns(old, Failures.describe(e));
-        return jobs;
+        return skipDueRuns(change, Failures.describe(e));
       }
+      Row fired =
+          FiringSql.lock(transaction, old.get(FiringSql.SCOPE_ID), old.get(SCHEDULE.NAME))
+              .orElseThrow();
+      change = new TimingChange(fired, change.timing());
     }
+    return change;
+  }
+
+  /** A calendar schedule skips nothing: its due periods fire with the new definition. */
+  private TimingChange skipDueRuns(TimingChange change, String cause) throws SQLException {
+    if (!change.timing().isCalendar()) {
+      reportSkippedRuns(change.old(), cause);
+    }
+    return change;
   }
 
   /**
@@ -118,20 +166,20 @@ public record ScheduleWriter(
         old.get(SCHEDULE.CONTRACT_NAME),
         old.get(SCHEDULE.NEXT_AT),
         cause);
-    Function<Instant, PlannedRun> nextRunAfter;
+    UnaryOperator<PlannedRun> successor;
     try {
-      nextRunAfter = Firing.nextRunAfter(old);
+      successor = Firing.successor(old);
     } catch (RuntimeException e) {
       return; // The old expression cannot be parsed, so the number of runs is unknown.
     }
     Binds binds = FiringSql.target(old);
     Instant now = old.get(FiringSql.NOW);
-    Instant runAt = nextRunAfter.apply(old.get(SCHEDULE.NEXT_AT)).at();
+    PlannedRun run = successor.apply(PlannedRun.nextOf(old));
     int skipped = 0;
-    while (!runAt.isAfter(now)) {
+    while (!run.at().isAfter(now)) {
       skipped++;
-      binds.set(FiringSql.PLANNED_AT, runAt);
-      runAt = nextRunAfter.apply(runAt).at();
+      binds.set(FiringSql.PLANNED_AT, run.at());
+      run = successor.apply(run);
     }
     if (skipped > 0) {
       RoundTrip.execute(

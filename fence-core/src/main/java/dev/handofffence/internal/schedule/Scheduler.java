@@ -20,17 +20,14 @@ import dev.handofffence.internal.validation.Arguments;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -41,7 +38,7 @@ import java.util.function.BooleanSupplier;
 public final class Scheduler {
   /**
    * How far ahead a poll looks for the next due schedule. It is also the interval at which {@link
-   * #declare(StoreConnection)} restores lost declarations.
+   * #declare(StoreConnection, Duration)} checks declarations that are in effect.
    */
   static final Duration LOOKAHEAD = Duration.ofMinutes(1);
 
@@ -53,21 +50,31 @@ public final class Scheduler {
 
   private final QueueContext context;
   private final Map<String, WorkContract<?, ?>> contracts = new HashMap<>();
-  private final Map<String, Declaration> declarations = new LinkedHashMap<>();
+  private final List<DeclaredSchedule> declarations;
 
-  /** When each declaration was first stored, by schedule name. */
-  private final Map<String, Instant> savedAt = new ConcurrentHashMap<>();
+  /** The declarations that are not in effect. */
+  private volatile List<String> pending = List.of();
 
+  private boolean hasDeclared;
   private long nextDeclarationAt = System.nanoTime();
-
-  private record Declaration(Schedule schedule, NewWork template) {}
 
   /** Creates a scheduler and validates the declared schedules. Does not access the database. */
   public Scheduler(
       QueueContext context, List<WorkContract<?, ?>> registered, Collection<Schedule> declared) {
     this.context = context;
     registered.forEach(contract -> contracts.put(contract.name(), contract));
-    declared.forEach(each -> declarations.put(each.name(), new Declaration(each, encode(each))));
+    this.declarations =
+        declared.stream().map(each -> DeclaredSchedule.of(each, encode(each))).toList();
+  }
+
+  /** Returns the entries for {@code worker.declarations}. */
+  public List<String> declarations() {
+    return declarations.stream().map(DeclaredSchedule::declaration).toList();
+  }
+
+  /** Returns the {@link #declarations} that were not in effect at the last check. */
+  public List<String> pendingDeclarations() {
+    return pending;
   }
 
   public boolean hasDeclarations() {
@@ -86,40 +93,47 @@ public final class Scheduler {
   }
 
   /**
-   * Stores the declared schedules on the first call. Later calls store a declaration again if the
-   * database has lost it, for example in a failover.
+   * Stores each declared schedule that is missing, or whose definition no live worker holds.
+   *
+   * @param retryDelay the time until the next check if a declaration is not in effect
    */
-  public synchronized void declare(StoreConnection runtime) throws SQLException {
+  public synchronized void declare(StoreConnection runtime, Duration retryDelay)
+      throws SQLException {
     if (nextDeclarationAt - System.nanoTime() <= 0) {
-      for (String name : declarations.keySet()) {
-        declare(runtime, name);
+      List<String> notInEffect = new ArrayList<>();
+      for (DeclaredSchedule declared : declarations) {
+        if (!declare(runtime, declared, !hasDeclared)) {
+          notInEffect.add(declared.declaration());
+        }
       }
-      nextDeclarationAt = System.nanoTime() + LOOKAHEAD.toNanos();
+      hasDeclared = true;
+      pending = notInEffect;
+      nextDeclarationAt =
+          System.nanoTime() + (pending.isEmpty() ? LOOKAHEAD : retryDelay).toNanos();
     }
   }
 
-  private void declare(StoreConnection runtime, String name) throws SQLException {
+  /** Returns false if the schedule has another definition. */
+  private boolean declare(StoreConnection runtime, DeclaredSchedule declared, boolean refresh)
+      throws SQLException {
     long scopeKey = ScopeKey.of(QueueContext.DEFAULT_SCOPE);
     try {
-      ScheduleWriter.Saved saved = write(runtime, scopeKey, tx -> save(tx, name));
-      savedAt.put(name, saved.at());
-      saved.jobs().forEach(context.listener()::notifyEnqueued);
+      Optional<List<NewWork>> jobs =
+          write(runtime, scopeKey, tx -> writer(tx).declare(declared, refresh));
+      jobs.orElse(List.of()).forEach(context.listener()::notifyEnqueued);
+      return jobs.isPresent();
     } catch (UnusableStoreException e) {
       // Declared schedules belong to the default scope. If that scope is disabled, the schedules
       // of other scopes must still be fired.
       if (e.problem() != Problem.SCOPE_DISABLED) {
         throw e;
       }
+      return true;
     }
   }
 
-  private ScheduleWriter.Saved save(Connection transaction, String name) throws SQLException {
-    Declaration declaration = Objects.requireNonNull(declarations.get(name));
-    ScheduleWriter writer = new ScheduleWriter(context, transaction, contracts);
-    Instant firstSavedAt = savedAt.get(name);
-    return firstSavedAt == null
-        ? writer.save(declaration.schedule, declaration.template, /* declared= */ true)
-        : writer.redeclare(declaration.schedule, declaration.template, firstSavedAt);
+  private ScheduleWriter writer(Connection transaction) {
+    return new ScheduleWriter(context, transaction, contracts);
   }
 
   /**
@@ -132,7 +146,9 @@ public final class Scheduler {
     if (!shouldContinue.getAsBoolean()) {
       return RETRY_DELAY;
     }
-    Binds filter = FiringSql.filter(contracts.values(), declarations.keySet());
+    Binds filter =
+        FiringSql.filter(
+            contracts.values(), declarations.stream().map(DeclaredSchedule::originalName).toList());
     List<Duration> delays = new ArrayList<>(List.of(LOOKAHEAD));
     for (Row row : dispatcher.borrow(connection -> FiringSql.poll(connection, filter))) {
       double seconds = row.get(FiringSql.SECONDS_UNTIL_DUE);
@@ -167,15 +183,21 @@ public final class Scheduler {
   }
 
   /**
-   * Fires a locked schedule. If its definition is older than this worker's declaration, the
-   * database has lost the declaration. The declaration is then stored instead, and the schedule is
-   * fired in a later call if it is still due.
+   * Fires a locked schedule. If no live worker holds its definition, this worker's declaration is
+   * stored instead, and the schedule is fired in a later call if it is still due.
    */
   private List<NewWork> fire(Connection transaction, Row schedule) throws SQLException {
-    String name = schedule.get(SCHEDULE.NAME);
-    if (schedule.get(SCHEDULE.DECLARED)
-        && schedule.get(SCHEDULE.SAVED_AT).isBefore(savedAt.getOrDefault(name, Instant.MIN))) {
-      return save(transaction, name).jobs();
+    String stored = schedule.get(SCHEDULE.DECLARATION);
+    if (stored != null && !declarations().contains(stored)) {
+      DeclaredSchedule own =
+          declarations.stream()
+              .filter(each -> DeclaredSchedule.isAbout(each.declaration(), schedule))
+              .findFirst()
+              .orElseThrow();
+      Optional<List<NewWork>> jobs = writer(transaction).declare(own, /* refresh= */ true);
+      if (jobs.isPresent()) {
+        return jobs.get();
+      }
     }
     WorkContract<?, ?> contract =
         Objects.requireNonNull(contracts.get(schedule.get(SCHEDULE.CONTRACT_NAME)));

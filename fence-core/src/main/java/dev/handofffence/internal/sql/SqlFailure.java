@@ -1,13 +1,12 @@
 package dev.handofffence.internal.sql;
 
-import java.util.List;
-
 import static java.util.Map.entry;
 
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import java.sql.SQLException;
 import java.sql.SQLTransientException;
+import java.util.List;
 import java.util.Map;
 import org.jooq.exception.DataAccessException;
 import org.jspecify.annotations.Nullable;

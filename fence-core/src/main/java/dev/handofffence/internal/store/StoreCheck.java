@@ -40,8 +40,8 @@ public final class StoreCheck {
   }
 
   /**
-   * Like {@link #require}, but accepts a schema that is too new. Nobody else knows the outcome of an
-   * attempt, so a worker records it even after a migration has locked the worker out.
+   * Like {@link #require}, but accepts a schema that is too new. Nobody else knows the outcome of
+   * an attempt, so a worker records it even after a migration has locked the worker out.
    */
   public static void requireForOutcome(@Nullable StoreRecord store, StoreIdentity expected) {
     Optional<Problem> problem = problem(store, expected);

@@ -118,7 +118,7 @@ final class SingleRun {
   }
 
   private void fireSchedules() throws SQLException {
-    config.scheduler().declare(engine.connections().main());
+    config.scheduler().declare(engine.connections().main(), Declarations.RETRY_DELAY);
     StoreConnection dispatcher = engine.connections().forPolls();
     while (config
         .scheduler()

@@ -1,7 +1,5 @@
 package dev.handofffence.internal.worker;
 
-import dev.handofffence.internal.store.StoreCheck;
-
 import static dev.handofffence.generated.Tables.STORE;
 import static dev.handofffence.generated.Tables.WORKER;
 import static org.jooq.impl.DSL.excluded;
@@ -26,6 +24,7 @@ import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.sql.Times;
 import dev.handofffence.internal.store.ServerMonitor;
 import dev.handofffence.internal.store.ServerSql;
+import dev.handofffence.internal.store.StoreCheck;
 import dev.handofffence.internal.store.StoreSql;
 import dev.handofffence.internal.store.WakeSql;
 import java.sql.Connection;
@@ -52,6 +51,8 @@ final class WorkerSql {
   private static final Param<String[]> CONTRACTS = param("contracts", SQLDataType.VARCHAR.array());
   private static final Param<String[]> RECONCILERS =
       param("reconcilers", SQLDataType.VARCHAR.array());
+  private static final Param<String[]> DECLARATIONS =
+      param("declarations", SQLDataType.VARCHAR.array());
   private static final Param<Long> INTERVAL = param("interval_micros", SQLDataType.BIGINT);
   private static final Param<Long> TTL = param("ttl_micros", SQLDataType.BIGINT);
 
@@ -159,6 +160,7 @@ final class WorkerSql {
         .set(DISPLAY_NAME, config.name())
         .set(CONTRACTS, contracts.toArray(String[]::new))
         .set(RECONCILERS, reconcilers.toArray(String[]::new))
+        .set(DECLARATIONS, Declarations.of(config))
         .set(INTERVAL, config.heartbeatInterval().toNanos() / 1_000)
         .set(TTL, config.heartbeatTtl().toNanos() / 1_000);
   }
@@ -172,6 +174,7 @@ final class WorkerSql {
             .set(WORKER.SCHEMA_VERSION, inline(StoreCheck.SCHEMA_VERSION))
             .set(WORKER.CONTRACTS, CONTRACTS)
             .set(WORKER.RECONCILERS, RECONCILERS)
+            .set(WORKER.DECLARATIONS, DECLARATIONS)
             .set(WORKER.HEARTBEAT_INTERVAL, Times.ofMicros(INTERVAL))
             .set(WORKER.IDLE_UNTIL, when(IDLE, Times.plusMicros(NOW, TTL)).otherwise(NOT_IDLE))
             .build(insertInto(WORKER), select -> select.from(STORE).where(StoreSql.IS_USABLE))

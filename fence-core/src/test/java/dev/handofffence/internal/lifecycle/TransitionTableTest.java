@@ -202,7 +202,7 @@ class TransitionTableTest {
   }
 
   private static Cause plannedRun(MemoryJob job) {
-    return new Cause.Planned(job.job().now(), job.job().now(), /* timingChanged= */ false);
+    return new Cause.Planned(job.job().now());
   }
 
   private static Cause webhook(Fact.Kind kind) {

@@ -376,12 +376,18 @@ final class PlanWorkload {
               .formatted(change, daily.name()));
       runDue();
     }
+    queue.unschedule(daily.name());
     var declaring = worker(successfulExecutor()).schedule(daily);
     declaring.runOnce(10, TIMEOUT);
     // An older definition makes the worker store its declaration again.
     database.execute(
-        "UPDATE durable.schedule SET due_at = now(), saved_at = 'epoch' WHERE name = '%s'"
+        "UPDATE durable.schedule SET due_at = now(), declaration = 'older' WHERE name = '%s'"
             .formatted(daily.name()));
+    declaring.runOnce(10, TIMEOUT);
+    database.execute(
+        "UPDATE durable.schedule SET due_at = now(), clock_offset = '3 days' WHERE name = '%s'"
+            .formatted(daily.name()));
+    operator.schedules().runNow(SCOPE, daily.name(), AUDIT);
     declaring.runOnce(10, TIMEOUT);
     operator.schedules().list("", 1);
     operator.schedules().counts();

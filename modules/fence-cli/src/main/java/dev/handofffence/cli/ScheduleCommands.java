@@ -11,10 +11,11 @@ import picocli.CommandLine.Parameters;
 /** The {@code fence schedule} commands, for recurring schedules. */
 @Command(
     name = "schedule",
-    description = "Lists, pauses, resumes and deletes recurring schedules.",
+    description = "Lists, runs, pauses, resumes and deletes recurring schedules.",
     synopsisSubcommandLabel = "COMMAND",
     subcommands = {
       ScheduleCommands.ListSchedules.class,
+      ScheduleCommands.Run.class,
       ScheduleCommands.Pause.class,
       ScheduleCommands.Resume.class,
       ScheduleCommands.Delete.class
@@ -49,7 +50,8 @@ final class ScheduleCommands {
               "next",
               "last",
               "skipped",
-              "error");
+              "error",
+              "warning");
       for (ScheduleView schedule : operator().schedules().list(search, limit)) {
         rows.add(
             schedule.scope(),
@@ -61,7 +63,8 @@ final class ScheduleCommands {
             schedule.nextRunAt(),
             schedule.lastRunAt(),
             schedule.skippedRuns(),
-            schedule.error());
+            schedule.error(),
+            schedule.warning());
       }
       rows.print(out(), asJson);
       return ExitCode.OK;
@@ -89,6 +92,17 @@ final class ScheduleCommands {
     final int execute() {
       Rows.of("schedule", "changed").add(name, apply(audit.toAuditInfo())).printOne(out(), asJson);
       return ExitCode.OK;
+    }
+  }
+
+  @Command(
+      name = "run",
+      description =
+          "Runs a schedule now. A calendar schedule runs its current period, at most once.")
+  static final class Run extends Change {
+    @Override
+    boolean apply(AuditInfo info) {
+      return operator().schedules().runNow(scope, name, info);
     }
   }
 

@@ -25,7 +25,8 @@ final class WorkerCommands {
 
     @Override
     public Integer call() {
-      Rows rows = Rows.of("worker", "state", "started", "heartbeatAge", "schemaVersion", "epoch", "id");
+      Rows rows =
+          Rows.of("worker", "state", "started", "heartbeatAge", "schemaVersion", "epoch", "id");
       for (WorkerView worker : operator().workers().list()) {
         rows.add(
             worker.displayName(),

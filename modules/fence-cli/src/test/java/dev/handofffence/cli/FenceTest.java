@@ -463,6 +463,7 @@ class FenceTest {
     assertThat(change.apply("pause").exit()).isZero();
     assertThat(SHELL.fence("schedule", "list").out()).contains("every 7 days", "paused");
     assertThat(change.apply("resume").out()).contains("true");
+    assertThat(change.apply("run").out()).contains("true");
     assertThat(change.apply("delete").out()).contains("true");
     assertThat(change.apply("pause").err()).contains("DUR150");
   }

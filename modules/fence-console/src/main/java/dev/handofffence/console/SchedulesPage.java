@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** Lists recurring schedules, and pauses, resumes or deletes one. */
+/** Lists recurring schedules, and runs, pauses, resumes or deletes one. */
 final class SchedulesPage {
   private static final String PATH = "/schedules";
   private static final int MAX_ROWS = 100;
@@ -72,7 +72,7 @@ final class SchedulesPage {
         schedule.scope(),
         schedule.contract(),
         Labels.code(schedule.timing()),
-        status(schedule),
+        Html.of("{} {}", status(schedule), schedule.warning()),
         Labels.timestamp(schedule.nextRunAt()),
         schedule
             .lastWorkId()
@@ -105,7 +105,8 @@ final class SchedulesPage {
     return Layout.section(
         "Change a schedule",
         Html.of(
-            "<p>A paused schedule skips its runs. Deleting cannot be undone. Existing jobs are not affected.</p>{}",
+            "<p>A paused schedule skips its runs. Running a calendar schedule now uses up its current period;"
+                + " any other schedule gets an additional run. Deleting cannot be undone. Existing jobs are not affected.</p>{}",
             context.form(
                 PATH,
                 PATH,
@@ -113,6 +114,7 @@ final class SchedulesPage {
                 List.of(
                     Html.button("pause", "Pause"),
                     Html.button("resume", "Resume"),
+                    Html.button("run", "Run now"),
                     Html.button("delete", "Delete")))));
   }
 
@@ -130,6 +132,7 @@ final class SchedulesPage {
     return switch (context.field("action")) {
       case "pause" -> operator.schedules().pause(target[0], target[1], context.audit());
       case "resume" -> operator.schedules().resume(target[0], target[1], context.audit());
+      case "run" -> operator.schedules().runNow(target[0], target[1], context.audit());
       case "delete" -> operator.schedules().delete(target[0], target[1], context.audit());
 
       default -> throw new FenceException(Problem.INVALID_REQUEST, "the action is unknown");

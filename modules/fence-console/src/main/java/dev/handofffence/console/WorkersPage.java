@@ -57,7 +57,8 @@ final class WorkersPage {
   }
 
   private List<String> columns() {
-    List<String> columns = new ArrayList<>(List.of("Worker", "State", "Started", "Last heartbeat", "Schema version"));
+    List<String> columns =
+        new ArrayList<>(List.of("Worker", "State", "Started", "Last heartbeat", "Schema version"));
     if (context.canOperate()) {
       columns.add("Actions");
     }
@@ -72,7 +73,7 @@ final class WorkersPage {
                 badge(worker),
                 Labels.timestamp(worker.startedAt()),
                 Labels.duration(worker.sinceHeartbeat()) + " ago",
- worker.schemaVersion()));
+                worker.schemaVersion()));
     if (context.canOperate()) {
       cells.add(worker.stoppedAt().isPresent() ? Html.EMPTY : form(worker));
     }

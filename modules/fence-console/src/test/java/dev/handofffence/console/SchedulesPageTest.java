@@ -6,6 +6,7 @@ import com.microsoft.playwright.Browser;
 import com.microsoft.playwright.Page;
 import dev.handofffence.Schedule;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Map;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
@@ -32,6 +33,15 @@ class SchedulesPageTest {
 
     assertThat(submit("pause")).contains(">paused<");
     assertThat(submit("resume")).contains(">active<");
+    assertThat(submit("run")).contains("Done.");
+    assertThat(submit("run")).contains("Nothing changed.");
+    console
+        .queue()
+        .scope("shop")
+        .schedule(
+            Schedule.every("weekly", Duration.ofDays(7), ConsoleFixture.CHARGE, "")
+                .startingAt(Instant.parse("2999-01-01T00:00:00Z")));
+    assertThat(console.get("vera", "/schedules").body()).contains("DUR172", "2999-01-01");
     assertThat(submit("delete")).contains("No schedules found.");
   }
 

@@ -1,0 +1,86 @@
+package dev.handofffence.internal.schedule;
+
+import static dev.handofffence.generated.Tables.SCHEDULE;
+
+import dev.handofffence.internal.sql.Row;
+import java.time.DayOfWeek;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.LocalDateTime;
+import java.time.LocalTime;
+import java.time.ZoneId;
+import java.time.temporal.ChronoUnit;
+import java.time.zone.ZoneOffsetTransition;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Plans exactly one run in each day, week or month.
+ *
+ * @param day the day within the period, from 1; a month that is too short uses its last day
+ */
+record CalendarRule(ChronoUnit unit, int day, LocalTime time, ZoneId zone) {
+  private static final Pattern EXPRESSION =
+      Pattern.compile("(?:daily|weekly on (\\w+)|monthly on day (\\d+)) at (.+)");
+
+  /** Returns null if the expression is not a calendar rule. */
+  static @Nullable CalendarRule parse(String expression, ZoneId zone) {
+    Matcher match = EXPRESSION.matcher(expression);
+    if (!match.matches()) {
+      return null;
+    }
+    LocalTime time = LocalTime.parse(match.group(3));
+    if (match.group(1) != null) {
+      int day = DayOfWeek.valueOf(match.group(1)).getValue();
+      return new CalendarRule(ChronoUnit.WEEKS, day, time, zone);
+    }
+    return match.group(2) == null
+        ? new CalendarRule(ChronoUnit.DAYS, 1, time, zone)
+        : new CalendarRule(ChronoUnit.MONTHS, Integer.parseInt(match.group(2)), time, zone);
+  }
+
+  CalendarPeriod periodAt(Instant instant) {
+    return CalendarPeriod.containing(unit, LocalDate.ofInstant(instant, zone));
+  }
+
+  /** Returns the period that a label names, or null unless it is a period of this rule's length. */
+  @Nullable CalendarPeriod period(String label) {
+    CalendarPeriod period = CalendarPeriod.parse(label);
+    return period != null && period.unit() == unit ? period : null;
+  }
+
+  /** Returns the first period whose run is planned after an instant. */
+  CalendarPeriod firstPlannedAfter(Instant after) {
+    CalendarPeriod period = periodAt(after);
+    while (!runOf(period).at().isAfter(after)) {
+      period = period.next();
+    }
+    return period;
+  }
+
+  /** Returns a period's run. Daylight saving time has the same effect as in {@link CronRule}. */
+  PlannedRun runOf(CalendarPeriod period) {
+    int offset = Math.min(day, period.firstDay().lengthOfMonth()) - 1;
+    LocalDateTime local = period.firstDay().plusDays(offset).atTime(time);
+    ZoneOffsetTransition transition = zone.getRules().getTransition(local);
+    boolean isSkipped = transition != null && transition.isGap();
+    return new PlannedRun(
+        isSkipped ? transition.getInstant() : local.atZone(zone).toInstant(), period.label());
+  }
+
+  /**
+   * Whether a period overlaps or precedes a stored schedule's last job. This does not depend on job
+   * keys, which are unique only per contract and period length.
+   */
+  boolean hasRun(CalendarPeriod period, Row schedule) {
+    Instant lastRunAt = schedule.get(SCHEDULE.LAST_RUN_AT);
+    if (lastRunAt == null) {
+      return false;
+    }
+    CalendarPeriod last = CalendarPeriod.parse(schedule.get(SCHEDULE.LAST_LABEL));
+    return period
+        .firstDay()
+        .isBefore((last == null ? periodAt(lastRunAt) : last).next().firstDay());
+  }
+}

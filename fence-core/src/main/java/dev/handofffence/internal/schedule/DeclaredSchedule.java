@@ -1,0 +1,49 @@
+package dev.handofffence.internal.schedule;
+
+import static dev.handofffence.generated.Tables.SCHEDULE;
+
+import dev.handofffence.Schedule;
+import dev.handofffence.internal.enqueue.NewWork;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.store.CanonicalDigest;
+import java.util.HexFormat;
+
+/**
+ * A schedule in a worker's configuration.
+ *
+ * @param declaration the entry in {@code worker.declarations}: the word "schedule", the original
+ *     name and a digest of the definition
+ */
+record DeclaredSchedule(Schedule schedule, NewWork template, String declaration) {
+  static DeclaredSchedule of(Schedule schedule, NewWork template) {
+    byte[] digest =
+        new CanonicalDigest("handoff-fence-schedule-1")
+            .text(schedule.name())
+            .text(schedule.expression())
+            .text(schedule.zone().orElse(""))
+            .number(schedule.start().getEpochSecond())
+            .text(schedule.catchUp().name())
+            .text(schedule.overlap().name())
+            .number(template.contract().version())
+            .bytes(template.fingerprint())
+            .sum();
+    String name = schedule.formerName().orElse(schedule.name());
+    return new DeclaredSchedule(
+        schedule, template, prefix(name) + HexFormat.of().formatHex(digest, 0, 16));
+  }
+
+  /** Whether a declaration names a stored schedule. */
+  static boolean isAbout(String declaration, Row schedule) {
+    String newName = schedule.get(SCHEDULE.NEW_NAME);
+    return declaration.startsWith(prefix(schedule.get(SCHEDULE.NAME)))
+        || (newName != null && declaration.startsWith(prefix(newName)));
+  }
+
+  String originalName() {
+    return schedule.formerName().orElse(schedule.name());
+  }
+
+  private static String prefix(String name) {
+    return "schedule " + name + " ";
+  }
+}

@@ -1,0 +1,68 @@
+package dev.handofffence.internal.schedule;
+
+import static dev.handofffence.generated.Tables.SCHEDULE;
+import static dev.handofffence.generated.Tables.WORKER;
+
+import dev.handofffence.internal.sql.Row;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * The time during which the application ran without declaring an overdue schedule. Unlike an
+ * outage, it means that the schedule was switched off.
+ */
+record UndeclaredTime(Instant from, Instant until) {
+  static final UndeclaredTime NONE = new UndeclaredTime(Instant.MAX, Instant.MIN);
+
+  /**
+   * Finds the time in the workers' heartbeats. A worker belongs to the same application if it
+   * shares a contract with the first worker that declared the schedule again. It must have run for
+   * over a minute, so that neither a restart nor the order in which workers start matters.
+   *
+   * @param workers the workers that were alive after the schedule had become overdue
+   */
+  static UndeclaredTime of(Row schedule, List<Row> workers) {
+    Row declarer =
+        workers.stream()
+            .filter(worker -> declares(worker, schedule))
+            .min(Comparator.comparing(worker -> worker.get(WORKER.STARTED_AT)))
+            .orElse(null);
+    if (declarer == null) {
+      return NONE; // runOnce sends no heartbeats
+    }
+    Duration offset = schedule.get(SCHEDULE.CLOCK_OFFSET);
+    Instant declaredAt = declarer.get(WORKER.STARTED_AT);
+    List<String> contracts = List.of(declarer.get(WORKER.CONTRACTS));
+    UndeclaredTime time = NONE;
+    for (Row worker : workers) {
+      Instant from =
+          latest(worker.get(WORKER.STARTED_AT).plus(offset), schedule.get(SCHEDULE.NEXT_AT));
+      Instant until = earliest(worker.get(FiringSql.LAST_SEEN_AT), declaredAt).plus(offset);
+      if (from.plus(FiringPlan.MAX_LATENESS).isBefore(until)
+          && Stream.of(worker.get(WORKER.CONTRACTS)).anyMatch(contracts::contains)) {
+        time = new UndeclaredTime(earliest(time.from, from), latest(time.until, until));
+      }
+    }
+    return time;
+  }
+
+  boolean contains(PlannedRun run) {
+    return !run.at().isBefore(from) && !run.at().isAfter(until);
+  }
+
+  private static boolean declares(Row worker, Row schedule) {
+    return Stream.of(worker.get(WORKER.DECLARATIONS))
+        .anyMatch(declaration -> DeclaredSchedule.isAbout(declaration, schedule));
+  }
+
+  private static Instant earliest(Instant first, Instant second) {
+    return first.isBefore(second) ? first : second;
+  }
+
+  private static Instant latest(Instant first, Instant second) {
+    return first.isAfter(second) ? first : second;
+  }
+}

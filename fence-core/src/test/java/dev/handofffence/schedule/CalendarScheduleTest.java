@@ -1,0 +1,469 @@
+package dev.handofffence.schedule;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.Schedule;
+import dev.handofffence.Work;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkQueue;
+import dev.handofffence.WorkState;
+import dev.handofffence.fixture.Application;
+import dev.handofffence.fixture.Body;
+import dev.handofffence.fixture.CapturedLog;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.ScheduleAdmin;
+import dev.handofffence.operator.ScheduleView;
+import dev.handofffence.store.RetentionPolicy;
+import dev.handofffence.worker.Worker;
+import java.time.DayOfWeek;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.LocalTime;
+import java.time.YearMonth;
+import java.time.ZoneOffset;
+import java.time.temporal.IsoFields;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Function;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Bills with calendar schedules, and counts the charges of each period at the provider. */
+class CalendarScheduleTest {
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
+  private static final AuditInfo AUDIT = AuditInfo.reason("ticket 7");
+  private static final Instant START = Instant.parse("2101-01-01T00:00:00Z");
+
+  @AutoClose private final Store store = new Store();
+  private final WorkQueue queue = store.queue();
+  private final ScheduleAdmin admin = store.operator().schedules();
+
+  /** The period of each request. The provider does not deduplicate. */
+  private final List<String> charges = new CopyOnWriteArrayList<>();
+
+  private final Set<UUID> providerKeys = ConcurrentHashMap.newKeySet();
+  private WorkContract<String, String> contract =
+      Store.testContract(ProviderSafety.MANUAL_RESOLUTION);
+
+  @ParameterizedTest
+  @CsvSource({
+    "1, 9, UTC, 1, 10, UTC", // an hour later, after the run
+    "1, 10, UTC, 1, 9, UTC", // an hour earlier, before the run
+    "1, 9, UTC, 20, 9, UTC",
+    "31, 9, UTC, 1, 0, UTC",
+    "1, 9, UTC, 1, 9, Pacific/Honolulu",
+    "1, 9, Pacific/Honolulu, 1, 0, Pacific/Kiritimati"
+  })
+  void changedTiming_chargesEachMonthOnce(
+      int day, int hour, String zone, int newDay, int newHour, String newZone) {
+    queue.schedule(monthly(day, hour, zone));
+    runAt("2101-01-01T09:30");
+
+    queue.schedule(monthly(newDay, newHour, newZone));
+    runAt("2101-02-27T00:00");
+
+    assertThat(charges).containsExactlyInAnyOrder("2101-01", "2101-02");
+    assertThat(view().warning()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"daily", "weekly", "monthly"})
+  @Tag("slow")
+  void randomChangesAndOutages_chargeEachPeriodOnce(String kind) {
+    long seed = Long.getLong("seed", 1);
+    Random random = new Random(seed);
+    int days = kind.equals("daily") ? 1 : kind.equals("weekly") ? 7 : 31;
+    queue.schedule(schedule(kind, 0, LocalTime.NOON, "UTC", "10 EUR"));
+    Instant now = START;
+    for (int step = 0; step < 60; step++) {
+      now = now.plus(Duration.ofHours(random.nextInt(20 * days)));
+      travelTo(now);
+      if (random.nextInt(8) == 0 && step > 5) {
+        admin.runNow("default", "billing", AUDIT);
+      }
+      if (random.nextInt(5) == 0) {
+        run();
+      }
+      String zone =
+          List.of("Pacific/Kiritimati", "America/Santiago", "Pacific/Pago_Pago")
+              .get(random.nextInt(3));
+      LocalTime time = LocalTime.of(random.nextInt(24), 30);
+      queue.schedule(schedule(kind, random.nextInt(31), time, zone, step + " EUR"));
+    }
+    queue.schedule(schedule(kind, 0, LocalTime.MIDNIGHT, "UTC", "10 EUR"));
+    now = now.plus(Duration.ofDays(2L * days));
+    travelTo(now);
+    run();
+
+    // The first Monday is January 3.
+    Set<String> expected = new TreeSet<>();
+    LocalDate.of(2101, 1, kind.equals("weekly") ? 3 : 1)
+        .datesUntil(LocalDate.ofInstant(now, ZoneOffset.UTC).plusDays(1))
+        .forEach(day -> expected.add(label(kind, day)));
+    assertThat(charges).as("-Dseed=" + seed).containsExactlyInAnyOrderElementsOf(expected);
+  }
+
+  private Schedule schedule(String kind, int day, LocalTime time, String zone, String price) {
+    DayOfWeek weekday = DayOfWeek.MONDAY.plus(day);
+    Schedule schedule =
+        switch (kind) {
+          case "daily" -> Schedule.daily("billing", time, zone, contract, price);
+          case "weekly" -> Schedule.weekly("billing", weekday, time, zone, contract, price);
+          default -> Schedule.monthly("billing", day + 1, time, zone, contract, price);
+        };
+    return schedule.startingAt(START);
+  }
+
+  private static String label(String kind, LocalDate day) {
+    return switch (kind) {
+      case "daily" -> day.toString();
+      case "weekly" ->
+          "%d-W%02d"
+              .formatted(
+                  day.get(IsoFields.WEEK_BASED_YEAR), day.get(IsoFields.WEEK_OF_WEEK_BASED_YEAR));
+      default -> YearMonth.from(day).toString();
+    };
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {29, 30, Schedule.LAST_DAY})
+  void lateBillingDay_fallsOnTheLastDayOfAShortMonth(int day) {
+    Instant at = START;
+    for (int month = 1; month <= 12; month++) {
+      at = monthly(day, 9, "UTC").nextAfter(at);
+      YearMonth expected = YearMonth.of(2101, month);
+      assertThat(at)
+          .hasToString(expected.atDay(Math.min(day, expected.lengthOfMonth())) + "T09:00:00Z");
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "2027-03-28T00:00:00Z, 2027-03-28T01:00:00Z",
+    "2027-10-31T00:30:00Z, 2027-11-01T01:30:00Z"
+  })
+  void daylightSavingTime_neitherDropsNorRepeatsADay(Instant after, Instant expected) {
+    Schedule daily = Schedule.daily("billing", LocalTime.of(2, 30), "Europe/Berlin", contract, "");
+
+    assertThat(daily.nextAfter(after)).isEqualTo(expected);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void newContract_neitherRepeatsNorDropsAPeriod(boolean duringAnOutage) {
+    queue.schedule(monthly(1, 9, "UTC"));
+    runAt("2101-01-02T00:00");
+    travelTo(Instant.parse(duringAnOutage ? "2101-03-02T00:00:00Z" : "2101-01-03T00:00:00Z"));
+
+    contract = Store.testContract(ProviderSafety.MANUAL_RESOLUTION);
+    queue.schedule(monthly(20, 9, "UTC"));
+    admin.runNow("default", "billing", AUDIT);
+    runAt("2101-03-21T00:00");
+
+    assertThat(charges).containsExactlyInAnyOrder("2101-01", "2101-02", "2101-03");
+  }
+
+  @Test
+  void otherPeriodLength_beginsAfterTheLastChargedPeriod() {
+    queue.schedule(monthly(1, 9, "UTC"));
+    runAt("2101-01-10T00:00");
+
+    queue.schedule(schedule("weekly", 0, LocalTime.NOON, "UTC", "3 EUR"));
+    assertThat(admin.runNow("default", "billing", AUDIT)).isFalse();
+    assertThat(view().warning().orElseThrow()).contains("DUR172", "2101-02 to 2101-W06");
+    runAt("2101-02-08T00:00");
+    queue.schedule(monthly(20, 9, "UTC"));
+    runAt("2101-03-21T00:00");
+
+    assertThat(charges).containsExactly("2101-01", "2101-W06", "2101-03");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"9, 10", "10, 9"})
+  void cronScheduleThatBecomesMonthly_chargesEachMonthOnce(int hour, int newHour) {
+    queue.schedule(cron(hour));
+    runAt("2101-01-01T09:30");
+
+    queue.schedule(monthly(1, newHour, "UTC"));
+    runAt("2101-02-02T00:00");
+
+    assertThat(charges).hasSize(2).contains("2101-02");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "9, 10, 2101-02-01T09:00 to 2101-01-01T10:00",
+    "10, 9, 2101-01-01T10:00 to 2101-02-01T09:00"
+  })
+  void movedCronRun_isReported(int hour, int newHour, String move) {
+    queue.schedule(cron(hour));
+    runAt("2101-01-01T09:30");
+    queue.schedule(cron(hour));
+    assertThat(view().warning()).isEmpty();
+
+    try (CapturedLog log = CapturedLog.start()) {
+      queue.schedule(cron(newHour));
+      assertThat(log.text()).contains("DUR172", move);
+    }
+
+    assertThat(view().warning().orElseThrow()).contains("DUR172", move);
+  }
+
+  @Test
+  void restartThatShiftsAnIntervalOrSkipsARun_isReported() {
+    Schedule daily = Schedule.every("billing", Duration.ofDays(1), contract, "").startingAt(START);
+    run(daily);
+    travelTo(START.plus(Duration.ofHours(30)));
+    run(daily);
+    assertThat(view().warning().orElseThrow()).contains("were skipped because of the catch-up");
+
+    run(daily.startingAt(START.plus(Duration.ofHours(29))));
+    assertThat(view().warning().orElseThrow()).contains("moved the next run");
+  }
+
+  @Test
+  void start_countsOnlyWhileItIsInTheFuture() {
+    queue.schedule(monthly(15, 9, "UTC"));
+    queue.schedule(monthly(15, 9, "UTC").startingAt(Instant.parse("2101-02-01T00:00:00Z")));
+    assertThat(view().warning().orElseThrow()).contains("2101-01 to 2101-02");
+    runAt("2101-02-10T00:00");
+
+    queue.schedule(monthly(5, 9, "UTC").startingAt(Instant.parse("2101-02-09T00:00:00Z")));
+    runAt("2101-02-11T00:00");
+
+    assertThat(charges).containsExactly("2101-02");
+  }
+
+  @Test
+  void runNow_usesUpTheCurrentPeriod() {
+    queue.schedule(monthly(20, 9, "UTC"));
+    travelTo(Instant.parse("2101-01-05T00:00:00Z"));
+
+    assertThat(admin.runNow("default", "billing", AUDIT)).isTrue();
+    assertThat(admin.runNow("default", "billing", AUDIT)).isFalse();
+    queue.schedule(monthly(21, 9, "UTC"));
+    run();
+    assertThat(queue.find(contract, "billing@2101-01")).isPresent();
+    assertThat(admin.runNow("default", "billing", AUDIT)).isFalse();
+    runAt("2101-02-22T00:00");
+
+    assertThat(charges).containsExactly("2101-01", "2101-02");
+  }
+
+  @Test
+  void runNow_chargesAPeriodThatAPauseSkipped() {
+    queue.schedule(monthly(1, 9, "UTC"));
+    admin.pause("default", "billing", AUDIT);
+    runAt("2101-01-05T00:00");
+    assertThat(view().skippedRuns()).isOne();
+
+    admin.runNow("default", "billing", AUDIT);
+    admin.resume("default", "billing", AUDIT);
+    runAt("2101-02-02T00:00");
+
+    assertThat(charges).containsExactlyInAnyOrder("2101-01", "2101-02");
+  }
+
+  @Test
+  void runNow_addsARunToACronSchedule() {
+    queue.schedule(cron(9));
+    runAt("2101-01-05T00:00");
+
+    assertThat(admin.runNow("default", "billing", AUDIT.commandId("1"))).isTrue();
+    run();
+    assertThat(admin.runNow("default", "billing", AUDIT.commandId("1"))).isFalse();
+    runAt("2101-02-02T00:00");
+
+    assertThat(providerKeys).hasSize(3);
+  }
+
+  @Test
+  void renamedSchedule_staysOneScheduleUnderBothNames() {
+    Schedule renamed =
+        Schedule.monthly("plan", 20, LocalTime.NOON, "UTC", contract, "").startingAt(START);
+    queue.schedule(monthly(1, 9, "UTC"));
+    runAt("2101-01-05T00:00");
+
+    queue.schedule(renamed.renamedFrom("billing"));
+    runAt("2101-02-02T00:00");
+    queue.schedule(monthly(1, 9, "UTC")); // an old instance
+    run();
+    queue.schedule(renamed);
+    runAt("2101-03-21T00:00");
+
+    assertThat(charges).containsExactly("2101-01", "2101-02", "2101-03");
+    assertThat(admin.list("", 10)).extracting(ScheduleView::name).containsExactly("plan");
+    assertThat(admin.pause("default", "plan", AUDIT)).isTrue();
+    assertThat(queue.unschedule("billing")).isTrue();
+    assertThat(admin.list("", 10)).isEmpty();
+  }
+
+  @Test
+  void ambiguousRename_isRefused() {
+    Function<String, Schedule> named =
+        name -> Schedule.daily(name, LocalTime.NOON, "UTC", contract, "");
+    queue.schedule(named.apply("b").renamedFrom("a"));
+    queue.schedule(named.apply("other"));
+
+    assertThatThrownBy(() -> queue.schedule(named.apply("c").renamedFrom("b")))
+        .hasMessageContainingAll("DUR100", "renamed before");
+    assertThatThrownBy(() -> queue.schedule(named.apply("b").renamedFrom("other")))
+        .hasMessageContainingAll("DUR100", "another schedule");
+    assertThat(queue.unschedule("b")).isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void shortestRetention_repeatsNoPeriod(boolean recreate) {
+    queue.schedule(monthly(1, 9, "UTC"));
+    runAt("2101-01-10T00:00");
+    store.database.executeWithoutTriggers(
+        """
+        SELECT durable.purge_jobs(scope_key, ARRAY [work_id]) FROM durable.work;
+        UPDATE durable.work SET finished_at = now() - interval '%d days',
+                                work_id = durable.first_id_at(now() - interval '40 days')
+        """
+            .formatted(recreate ? 9 : 36));
+    store.workStore().purge(RetentionPolicy.of(Duration.ofHours(1), Duration.ofDays(7)), TIMEOUT);
+    assertThat(queue.find(contract, "billing@2101-01").isPresent()).isEqualTo(recreate);
+
+    if (recreate) {
+      queue.unschedule("billing");
+    }
+    queue.schedule(monthly(20, 9, "UTC"));
+    runAt("2101-02-21T00:00");
+
+    assertThat(charges).containsExactly("2101-01", "2101-02");
+  }
+
+  /** The backup has one day, the lost change had the other, and the change may be repeated. */
+  @ParameterizedTest
+  @CsvSource({"1, 2, true", "1, 2, false", "2, 1, true", "2, 1, false", "20, 1, true"})
+  void restoreThatLosesATimingChange_repeatsNoCharge(int day, int newDay, boolean isRepeated) {
+    queue.schedule(monthly(day, 9, "UTC"));
+    store.database.execute("CREATE TABLE public.backup AS TABLE durable.schedule");
+    queue.schedule(monthly(newDay, 9, "UTC"));
+    runAt("2101-01-05T00:00");
+    restore();
+    travelTo(Instant.parse("2101-01-05T00:00:00Z"));
+
+    if (isRepeated) {
+      queue.schedule(monthly(newDay, 9, "UTC"));
+    }
+    run();
+
+    assertThat(charges).containsExactly("2101-01");
+    Work<String, String> job = queue.find(contract, "billing@2101-01").orElseThrow();
+    assertThat(job.state()).isEqualTo(WorkState.SUSPENDED);
+    assertThat(providerKeys).containsExactly(job.providerKey());
+  }
+
+  @Test
+  void restoreThatLosesADeclaration_repeatsNoCharge() {
+    run(monthly(1, 9, "UTC"));
+    store.database.execute("CREATE TABLE public.backup AS TABLE durable.schedule");
+    travelTo(START);
+    run(monthly(2, 9, "UTC"));
+    travelTo(Instant.parse("2101-01-05T00:00:00Z"));
+    run(monthly(2, 9, "UTC"));
+    restore();
+    travelTo(Instant.parse("2101-01-05T00:00:00Z"));
+
+    run(monthly(2, 9, "UTC"));
+
+    assertThat(charges).containsExactly("2101-01");
+    assertThat(view().nextRunAt()).hasToString("2101-02-02T09:00:00Z");
+  }
+
+  @Test
+  void runNowThatRepeatsALostRequest_repeatsNoCharge() {
+    queue.schedule(monthly(20, 9, "UTC"));
+    travelTo(Instant.parse("2101-01-05T00:00:00Z"));
+    store.database.execute("CREATE TABLE public.backup AS TABLE durable.schedule");
+    admin.runNow("default", "billing", AUDIT);
+    run();
+    restore();
+    run();
+
+    admin.runNow("default", "billing", AUDIT);
+    runAt("2101-01-21T00:00");
+
+    assertThat(charges).containsExactly("2101-01");
+  }
+
+  @Test
+  void invalidSettings_areRejected() {
+    assertThatThrownBy(() -> monthly(32, 9, "UTC")).hasMessageContainingAll("DUR100", "day");
+    assertThatThrownBy(() -> monthly(1, 9, "")).hasMessageContainingAll("DUR100", "zone");
+    assertThatThrownBy(() -> Schedule.daily("a", LocalTime.MAX, "UTC", contract, ""))
+        .hasMessageContaining("whole seconds");
+    assertThatThrownBy(() -> monthly(1, 9, "UTC").catchUp(Schedule.CatchUp.LATEST))
+        .hasMessageContaining("runs every period");
+    assertThatThrownBy(() -> monthly(1, 9, "UTC").overlap(Schedule.Overlap.SKIP))
+        .hasMessageContaining("runs every period");
+  }
+
+  private void restore() {
+    store.database.executeWithoutTriggers(
+        "TRUNCATE durable.schedule, durable.work, durable.permit, durable.handoff;"
+            + " INSERT INTO durable.schedule TABLE public.backup;"
+            + " UPDATE durable.server SET timeline = 0");
+  }
+
+  private Schedule monthly(int day, int hour, String zone) {
+    return Schedule.monthly("billing", day, LocalTime.of(hour, 0), zone, contract, "10 EUR")
+        .startingAt(START);
+  }
+
+  private Schedule cron(int hour) {
+    return Schedule.cron("billing", "0 " + hour + " 1 * *", "UTC", contract, "10 EUR")
+        .catchUp(Schedule.CatchUp.ALL)
+        .startingAt(START);
+  }
+
+  private ScheduleView view() {
+    return admin.list("", 1).get(0);
+  }
+
+  /** Sets the clock of all schedules. */
+  private void travelTo(Instant time) {
+    store.database.execute(
+        """
+        UPDATE durable.schedule SET clock_offset = t, due_at = due_at + clock_offset - t
+        FROM make_interval(secs => %d - extract(epoch FROM now())) t
+        """
+            .formatted(time.getEpochSecond()));
+  }
+
+  private void runAt(String utc) {
+    travelTo(Instant.parse(utc + ":00Z"));
+    run();
+  }
+
+  private void run(Schedule... declared) {
+    Body<String, String> charge =
+        work ->
+            work.handOff(tx -> true)
+                .thenSend(
+                    key -> {
+                      charges.add(Schedule.period(work).orElse("none"));
+                      providerKeys.add(work.providerKey());
+                      return "paid";
+                    });
+    Worker.Builder worker = store.builder().register(new Application.Executor<>(contract, charge));
+    assertThat(worker.schedule(declared).runOnce(100, TIMEOUT).stoppedBy()).isEmpty();
+  }
+}
