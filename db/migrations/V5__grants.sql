@@ -26,6 +26,7 @@ FROM (VALUES
           ('dispatcher', 'service_role', 'SELECT', 'dispatcher'),
           ('dispatcher', 'store', 'SELECT', NULL),
           -- Enqueues, claims, hands off, finishes and cancels jobs.
+          ('runtime', 'admit_lookup', 'EXECUTE', NULL),
           ('runtime', 'allot_claims', 'EXECUTE', NULL),
           ('runtime', 'append_jobs', 'EXECUTE', NULL),
           ('runtime', 'attempt_error', 'INSERT', NULL),
@@ -53,6 +54,7 @@ FROM (VALUES
           ('runtime', 'finished_work', 'SELECT', NULL),
           ('runtime', 'handoff', 'INSERT', NULL),
           ('runtime', 'handoff', 'SELECT', NULL),
+          ('runtime', 'has_session', 'EXECUTE', NULL),
           ('runtime', 'has_time_left', 'EXECUTE', NULL),
           ('runtime', 'integrity_problems', 'EXECUTE', NULL),
           ('runtime', 'lock_ordering_keys', 'EXECUTE', NULL),
@@ -109,7 +111,7 @@ FROM (VALUES
           ('runtime', 'work_status', 'SELECT', NULL),
           ('runtime', 'worker', 'INSERT', NULL),
           ('runtime', 'worker', 'SELECT', NULL),
-          ('runtime', 'worker', 'UPDATE', 'heartbeat_at idle_until drain_requested_at stopped_at'),
+          ('runtime', 'worker', 'UPDATE', 'heartbeat_at idle_until drain_requested_at pooled overdue_jobs stopped_at'),
           -- Reads everything, changes jobs and scopes, and records commands.
           ('operator', 'add_default_provider', 'EXECUTE', NULL),
           ('operator', 'all_pauses', 'SELECT', NULL),

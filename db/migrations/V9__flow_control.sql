@@ -106,8 +106,8 @@ BEGIN ATOMIC
       AND durable.pause_matches(p.provider, p.contract_name, of_provider, of_contract);
 END;
 
--- Returns the leased jobs of a provider. Concurrency limits count these rows, because a separate counter could be wrong after a
--- crash. OFFSET 0 keeps the planner from reordering the join.
+-- Returns the leased jobs and running lookups of a provider. Concurrency limits count these rows, because a separate counter could
+-- be wrong after a crash. OFFSET 0 keeps the planner from reordering the join.
 CREATE FUNCTION durable.provider_leases(of_provider text) RETURNS TABLE (scope_key bigint, work_id uuid, written_by xid)
     LANGUAGE sql STABLE
 BEGIN ATOMIC
@@ -118,6 +118,11 @@ BEGIN ATOMIC
                   FROM durable.dispatch x
                   WHERE x.state = 'leased' AND x.contract_key = c.contract_key
                     AND x.epoch_no = (SELECT s.epoch_no FROM durable.store s)
+                  UNION ALL
+                  SELECT x.scope_key, x.work_id, NULL
+                  FROM durable.dispatch x
+                  WHERE x.lookup_until > pg_catalog.statement_timestamp() AND x.contract_key = c.contract_key
+                    AND (x.state = 'suspended') IS TRUE
                   OFFSET 0) d
     WHERE m.provider = of_provider;
 END;
@@ -325,6 +330,63 @@ BEGIN
                 WHERE scope_key = b.probe_scope AND work_id = b.probe_id;
             END IF;
         END LOOP;
+END
+$$;
+
+-- Applies flow control to the lookup of a job's reconciler. If the lookup must wait, the function returns a row. Otherwise it sets
+-- durable.lookup_admitted for the statement that claims the job. Under a limit, it also takes a token and a place.
+--
+-- A lookup is never the probe of a circuit, because its answer says nothing about sends.
+CREATE FUNCTION durable.admit_lookup(of_contract bigint, of_scope bigint, job uuid) RETURNS TABLE (wait_seconds float8, all_scopes boolean)
+    LANGUAGE plpgsql SECURITY DEFINER STRICT
+    SET search_path = pg_catalog, pg_temp
+    SET enable_seqscan = off
+    SET jit = off
+AS
+$$
+DECLARE
+    c       record;
+    a       record;
+    scope   bigint;
+    limited boolean := false;
+    moment  timestamptz;
+BEGIN
+    IF NOT pg_try_advisory_xact_lock_shared(durable.claim_lock_key()) THEN
+        RETURN QUERY SELECT 0.02::float8, true;
+        RETURN;
+    END IF;
+    SELECT k.name, k.lease_duration, (SELECT m.provider FROM durable.provider_contract m WHERE m.contract_name = k.name) AS provider INTO c
+    FROM durable.contract k
+    WHERE k.contract_key = of_contract;
+    RETURN QUERY SELECT 5::float8, bool_or(p.scope_key = 0) FROM durable.matching_pauses(c.provider, c.name, of_scope) p HAVING count(*) > 0;
+    IF FOUND THEN
+        RETURN;
+    END IF;
+    FOREACH scope IN ARRAY ARRAY [0, of_scope]
+        LOOP
+            SELECT * INTO a FROM durable.provider_allowance(c.provider, scope, true);
+            IF a.allowed = 0 THEN
+                RETURN QUERY SELECT coalesce(date_part('epoch', a.until - clock_timestamp()), 0.1), scope = 0;
+                RETURN;
+            END IF;
+            limited := limited OR a.allowed IS NOT NULL;
+        END LOOP;
+    IF limited THEN
+        moment := clock_timestamp();
+        PERFORM FROM durable.dispatch d
+        WHERE d.scope_key = of_scope AND d.work_id = job AND (d.reconcile_at <= moment) IS TRUE
+            FOR NO KEY UPDATE SKIP LOCKED;
+        IF NOT FOUND THEN
+            RETURN;
+        END IF;
+        UPDATE durable.dispatch d SET lookup_until = moment + c.lease_duration WHERE d.scope_key = of_scope AND d.work_id = job;
+        INSERT INTO durable.provider_state (scope_key, provider, tokens_used, charged_at)
+        SELECT s.key, c.provider, b.tokens_used + 1, moment
+        FROM unnest(ARRAY [0, of_scope]) AS s (key), durable.provider_bucket(c.provider, s.key, moment) b
+        WHERE b.rate > 0
+        ON CONFLICT (scope_key, provider) DO UPDATE SET tokens_used = excluded.tokens_used, charged_at = moment;
+    END IF;
+    PERFORM set_config('durable.lookup_admitted', 'on', true);
 END
 $$;
 

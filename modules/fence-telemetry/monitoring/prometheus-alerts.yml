@@ -52,6 +52,14 @@ groups:
         annotations:
           summary: "{{ $value }} {{ $labels.contract }} jobs are suspended: {{ $labels.code }}"
           description: "Check the outcome with the provider, then resolve the jobs."
+      - alert: FenceAwaitingSender
+        expr: max by (contract) (fence_work_suspended{code="awaiting_sender"}) > 0
+        for: 5m
+        labels:
+          severity: page
+        annotations:
+          summary: "Jobs of {{ $labels.contract }} are waiting for a worker that may still send"
+          description: "Run fence work show to see the worker, and stop it if it is stuck. Do not resolve the jobs while it is running."
       - alert: FenceWorkConflict
         expr: max by (contract, kind) (fence_work_conflicts) > 0
         labels:

@@ -12,6 +12,8 @@ select
   durable.worker.declarations,
   durable.worker.idle_until,
   durable.worker.drain_requested_at,
+  durable.worker.pooled,
+  durable.worker.overdue_jobs,
   durable.worker.stopped_at,
   (pg_catalog.clock_timestamp() - durable.worker.heartbeat_at) as since_heartbeat
 from durable.worker

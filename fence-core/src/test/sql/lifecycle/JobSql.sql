@@ -201,6 +201,8 @@ insert into durable.dispatch (
   deadline_at,
   retry_until,
   reconcile_at,
+  awaited_worker,
+  quiet_since,
   cancel_requested_at,
   rejected,
   effect,
@@ -237,6 +239,8 @@ select
   bound.deadline_at,
   bound.retry_until,
   bound.reconcile_at,
+  bound.awaited_worker,
+  bound.quiet_since,
   bound.cancel_requested_at,
   bound.rejected,
   cast(bound.effect as durable.effect),
@@ -342,6 +346,14 @@ from unnest(
     as timestamp with time zone[]
   ),
   cast(
+    :bound_awaited_worker
+    as uuid[]
+  ),
+  cast(
+    :bound_quiet_since
+    as timestamp with time zone[]
+  ),
+  cast(
     :bound_cancel_requested_at
     as timestamp with time zone[]
   ),
@@ -409,6 +421,8 @@ from unnest(
   deadline_at,
   retry_until,
   reconcile_at,
+  awaited_worker,
+  quiet_since,
   cancel_requested_at,
   rejected,
   effect,
@@ -874,6 +888,8 @@ set
   deadline_at = bound.deadline_at,
   retry_until = bound.retry_until,
   reconcile_at = bound.reconcile_at,
+  awaited_worker = bound.awaited_worker,
+  quiet_since = bound.quiet_since,
   cancel_requested_at = bound.cancel_requested_at,
   rejected = bound.rejected,
   effect = cast(bound.effect as durable.effect),
@@ -979,6 +995,14 @@ from unnest(
     as timestamp with time zone[]
   ),
   cast(
+    :bound_awaited_worker
+    as uuid[]
+  ),
+  cast(
+    :bound_quiet_since
+    as timestamp with time zone[]
+  ),
+  cast(
     :bound_cancel_requested_at
     as timestamp with time zone[]
   ),
@@ -1046,6 +1070,8 @@ from unnest(
   deadline_at,
   retry_until,
   reconcile_at,
+  awaited_worker,
+  quiet_since,
   cancel_requested_at,
   rejected,
   effect,

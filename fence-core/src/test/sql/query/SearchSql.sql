@@ -50,6 +50,7 @@ select
   job.ordering_key,
   job.blocked_by,
   job.reason,
+  job.awaited_worker,
   job.effect,
   job.code,
   job.attempt_code,
@@ -179,6 +180,23 @@ from (
         )
       end as blocked_by,
       durable.work_state.reason,
+      case
+        when durable.work_state.state = 'suspended' then (
+          select coalesce(
+            (
+              select durable.worker.display_name
+              from durable.worker
+              where durable.worker.worker_id = durable.dispatch.awaited_worker
+            ),
+            cast(durable.dispatch.awaited_worker as text)
+          )
+          from durable.dispatch
+          where (
+            durable.dispatch.scope_key = durable.work_state.scope_key
+            and durable.dispatch.work_id = durable.work_state.work_id
+          )
+        )
+      end as awaited_worker,
       durable.work_state.effect,
       durable.work_state.code,
       durable.work_state.attempt_code,
@@ -316,6 +334,7 @@ select
   job.ordering_key,
   job.blocked_by,
   job.reason,
+  job.awaited_worker,
   job.effect,
   job.code,
   job.attempt_code,
@@ -421,6 +440,23 @@ from (
         )
       end as blocked_by,
       durable.work_state.reason,
+      case
+        when durable.work_state.state = 'suspended' then (
+          select coalesce(
+            (
+              select durable.worker.display_name
+              from durable.worker
+              where durable.worker.worker_id = durable.dispatch.awaited_worker
+            ),
+            cast(durable.dispatch.awaited_worker as text)
+          )
+          from durable.dispatch
+          where (
+            durable.dispatch.scope_key = durable.work_state.scope_key
+            and durable.dispatch.work_id = durable.work_state.work_id
+          )
+        )
+      end as awaited_worker,
       durable.work_state.effect,
       durable.work_state.code,
       durable.work_state.attempt_code,
@@ -558,6 +594,7 @@ select
   job.ordering_key,
   job.blocked_by,
   job.reason,
+  job.awaited_worker,
   job.effect,
   job.code,
   job.attempt_code,
@@ -650,6 +687,23 @@ from (
         )
       end as blocked_by,
       durable.work_state.reason,
+      case
+        when durable.work_state.state = 'suspended' then (
+          select coalesce(
+            (
+              select durable.worker.display_name
+              from durable.worker
+              where durable.worker.worker_id = durable.dispatch.awaited_worker
+            ),
+            cast(durable.dispatch.awaited_worker as text)
+          )
+          from durable.dispatch
+          where (
+            durable.dispatch.scope_key = durable.work_state.scope_key
+            and durable.dispatch.work_id = durable.work_state.work_id
+          )
+        )
+      end as awaited_worker,
       durable.work_state.effect,
       durable.work_state.code,
       durable.work_state.attempt_code,
@@ -787,6 +841,7 @@ select
   job.ordering_key,
   job.blocked_by,
   job.reason,
+  job.awaited_worker,
   job.effect,
   job.code,
   job.attempt_code,
@@ -879,6 +934,23 @@ from (
         )
       end as blocked_by,
       durable.work_state.reason,
+      case
+        when durable.work_state.state = 'suspended' then (
+          select coalesce(
+            (
+              select durable.worker.display_name
+              from durable.worker
+              where durable.worker.worker_id = durable.dispatch.awaited_worker
+            ),
+            cast(durable.dispatch.awaited_worker as text)
+          )
+          from durable.dispatch
+          where (
+            durable.dispatch.scope_key = durable.work_state.scope_key
+            and durable.dispatch.work_id = durable.work_state.work_id
+          )
+        )
+      end as awaited_worker,
       durable.work_state.effect,
       durable.work_state.code,
       durable.work_state.attempt_code,
@@ -1016,6 +1088,7 @@ select
   job.ordering_key,
   job.blocked_by,
   job.reason,
+  job.awaited_worker,
   job.effect,
   job.code,
   job.attempt_code,
@@ -1109,6 +1182,23 @@ from (
         )
       end as blocked_by,
       durable.work_state.reason,
+      case
+        when durable.work_state.state = 'suspended' then (
+          select coalesce(
+            (
+              select durable.worker.display_name
+              from durable.worker
+              where durable.worker.worker_id = durable.dispatch.awaited_worker
+            ),
+            cast(durable.dispatch.awaited_worker as text)
+          )
+          from durable.dispatch
+          where (
+            durable.dispatch.scope_key = durable.work_state.scope_key
+            and durable.dispatch.work_id = durable.work_state.work_id
+          )
+        )
+      end as awaited_worker,
       durable.work_state.effect,
       durable.work_state.code,
       durable.work_state.attempt_code,
@@ -1246,6 +1336,7 @@ select
   job.ordering_key,
   job.blocked_by,
   job.reason,
+  job.awaited_worker,
   job.effect,
   job.code,
   job.attempt_code,
@@ -1338,6 +1429,23 @@ from (
         )
       end as blocked_by,
       durable.work_state.reason,
+      case
+        when durable.work_state.state = 'suspended' then (
+          select coalesce(
+            (
+              select durable.worker.display_name
+              from durable.worker
+              where durable.worker.worker_id = durable.dispatch.awaited_worker
+            ),
+            cast(durable.dispatch.awaited_worker as text)
+          )
+          from durable.dispatch
+          where (
+            durable.dispatch.scope_key = durable.work_state.scope_key
+            and durable.dispatch.work_id = durable.work_state.work_id
+          )
+        )
+      end as awaited_worker,
       durable.work_state.effect,
       durable.work_state.code,
       durable.work_state.attempt_code,
@@ -1475,6 +1583,7 @@ select
   job.ordering_key,
   job.blocked_by,
   job.reason,
+  job.awaited_worker,
   job.effect,
   job.code,
   job.attempt_code,
@@ -1564,6 +1673,23 @@ from (
         )
       end as blocked_by,
       durable.work_state.reason,
+      case
+        when durable.work_state.state = 'suspended' then (
+          select coalesce(
+            (
+              select durable.worker.display_name
+              from durable.worker
+              where durable.worker.worker_id = durable.dispatch.awaited_worker
+            ),
+            cast(durable.dispatch.awaited_worker as text)
+          )
+          from durable.dispatch
+          where (
+            durable.dispatch.scope_key = durable.work_state.scope_key
+            and durable.dispatch.work_id = durable.work_state.work_id
+          )
+        )
+      end as awaited_worker,
       durable.work_state.effect,
       durable.work_state.code,
       durable.work_state.attempt_code,
@@ -1701,6 +1827,7 @@ select
   job.ordering_key,
   job.blocked_by,
   job.reason,
+  job.awaited_worker,
   job.effect,
   job.code,
   job.attempt_code,
@@ -1812,6 +1939,23 @@ from (
         )
       end as blocked_by,
       durable.work_state.reason,
+      case
+        when durable.work_state.state = 'suspended' then (
+          select coalesce(
+            (
+              select durable.worker.display_name
+              from durable.worker
+              where durable.worker.worker_id = durable.dispatch.awaited_worker
+            ),
+            cast(durable.dispatch.awaited_worker as text)
+          )
+          from durable.dispatch
+          where (
+            durable.dispatch.scope_key = durable.work_state.scope_key
+            and durable.dispatch.work_id = durable.work_state.work_id
+          )
+        )
+      end as awaited_worker,
       durable.work_state.effect,
       durable.work_state.code,
       durable.work_state.attempt_code,
@@ -1949,6 +2093,7 @@ select
   job.ordering_key,
   job.blocked_by,
   job.reason,
+  job.awaited_worker,
   job.effect,
   job.code,
   job.attempt_code,
@@ -2044,6 +2189,23 @@ from (
         )
       end as blocked_by,
       durable.work_state.reason,
+      case
+        when durable.work_state.state = 'suspended' then (
+          select coalesce(
+            (
+              select durable.worker.display_name
+              from durable.worker
+              where durable.worker.worker_id = durable.dispatch.awaited_worker
+            ),
+            cast(durable.dispatch.awaited_worker as text)
+          )
+          from durable.dispatch
+          where (
+            durable.dispatch.scope_key = durable.work_state.scope_key
+            and durable.dispatch.work_id = durable.work_state.work_id
+          )
+        )
+      end as awaited_worker,
       durable.work_state.effect,
       durable.work_state.code,
       durable.work_state.attempt_code,
@@ -2181,6 +2343,7 @@ select
   job.ordering_key,
   job.blocked_by,
   job.reason,
+  job.awaited_worker,
   job.effect,
   job.code,
   job.attempt_code,
@@ -2273,6 +2436,23 @@ from (
         )
       end as blocked_by,
       durable.work_state.reason,
+      case
+        when durable.work_state.state = 'suspended' then (
+          select coalesce(
+            (
+              select durable.worker.display_name
+              from durable.worker
+              where durable.worker.worker_id = durable.dispatch.awaited_worker
+            ),
+            cast(durable.dispatch.awaited_worker as text)
+          )
+          from durable.dispatch
+          where (
+            durable.dispatch.scope_key = durable.work_state.scope_key
+            and durable.dispatch.work_id = durable.work_state.work_id
+          )
+        )
+      end as awaited_worker,
       durable.work_state.effect,
       durable.work_state.code,
       durable.work_state.attempt_code,
@@ -2410,6 +2590,7 @@ select
   job.ordering_key,
   job.blocked_by,
   job.reason,
+  job.awaited_worker,
   job.effect,
   job.code,
   job.attempt_code,
@@ -2577,6 +2758,23 @@ from (
         )
       end as blocked_by,
       durable.work_state.reason,
+      case
+        when durable.work_state.state = 'suspended' then (
+          select coalesce(
+            (
+              select durable.worker.display_name
+              from durable.worker
+              where durable.worker.worker_id = durable.dispatch.awaited_worker
+            ),
+            cast(durable.dispatch.awaited_worker as text)
+          )
+          from durable.dispatch
+          where (
+            durable.dispatch.scope_key = durable.work_state.scope_key
+            and durable.dispatch.work_id = durable.work_state.work_id
+          )
+        )
+      end as awaited_worker,
       durable.work_state.effect,
       durable.work_state.code,
       durable.work_state.attempt_code,
@@ -2714,6 +2912,7 @@ select
   job.ordering_key,
   job.blocked_by,
   job.reason,
+  job.awaited_worker,
   job.effect,
   job.code,
   job.attempt_code,
@@ -2824,6 +3023,23 @@ from (
         )
       end as blocked_by,
       durable.work_state.reason,
+      case
+        when durable.work_state.state = 'suspended' then (
+          select coalesce(
+            (
+              select durable.worker.display_name
+              from durable.worker
+              where durable.worker.worker_id = durable.dispatch.awaited_worker
+            ),
+            cast(durable.dispatch.awaited_worker as text)
+          )
+          from durable.dispatch
+          where (
+            durable.dispatch.scope_key = durable.work_state.scope_key
+            and durable.dispatch.work_id = durable.work_state.work_id
+          )
+        )
+      end as awaited_worker,
       durable.work_state.effect,
       durable.work_state.code,
       durable.work_state.attempt_code,
@@ -2961,6 +3177,7 @@ select
   job.ordering_key,
   job.blocked_by,
   job.reason,
+  job.awaited_worker,
   job.effect,
   job.code,
   job.attempt_code,
@@ -3053,6 +3270,23 @@ from (
         )
       end as blocked_by,
       durable.work_state.reason,
+      case
+        when durable.work_state.state = 'suspended' then (
+          select coalesce(
+            (
+              select durable.worker.display_name
+              from durable.worker
+              where durable.worker.worker_id = durable.dispatch.awaited_worker
+            ),
+            cast(durable.dispatch.awaited_worker as text)
+          )
+          from durable.dispatch
+          where (
+            durable.dispatch.scope_key = durable.work_state.scope_key
+            and durable.dispatch.work_id = durable.work_state.work_id
+          )
+        )
+      end as awaited_worker,
       durable.work_state.effect,
       durable.work_state.code,
       durable.work_state.attempt_code,

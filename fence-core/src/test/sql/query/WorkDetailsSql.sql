@@ -51,6 +51,7 @@ select
   job.ordering_key,
   job.blocked_by,
   job.reason,
+  job.awaited_worker,
   job.effect,
   job.code,
   job.attempt_code,
@@ -125,6 +126,23 @@ from
         )
       end as blocked_by,
       durable.work_state.reason,
+      case
+        when durable.work_state.state = 'suspended' then (
+          select coalesce(
+            (
+              select durable.worker.display_name
+              from durable.worker
+              where durable.worker.worker_id = durable.dispatch.awaited_worker
+            ),
+            cast(durable.dispatch.awaited_worker as text)
+          )
+          from durable.dispatch
+          where (
+            durable.dispatch.scope_key = durable.work_state.scope_key
+            and durable.dispatch.work_id = durable.work_state.work_id
+          )
+        )
+      end as awaited_worker,
       durable.work_state.effect,
       durable.work_state.code,
       durable.work_state.attempt_code,

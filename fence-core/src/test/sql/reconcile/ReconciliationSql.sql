@@ -1,3 +1,19 @@
+-- ReconciliationSql.ADMIT
+select admit_lookup.wait_seconds, admit_lookup.all_scopes
+from durable.admit_lookup(:contract_key, :scope_key, cast(:work_id as uuid))
+where (
+  select durable.store.epoch_no
+  from durable.store
+  where (
+    durable.store.store_id = cast(:store_id as uuid)
+    and durable.store.active_epoch = cast(:epoch as uuid)
+    and durable.store.schema_version >= 1
+    and durable.store.min_writer_version <= 1
+    and durable.store.min_reader_version <= durable.store.min_writer_version
+    and durable.store.min_writer_version <= durable.store.schema_version
+  )
+) is not null;
+
 -- ReconciliationSql.CLAIM[0]
 select
   pg_catalog.set_config('synchronous_commit', 'off', true),
@@ -19,7 +35,8 @@ select
   pg_catalog.set_config('jit', 'off', true);
 
 -- ReconciliationSql.CLAIM[1]: StoreSql.READ
--- ReconciliationSql.CLAIM[2]: ReconciliationSql.CLAIMED_WORK
+-- ReconciliationSql.CLAIM[2]: ReconciliationSql.ADMIT
+-- ReconciliationSql.CLAIM[3]: ReconciliationSql.CLAIMED_WORK
 
 -- ReconciliationSql.CLAIMED_WORK
 update durable.dispatch
@@ -63,6 +80,10 @@ from
         where durable.server.singleton
       )) is true)
       and ((candidate.reconcile_at <= pg_catalog.clock_timestamp()) is true)
+      and coalesce(
+        pg_catalog.current_setting('durable.lookup_admitted', true),
+        ''
+      ) = 'on'
     )
     for no key update skip locked
   ) as locked,
@@ -89,7 +110,9 @@ returning
   durable.dispatch.reference,
   durable.dispatch.attempt,
   durable.dispatch.reconcile_count,
-  durable.dispatch.revision;
+  durable.dispatch.revision,
+  durable.dispatch.lookup_until,
+  pg_catalog.clock_timestamp() as claimed_at;
 
 -- ReconciliationSql.DUE_WORK
 with recursive
@@ -180,6 +203,44 @@ from visited
 where visited.number > 0
 order by visited.number
 fetch next :limit rows only;
+
+-- ReconciliationSql.END_LOOKUP[0]
+select
+  pg_catalog.set_config('synchronous_commit', 'off', true),
+  pg_catalog.pg_advisory_xact_lock_shared(7521414230330205697),
+  pg_catalog.set_config(
+    'durable.scopes',
+    '{' || :scope_key || '}',
+    true
+  ),
+  pg_catalog.set_config('plan_cache_mode', 'force_generic_plan', true),
+  pg_catalog.set_config('enable_seqscan', 'off', true),
+  pg_catalog.set_config('enable_bitmapscan', 'off', true),
+  pg_catalog.set_config('enable_hashjoin', 'off', true),
+  pg_catalog.set_config('enable_mergejoin', 'off', true),
+  pg_catalog.set_config('enable_material', 'off', true),
+  pg_catalog.set_config('enable_memoize', 'off', true),
+  pg_catalog.set_config('max_parallel_workers_per_gather', '0', true),
+  pg_catalog.set_config('jit', 'off', true);
+
+-- ReconciliationSql.END_LOOKUP[1]
+update durable.dispatch
+set
+  lookup_until = null
+from (
+  select candidate.work_id
+  from durable.dispatch as candidate
+  where (
+    candidate.scope_key = :scope_key
+    and candidate.work_id = cast(:work_id as uuid)
+    and ((candidate.lookup_until = cast(:counts_until as timestamp with time zone)) is true)
+  )
+  for no key update skip locked
+) as locked
+where (
+  durable.dispatch.scope_key = :scope_key
+  and durable.dispatch.work_id = cast(:work_id as uuid)
+);
 
 -- ReconciliationSql.FIND[0]
 select

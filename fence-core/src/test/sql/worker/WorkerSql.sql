@@ -36,7 +36,9 @@ insert into durable.worker (
   reconcilers,
   declarations,
   heartbeat_interval,
-  idle_until
+  idle_until,
+  pooled,
+  overdue_jobs
 )
 select
   cast(:worker_id as uuid),
@@ -59,6 +61,16 @@ select
   case
     when :idle then (pg_catalog.clock_timestamp() + (:ttl_micros * interval '1 microsecond'))
     else null
+  end,
+  (pg_catalog.pg_backend_pid() <> :driver_pid),
+  case
+    when cardinality(cast(
+      :overdue
+      as uuid[]
+    )) > 0 then cast(
+      :overdue
+      as uuid[]
+    )
   end
 from durable.store
 where (
@@ -73,7 +85,9 @@ on conflict (worker_id)
 do update
 set
   heartbeat_at = pg_catalog.clock_timestamp(),
-  idle_until = excluded.idle_until
+  idle_until = excluded.idle_until,
+  pooled = excluded.pooled,
+  overdue_jobs = excluded.overdue_jobs
 returning (durable.worker.drain_requested_at is not null) as drain_requested;
 
 -- WorkerSql.WAKE_OTHERS[0]

@@ -15,6 +15,7 @@ public final class Evidence<R> {
   private enum Kind {
     APPLIED,
     NOT_APPLIED,
+    NOT_FOUND,
     REJECTED,
     UNKNOWN
   }
@@ -48,7 +49,24 @@ public final class Evidence<R> {
   }
 
   /**
-   * Reports that the effect did not occur and that no earlier attempt can still cause it.
+   * Reports that the provider has no record of the job. Only a reconciler can report this.
+   *
+   * <p>The library concludes that there was no effect only if the lookup began after no earlier
+   * request could still arrive (protocol section 7): each sender has reported back or is gone, and
+   * the contract's {@link WorkContract#notFoundDelay()} has passed since. Until then, it calls the
+   * reconciler again. This evidence never closes an operation that the provider has accepted.
+   *
+   * @param <R> the result type
+   * @return the evidence
+   */
+  public static <R> Evidence<R> notFound() {
+    return new Evidence<>(Kind.NOT_FOUND, null, null);
+  }
+
+  /**
+   * Reports that the effect did not occur and that no earlier attempt can still cause it, for
+   * example because the provider has voided the key. For an empty search result, a reconciler
+   * returns {@link #notFound} instead.
    *
    * @param <R> the result type
    * @return the evidence
@@ -105,6 +123,11 @@ public final class Evidence<R> {
   /** {@return whether the effect is known to have occurred} */
   public boolean isApplied() {
     return kind == Kind.APPLIED;
+  }
+
+  /** {@return whether the provider has no record of the job} */
+  public boolean isNotFound() {
+    return kind == Kind.NOT_FOUND;
   }
 
   /** {@return whether the outcome is still unknown} */

@@ -55,6 +55,7 @@ public final class WorkContract<P, R> {
     Duration timeout = Duration.ofHours(1);
     Duration lease = Duration.ofSeconds(30);
     Duration sendTimeLimit = Duration.ofSeconds(10);
+    Duration notFoundDelay = Duration.ofMinutes(5);
 
     boolean isolateCompletionCallbacks;
     Optional<Provider> provider = Optional.empty();
@@ -68,6 +69,7 @@ public final class WorkContract<P, R> {
       copy.timeout = timeout;
       copy.lease = lease;
       copy.sendTimeLimit = sendTimeLimit;
+      copy.notFoundDelay = notFoundDelay;
 
       copy.isolateCompletionCallbacks = isolateCompletionCallbacks;
       copy.provider = provider;
@@ -230,6 +232,22 @@ public final class WorkContract<P, R> {
   }
 
   /**
+   * Declares how long a request can take to become visible to the reconciler after its sender has
+   * given up (protocol section 7). {@link Evidence#notFound} proves nothing before then. Add the
+   * provider's longest processing time, the lag of its search and, unless the client resets its
+   * connections, two minutes of TCP retransmissions. The declaration of the reconciler's worker
+   * decides, so this also affects jobs that are already enqueued. Default: 5 minutes.
+   *
+   * @param delay 100 ms to 30 days
+   * @return a copy with this setting
+   * @throws FenceException DUR100 if the value is out of range
+   */
+  public WorkContract<P, R> notFoundDelay(Duration delay) {
+    between("notFoundDelay", delay, MIN_DURATION, Duration.ofDays(30));
+    return with(copy -> copy.notFoundDelay = delay);
+  }
+
+  /**
    * Gives each completion callback a transaction of its own, which lowers throughput. Use it if a
    * callback depends on transaction-local state or must release its locks promptly. The worker's
    * declaration decides, so this also affects jobs that are already enqueued. Default: callbacks
@@ -355,6 +373,11 @@ public final class WorkContract<P, R> {
   /** {@return how long a handoff authorizes a send} */
   public Duration sendTimeLimit() {
     return options.sendTimeLimit;
+  }
+
+  /** {@return how long a request can take to become visible to the reconciler} */
+  public Duration notFoundDelay() {
+    return options.notFoundDelay;
   }
 
   /** {@return whether each completion callback has a transaction of its own} */

@@ -13,7 +13,7 @@ import java.util.Optional;
  *
  * <pre>{@code
  * public Evidence<String> reconcile(Work<Charge, String> work, CancellationToken cancellation) {
- *   return payments.find(work.providerKey()).map(Evidence::applied).orElseGet(Evidence::unknown);
+ *   return payments.find(work.providerKey()).map(Evidence::applied).orElseGet(Evidence::notFound);
  * }
  * }</pre>
  *
@@ -48,7 +48,8 @@ public interface WorkReconciler<P, R> {
    * @param work the suspended job
    * @param cancellation canceled when the worker stops or the call exceeds the contract's lease
    *     duration
-   * @return the outcome at the provider, or {@link Evidence#unknown} to try again later
+   * @return the outcome at the provider, {@link Evidence#notFound} if it has no record of the job,
+   *     or {@link Evidence#unknown} to try again later
    * @throws Exception if the query fails; it is retried later
    */
   Evidence<R> reconcile(Work<P, R> work, CancellationToken cancellation) throws Exception;

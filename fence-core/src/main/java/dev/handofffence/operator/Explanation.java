@@ -74,7 +74,7 @@ public record Explanation(String text, Optional<Instant> until) {
           untimed(
               isResolved(work)
                   ? "Waiting for an operator to retry or cancel it"
-                  : work.suspendReason().orElseThrow().description());
+                  : describeSuspension(work));
       case SUCCEEDED -> untimed("Confirmed");
       case FAILED ->
           untimed(work.rejected() ? "Rejected by the provider" : "No further attempt is planned");
@@ -89,6 +89,15 @@ public record Explanation(String text, Optional<Instant> until) {
   private static boolean isResolved(WorkView work) {
     return !work.ambiguous()
         && work.suspendReason().orElseThrow().problem() == Problem.AMBIGUOUS_OUTCOME;
+  }
+
+  private static String describeSuspension(WorkView work) {
+    SuspendReason reason = work.suspendReason().orElseThrow();
+    return reason.description()
+        + work.awaitedWorker()
+            .filter(worker -> reason == SuspendReason.AWAITING_SENDER)
+            .map(worker -> ": " + worker)
+            .orElse("");
   }
 
   private static Explanation untimed(String text) {

@@ -12,6 +12,9 @@ public enum SuspendReason {
   MANUAL_RESOLUTION(Problem.AMBIGUOUS_OUTCOME),
   /** The job was pending, and its outcome did not arrive before the timeout. */
   AWAITING_OUTCOME(Problem.OUTCOME_PENDING),
+  /** The reconciler has found nothing, but {@link WorkView#awaitedWorker} may still send. */
+  AWAITING_SENDER(Problem.AMBIGUOUS_OUTCOME),
+
   /** Workers repeatedly failed to decode the payload. */
   CONTRACT_UNAVAILABLE(Problem.CONTRACT_UNAVAILABLE),
   /** The job's scope is disabled. */
@@ -37,6 +40,7 @@ public enum SuspendReason {
       case RECONCILIATION_REQUIRED -> "Ambiguous outcome, waiting for a reconciler or an operator";
       case MANUAL_RESOLUTION -> "Ambiguous outcome that must be resolved manually";
       case AWAITING_OUTCOME -> "The pending outcome did not arrive in time";
+      case AWAITING_SENDER -> "Not found at the provider, but a worker may still send";
       case CONTRACT_UNAVAILABLE -> "The payload could not be decoded";
       case SCOPE_DISABLED -> "The scope was disabled";
       case EPOCH_CHANGED -> "Waiting for release after an epoch rotation";

@@ -67,6 +67,12 @@ public interface WorkView {
   /** {@return the suspend reason, if the job is suspended} */
   Optional<SuspendReason> suspendReason();
 
+  /**
+   * {@return the name or else the ID of a worker that may still send a request of this suspended
+   * job} The worker has not reported its attempt, and has not been seen to be gone.
+   */
+  Optional<String> awaitedWorker();
+
   /** {@return whether the effect has happened} */
   Effect effect();
 

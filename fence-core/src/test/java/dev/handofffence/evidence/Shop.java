@@ -83,6 +83,12 @@ final class Shop implements AutoCloseable {
   /** Whether the executor of new workers has a reconciler. */
   boolean reconciles;
 
+  /** What the reconciler returns if the bank has no operation. */
+  volatile Evidence<String> ifAbsent = Evidence.notApplied();
+
+  /** Runs in each reconciler call, after the bank has answered. */
+  volatile Runnable afterLookup = () -> {};
+
   /** Whether the executor of new workers has a completion callback. */
   boolean handlesCompletion = true;
 
@@ -576,7 +582,9 @@ final class Shop implements AutoCloseable {
 
   /** Looks up the job's reference if it has one, and otherwise searches by its provider key. */
   private Evidence<String> lookUp(Work<String, String> work) {
-    return bank.search(work.providerKey()).stream()
+    List<Operation> found = bank.search(work.providerKey());
+    afterLookup.run();
+    return found.stream()
         .filter(
             each ->
                 work.reference()
@@ -584,6 +592,6 @@ final class Shop implements AutoCloseable {
                     .orElse(each.status != Bank.Status.DECLINED))
         .findFirst()
         .map(Shop::evidence)
-        .orElseGet(Evidence::notApplied);
+        .orElse(ifAbsent);
   }
 }

@@ -255,9 +255,10 @@ public final class StoreOperator implements WorkOperator {
 
   @Override
   public CommandResult resolve(WorkFilter filter, Evidence<?> evidence, AuditInfo audit) {
-    if (evidence.isUnknown()) {
+    if (evidence.isUnknown() || evidence.isNotFound()) {
       throw Arguments.invalid(
-          "evidence must be applied(), notApplied() or rejected(), but was unknown()");
+          "evidence must be applied(), notApplied() or rejected(), but was "
+              + (evidence.isUnknown() ? "unknown()" : "notFound()"));
     }
     EncodedResult result = EncodedResult.of(evidence, this::isJson);
     return new BulkCommand(context, audit)

@@ -46,6 +46,11 @@ public final class StoreConnection implements AutoCloseable {
   private int originalNetworkTimeout;
   private long lastUsedAt;
 
+  /** The key of the advisory lock that each session acquires, if any. */
+  private @Nullable Long sessionLock;
+
+  private boolean holdsSessionLock;
+
   public StoreConnection(DataSource source) {
     this(source, System::nanoTime);
   }
@@ -53,6 +58,16 @@ public final class StoreConnection implements AutoCloseable {
   StoreConnection(DataSource source, LongSupplier clock) {
     this.source = source;
     this.clock = clock;
+  }
+
+  /**
+   * Creates a connection whose sessions hold a shared advisory lock, unless they go through a
+   * pooler. PostgreSQL keeps the lock while the process is frozen, and releases it when it dies.
+   */
+  public static StoreConnection holdingLock(DataSource source, long key) {
+    StoreConnection connection = new StoreConnection(source);
+    connection.sessionLock = key;
+    return connection;
   }
 
   /**
@@ -198,6 +213,7 @@ public final class StoreConnection implements AutoCloseable {
       opened.setAutoCommit(true); // otherwise, reading the isolation level begins a transaction
       ConnectionModes.requireSupportedDriver(opened, StoreConnection::unsupported);
       ConnectionModes.requireReadCommitted(opened, StoreConnection::unsupported);
+      holdsSessionLock = sessionLock != null && SessionLockSql.lock(opened, sessionLock);
     } catch (SQLException | RuntimeException | Error e) {
       restoreAndClose(opened);
       throw e;
@@ -223,8 +239,22 @@ public final class StoreConnection implements AutoCloseable {
     }
   }
 
+  /** A session that keeps the lock must not return to the pool. */
+  private void releaseSessionLock(Connection current) {
+    if (holdsSessionLock && sessionLock != null) {
+      holdsSessionLock = false;
+      try {
+        current.setNetworkTimeout(Runnable::run, Math.toIntExact(VALIDATION_TIMEOUT.toMillis()));
+        SessionLockSql.unlock(current, sessionLock);
+      } catch (SQLException | RuntimeException e) {
+        abort(current);
+      }
+    }
+  }
+
   private void restoreAndClose(Connection current) {
     try (current) {
+      releaseSessionLock(current);
       current.setAutoCommit(wasAutoCommit);
       current.setNetworkTimeout(Runnable::run, originalNetworkTimeout);
     } catch (SQLException e) {

@@ -68,6 +68,17 @@ public sealed interface Cause {
   }
 
   /**
+   * A {@link Lookup} has found nothing, which does not yet prove that there was no effect.
+   *
+   * @param awaitedWorker a worker that may still send
+   * @param quietSince since when no worker is known to be sending
+   * @param provesFrom from when another lookup would be proof, if that is known
+   */
+  record Inconclusive(
+      @Nullable UUID awaitedWorker, @Nullable Instant quietSince, @Nullable Instant provesFrom)
+      implements Cause {}
+
+  /**
    * Nothing was reported, but the job may be out of date: a lease or a time limit has expired, a
    * failover was recorded or found to be lossless, or evidence has been waiting for the job.
    */

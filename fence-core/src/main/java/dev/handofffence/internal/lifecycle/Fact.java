@@ -88,6 +88,10 @@ public record Fact(
     return kind == expected;
   }
 
+  boolean isOfAttempt() {
+    return source == Source.WORKER;
+  }
+
   boolean isLoss() {
     return kind == Kind.LOST || kind == Kind.REPLAYED;
   }

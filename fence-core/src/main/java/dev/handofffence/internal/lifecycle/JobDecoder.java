@@ -85,6 +85,8 @@ final class JobDecoder {
     row.deadline = dispatch.get(DISPATCH.DEADLINE_AT);
     row.retryUntil = dispatch.get(DISPATCH.RETRY_UNTIL);
     row.reconcileAt = dispatch.get(DISPATCH.RECONCILE_AT);
+    row.awaitedWorker = dispatch.get(DISPATCH.AWAITED_WORKER);
+    row.quietSince = dispatch.get(DISPATCH.QUIET_SINCE);
     row.cancelRequestedAt = dispatch.get(DISPATCH.CANCEL_REQUESTED_AT);
     row.rejected = dispatch.get(DISPATCH.REJECTED);
     row.effect = Enums.of(Effect.class, dispatch.get(DISPATCH.EFFECT));

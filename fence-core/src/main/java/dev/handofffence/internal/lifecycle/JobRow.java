@@ -37,6 +37,8 @@ final class JobRow implements Cloneable {
   @Nullable Instant deadline;
   @Nullable Instant retryUntil;
   @Nullable Instant reconcileAt;
+  @Nullable UUID awaitedWorker;
+  @Nullable Instant quietSince;
   @Nullable Instant cancelRequestedAt;
   boolean rejected;
   @Nullable Instant finishedAt;

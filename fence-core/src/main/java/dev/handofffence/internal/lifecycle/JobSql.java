@@ -375,6 +375,8 @@ final class JobSql {
         .set(DISPATCH.DEADLINE_AT, c -> c.row.deadline)
         .set(DISPATCH.RETRY_UNTIL, c -> c.row.retryUntil)
         .set(DISPATCH.RECONCILE_AT, c -> c.row.reconcileAt)
+        .set(DISPATCH.AWAITED_WORKER, c -> c.row.awaitedWorker)
+        .set(DISPATCH.QUIET_SINCE, c -> c.row.quietSince)
         .set(DISPATCH.CANCEL_REQUESTED_AT, c -> c.row.cancelRequestedAt)
         .set(DISPATCH.REJECTED, c -> c.row.rejected)
         .setEnum(DISPATCH.EFFECT, c -> c.row.effect)

@@ -35,6 +35,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -250,6 +251,24 @@ final class Ledger {
             ? 0
             : Collections.min(openRequests, comparingInt(Fact::generation)).failover();
     return id > 0 ? OptionalInt.of(id) : OptionalInt.empty();
+  }
+
+  /** Returns the workers of the open attempts that have not reported back. */
+  List<UUID> silentSenders() {
+    return openRequests.stream()
+        .filter(request -> !request.isLoss() && lateReport(request.generation()).isEmpty())
+        .flatMap(request -> permit(request.generation()).stream())
+        .filter(Permit::hasAssumedReport)
+        .map(Permit::owner)
+        .toList();
+  }
+
+  boolean hasOpenAttempt() {
+    return openRequests.stream().anyMatch(request -> !request.isLoss());
+  }
+
+  List<Fact> openLosses() {
+    return openRequests.stream().filter(Fact::isLoss).toList();
   }
 
   /** Whether only a person may decide an unknown effect. */

@@ -21,9 +21,20 @@ record Permit(
     PermitState state,
     @Nullable Fact report) {
 
+  /** The codes of a claim that the store has ended while its attempt may be sending. */
+  static final String LEASE_EXPIRED = "lease_expired";
+
+  static final String SCOPE_DISABLED = "disable_scope";
+
   /** Whether the attempt can have called the provider, unless it reports otherwise. */
   boolean wasAbleToSend() {
     return handedOff || declaration.safety() == ProviderSafety.IDEMPOTENT;
+  }
+
+  /** Whether the claim was ended without a word from its worker. */
+  boolean hasAssumedReport() {
+    return report != null
+        && (LEASE_EXPIRED.equals(report.code()) || SCOPE_DISABLED.equals(report.code()));
   }
 
   Permit settled(Fact newReport) {

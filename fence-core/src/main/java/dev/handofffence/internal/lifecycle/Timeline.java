@@ -40,6 +40,15 @@ record Timeline(
     return failovers.stream().noneMatch(each -> each.id() == fact.failover() && each.lossless());
   }
 
+  /** Returns when the failover or rotation that caused a loss was recorded. */
+  @Nullable Instant noticedAt(Fact loss) {
+    return failovers.stream()
+        .filter(each -> each.id() == loss.failover())
+        .map(Failover::detectedAt)
+        .findAny()
+        .orElse(rotatedAt);
+  }
+
   Timeline assuming(int id, boolean lossless) {
     List<Failover> changed = new ArrayList<>(failovers);
     changed.replaceAll(

@@ -27,6 +27,7 @@ record WorkSnapshot(
     Optional<String> orderingKey,
     Optional<String> blockedBy,
     Optional<SuspendReason> suspendReason,
+    Optional<String> awaitedWorker,
     Effect effect,
     Optional<String> code,
     Optional<String> attemptCode,

@@ -5,6 +5,7 @@ import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.generated.Tables.WORK;
+import static dev.handofffence.generated.Tables.WORKER;
 import static dev.handofffence.generated.Tables.WORK_STATE;
 import static dev.handofffence.internal.query.OperatorSql.isSameJob;
 import static org.jooq.impl.DSL.coalesce;
@@ -98,6 +99,8 @@ public final class WorkViewSql {
   private static final Field<String> BLOCKED_BY =
       when(WORK_STATE.BLOCKED, keyOfBlockingJob()).as("blocked_by");
 
+  private static final Field<String> AWAITED_WORKER = awaitedWorker().as("awaited_worker");
+
   static final List<Field<?>> COLUMNS =
       List.of(
           WORK_STATE.WORK_ID,
@@ -116,6 +119,7 @@ public final class WorkViewSql {
           WORK_STATE.ORDERING_KEY,
           BLOCKED_BY,
           WORK_STATE.REASON,
+          AWAITED_WORKER,
           WORK_STATE.EFFECT,
           WORK_STATE.CODE,
           WORK_STATE.ATTEMPT_CODE,
@@ -190,6 +194,7 @@ public final class WorkViewSql {
         Optional.ofNullable(row.get(WORK_STATE.REASON))
             .filter(reason -> state == WorkState.SUSPENDED)
             .map(reason -> Enums.of(SuspendReason.class, reason)),
+        Optional.ofNullable(row.get(AWAITED_WORKER)),
         Enums.of(Effect.class, row.get(WORK_STATE.EFFECT)),
         Optional.ofNullable(row.get(WORK_STATE.CODE)),
         Optional.ofNullable(row.get(WORK_STATE.ATTEMPT_CODE)),
@@ -228,6 +233,20 @@ public final class WorkViewSql {
             .from(WORK)
             .where(WORK.SCOPE_KEY.eq(WORK_STATE.SCOPE_KEY))
             .and(WORK.WORK_ID.eq(nullif(first, WORK_STATE.WORK_ID))));
+  }
+
+  private static Field<String> awaitedWorker() {
+    Field<String> name =
+        field(
+            select(WORKER.DISPLAY_NAME)
+                .from(WORKER)
+                .where(WORKER.WORKER_ID.eq(DISPATCH.AWAITED_WORKER)));
+    return when(
+        WORK_STATE.STATE.eq(inline("suspended")),
+        field(
+            select(coalesce(name, DISPATCH.AWAITED_WORKER.cast(SQLDataType.CLOB)))
+                .from(DISPATCH)
+                .where(isSameJob(DISPATCH, WORK_STATE))));
   }
 
   private static <T> Field<T> fromLatestPermit(Field<T> column, Condition condition) {

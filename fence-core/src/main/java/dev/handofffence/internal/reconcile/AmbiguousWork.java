@@ -7,6 +7,7 @@ import static dev.handofffence.generated.Tables.WORK;
 
 import dev.handofffence.internal.sql.Headers;
 import dev.handofffence.internal.sql.Row;
+import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
@@ -72,6 +73,16 @@ public final class AmbiguousWork {
    */
   public long revision() {
     return row.get(DISPATCH.REVISION);
+  }
+
+  /** Returns the database time of the claim, which precedes the lookup. */
+  Instant claimedAt() {
+    return row.get(ReconciliationSql.CLAIMED_AT);
+  }
+
+  /** Returns until when the lookup counts against concurrency limits, if it does. */
+  Optional<Instant> countsUntil() {
+    return Optional.ofNullable(row.get(DISPATCH.LOOKUP_UNTIL));
   }
 
   public UUID providerKey() {

@@ -1,5 +1,6 @@
 package dev.handofffence.internal.reconcile;
 
+import static dev.handofffence.generated.Tables.ADMIT_LOOKUP;
 import static dev.handofffence.generated.Tables.CONTRACT;
 import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.DISPATCH_QUEUE;
@@ -96,7 +97,25 @@ final class ReconciliationSql {
    */
   static final Script FIND = Script.of(Statement.of(select(PlannerSql.USE_INDEXES)), DUE_WORK);
 
+  static final Param<Long> CONTRACT_KEY = param("contract_key", SQLDataType.BIGINT);
+  static final Param<Instant> COUNTS_UNTIL = param("counts_until", SQLDataType.INSTANT);
+  static final Field<Instant> CLAIMED_AT = SessionSettings.clock().as("claimed_at");
+
+  /** Returns a row if flow control delays the lookup. Must precede {@link #CLAIMED_WORK}. */
+  static final Statement ADMIT =
+      Statement.ofRows(
+          select(ADMIT_LOOKUP.fields())
+              .from(ADMIT_LOOKUP.call(CONTRACT_KEY, SCOPE_KEY, WORK_ID))
+              .where(StoreSql.epochNo().isNotNull()));
+
   static final Statement CLAIMED_WORK = claim();
+
+  /** Frees a lookup's place under the concurrency limits, unless the job is locked. */
+  static final Script END_LOOKUP =
+      Script.of(
+          OperatorSql.configure(
+              StoreSql.asyncCommit(), StoreSql.EPOCH_LOCK, StoreSql.setScope(SCOPE_KEY)),
+          endLookup());
 
   /**
    * Claims a job by postponing its next reconciliation, so that other workers no longer find the
@@ -111,6 +130,7 @@ final class ReconciliationSql {
               ServerSql.CHECK,
               StoreSql.setScope(SCOPE_KEY)),
           StoreSql.READ,
+          ADMIT,
           CLAIMED_WORK);
 
   private ReconciliationSql() {}
@@ -192,6 +212,23 @@ final class ReconciliationSql {
     return select(entry.fields()).from(contracts, lateral(entry)).orderBy(column(entry, order));
   }
 
+  private static Statement endLookup() {
+    Dispatch row = DISPATCH.as("candidate");
+    Table<?> locked =
+        select(row.WORK_ID)
+            .from(row)
+            .where(isBoundJob(row))
+            .and(Conditions.isTrue(row.LOOKUP_UNTIL.eq(COUNTS_UNTIL)))
+            .forNoKeyUpdate()
+            .skipLocked()
+            .asTable("locked");
+    return Statement.of(
+        update(DISPATCH)
+            .set(DISPATCH.LOOKUP_UNTIL, inline((Instant) null, SQLDataType.INSTANT))
+            .from(locked)
+            .where(isBoundJob(DISPATCH)));
+  }
+
   private static Statement claim() {
     Dispatch row = DISPATCH.as("candidate");
     Table<?> locked =
@@ -201,6 +238,7 @@ final class ReconciliationSql {
             .and(row.EPOCH_NO.eq(StoreSql.epochNo()))
             .and(Conditions.isTrue(row.FAILOVER_NO.eq(ServerSql.FAILOVER_NO)))
             .and(Conditions.isTrue(row.RECONCILE_AT.le(NOW))) // keeps the lookup on the primary key
+            .and(SessionSettings.customSetting("durable.lookup_admitted").eq(inline("on")))
             .forNoKeyUpdate()
             .skipLocked()
             .asTable("locked");
@@ -228,7 +266,9 @@ final class ReconciliationSql {
                 DISPATCH.REFERENCE,
                 DISPATCH.ATTEMPT,
                 DISPATCH.RECONCILE_COUNT,
-                DISPATCH.REVISION));
+                DISPATCH.REVISION,
+                DISPATCH.LOOKUP_UNTIL,
+                CLAIMED_AT));
   }
 
   /**

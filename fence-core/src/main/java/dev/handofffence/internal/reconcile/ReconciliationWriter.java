@@ -8,12 +8,16 @@ import dev.handofffence.internal.command.CommandSpec;
 import dev.handofffence.internal.command.CommandSql;
 import dev.handofffence.internal.command.EncodedResult;
 import dev.handofffence.internal.command.Report;
+import dev.handofffence.internal.jdbc.AutocommitConnection;
 import dev.handofffence.internal.jdbc.LockTimeouts;
+import dev.handofffence.internal.lifecycle.Cause;
 import dev.handofffence.internal.lifecycle.Fact;
 import dev.handofffence.internal.lifecycle.Job;
 import dev.handofffence.internal.lifecycle.JobKey;
 import dev.handofffence.internal.lifecycle.Jobs;
+import dev.handofffence.internal.lifecycle.Lookup;
 import dev.handofffence.internal.query.OperatorSql;
+import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Script;
@@ -24,19 +28,27 @@ import dev.handofffence.internal.store.StoreSql;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.WorkFilter;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Stores the evidence that a reconciler has returned. The evidence is processed and audited like an
  * operator command, but with the runtime role. Thread-safe.
  */
 public record ReconciliationWriter(StoreIdentity store, DataSource runtime) {
+
+  private static final Logger LOG = LoggerFactory.getLogger(ReconciliationWriter.class);
 
   private static final String ACTOR = "reconciler";
 
@@ -61,6 +73,10 @@ public record ReconciliationWriter(StoreIdentity store, DataSource runtime) {
    */
   public <R> CommandResult record(
       AmbiguousWork work, WorkContract<?, R> contract, Evidence<R> evidence) {
+    if (evidence.isNotFound()) {
+      return withLockedJob(work, (transaction, job) -> notFound(transaction, job, work, contract))
+          .orElseGet(ReconciliationWriter::unchanged);
+    }
     EncodedResult encoded = EncodedResult.of(evidence, contract.resultCodec());
     String operation = evidence.reference().or(work::reference).orElse(null);
     Report report =
@@ -71,16 +87,9 @@ public record ReconciliationWriter(StoreIdentity store, DataSource runtime) {
       return CommandResult.of(finishes(work, report) ? 1 : 0, Map.of());
     }
     String finding = evidence.isApplied() ? "happened" : "did not happen";
-    AuditInfo audit =
-        AuditInfo.reason("The reconciler confirmed that the effect " + finding)
-            .actor(ACTOR)
-            .commandId(ACTOR + ":" + work.revision());
-    CommandSpec spec =
-        CommandSpec.resolve(
-            Fact.Source.RECONCILER, WorkFilter.byId(work.workId()), evidence, encoded);
-    Map<UUID, OptionalLong> job = Map.of(work.workId(), OptionalLong.of(work.revision()));
     CommandResult result =
-        new CommandBatch(spec, spec.toCommand(store, audit), work.scope(), job).execute(runtime);
+        resolution(work, evidence, encoded, "The reconciler confirmed that the effect " + finding)
+            .execute(runtime);
     boolean hasChanged = !Collections.disjoint(result.refused().keySet(), JOB_CHANGED);
     if (evidence.isApplied() && hasChanged && finishes(work, report)) {
       return CommandResult.of(1, Map.of());
@@ -88,8 +97,77 @@ public record ReconciliationWriter(StoreIdentity store, DataSource runtime) {
     return result;
   }
 
+  /** Frees the place that a finished lookup has under the provider's concurrency limits. */
+  public void endLookup(AmbiguousWork work) {
+    work.countsUntil()
+        .map(until -> binds(work).set(ReconciliationSql.COUNTS_UNTIL, until))
+        .ifPresent(
+            binds ->
+                AutocommitConnection.with(
+                    runtime,
+                    "Ending a lookup",
+                    c -> RoundTrip.execute(c, ReconciliationSql.END_LOOKUP, binds)));
+  }
+
+  private CommandBatch resolution(
+      AmbiguousWork work, Evidence<?> evidence, @Nullable EncodedResult result, String reason) {
+    AuditInfo audit =
+        AuditInfo.reason(reason).actor(ACTOR).commandId(ACTOR + ":" + work.revision());
+    CommandSpec spec =
+        CommandSpec.resolve(
+            Fact.Source.RECONCILER, WorkFilter.byId(work.workId()), evidence, result);
+    Map<UUID, OptionalLong> job = Map.of(work.workId(), OptionalLong.of(work.revision()));
+    return new CommandBatch(spec, spec.toCommand(store, audit), work.scope(), job);
+  }
+
+  /** The job is locked before its senders are read, so none of them can report in between. */
+  private CommandResult notFound(
+      Connection transaction, Job job, AmbiguousWork work, WorkContract<?, ?> contract)
+      throws SQLException {
+    if (job.revision() != work.revision()) {
+      return unchanged();
+    }
+    List<Lookup.LiveWorker> workers =
+        RoundTrip.query(transaction, LiveWorkersSql.QUERY, binds(work)).map(LiveWorkersSql::worker);
+    Cause cause =
+        new Lookup(work.claimedAt(), contract.sendTimeLimit(), contract.notFoundDelay(), workers)
+            .causeFor(job);
+    if (cause instanceof Cause.Inconclusive lookup) {
+      Jobs.apply(transaction, job, lookup);
+      if (lookup.awaitedWorker() != null) {
+        LOG.warn(
+            "Job {} was not found at the provider, and waits for worker {}, which may still send",
+            job.id(),
+            lookup.awaitedWorker());
+      }
+      return unchanged();
+    }
+    String reason = "The reconciler found nothing, and no earlier request can still arrive";
+    return resolution(work, Evidence.notApplied(), null, reason)
+        .execute(transaction, new RoundTrip());
+  }
+
+  private static CommandResult unchanged() {
+    return CommandResult.of(0, Map.of());
+  }
+
+  private static Binds binds(AmbiguousWork work) {
+    return OperatorSql.binds(work.scope()).set(OperatorSql.WORK_ID, work.workId());
+  }
+
   /** Records a report, and returns whether that finished the job. */
   private boolean finishes(AmbiguousWork work, Report report) {
+    return withLockedJob(work, (transaction, job) -> report.apply(transaction, job).finishesJob())
+        .orElse(false);
+  }
+
+  @FunctionalInterface
+  private interface JobAction<T> {
+    T apply(Connection transaction, Job job) throws SQLException;
+  }
+
+  /** Runs an action in a new transaction. Returns empty if the job no longer exists. */
+  private <T> Optional<T> withLockedJob(AmbiguousWork work, JobAction<T> action) {
     Script begin = CommandSql.BEGIN.then(CommandSql.LOCK_SCOPE).then(Script.of(StoreSql.READ));
     return LockTimeouts.inTransaction(
         runtime,
@@ -99,7 +177,9 @@ public record ReconciliationWriter(StoreIdentity store, DataSource runtime) {
           StoreCheck.verify(StoreSql.store(results.of(StoreSql.READ)), store);
           Optional<Job> job =
               Jobs.lock(transaction, JobKey.of(ScopeKey.of(work.scope()), work.workId()));
-          return job.isPresent() && report.apply(transaction, job.get()).finishesJob();
+          return job.isPresent()
+              ? Optional.of(action.apply(transaction, job.get()))
+              : Optional.empty();
         });
   }
 }

@@ -1,5 +1,6 @@
 package dev.handofffence.internal.reconcile;
 
+import static dev.handofffence.generated.Tables.ADMIT_LOOKUP;
 import static dev.handofffence.generated.Tables.DISPATCH_QUEUE;
 import static dev.handofffence.internal.query.OperatorSql.ROW_LIMIT;
 import static dev.handofffence.internal.query.OperatorSql.SCOPE_KEY;
@@ -16,7 +17,9 @@ import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.internal.store.StoreSql;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.IntStream;
@@ -29,9 +32,20 @@ public final class Reconciliations {
 
   private static final long INITIAL_CURSOR = Long.MIN_VALUE;
 
+  private static final long ALL_SCOPES = 0;
+
+  /** A longer wait is checked again after this time, because an operator may have ended it. */
+  private static final double MAX_DELAY_SECONDS = 5;
+
   private final StoreIdentity store;
   private final List<ContractId> contracts;
   private long lastScope = INITIAL_CURSOR;
+
+  /** The {@link System#nanoTime} until which flow control delays lookups. */
+  private final Map<Delayed, Long> delays = new HashMap<>();
+
+  /** The lookups of a contract in one scope, or in {@link #ALL_SCOPES}. */
+  private record Delayed(long contractKey, long scopeKey) {}
 
   /**
    * Creates a poller that starts at the first scope.
@@ -101,16 +115,44 @@ public final class Reconciliations {
   /**
    * Claims a job in one round trip on an autocommit connection.
    *
-   * @return empty if the job is locked or no longer due
+   * @return empty if the job is locked, no longer due or delayed by flow control
    * @throws dev.handofffence.internal.jdbc.UnusableStoreException if the store or epoch has changed
    */
   public Optional<AmbiguousWork> claim(Connection runtime, Due due) throws SQLException {
+    if (isDelayed(due.contractKey(), ALL_SCOPES) || isDelayed(due.contractKey(), due.scopeKey())) {
+      return Optional.empty();
+    }
     Binds binds =
-        StoreSql.bind(new Binds(), store).set(SCOPE_KEY, due.scopeKey()).set(WORK_ID, due.workId());
+        StoreSql.bind(new Binds(), store)
+            .set(ReconciliationSql.CONTRACT_KEY, due.contractKey())
+            .set(SCOPE_KEY, due.scopeKey())
+            .set(WORK_ID, due.workId());
     Results results = RoundTrip.execute(runtime, ReconciliationSql.CLAIM, binds);
     StoreCheck.require(StoreSql.store(results.of(StoreSql.READ)), store);
+    for (Row wait : results.of(ReconciliationSql.ADMIT)) {
+      long scope = wait.get(ADMIT_LOOKUP.ALL_SCOPES) ? ALL_SCOPES : due.scopeKey();
+      double seconds = Math.min(MAX_DELAY_SECONDS, wait.get(ADMIT_LOOKUP.WAIT_SECONDS));
+      delays.put(new Delayed(due.contractKey(), scope), System.nanoTime() + (long) (seconds * 1e9));
+    }
     return results.of(ReconciliationSql.CLAIMED_WORK).stream()
         .map(row -> new AmbiguousWork(due.workId(), row))
         .findAny();
+  }
+
+  private boolean isDelayed(long contractKey, long scopeKey) {
+    Long until = delays.get(new Delayed(contractKey, scopeKey));
+    return until != null && until - System.nanoTime() > 0;
+  }
+
+  /**
+   * Returns the time until flow control may admit a lookup that it has delayed, or {@link
+   * Long#MAX_VALUE} if there is none. Forgets the delays that have ended.
+   */
+  public long nanosUntilAdmission() {
+    long now = System.nanoTime();
+    long shortest =
+        delays.values().stream().mapToLong(until -> until - now).min().orElse(Long.MAX_VALUE);
+    delays.values().removeIf(until -> until - now <= 0);
+    return Math.max(0, shortest);
   }
 }

@@ -2,6 +2,7 @@ package dev.handofffence.internal.worker;
 
 import dev.handofffence.internal.jdbc.SqlFunction;
 import dev.handofffence.internal.jdbc.StoreConnection;
+import dev.handofffence.internal.store.ScopeKey;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
@@ -29,8 +30,9 @@ final class Connections {
 
   Connections(WorkerConfig config) {
     this.runtime = config.runtimeDataSource();
-    this.main = new StoreConnection(runtime);
-    this.heartbeat = new StoreConnection(runtime);
+    long key = ScopeKey.of("worker " + config.workerId()); // as in durable.has_session()
+    this.main = StoreConnection.holdingLock(runtime, key);
+    this.heartbeat = StoreConnection.holdingLock(runtime, key);
     this.borrowed = new StoreConnection(runtime);
     this.dispatcher =
         config.dispatcherDataSource() == runtime

@@ -9,6 +9,7 @@ import dev.handofffence.WorkContract;
 import dev.handofffence.WorkReconciler;
 import dev.handofffence.WorkState;
 import dev.handofffence.internal.log.ApplicationError;
+import dev.handofffence.internal.log.Failures;
 import dev.handofffence.internal.log.JobEvent;
 import dev.handofffence.internal.reconcile.AmbiguousWork;
 import dev.handofffence.internal.reconcile.ReconciliationWriter;
@@ -80,9 +81,22 @@ final class ReconcilerCall<P, R> {
         engine.stats().reconcilerCalls.incrementAndGet();
         reporter.withMdc(() -> reconcile(cancellation));
       } finally {
+        endLookup();
         releaseSlot();
       }
     }
+  }
+
+  private void endLookup() {
+    try {
+      writer().endLookup(work);
+    } catch (RuntimeException | Error e) { // the lookup stops counting after a lease duration
+      LOG.info("Job {}: failed to end the lookup: {}", work.workId(), Failures.describe(e));
+    }
+  }
+
+  private ReconciliationWriter writer() {
+    return new ReconciliationWriter(config.store(), config.runtimeDataSource());
   }
 
   private void releaseSlot() {
@@ -123,8 +137,7 @@ final class ReconcilerCall<P, R> {
   }
 
   private void record(Evidence<R> evidence) {
-    var writer = new ReconciliationWriter(config.store(), config.runtimeDataSource());
-    var result = writer.record(work, contract, evidence);
+    var result = writer().record(work, contract, evidence);
     Set<Problem> refused = result.refused().keySet();
     if (result.changed() > 0) {
       engine.stats().reconciled.incrementAndGet();

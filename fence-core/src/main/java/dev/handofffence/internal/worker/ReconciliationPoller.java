@@ -64,7 +64,7 @@ final class ReconciliationPoller {
     if (startDue(engine.connections().forSharedPolls(), MAX_JOBS_PER_ITERATION, mayContinue) > 0) {
       pollBackoff.reset();
     }
-    return pollBackoff.next();
+    return Math.min(pollBackoff.next(), reconciliations.nanosUntilAdmission());
   }
 
   /**

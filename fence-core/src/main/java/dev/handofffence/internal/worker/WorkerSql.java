@@ -2,6 +2,7 @@ package dev.handofffence.internal.worker;
 
 import static dev.handofffence.generated.Tables.STORE;
 import static dev.handofffence.generated.Tables.WORKER;
+import static org.jooq.impl.DSL.cardinality;
 import static org.jooq.impl.DSL.excluded;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
@@ -13,6 +14,7 @@ import static org.jooq.impl.DSL.when;
 
 import dev.handofffence.WorkContract;
 import dev.handofffence.generated.tables.records.StoreRecord;
+import dev.handofffence.internal.jdbc.SessionLockSql;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.InsertSelect;
 import dev.handofffence.internal.sql.Results;
@@ -30,6 +32,7 @@ import dev.handofffence.internal.store.WakeSql;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Instant;
+import java.util.List;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.jooq.Field;
@@ -54,6 +57,7 @@ final class WorkerSql {
   private static final Param<String[]> DECLARATIONS =
       param("declarations", SQLDataType.VARCHAR.array());
   private static final Param<Long> INTERVAL = param("interval_micros", SQLDataType.BIGINT);
+  private static final Param<UUID[]> OVERDUE = param("overdue", SQLDataType.UUID.array());
   private static final Param<Long> TTL = param("ttl_micros", SQLDataType.BIGINT);
 
   private static final Field<Instant> NOW = SessionSettings.clock();
@@ -102,15 +106,18 @@ final class WorkerSql {
    *
    * @param idle whether enqueues should notify this worker of new jobs
    * @param wasIdle the previous value of {@code idle}
+   * @param overdue the jobs whose attempts have outlived their lease
    */
   static HeartbeatResult sendHeartbeat(
       Connection connection,
       ServerMonitor server,
       WorkerConfig config,
       boolean idle,
-      boolean wasIdle)
+      boolean wasIdle,
+      List<UUID> overdue)
       throws SQLException {
-    RoundTrip roundTrip = beginServerCheck().add(HEARTBEAT, binds(config).set(IDLE, idle));
+    Binds state = binds(config).set(IDLE, idle).set(OVERDUE, overdue.toArray(UUID[]::new));
+    RoundTrip roundTrip = beginServerCheck().add(HEARTBEAT, SessionLockSql.bind(state, connection));
     if (wasIdle && !idle) {
       roundTrip.add(WAKE_OTHERS, binds(config));
     }
@@ -177,11 +184,15 @@ final class WorkerSql {
             .set(WORKER.DECLARATIONS, DECLARATIONS)
             .set(WORKER.HEARTBEAT_INTERVAL, Times.ofMicros(INTERVAL))
             .set(WORKER.IDLE_UNTIL, when(IDLE, Times.plusMicros(NOW, TTL)).otherwise(NOT_IDLE))
+            .set(WORKER.POOLED, SessionLockSql.IS_POOLED)
+            .set(WORKER.OVERDUE_JOBS, when(cardinality(OVERDUE).gt(inline(0)), OVERDUE))
             .build(insertInto(WORKER), select -> select.from(STORE).where(StoreSql.IS_USABLE))
             .onConflict(WORKER.WORKER_ID)
             .doUpdate()
             .set(WORKER.HEARTBEAT_AT, NOW)
             .set(WORKER.IDLE_UNTIL, excluded(WORKER.IDLE_UNTIL))
+            .set(WORKER.POOLED, excluded(WORKER.POOLED))
+            .set(WORKER.OVERDUE_JOBS, excluded(WORKER.OVERDUE_JOBS))
             .returning(DRAIN_REQUESTED));
   }
 

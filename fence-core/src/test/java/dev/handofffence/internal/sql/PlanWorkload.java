@@ -70,6 +70,7 @@ final class PlanWorkload {
   private static final AuditInfo AUDIT = AuditInfo.reason("test");
   private static final WorkExit<String> PAID = WorkExit.succeeded("paid");
 
+  private volatile boolean lookupFinds = true;
   private final DurableDatabase database;
   private final PlanRecorder recorder;
   private final DataSource runtime;
@@ -258,8 +259,11 @@ final class PlanWorkload {
                         })),
                 1)
             .get(0);
-    change(ambiguous.workId(), "reconcile_at = now()");
-    runDue();
+    for (boolean isFound : List.of(false, true)) {
+      lookupFinds = isFound;
+      change(ambiguous.workId(), "reconcile_at = now()");
+      runDue();
+    }
     operator.details(ambiguous);
     operator.content(ambiguous);
     operator.errors(ambiguous);
@@ -573,7 +577,7 @@ final class PlanWorkload {
 
     @Override
     public Evidence<String> reconcile(Work<String, String> work, CancellationToken cancellation) {
-      return Evidence.applied("paid");
+      return lookupFinds ? Evidence.applied("paid") : Evidence.notFound();
     }
 
     @Override

@@ -16,7 +16,7 @@ final class Rails {
    * connections.
    */
   static final String POOLED_TESTS =
-      "HandoffCallTest,HandoffOutcomeTest,RefusalOrderTest,SqlStateTest,JobIdentityTest,"
+      "AwaitedWorkerTest,HandoffCallTest,HandoffOutcomeTest,RefusalOrderTest,SqlStateTest,JobIdentityTest,"
           + "RunOnceExitTest,RunOnceFenceTest,RunOnceTest,RunOnceTokenTest,ClaimRaceTest,StoppedRunTest,"
           + "ConnectionLossTest,ContractTest,TransitionTest,OutcomeRecordingTest,OverdueTest,ShopTest,"
           + "EntryAgreementTest,SendRaceTest,"

@@ -140,6 +140,8 @@ final class Output {
           work.effect() == Effect.NO
               ? "the effect did not happen; cancel the job or run: " + retry(work)
               : resolve(work);
+      case AWAITING_SENDER ->
+          "wait for worker " + work.awaitedWorker().orElse("") + ", or stop it if it is stuck";
       case CONTRACT_UNAVAILABLE ->
           "deploy a version that can decode the payload, then run: " + retry(work);
       case EPOCH_CHANGED -> "fence epoch release --restored --reason \"...\"";

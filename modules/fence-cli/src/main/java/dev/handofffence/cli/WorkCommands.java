@@ -136,7 +136,7 @@ final class WorkCommands {
           work.status(),
           explanation.text(),
           explanation.until(),
-          running.flatMap(PermitView::worker),
+          running.flatMap(PermitView::worker).or(work::awaitedWorker),
           running.map(PermitView::grantedAt),
           work.providerKey(),
           details.reference(),

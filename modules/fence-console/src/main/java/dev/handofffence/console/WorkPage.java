@@ -374,6 +374,7 @@ final class WorkPage {
     work.dueAt()
         .filter(due -> work.state() == WorkState.READY)
         .ifPresent(due -> add(entries, "Due", Labels.timestamp(due)));
+    work.awaitedWorker().ifPresent(worker -> add(entries, "May still be sent by", worker));
     work.repeatUntil()
         .ifPresent(end -> add(entries, "Safe to repeat until", Labels.timestamp(end)));
     work.deadline().ifPresent(deadline -> add(entries, "Deadline", Labels.timestamp(deadline)));

@@ -25,6 +25,11 @@ final class Shop implements AutoCloseable {
     queue = WorkQueue.of(database);
   }
 
+  /** Returns a JDBC URL with the credentials, for another process. */
+  String url() {
+    return server.superuserUrl().replaceFirst("/[^/?]*[?]", "/" + name + "?");
+  }
+
   void authorize(String order) {
     db.execute("INSERT INTO orders VALUES (?)", order);
   }

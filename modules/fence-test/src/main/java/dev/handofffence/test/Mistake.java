@@ -63,8 +63,8 @@ enum Mistake {
   REPEATED_EFFECT(
       "The provider applied more effects than the contract allows.",
       "PROVIDER_KEYED requires a provider that deduplicates by key. With "
-          + "RECONCILE_BEFORE_RETRY, return notApplied only if no earlier call can still take "
-          + "effect. Otherwise use MANUAL_RESOLUTION."),
+          + "RECONCILE_BEFORE_RETRY, return notFound instead of notApplied if the provider has no "
+          + "record. Otherwise use MANUAL_RESOLUTION."),
   WRONG_FINAL_STATE(
       "The job failed or was canceled, but the provider applied its effect.",
       "Report no effect only if no attempt can have sent the request."),

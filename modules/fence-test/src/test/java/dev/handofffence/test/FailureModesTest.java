@@ -182,6 +182,15 @@ final class FailureModesTest {
   }
 
   @Test
+  void executorWithTheReconcilerOfTheGuides_passes() {
+    ReconcilingExecutor executor =
+        new ReconcilingExecutor(
+            work -> work.handOff(tx -> true).thenSend(bank::call),
+            key -> bank.effects().contains(key) ? Evidence.applied("ch_1") : Evidence.notFound());
+    assertThatCode(() -> verifyFailureModes(executor)).doesNotThrowAnyException();
+  }
+
+  @Test
   void reconcilerThatAlwaysReportsNotApplied_isDetected() {
     ReconcilingExecutor executor =
         new ReconcilingExecutor(

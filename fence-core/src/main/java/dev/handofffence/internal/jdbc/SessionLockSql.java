@@ -1,0 +1,61 @@
+package dev.handofffence.internal.jdbc;
+
+import static org.jooq.impl.DSL.condition;
+import static org.jooq.impl.DSL.field;
+import static org.jooq.impl.DSL.param;
+import static org.jooq.impl.DSL.select;
+
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.RoundTrip;
+import dev.handofffence.internal.sql.SessionSettings;
+import dev.handofffence.internal.sql.Statement;
+import java.sql.Connection;
+import java.sql.SQLException;
+import org.jooq.Field;
+import org.jooq.Param;
+import org.jooq.impl.SQLDataType;
+import org.postgresql.PGConnection;
+
+/**
+ * A shared advisory lock that lasts as long as a database session. It blocks nobody; it shows that
+ * its holder is still connected.
+ */
+public final class SessionLockSql {
+
+  private static final Param<Long> KEY = param("key", SQLDataType.BIGINT);
+  private static final Param<Integer> DRIVER_PID = param("driver_pid", SQLDataType.INTEGER);
+
+  /** A pooler gives the driver a process ID of its own making. Requires {@link #bind}. */
+  public static final Field<Boolean> IS_POOLED =
+      field(SessionSettings.function("pg_backend_pid", SQLDataType.INTEGER).ne(DRIVER_PID));
+
+  /** Behind a pooler, the lock would stay with a session that other clients use. */
+  private static final Statement LOCK =
+      Statement.ofRows(
+          select(
+                  SessionSettings.function("pg_try_advisory_lock_shared", SQLDataType.BOOLEAN, KEY)
+                      .as("locked"))
+              .where(condition(IS_POOLED).not()));
+
+  private static final Statement UNLOCK =
+      Statement.ofRows(
+          select(
+              SessionSettings.function("pg_advisory_unlock_shared", SQLDataType.BOOLEAN, KEY)
+                  .as("unlocked")));
+
+  private SessionLockSql() {}
+
+  public static Binds bind(Binds binds, Connection connection) throws SQLException {
+    return binds.set(DRIVER_PID, connection.unwrap(PGConnection.class).getBackendPID());
+  }
+
+  /** Returns false, without locking, if the connection goes through a pooler. */
+  static boolean lock(Connection connection, long key) throws SQLException {
+    return !RoundTrip.query(connection, LOCK, bind(new Binds().set(KEY, key), connection))
+        .isEmpty();
+  }
+
+  static void unlock(Connection connection, long key) throws SQLException {
+    RoundTrip.query(connection, UNLOCK, new Binds().set(KEY, key));
+  }
+}

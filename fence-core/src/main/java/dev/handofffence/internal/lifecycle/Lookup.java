@@ -1,0 +1,84 @@
+package dev.handofffence.internal.lifecycle;
+
+import static dev.handofffence.internal.lifecycle.Instants.latest;
+import static java.util.Objects.requireNonNullElse;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A reconciler's lookup that has found nothing (protocol section 7). It proves that there was no
+ * effect only if it began after every open request could no longer arrive.
+ *
+ * @param beganAt a database time before the reconciler was called
+ * @param sendTimeLimit the limit that the reconciler's worker declares
+ * @param delay how long a request can take to become visible to a lookup
+ * @param workers the live workers that have claimed the job, as seen while the job is locked
+ */
+public record Lookup(
+    Instant beganAt, Duration sendTimeLimit, Duration delay, List<LiveWorker> workers) {
+
+  /**
+   * A worker that still has a database session.
+   *
+   * @param heartbeatAt its last heartbeat; null if it sends none
+   * @param isOverdue whether that heartbeat lists the job as running without a lease
+   */
+  public record LiveWorker(UUID id, @Nullable Instant heartbeatAt, boolean isOverdue) {}
+
+  /** Returns what the lookup means for a suspended job that has not changed since it began. */
+  public Cause causeFor(Job job) {
+    Ledger ledger = job.ledger();
+    for (LiveWorker worker : workers) {
+      if (mayStillSend(worker, job, ledger)) {
+        return new Cause.Inconclusive(worker.id, null, null);
+      }
+    }
+    // A sender counts as gone from when it is first seen to be. Lost attempts have no known sender.
+    Instant quietSince = job.row.quietSince;
+    if (quietSince == null && (job.row.awaitedWorker != null || ledger.hasOpenAttempt())) {
+      quietSince = job.now();
+    }
+    if (ledger.openOperation().isPresent()) {
+      return new Cause.Inconclusive(null, quietSince, null);
+    }
+    Instant provesFrom = latest(endOfTimeLimits(job, ledger), quietSince).plus(delay);
+    return beganAt.isBefore(provesFrom)
+        ? new Cause.Inconclusive(null, quietSince, provesFrom)
+        : new Cause.Resolved(
+            Fact.reported(Fact.Kind.ABSENT, Fact.Source.RECONCILER, null, null, null));
+  }
+
+  /**
+   * A live worker may never report: it has given up writing its report, or a failover has lost the
+   * report. Its heartbeat then shows that the attempt is over, once the lease must have ended.
+   */
+  private static boolean mayStillSend(LiveWorker worker, Job job, Ledger ledger) {
+    if (!ledger.silentSenders().contains(worker.id)) {
+      return worker.isOverdue && !ledger.openLosses().isEmpty();
+    }
+    Instant leaseEnd = suspendedAt(job).plus(job.policy().lease());
+    return worker.isOverdue || worker.heartbeatAt == null || !worker.heartbeatAt.isAfter(leaseEnd);
+  }
+
+  /**
+   * Returns when the last open request without a report was refused by its send check at the
+   * latest. The sender may have declared a longer time limit, but no check passes after its lease.
+   */
+  private Instant endOfTimeLimits(Job job, Ledger ledger) {
+    Instant lastClaimEnd = ledger.silentSenders().isEmpty() ? Instant.EPOCH : suspendedAt(job);
+    for (Fact loss : ledger.openLosses()) {
+      Instant noticedAt = requireNonNullElse(job.timeline().noticedAt(loss), job.now());
+      lastClaimEnd = latest(lastClaimEnd, noticedAt);
+    }
+    return latest(lastClaimEnd.plus(sendTimeLimit), lastClaimEnd.plus(job.policy().lease()));
+  }
+
+  /** Every claim of the job had ended by this time. */
+  private static Instant suspendedAt(Job job) {
+    return job.row.dueAt;
+  }
+}

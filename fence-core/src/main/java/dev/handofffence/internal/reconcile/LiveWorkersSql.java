@@ -1,0 +1,70 @@
+package dev.handofffence.internal.reconcile;
+
+import static dev.handofffence.generated.Tables.PERMIT;
+import static dev.handofffence.generated.Tables.WORKER;
+import static dev.handofffence.internal.query.OperatorSql.NOW;
+import static dev.handofffence.internal.query.OperatorSql.SCOPE_KEY;
+import static dev.handofffence.internal.query.OperatorSql.WORK_ID;
+import static dev.handofffence.internal.sql.Columns.column;
+import static dev.handofffence.internal.sql.Conditions.isTrue;
+import static org.jooq.impl.DSL.any;
+import static org.jooq.impl.DSL.field;
+import static org.jooq.impl.DSL.inline;
+import static org.jooq.impl.DSL.select;
+
+import dev.handofffence.generated.Routines;
+import dev.handofffence.generated.enums.FactKind;
+import dev.handofffence.internal.lifecycle.Lookup.LiveWorker;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.sql.Times;
+import java.util.UUID;
+import org.jooq.Condition;
+import org.jooq.Field;
+import org.jooq.Table;
+
+/** Finds the workers that may still be running an attempt of a job. */
+final class LiveWorkersSql {
+
+  /** Behind a pooler, a worker counts as gone after it has missed this many heartbeats. */
+  private static final double MISSED_HEARTBEATS = 4;
+
+  private static final Condition LISTS_JOB = WORK_ID.eq(any(WORKER.OVERDUE_JOBS));
+  private static final Field<Boolean> IS_OVERDUE = field(isTrue(LISTS_JOB)).as("is_overdue");
+
+  static final Statement QUERY = query();
+
+  private LiveWorkersSql() {}
+
+  private static Statement query() {
+    Table<?> senders =
+        select(PERMIT.LEASE_OWNER)
+            .from(PERMIT)
+            .where(PERMIT.SCOPE_KEY.eq(SCOPE_KEY))
+            .and(PERMIT.WORK_ID.eq(WORK_ID))
+            .and(PERMIT.REPORT.eq(inline(FactKind.unanswered)))
+            .union(
+                select(WORKER.WORKER_ID)
+                    .from(WORKER)
+                    .where(WORKER.OVERDUE_JOBS.isNotNull())
+                    .and(LISTS_JOB))
+            .offset(inline(0)) // reads the locks only for these workers
+            .asTable("sender");
+    Field<UUID> id = column(senders, PERMIT.LEASE_OWNER);
+    Field<Double> grace = Times.seconds(WORKER.HEARTBEAT_INTERVAL).times(inline(MISSED_HEARTBEATS));
+    Condition isBeating =
+        WORKER.STOPPED_AT.isNull().and(Times.plusSeconds(WORKER.HEARTBEAT_AT, grace).gt(NOW));
+    return Statement.ofRows(
+        select(id, WORKER.HEARTBEAT_AT, IS_OVERDUE)
+            .from(senders)
+            .leftJoin(WORKER)
+            .on(WORKER.WORKER_ID.eq(id))
+            .where(isBeating.and(WORKER.POOLED).or(Routines.hasSession(id)))
+            .orderBy(id));
+  }
+
+  static LiveWorker worker(Row row) {
+    return new LiveWorker(
+        row.get(PERMIT.LEASE_OWNER), row.get(WORKER.HEARTBEAT_AT), row.get(IS_OVERDUE));
+  }
+}

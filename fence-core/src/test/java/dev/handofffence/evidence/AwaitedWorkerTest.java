@@ -1,0 +1,150 @@
+package dev.handofffence.evidence;
+
+import static dev.handofffence.ProviderSafety.RECONCILE_BEFORE_RETRY;
+import static dev.handofffence.evidence.Shop.ORDER;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.Effect;
+import dev.handofffence.Evidence;
+import dev.handofffence.WorkState;
+import dev.handofffence.fixture.Application;
+import dev.handofffence.fixture.Waits;
+import dev.handofffence.worker.Worker;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Tests "not found" while the sender is a running worker. Also runs behind a pooler. */
+@Timeout(300)
+class AwaitedWorkerTest {
+
+  private final Shop shop = new Shop();
+  private final CompletableFuture<Void> sending = new CompletableFuture<>();
+  private final CompletableFuture<Void> released = new CompletableFuture<>();
+  private Worker sender;
+
+  @BeforeEach
+  void startASend() {
+    // The worker finds that it has lost the lease when it next renews it.
+    var contract = Shop.contract(RECONCILE_BEFORE_RETRY).leaseDuration(Duration.ofSeconds(2));
+    shop.deploy(contract);
+    shop.reconciles = true;
+    shop.ifAbsent = Evidence.notFound();
+    shop.enqueue(ORDER);
+    sender =
+        shop.store
+            .builder()
+            .name("sender")
+            .useNotifications(false)
+            .heartbeatInterval(Duration.ofMillis(100))
+            .drainTimeout(Duration.ofMillis(1))
+            .stopTimeout(Duration.ofMillis(1))
+            .register(
+                new Application.Executor<>(
+                    contract, work -> work.handOff(tx -> true).thenSend(key -> stall())))
+            .start();
+    // A slow machine may lose the first leases. The retry delay then has to pass.
+    while (!sending.isDone()) {
+      shop.store.database.execute(
+          "UPDATE durable.dispatch SET due_at = now() WHERE state = 'ready'");
+      sending.copy().completeOnTimeout(null, 1, TimeUnit.SECONDS).join();
+    }
+    shop.store.database.execute("UPDATE durable.worker SET drain_requested_at = now()");
+  }
+
+  private String stall() throws IOException {
+    sending.complete(null);
+    released.join();
+    throw new IOException("timeout");
+  }
+
+  @AfterEach
+  void close() {
+    released.complete(null);
+    sender.close();
+    shop.close();
+  }
+
+  @Test
+  void stalledAttempt_isAwaitedUntilItsWorkerStops() {
+    loseTheLease();
+    lookUpLater(3);
+    assertThat(shop.work(ORDER).code()).contains("awaiting_sender");
+    assertThat(shop.view(ORDER).awaitedWorker()).contains("sender");
+
+    sender.close();
+    Waits.until(
+        shop.store.database, "SELECT NOT durable.has_session(worker_id) FROM durable.worker");
+    shop.settle();
+
+    assertThat(shop.bank.charges(ORDER)).isOne();
+  }
+
+  @Test
+  void workerWhoseReportWasLost_isNotAwaitedIndefinitely() {
+    loseTheLease();
+    lookUpLater(1);
+    shop.disconnectStandby();
+    released.complete(null);
+    Waits.until(shop.store.database, "SELECT overdue_jobs IS NULL FROM durable.worker");
+    shop.store.database.executeWithoutTriggers(
+        """
+        DELETE FROM durable.outcome; DELETE FROM durable.work_event WHERE event = 'late_outcome';
+        DELETE FROM durable.dispatch; INSERT INTO durable.dispatch TABLE standby.dispatch
+        """);
+
+    lookUpLater(3);
+
+    assertThat(shop.state(ORDER)).isEqualTo(WorkState.SUCCEEDED);
+  }
+
+  @Test
+  void attemptThatAFailoverLost_isAwaitedWhileItsWorkerStillRunsIt() {
+    shop.store.database.executeWithoutTriggers(
+        """
+        DELETE FROM durable.permit; DELETE FROM durable.handoff;
+        UPDATE durable.dispatch SET state = 'ready', lease_owner = NULL, leased_at = NULL, lease_expires_at = NULL,
+            lease_generation = 0, attempt = 0;
+        UPDATE durable.server SET timeline = 0
+        """);
+    Waits.until(shop.store.database, "SELECT overdue_jobs IS NOT NULL FROM durable.worker");
+
+    lookUpLater(3);
+
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.UNKNOWN);
+    assertThat(shop.view(ORDER).awaitedWorker()).contains("sender");
+    assertThat(shop.bank.requests(ORDER)).isZero();
+  }
+
+  /** Behind a pooler, the lock would outlive the worker in a session of other clients. */
+  @Test
+  void sessionLock_isHeldOnlyWithoutAPooler() {
+    assertThat(query("SELECT pooled <> durable.has_session(worker_id) FROM durable.worker"))
+        .isEqualTo("t");
+    assertThat(query("SELECT pooled FROM durable.worker").equals("t"))
+        .isEqualTo(!System.getProperty("fence.test.pooler", "").isEmpty());
+  }
+
+  private void loseTheLease() {
+    shop.runLater();
+    Waits.until(shop.store.database, "SELECT overdue_jobs IS NOT NULL FROM durable.worker");
+  }
+
+  private void lookUpLater(int times) {
+    for (int i = 0; i < times; i++) {
+      shop.advance(Duration.ofMinutes(15));
+      Waits.until(
+          shop.store.database, "SELECT heartbeat_at = clock_timestamp() FROM durable.worker");
+      shop.run();
+    }
+  }
+
+  private String query(String sql) {
+    return shop.store.database.queryValue(sql);
+  }
+}

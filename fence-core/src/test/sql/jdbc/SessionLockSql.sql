@@ -1,0 +1,6 @@
+-- SessionLockSql.LOCK
+select pg_catalog.pg_try_advisory_lock_shared(:key) as locked
+where not (pg_catalog.pg_backend_pid() <> :driver_pid);
+
+-- SessionLockSql.UNLOCK
+select pg_catalog.pg_advisory_unlock_shared(:key) as unlocked;

@@ -1,0 +1,37 @@
+-- LiveWorkersSql.QUERY
+select
+  sender.lease_owner,
+  durable.worker.heartbeat_at,
+  ((cast(:work_id as uuid) = any (
+    durable.worker.overdue_jobs
+  )) is true) as is_overdue
+from (
+  select durable.permit.lease_owner
+  from durable.permit
+  where (
+    durable.permit.scope_key = :scope_key
+    and durable.permit.work_id = cast(:work_id as uuid)
+    and durable.permit.report = cast('unanswered' as durable.fact_kind)
+  )
+  union
+  select durable.worker.worker_id
+  from durable.worker
+  where (
+    durable.worker.overdue_jobs is not null
+    and cast(:work_id as uuid) = any (
+      durable.worker.overdue_jobs
+    )
+  )
+  offset 0 rows
+) as sender
+  left outer join durable.worker
+    on durable.worker.worker_id = sender.lease_owner
+where (
+  (
+    durable.worker.stopped_at is null
+    and (durable.worker.heartbeat_at + make_interval(secs => (pg_catalog.date_part('epoch', durable.worker.heartbeat_interval) * cast(4E0 as double precision)))) > pg_catalog.clock_timestamp()
+    and durable.worker.pooled
+  )
+  or durable.has_session(worker := sender.lease_owner)
+)
+order by sender.lease_owner;
