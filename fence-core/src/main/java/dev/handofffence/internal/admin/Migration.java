@@ -4,10 +4,12 @@ import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.internal.sql.SqlFailure;
 import java.sql.SQLException;
-import java.util.Map;
 import javax.sql.DataSource;
 import org.flywaydb.core.Flyway;
 import org.flywaydb.core.api.FlywayException;
+import org.flywaydb.core.api.configuration.FluentConfiguration;
+import org.flywaydb.core.extensibility.ConfigurationExtension;
+import org.flywaydb.core.extensibility.Plugin;
 
 /** Applies the migrations with Flyway, an optional dependency. */
 final class Migration {
@@ -16,11 +18,7 @@ final class Migration {
 
   static void run(DataSource owner, MigrationHistorySql history) {
     try {
-      // CREATE INDEX CONCURRENTLY would wait forever for the transaction in which Flyway holds its
-      // lock by default. A session lock avoids that, but a pooler may never release it.
-      boolean isPooled = OwnerConnection.with(owner, "Migrating the schema", Doctor::usesPooler);
-      Flyway.configure()
-          .configuration(Map.of("flyway.postgresql.transactional.lock", String.valueOf(isPooled)))
+      configure(OwnerConnection.with(owner, "Migrating the schema", Doctor::usesPooler))
           .dataSource(owner)
           .locations("classpath:durable/migration")
           .failOnMissingLocations(true)
@@ -51,5 +49,31 @@ final class Migration {
       }
       throw new FenceException(Problem.SCHEMA_INCONSISTENT, "Flyway rejected the migrations", e);
     }
+  }
+
+  /**
+   * CREATE INDEX CONCURRENTLY would wait forever for the transaction in which Flyway holds its lock
+   * by default. A session lock avoids that, but a pooler may never release it.
+   *
+   * <p>This uses reflection because the typed setting differs between Flyway versions and is in a
+   * further module, and the setting by name needs Jackson.
+   */
+  @SuppressWarnings("deprecation") // Flyway 11, which Spring Boot 3.5 uses, lacks the replacement
+  private static FluentConfiguration configure(boolean isPooled) {
+    FluentConfiguration configuration = Flyway.configure();
+    for (Plugin plugin :
+        configuration.getPluginRegister().getPlugins(ConfigurationExtension.class)) {
+      if (plugin.getClass().getSimpleName().equals("PostgreSQLConfigurationExtension")) {
+        try {
+          plugin
+              .getClass()
+              .getMethod("setTransactionalLock", boolean.class)
+              .invoke(plugin, isPooled);
+        } catch (ReflectiveOperationException e) {
+          throw new IllegalStateException("This version of Flyway is not supported", e);
+        }
+      }
+    }
+    return configuration;
   }
 }
