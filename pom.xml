@@ -92,6 +92,7 @@
     <jooq.version>3.19.39</jooq.version><!-- latest release line that supports JDK 17 -->
     <jooq.codegen.version>${jooq.version}</jooq.codegen.version>
     <jspecify.version>1.0.1</jspecify.version>
+    <fastcsv.version>4.1.0</fastcsv.version>
     <junit.version>6.1.3</junit.version>
     <nullaway.version>0.14.3</nullaway.version>
     <okhttp.version>4.12.0</okhttp.version><!-- oldest supported release -->
@@ -175,6 +176,11 @@
         <scope>test</scope>
       </dependency>
 
+      <dependency>
+        <groupId>de.siegmar</groupId>
+        <artifactId>fastcsv</artifactId>
+        <version>${fastcsv.version}</version>
+      </dependency>
       <dependency>
         <groupId>info.picocli</groupId>
         <artifactId>picocli</artifactId>

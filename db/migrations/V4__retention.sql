@@ -57,6 +57,7 @@ BEGIN
     UPDATE durable.work w
     SET payload     = NULL,
         headers     = NULL,
+        description = NULL,
         reference   = NULL,
         ordering_key = NULL,
         final_state = coalesce(w.final_state, (SELECT 'succeeded'::durable.final_state
@@ -148,7 +149,8 @@ END
 $$;
 
 -- Deletes one batch of tombstones of jobs that finished more than ttl_seconds ago (at least seven days). Enqueueing with such a
--- job's key then creates a new job. Also deletes operator commands of the same age. The cursor works as in
+-- job's key then creates a new job. Also deletes operator commands and acknowledged foreign operations of the same age.
+-- The cursor works as in
 -- remove_finished_work().
 CREATE FUNCTION durable.remove_expired_keys(ttl_seconds bigint, from_scope bigint, after_work uuid, max_rows integer)
     RETURNS TABLE (scope bigint, last_work uuid, examined integer, removed integer, removed_commands integer)
@@ -196,6 +198,9 @@ BEGIN
                               ORDER BY x.performed_at
                               LIMIT max_rows));
     GET DIAGNOSTICS removed_commands = ROW_COUNT;
+    DELETE
+    FROM durable.foreign_operation f
+    WHERE f.ctid = ANY (ARRAY(SELECT x.ctid FROM durable.foreign_operation x WHERE x.acknowledged_at < cutoff ORDER BY x.acknowledged_at LIMIT max_rows));
     examined := pg_catalog.cardinality(batch);
     last_work := CASE
                      WHEN examined = max_rows THEN batch[max_rows]

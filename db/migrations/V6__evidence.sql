@@ -23,7 +23,7 @@ CREATE TABLE durable.outcome
 );
 
 COMMENT ON TABLE durable.outcome IS
-    'Facts from webhooks, late attempts, reconcilers, operators and failovers. Rows are only added, under the work and dispatch locks.';
+    'Facts from webhooks, settlement reports, late attempts, reconcilers, operators and failovers. Rows are only added, under the job''s locks.';
 COMMENT ON COLUMN durable.outcome.entry IS 'The position among the outcomes of the job, starting at 1.';
 COMMENT ON COLUMN durable.outcome.lease_generation IS 'The attempt that reported the fact; negated if its permit was lost, and 0 if there is none.';
 COMMENT ON COLUMN durable.outcome.revision IS 'The revision of the job at which the fact was added.';
@@ -86,12 +86,33 @@ CREATE TABLE durable.conflict
 COMMENT ON TABLE durable.conflict IS
     'Outcomes that contradict the record of their job. Acknowledging deletes the row; the outcome and the history remain.';
 
+CREATE TABLE durable.foreign_operation
+(
+    recorded_at     timestamptz NOT NULL DEFAULT pg_catalog.clock_timestamp(),
+    acknowledged_at timestamptz,
+    scope_key       bigint      NOT NULL,
+    provider_key    uuid,
+    reference       text        COLLATE "C" NOT NULL,
+    contracts       text        NOT NULL,
+    actor           text,
+    reason          text,
+    CONSTRAINT foreign_operation_pk PRIMARY KEY (scope_key, reference)
+);
+
+COMMENT ON TABLE durable.foreign_operation IS
+    'Applied operations of a settlement report that match no job. An acknowledged row stays, so that the report can be repeated.';
+COMMENT ON COLUMN durable.foreign_operation.scope_key IS '0 if the report covers all scopes.';
+COMMENT ON COLUMN durable.foreign_operation.contracts IS 'The names of the contracts that the report covers, separated by commas.';
+
+CREATE INDEX foreign_operation_open_idx ON durable.foreign_operation (recorded_at) WHERE acknowledged_at IS NULL;
+CREATE INDEX foreign_operation_acknowledged_idx ON durable.foreign_operation (acknowledged_at) WHERE acknowledged_at IS NOT NULL;
+
 DO
 $$
     DECLARE
         scope_owned text;
     BEGIN
-        FOREACH scope_owned IN ARRAY ARRAY ['outcome', 'unmatched_outcome', 'conflict']
+        FOREACH scope_owned IN ARRAY ARRAY ['outcome', 'unmatched_outcome', 'conflict', 'foreign_operation']
             LOOP
                 EXECUTE format('ALTER TABLE durable.%I ALTER scope_key SET STATISTICS 0', scope_owned);
                 EXECUTE format('ALTER TABLE durable.%I ENABLE ROW LEVEL SECURITY', scope_owned);
@@ -107,6 +128,28 @@ SELECT scope_key, work_id, entry, kind
 FROM durable.conflict;
 
 COMMENT ON VIEW durable.open_conflict IS 'Unacknowledged conflicts in all scopes, without application data. For operators.';
+
+CREATE VIEW durable.open_foreign_operation AS
+SELECT (SELECT s.scope_id FROM durable.scope s WHERE s.scope_key = f.scope_key) AS scope_id, f.reference, f.provider_key, f.contracts, f.recorded_at
+FROM durable.foreign_operation f
+WHERE f.acknowledged_at IS NULL;
+
+COMMENT ON VIEW durable.open_foreign_operation IS 'Unacknowledged foreign operations in all scopes. For operators.';
+
+CREATE VIEW durable.all_provider_keys AS
+SELECT provider_key, scope_key, work_id, contract_name
+FROM durable.work;
+
+COMMENT ON VIEW durable.all_provider_keys IS 'Finds the job of a settlement line in all scopes. For operators.';
+
+CREATE VIEW durable.all_references AS
+SELECT r.reference, r.scope_key, r.work_id,
+       (SELECT w.contract_name FROM durable.work w WHERE w.scope_key = r.scope_key AND w.work_id = r.work_id) AS contract_name
+FROM (SELECT reference, scope_key, work_id FROM durable.permit
+      UNION ALL
+      SELECT reference, scope_key, work_id FROM durable.outcome) r;
+
+COMMENT ON VIEW durable.all_references IS 'Like all_provider_keys, for a line that names its job only by the reference.';
 
 REVOKE ALL ON ALL FUNCTIONS IN SCHEMA durable FROM PUBLIC;
 REVOKE ALL ON ALL TABLES IN SCHEMA durable FROM PUBLIC;

@@ -59,7 +59,7 @@ SELECT w.scope_key, w.work_id, w.contract_key, w.contract_name, w.idempotency_ke
        CASE WHEN l.may_have_loss THEN 'unknown' ELSE w.effect::text END AS effect,
        w.revision + 1000 * (t.failover_no - w.failover_no) AS revision,
        CASE WHEN NOT l.may_have_loss THEN w.reference END AS reference,
-       w.rejected, w.deadline_at, w.not_before, w.cancel_requested_at, w.ordering_key,
+       w.rejected, w.deadline_at, w.not_before, w.cancel_requested_at, w.ordering_key, w.description,
        (w.final_state IS NOT NULL OR w.effect <> 'yes') AND w.payload IS NOT NULL AS unsuccessful
 FROM durable.work w,
      durable.timeline t,
@@ -69,7 +69,7 @@ COMMENT ON VIEW durable.finished_work IS 'The work table with the current effect
 
 -- OFFSET 0 and LIMIT 1 force one lookup per job. With stale statistics, a plain join can scan the whole scope.
 CREATE VIEW durable.work_state WITH (security_invoker = true) AS
-SELECT w.scope_key, w.work_id, w.contract_key, w.contract_name, w.idempotency_key, w.provider_key, w.enqueued_at, w.purged,
+SELECT w.scope_key, w.work_id, w.contract_key, w.contract_name, w.idempotency_key, w.provider_key, w.enqueued_at, w.purged, w.description,
        coalesce(d.state, w.final_state::text, applied.state) AS state,
        d.reason,
        coalesce(d.effect, w.effect, CASE WHEN w.final_state = 'succeeded' OR applied.state IS NOT NULL THEN 'yes' END) AS effect,

@@ -1,6 +1,9 @@
 -- DoctorSql.ANY_CONFLICT
-select durable.open_conflict.work_id
+select 1 as one
 from durable.open_conflict
+union all
+select 1 as one
+from durable.open_foreign_operation
 fetch next 1 rows only;
 
 -- DoctorSql.BACKEND
@@ -16,6 +19,10 @@ where a.backend_type = 'client backend'
 
 -- DoctorSql.DECLARATIONS
 select durable.declarations_not_in_effect() as not_in_effect;
+
+-- DoctorSql.FIND_CONFLICT[0]: PlannerSql.OVERRIDE
+-- DoctorSql.FIND_CONFLICT[1]: DoctorSql.ANY_CONFLICT
+-- DoctorSql.FIND_CONFLICT[2]: PlannerSql.RESTORE
 
 -- DoctorSql.OLD_TRANSACTIONS
 select t.name, t.seconds

@@ -52,6 +52,7 @@ select
   job.scope_id,
   job.idempotency_key,
   job.purged,
+  job.description,
   job.name,
   job.version,
   job.provider_safety,
@@ -78,7 +79,8 @@ select
   job.repeat_until,
   job.lease_expires_at,
   job.deadline_at,
-  job.cancel_requested_at
+  job.cancel_requested_at,
+  job.has_failing_callback
 from
   (
     select durable.open_conflict.scope_key, durable.open_conflict.work_id, durable.open_conflict.entry, durable.open_conflict.kind
@@ -93,6 +95,7 @@ from
       durable.scope.scope_id,
       durable.work_state.idempotency_key,
       durable.work_state.purged,
+      durable.work_state.description,
       durable.contract.name,
       durable.contract.version,
       coalesce(durable.work_state.declared_safety, durable.contract.provider_safety) as provider_safety,
@@ -188,7 +191,20 @@ from
       ) as repeat_until,
       durable.work_state.lease_expires_at,
       durable.work_state.deadline_at,
-      durable.work_state.cancel_requested_at
+      durable.work_state.cancel_requested_at,
+      (
+        durable.work_state.due_at is null
+        and (
+          select 1 as one
+          from durable.failing_call
+          where (
+            durable.failing_call.scope_key = durable.work_state.scope_key
+            and durable.failing_call.work_id = durable.work_state.work_id
+            and durable.failing_call.source = 'callback'
+          )
+          fetch next 1 rows only
+        ) is not null
+      ) as has_failing_callback
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key

@@ -41,6 +41,7 @@ with
       idempotency_key,
       ordering_key,
       payload,
+      description,
       headers
     )
     select
@@ -54,6 +55,7 @@ with
       :single_idempotency_key,
       :single_ordering_key,
       :single_payload,
+      :single_description,
       cast(:single_headers as text[])
     from durable.store
     where (
@@ -439,6 +441,7 @@ with
       idempotency_key,
       ordering_key,
       payload,
+      description,
       headers
     )
     select
@@ -452,6 +455,7 @@ with
       :single_idempotency_key,
       :single_ordering_key,
       :single_payload,
+      :single_description,
       cast(:single_headers as text[])
     from durable.store
     where (

@@ -12,6 +12,7 @@ with
       request.idempotency_key,
       request.payload,
       request.ordering_key,
+      request.description,
       request.rank,
       request.delay,
       request.not_before,
@@ -62,6 +63,10 @@ with
           as text[]
         ),
         cast(
+          :request_description
+          as bytea[]
+        ),
+        cast(
           :request_rank
           as int[]
         ),
@@ -92,6 +97,7 @@ with
         idempotency_key,
         payload,
         ordering_key,
+        description,
         rank,
         delay,
         not_before,
@@ -140,6 +146,7 @@ with
       idempotency_key,
       ordering_key,
       payload,
+      description,
       headers
     )
     select
@@ -153,6 +160,7 @@ with
       eligible.idempotency_key,
       eligible.ordering_key,
       eligible.payload,
+      eligible.description,
       cast(eligible.headers as text[])
     from eligible
     on conflict

@@ -29,6 +29,31 @@ where (
   ))::uuid[]))) is true)
 );
 
+-- JobSql.DELETE_CONFLICTS[0]
+delete from durable.conflict
+using unnest(cast(
+  :bound_scope_key
+  as bigint[]
+), cast(
+  :bound_work_id
+  as uuid[]
+), cast(
+  :bound_kind
+  as text[]
+)) with ordinality as bound (scope_key, work_id, kind, ordinality)
+where (
+  (durable.conflict.scope_key = any (array [bound.scope_key]))
+  and durable.conflict.work_id = bound.work_id
+  and durable.conflict.kind = bound.kind
+  and (((bound.work_id = any ((select cast(
+    coalesce(
+      pg_catalog.current_setting('durable.accepted_jobs', true),
+      ''
+    )
+    as uuid[]
+  ))::uuid[]))) is true)
+);
+
 -- JobSql.DELETE_DISPATCH[0]
 delete from durable.dispatch
 using unnest(cast(

@@ -33,12 +33,60 @@ select
       or job.effect = :effect
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
+    and (
+      select 1 as one
+      from unnest(cast(
+        :wanted_name
+        as varchar[]
+      ), cast(
+        :wanted_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, ordinality)
+      where not ((
+        select 1 as one
+        from durable.label
+        where (
+          durable.label.scope_key = examined.scope_key
+          and durable.label.work_id = examined.id
+          and durable.label.value = wanted.value
+          and ((wanted.name in (
+            '', durable.label.name
+          )) is true)
+        )
+        fetch next 1 rows only
+      ) is not null)
+      fetch next 1 rows only
+    ) is null
+    and (
+      :reference = ''
+      or (
+        select 1 as one
+        from durable.permit
+        where (
+          durable.permit.scope_key = examined.scope_key
+          and durable.permit.work_id = examined.id
+          and ((durable.permit.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+      or (
+        select 1 as one
+        from durable.outcome
+        where (
+          durable.outcome.scope_key = examined.scope_key
+          and durable.outcome.work_id = examined.id
+          and ((durable.outcome.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+    )
   ) as matches,
   job.work_id,
   job.provider_key,
   job.scope_id,
   job.idempotency_key,
   job.purged,
+  job.description,
   job.name,
   job.version,
   job.provider_safety,
@@ -65,7 +113,8 @@ select
   job.repeat_until,
   job.lease_expires_at,
   job.deadline_at,
-  job.cancel_requested_at
+  job.cancel_requested_at,
+  job.has_failing_callback
 from (
   select
     source.scope_key,
@@ -137,6 +186,7 @@ from (
       durable.scope.scope_id,
       durable.work_state.idempotency_key,
       durable.work_state.purged,
+      durable.work_state.description,
       durable.contract.name,
       durable.contract.version,
       coalesce(durable.work_state.declared_safety, durable.contract.provider_safety) as provider_safety,
@@ -232,7 +282,20 @@ from (
       ) as repeat_until,
       durable.work_state.lease_expires_at,
       durable.work_state.deadline_at,
-      durable.work_state.cancel_requested_at
+      durable.work_state.cancel_requested_at,
+      (
+        durable.work_state.due_at is null
+        and (
+          select 1 as one
+          from durable.failing_call
+          where (
+            durable.failing_call.scope_key = durable.work_state.scope_key
+            and durable.failing_call.work_id = durable.work_state.work_id
+            and durable.failing_call.source = 'callback'
+          )
+          fetch next 1 rows only
+        ) is not null
+      ) as has_failing_callback
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
@@ -277,6 +340,53 @@ where (
       or job.effect = :effect
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
+    and (
+      select 1 as one
+      from unnest(cast(
+        :wanted_name
+        as varchar[]
+      ), cast(
+        :wanted_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, ordinality)
+      where not ((
+        select 1 as one
+        from durable.label
+        where (
+          durable.label.scope_key = examined.scope_key
+          and durable.label.work_id = examined.id
+          and durable.label.value = wanted.value
+          and ((wanted.name in (
+            '', durable.label.name
+          )) is true)
+        )
+        fetch next 1 rows only
+      ) is not null)
+      fetch next 1 rows only
+    ) is null
+    and (
+      :reference = ''
+      or (
+        select 1 as one
+        from durable.permit
+        where (
+          durable.permit.scope_key = examined.scope_key
+          and durable.permit.work_id = examined.id
+          and ((durable.permit.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+      or (
+        select 1 as one
+        from durable.outcome
+        where (
+          durable.outcome.scope_key = examined.scope_key
+          and durable.outcome.work_id = examined.id
+          and ((durable.outcome.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+    )
   )
   or examined.number = :page_size
 )
@@ -317,12 +427,60 @@ select
       or job.effect = :effect
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
+    and (
+      select 1 as one
+      from unnest(cast(
+        :wanted_name
+        as varchar[]
+      ), cast(
+        :wanted_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, ordinality)
+      where not ((
+        select 1 as one
+        from durable.label
+        where (
+          durable.label.scope_key = examined.scope_key
+          and durable.label.work_id = examined.id
+          and durable.label.value = wanted.value
+          and ((wanted.name in (
+            '', durable.label.name
+          )) is true)
+        )
+        fetch next 1 rows only
+      ) is not null)
+      fetch next 1 rows only
+    ) is null
+    and (
+      :reference = ''
+      or (
+        select 1 as one
+        from durable.permit
+        where (
+          durable.permit.scope_key = examined.scope_key
+          and durable.permit.work_id = examined.id
+          and ((durable.permit.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+      or (
+        select 1 as one
+        from durable.outcome
+        where (
+          durable.outcome.scope_key = examined.scope_key
+          and durable.outcome.work_id = examined.id
+          and ((durable.outcome.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+    )
   ) as matches,
   job.work_id,
   job.provider_key,
   job.scope_id,
   job.idempotency_key,
   job.purged,
+  job.description,
   job.name,
   job.version,
   job.provider_safety,
@@ -349,7 +507,8 @@ select
   job.repeat_until,
   job.lease_expires_at,
   job.deadline_at,
-  job.cancel_requested_at
+  job.cancel_requested_at,
+  job.has_failing_callback
 from (
   select
     source.scope_key,
@@ -397,6 +556,7 @@ from (
       durable.scope.scope_id,
       durable.work_state.idempotency_key,
       durable.work_state.purged,
+      durable.work_state.description,
       durable.contract.name,
       durable.contract.version,
       coalesce(durable.work_state.declared_safety, durable.contract.provider_safety) as provider_safety,
@@ -492,7 +652,20 @@ from (
       ) as repeat_until,
       durable.work_state.lease_expires_at,
       durable.work_state.deadline_at,
-      durable.work_state.cancel_requested_at
+      durable.work_state.cancel_requested_at,
+      (
+        durable.work_state.due_at is null
+        and (
+          select 1 as one
+          from durable.failing_call
+          where (
+            durable.failing_call.scope_key = durable.work_state.scope_key
+            and durable.failing_call.work_id = durable.work_state.work_id
+            and durable.failing_call.source = 'callback'
+          )
+          fetch next 1 rows only
+        ) is not null
+      ) as has_failing_callback
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
@@ -537,6 +710,53 @@ where (
       or job.effect = :effect
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
+    and (
+      select 1 as one
+      from unnest(cast(
+        :wanted_name
+        as varchar[]
+      ), cast(
+        :wanted_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, ordinality)
+      where not ((
+        select 1 as one
+        from durable.label
+        where (
+          durable.label.scope_key = examined.scope_key
+          and durable.label.work_id = examined.id
+          and durable.label.value = wanted.value
+          and ((wanted.name in (
+            '', durable.label.name
+          )) is true)
+        )
+        fetch next 1 rows only
+      ) is not null)
+      fetch next 1 rows only
+    ) is null
+    and (
+      :reference = ''
+      or (
+        select 1 as one
+        from durable.permit
+        where (
+          durable.permit.scope_key = examined.scope_key
+          and durable.permit.work_id = examined.id
+          and ((durable.permit.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+      or (
+        select 1 as one
+        from durable.outcome
+        where (
+          durable.outcome.scope_key = examined.scope_key
+          and durable.outcome.work_id = examined.id
+          and ((durable.outcome.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+    )
   )
   or examined.number = :page_size
 )
@@ -577,12 +797,60 @@ select
       or job.effect = :effect
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
+    and (
+      select 1 as one
+      from unnest(cast(
+        :wanted_name
+        as varchar[]
+      ), cast(
+        :wanted_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, ordinality)
+      where not ((
+        select 1 as one
+        from durable.label
+        where (
+          durable.label.scope_key = examined.scope_key
+          and durable.label.work_id = examined.id
+          and durable.label.value = wanted.value
+          and ((wanted.name in (
+            '', durable.label.name
+          )) is true)
+        )
+        fetch next 1 rows only
+      ) is not null)
+      fetch next 1 rows only
+    ) is null
+    and (
+      :reference = ''
+      or (
+        select 1 as one
+        from durable.permit
+        where (
+          durable.permit.scope_key = examined.scope_key
+          and durable.permit.work_id = examined.id
+          and ((durable.permit.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+      or (
+        select 1 as one
+        from durable.outcome
+        where (
+          durable.outcome.scope_key = examined.scope_key
+          and durable.outcome.work_id = examined.id
+          and ((durable.outcome.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+    )
   ) as matches,
   job.work_id,
   job.provider_key,
   job.scope_id,
   job.idempotency_key,
   job.purged,
+  job.description,
   job.name,
   job.version,
   job.provider_safety,
@@ -609,7 +877,8 @@ select
   job.repeat_until,
   job.lease_expires_at,
   job.deadline_at,
-  job.cancel_requested_at
+  job.cancel_requested_at,
+  job.has_failing_callback
 from (
   select
     source.scope_key,
@@ -644,6 +913,7 @@ from (
       durable.scope.scope_id,
       durable.work_state.idempotency_key,
       durable.work_state.purged,
+      durable.work_state.description,
       durable.contract.name,
       durable.contract.version,
       coalesce(durable.work_state.declared_safety, durable.contract.provider_safety) as provider_safety,
@@ -739,7 +1009,20 @@ from (
       ) as repeat_until,
       durable.work_state.lease_expires_at,
       durable.work_state.deadline_at,
-      durable.work_state.cancel_requested_at
+      durable.work_state.cancel_requested_at,
+      (
+        durable.work_state.due_at is null
+        and (
+          select 1 as one
+          from durable.failing_call
+          where (
+            durable.failing_call.scope_key = durable.work_state.scope_key
+            and durable.failing_call.work_id = durable.work_state.work_id
+            and durable.failing_call.source = 'callback'
+          )
+          fetch next 1 rows only
+        ) is not null
+      ) as has_failing_callback
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
@@ -784,6 +1067,53 @@ where (
       or job.effect = :effect
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
+    and (
+      select 1 as one
+      from unnest(cast(
+        :wanted_name
+        as varchar[]
+      ), cast(
+        :wanted_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, ordinality)
+      where not ((
+        select 1 as one
+        from durable.label
+        where (
+          durable.label.scope_key = examined.scope_key
+          and durable.label.work_id = examined.id
+          and durable.label.value = wanted.value
+          and ((wanted.name in (
+            '', durable.label.name
+          )) is true)
+        )
+        fetch next 1 rows only
+      ) is not null)
+      fetch next 1 rows only
+    ) is null
+    and (
+      :reference = ''
+      or (
+        select 1 as one
+        from durable.permit
+        where (
+          durable.permit.scope_key = examined.scope_key
+          and durable.permit.work_id = examined.id
+          and ((durable.permit.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+      or (
+        select 1 as one
+        from durable.outcome
+        where (
+          durable.outcome.scope_key = examined.scope_key
+          and durable.outcome.work_id = examined.id
+          and ((durable.outcome.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+    )
   )
   or examined.number = :page_size
 )
@@ -824,12 +1154,60 @@ select
       or job.effect = :effect
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
+    and (
+      select 1 as one
+      from unnest(cast(
+        :wanted_name
+        as varchar[]
+      ), cast(
+        :wanted_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, ordinality)
+      where not ((
+        select 1 as one
+        from durable.label
+        where (
+          durable.label.scope_key = examined.scope_key
+          and durable.label.work_id = examined.id
+          and durable.label.value = wanted.value
+          and ((wanted.name in (
+            '', durable.label.name
+          )) is true)
+        )
+        fetch next 1 rows only
+      ) is not null)
+      fetch next 1 rows only
+    ) is null
+    and (
+      :reference = ''
+      or (
+        select 1 as one
+        from durable.permit
+        where (
+          durable.permit.scope_key = examined.scope_key
+          and durable.permit.work_id = examined.id
+          and ((durable.permit.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+      or (
+        select 1 as one
+        from durable.outcome
+        where (
+          durable.outcome.scope_key = examined.scope_key
+          and durable.outcome.work_id = examined.id
+          and ((durable.outcome.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+    )
   ) as matches,
   job.work_id,
   job.provider_key,
   job.scope_id,
   job.idempotency_key,
   job.purged,
+  job.description,
   job.name,
   job.version,
   job.provider_safety,
@@ -856,7 +1234,8 @@ select
   job.repeat_until,
   job.lease_expires_at,
   job.deadline_at,
-  job.cancel_requested_at
+  job.cancel_requested_at,
+  job.has_failing_callback
 from (
   select
     source.scope_key,
@@ -891,6 +1270,7 @@ from (
       durable.scope.scope_id,
       durable.work_state.idempotency_key,
       durable.work_state.purged,
+      durable.work_state.description,
       durable.contract.name,
       durable.contract.version,
       coalesce(durable.work_state.declared_safety, durable.contract.provider_safety) as provider_safety,
@@ -986,7 +1366,20 @@ from (
       ) as repeat_until,
       durable.work_state.lease_expires_at,
       durable.work_state.deadline_at,
-      durable.work_state.cancel_requested_at
+      durable.work_state.cancel_requested_at,
+      (
+        durable.work_state.due_at is null
+        and (
+          select 1 as one
+          from durable.failing_call
+          where (
+            durable.failing_call.scope_key = durable.work_state.scope_key
+            and durable.failing_call.work_id = durable.work_state.work_id
+            and durable.failing_call.source = 'callback'
+          )
+          fetch next 1 rows only
+        ) is not null
+      ) as has_failing_callback
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
@@ -1031,6 +1424,775 @@ where (
       or job.effect = :effect
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
+    and (
+      select 1 as one
+      from unnest(cast(
+        :wanted_name
+        as varchar[]
+      ), cast(
+        :wanted_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, ordinality)
+      where not ((
+        select 1 as one
+        from durable.label
+        where (
+          durable.label.scope_key = examined.scope_key
+          and durable.label.work_id = examined.id
+          and durable.label.value = wanted.value
+          and ((wanted.name in (
+            '', durable.label.name
+          )) is true)
+        )
+        fetch next 1 rows only
+      ) is not null)
+      fetch next 1 rows only
+    ) is null
+    and (
+      :reference = ''
+      or (
+        select 1 as one
+        from durable.permit
+        where (
+          durable.permit.scope_key = examined.scope_key
+          and durable.permit.work_id = examined.id
+          and ((durable.permit.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+      or (
+        select 1 as one
+        from durable.outcome
+        where (
+          durable.outcome.scope_key = examined.scope_key
+          and durable.outcome.work_id = examined.id
+          and ((durable.outcome.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+    )
+  )
+  or examined.number = :page_size
+)
+order by examined.id desc;
+
+-- SearchSql.QUERIES[BY_LABEL]
+select
+  examined.id,
+  examined.number,
+  (
+    (
+      :state = ''
+      or job.state = :state
+    )
+    and (
+      :status = ''
+      or job.status = :status
+    )
+    and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
+    and (
+      :scope_id = ''
+      or job.scope_id = :scope_id
+    )
+    and (
+      :contract = ''
+      or job.name = :contract
+    )
+    and (
+      :code = ''
+      or job.code = :code
+      or (
+        job.reason is not null
+        and job.attempt_code = :code
+      )
+    )
+    and (
+      :effect = ''
+      or job.effect = :effect
+    )
+    and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
+    and (
+      select 1 as one
+      from unnest(cast(
+        :wanted_name
+        as varchar[]
+      ), cast(
+        :wanted_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, ordinality)
+      where not ((
+        select 1 as one
+        from durable.label
+        where (
+          durable.label.scope_key = examined.scope_key
+          and durable.label.work_id = examined.id
+          and durable.label.value = wanted.value
+          and ((wanted.name in (
+            '', durable.label.name
+          )) is true)
+        )
+        fetch next 1 rows only
+      ) is not null)
+      fetch next 1 rows only
+    ) is null
+    and (
+      :reference = ''
+      or (
+        select 1 as one
+        from durable.permit
+        where (
+          durable.permit.scope_key = examined.scope_key
+          and durable.permit.work_id = examined.id
+          and ((durable.permit.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+      or (
+        select 1 as one
+        from durable.outcome
+        where (
+          durable.outcome.scope_key = examined.scope_key
+          and durable.outcome.work_id = examined.id
+          and ((durable.outcome.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+    )
+  ) as matches,
+  job.work_id,
+  job.provider_key,
+  job.scope_id,
+  job.idempotency_key,
+  job.purged,
+  job.description,
+  job.name,
+  job.version,
+  job.provider_safety,
+  job.result_format,
+  job.max_attempts,
+  job.state,
+  job.status,
+  job.is_due,
+  job.ordering_key,
+  job.blocked_by,
+  job.reason,
+  job.awaited_worker,
+  job.effect,
+  job.code,
+  job.attempt_code,
+  job.revision,
+  job.attempt,
+  job.ambiguous,
+  job.rejected,
+  job.enqueued_at,
+  job.changed_at,
+  job.due_at,
+  job.not_before,
+  job.repeat_until,
+  job.lease_expires_at,
+  job.deadline_at,
+  job.cancel_requested_at,
+  job.has_failing_callback
+from (
+  select
+    source.scope_key,
+    source.id,
+    row_number() over (order by source.id desc) as number
+  from (
+    select batch.scope_key, newest.work_id
+    from
+      unnest(cast(
+        :scope_keys
+        as bigint[]
+      )) as batch (scope_key),
+      lateral (
+        select distinct durable.label.work_id
+        from durable.label
+        where (
+          durable.label.value = :first_label
+          and durable.label.scope_key = batch.scope_key
+          and durable.label.work_id < cast(:before as uuid)
+        )
+        order by durable.label.work_id desc
+        fetch next :page_size rows only
+      ) as newest
+  ) as source (scope_key, id)
+  order by source.id desc
+  fetch next :page_size rows only
+) as examined
+  left outer join lateral (
+    select
+      durable.work_state.work_id,
+      durable.work_state.provider_key,
+      durable.scope.scope_id,
+      durable.work_state.idempotency_key,
+      durable.work_state.purged,
+      durable.work_state.description,
+      durable.contract.name,
+      durable.contract.version,
+      coalesce(durable.work_state.declared_safety, durable.contract.provider_safety) as provider_safety,
+      durable.contract.result_format,
+      durable.contract.max_attempts,
+      durable.work_state.state,
+      case
+        when durable.work_state.state = 'leased' then 'running'
+        when durable.work_state.state = 'suspended' then 'needs_attention'
+        when durable.work_state.state <> 'ready' then durable.work_state.state
+        when durable.work_state.not_before > pg_catalog.statement_timestamp() then 'scheduled'
+        when durable.work_state.blocked then 'blocked'
+        when (
+          durable.work_state.attempt > 0
+          or durable.work_state.due_at > pg_catalog.statement_timestamp()
+        ) then 'retrying'
+        else 'queued'
+      end as status,
+      (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
+      durable.work_state.ordering_key,
+      case
+        when durable.work_state.blocked then (
+          select durable.work.idempotency_key
+          from durable.work
+          where (
+            durable.work.scope_key = durable.work_state.scope_key
+            and durable.work.work_id = nullif(
+              (
+                select durable.dispatch.work_id
+                from durable.dispatch
+                where (
+                  durable.dispatch.scope_key = durable.work_state.scope_key
+                  and durable.dispatch.ordering_key = durable.work_state.ordering_key
+                )
+                order by durable.dispatch.ordering_position
+                fetch next 1 rows only
+              ),
+              durable.work_state.work_id
+            )
+          )
+        )
+      end as blocked_by,
+      durable.work_state.reason,
+      case
+        when durable.work_state.state = 'suspended' then (
+          select coalesce(
+            (
+              select durable.worker.display_name
+              from durable.worker
+              where durable.worker.worker_id = durable.dispatch.awaited_worker
+            ),
+            cast(durable.dispatch.awaited_worker as text)
+          )
+          from durable.dispatch
+          where (
+            durable.dispatch.scope_key = durable.work_state.scope_key
+            and durable.dispatch.work_id = durable.work_state.work_id
+          )
+        )
+      end as awaited_worker,
+      durable.work_state.effect,
+      durable.work_state.code,
+      durable.work_state.attempt_code,
+      durable.work_state.revision,
+      durable.work_state.attempt,
+      durable.work_state.ambiguous,
+      durable.work_state.rejected,
+      durable.work_state.enqueued_at,
+      coalesce(
+        durable.work_state.finished_at,
+        case
+          when durable.work_state.state = 'suspended' then durable.work_state.due_at
+        end,
+        (
+          select coalesce(durable.permit.resolved_at, durable.permit.settled_at, durable.permit.granted_at)
+          from durable.permit
+          where (
+            durable.permit.scope_key = durable.work_state.scope_key
+            and durable.permit.work_id = durable.work_state.work_id
+          )
+          order by durable.permit.lease_generation desc
+          fetch next 1 rows only
+        ),
+        durable.work_state.enqueued_at
+      ) as changed_at,
+      durable.work_state.due_at,
+      durable.work_state.not_before,
+      coalesce(
+        durable.work_state.repeat_until,
+        case
+          when durable.work_state.ambiguous then (durable.work_state.enqueued_at + durable.contract.idempotency_window - durable.contract.attempt_timeout)
+        end
+      ) as repeat_until,
+      durable.work_state.lease_expires_at,
+      durable.work_state.deadline_at,
+      durable.work_state.cancel_requested_at,
+      (
+        durable.work_state.due_at is null
+        and (
+          select 1 as one
+          from durable.failing_call
+          where (
+            durable.failing_call.scope_key = durable.work_state.scope_key
+            and durable.failing_call.work_id = durable.work_state.work_id
+            and durable.failing_call.source = 'callback'
+          )
+          fetch next 1 rows only
+        ) is not null
+      ) as has_failing_callback
+    from durable.work_state
+      join durable.contract
+        on durable.contract.contract_key = durable.work_state.contract_key
+      join durable.scope
+        on durable.scope.scope_key = durable.work_state.scope_key
+    where (
+      durable.work_state.scope_key = examined.scope_key
+      and durable.work_state.work_id = examined.id
+    )
+    offset 0 rows
+  ) as job
+    on true
+where (
+  (
+    (
+      :state = ''
+      or job.state = :state
+    )
+    and (
+      :status = ''
+      or job.status = :status
+    )
+    and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
+    and (
+      :scope_id = ''
+      or job.scope_id = :scope_id
+    )
+    and (
+      :contract = ''
+      or job.name = :contract
+    )
+    and (
+      :code = ''
+      or job.code = :code
+      or (
+        job.reason is not null
+        and job.attempt_code = :code
+      )
+    )
+    and (
+      :effect = ''
+      or job.effect = :effect
+    )
+    and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
+    and (
+      select 1 as one
+      from unnest(cast(
+        :wanted_name
+        as varchar[]
+      ), cast(
+        :wanted_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, ordinality)
+      where not ((
+        select 1 as one
+        from durable.label
+        where (
+          durable.label.scope_key = examined.scope_key
+          and durable.label.work_id = examined.id
+          and durable.label.value = wanted.value
+          and ((wanted.name in (
+            '', durable.label.name
+          )) is true)
+        )
+        fetch next 1 rows only
+      ) is not null)
+      fetch next 1 rows only
+    ) is null
+    and (
+      :reference = ''
+      or (
+        select 1 as one
+        from durable.permit
+        where (
+          durable.permit.scope_key = examined.scope_key
+          and durable.permit.work_id = examined.id
+          and ((durable.permit.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+      or (
+        select 1 as one
+        from durable.outcome
+        where (
+          durable.outcome.scope_key = examined.scope_key
+          and durable.outcome.work_id = examined.id
+          and ((durable.outcome.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+    )
+  )
+  or examined.number = :page_size
+)
+order by examined.id desc;
+
+-- SearchSql.QUERIES[BY_REFERENCE]
+select
+  examined.id,
+  examined.number,
+  (
+    (
+      :state = ''
+      or job.state = :state
+    )
+    and (
+      :status = ''
+      or job.status = :status
+    )
+    and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
+    and (
+      :scope_id = ''
+      or job.scope_id = :scope_id
+    )
+    and (
+      :contract = ''
+      or job.name = :contract
+    )
+    and (
+      :code = ''
+      or job.code = :code
+      or (
+        job.reason is not null
+        and job.attempt_code = :code
+      )
+    )
+    and (
+      :effect = ''
+      or job.effect = :effect
+    )
+    and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
+    and (
+      select 1 as one
+      from unnest(cast(
+        :wanted_name
+        as varchar[]
+      ), cast(
+        :wanted_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, ordinality)
+      where not ((
+        select 1 as one
+        from durable.label
+        where (
+          durable.label.scope_key = examined.scope_key
+          and durable.label.work_id = examined.id
+          and durable.label.value = wanted.value
+          and ((wanted.name in (
+            '', durable.label.name
+          )) is true)
+        )
+        fetch next 1 rows only
+      ) is not null)
+      fetch next 1 rows only
+    ) is null
+    and (
+      :reference = ''
+      or (
+        select 1 as one
+        from durable.permit
+        where (
+          durable.permit.scope_key = examined.scope_key
+          and durable.permit.work_id = examined.id
+          and ((durable.permit.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+      or (
+        select 1 as one
+        from durable.outcome
+        where (
+          durable.outcome.scope_key = examined.scope_key
+          and durable.outcome.work_id = examined.id
+          and ((durable.outcome.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+    )
+  ) as matches,
+  job.work_id,
+  job.provider_key,
+  job.scope_id,
+  job.idempotency_key,
+  job.purged,
+  job.description,
+  job.name,
+  job.version,
+  job.provider_safety,
+  job.result_format,
+  job.max_attempts,
+  job.state,
+  job.status,
+  job.is_due,
+  job.ordering_key,
+  job.blocked_by,
+  job.reason,
+  job.awaited_worker,
+  job.effect,
+  job.code,
+  job.attempt_code,
+  job.revision,
+  job.attempt,
+  job.ambiguous,
+  job.rejected,
+  job.enqueued_at,
+  job.changed_at,
+  job.due_at,
+  job.not_before,
+  job.repeat_until,
+  job.lease_expires_at,
+  job.deadline_at,
+  job.cancel_requested_at,
+  job.has_failing_callback
+from (
+  select
+    source.scope_key,
+    source.id,
+    row_number() over (order by source.id desc) as number
+  from (
+    select durable.permit.scope_key, durable.permit.work_id
+    from durable.permit
+    where (
+      durable.permit.reference = :reference
+      and ((durable.permit.scope_key = any (
+        cast(
+          :scope_keys
+          as bigint[]
+        )
+      )) is true)
+      and ((durable.permit.work_id < cast(:before as uuid)) is true)
+    )
+    union
+    select durable.outcome.scope_key, durable.outcome.work_id
+    from durable.outcome
+    where (
+      durable.outcome.reference = :reference
+      and ((durable.outcome.scope_key = any (
+        cast(
+          :scope_keys
+          as bigint[]
+        )
+      )) is true)
+      and ((durable.outcome.work_id < cast(:before as uuid)) is true)
+    )
+  ) as source (scope_key, id)
+  order by source.id desc
+  fetch next :page_size rows only
+) as examined
+  left outer join lateral (
+    select
+      durable.work_state.work_id,
+      durable.work_state.provider_key,
+      durable.scope.scope_id,
+      durable.work_state.idempotency_key,
+      durable.work_state.purged,
+      durable.work_state.description,
+      durable.contract.name,
+      durable.contract.version,
+      coalesce(durable.work_state.declared_safety, durable.contract.provider_safety) as provider_safety,
+      durable.contract.result_format,
+      durable.contract.max_attempts,
+      durable.work_state.state,
+      case
+        when durable.work_state.state = 'leased' then 'running'
+        when durable.work_state.state = 'suspended' then 'needs_attention'
+        when durable.work_state.state <> 'ready' then durable.work_state.state
+        when durable.work_state.not_before > pg_catalog.statement_timestamp() then 'scheduled'
+        when durable.work_state.blocked then 'blocked'
+        when (
+          durable.work_state.attempt > 0
+          or durable.work_state.due_at > pg_catalog.statement_timestamp()
+        ) then 'retrying'
+        else 'queued'
+      end as status,
+      (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
+      durable.work_state.ordering_key,
+      case
+        when durable.work_state.blocked then (
+          select durable.work.idempotency_key
+          from durable.work
+          where (
+            durable.work.scope_key = durable.work_state.scope_key
+            and durable.work.work_id = nullif(
+              (
+                select durable.dispatch.work_id
+                from durable.dispatch
+                where (
+                  durable.dispatch.scope_key = durable.work_state.scope_key
+                  and durable.dispatch.ordering_key = durable.work_state.ordering_key
+                )
+                order by durable.dispatch.ordering_position
+                fetch next 1 rows only
+              ),
+              durable.work_state.work_id
+            )
+          )
+        )
+      end as blocked_by,
+      durable.work_state.reason,
+      case
+        when durable.work_state.state = 'suspended' then (
+          select coalesce(
+            (
+              select durable.worker.display_name
+              from durable.worker
+              where durable.worker.worker_id = durable.dispatch.awaited_worker
+            ),
+            cast(durable.dispatch.awaited_worker as text)
+          )
+          from durable.dispatch
+          where (
+            durable.dispatch.scope_key = durable.work_state.scope_key
+            and durable.dispatch.work_id = durable.work_state.work_id
+          )
+        )
+      end as awaited_worker,
+      durable.work_state.effect,
+      durable.work_state.code,
+      durable.work_state.attempt_code,
+      durable.work_state.revision,
+      durable.work_state.attempt,
+      durable.work_state.ambiguous,
+      durable.work_state.rejected,
+      durable.work_state.enqueued_at,
+      coalesce(
+        durable.work_state.finished_at,
+        case
+          when durable.work_state.state = 'suspended' then durable.work_state.due_at
+        end,
+        (
+          select coalesce(durable.permit.resolved_at, durable.permit.settled_at, durable.permit.granted_at)
+          from durable.permit
+          where (
+            durable.permit.scope_key = durable.work_state.scope_key
+            and durable.permit.work_id = durable.work_state.work_id
+          )
+          order by durable.permit.lease_generation desc
+          fetch next 1 rows only
+        ),
+        durable.work_state.enqueued_at
+      ) as changed_at,
+      durable.work_state.due_at,
+      durable.work_state.not_before,
+      coalesce(
+        durable.work_state.repeat_until,
+        case
+          when durable.work_state.ambiguous then (durable.work_state.enqueued_at + durable.contract.idempotency_window - durable.contract.attempt_timeout)
+        end
+      ) as repeat_until,
+      durable.work_state.lease_expires_at,
+      durable.work_state.deadline_at,
+      durable.work_state.cancel_requested_at,
+      (
+        durable.work_state.due_at is null
+        and (
+          select 1 as one
+          from durable.failing_call
+          where (
+            durable.failing_call.scope_key = durable.work_state.scope_key
+            and durable.failing_call.work_id = durable.work_state.work_id
+            and durable.failing_call.source = 'callback'
+          )
+          fetch next 1 rows only
+        ) is not null
+      ) as has_failing_callback
+    from durable.work_state
+      join durable.contract
+        on durable.contract.contract_key = durable.work_state.contract_key
+      join durable.scope
+        on durable.scope.scope_key = durable.work_state.scope_key
+    where (
+      durable.work_state.scope_key = examined.scope_key
+      and durable.work_state.work_id = examined.id
+    )
+    offset 0 rows
+  ) as job
+    on true
+where (
+  (
+    (
+      :state = ''
+      or job.state = :state
+    )
+    and (
+      :status = ''
+      or job.status = :status
+    )
+    and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
+    and (
+      :scope_id = ''
+      or job.scope_id = :scope_id
+    )
+    and (
+      :contract = ''
+      or job.name = :contract
+    )
+    and (
+      :code = ''
+      or job.code = :code
+      or (
+        job.reason is not null
+        and job.attempt_code = :code
+      )
+    )
+    and (
+      :effect = ''
+      or job.effect = :effect
+    )
+    and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
+    and (
+      select 1 as one
+      from unnest(cast(
+        :wanted_name
+        as varchar[]
+      ), cast(
+        :wanted_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, ordinality)
+      where not ((
+        select 1 as one
+        from durable.label
+        where (
+          durable.label.scope_key = examined.scope_key
+          and durable.label.work_id = examined.id
+          and durable.label.value = wanted.value
+          and ((wanted.name in (
+            '', durable.label.name
+          )) is true)
+        )
+        fetch next 1 rows only
+      ) is not null)
+      fetch next 1 rows only
+    ) is null
+    and (
+      :reference = ''
+      or (
+        select 1 as one
+        from durable.permit
+        where (
+          durable.permit.scope_key = examined.scope_key
+          and durable.permit.work_id = examined.id
+          and ((durable.permit.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+      or (
+        select 1 as one
+        from durable.outcome
+        where (
+          durable.outcome.scope_key = examined.scope_key
+          and durable.outcome.work_id = examined.id
+          and ((durable.outcome.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+    )
   )
   or examined.number = :page_size
 )
@@ -1071,12 +2233,60 @@ select
       or job.effect = :effect
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
+    and (
+      select 1 as one
+      from unnest(cast(
+        :wanted_name
+        as varchar[]
+      ), cast(
+        :wanted_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, ordinality)
+      where not ((
+        select 1 as one
+        from durable.label
+        where (
+          durable.label.scope_key = examined.scope_key
+          and durable.label.work_id = examined.id
+          and durable.label.value = wanted.value
+          and ((wanted.name in (
+            '', durable.label.name
+          )) is true)
+        )
+        fetch next 1 rows only
+      ) is not null)
+      fetch next 1 rows only
+    ) is null
+    and (
+      :reference = ''
+      or (
+        select 1 as one
+        from durable.permit
+        where (
+          durable.permit.scope_key = examined.scope_key
+          and durable.permit.work_id = examined.id
+          and ((durable.permit.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+      or (
+        select 1 as one
+        from durable.outcome
+        where (
+          durable.outcome.scope_key = examined.scope_key
+          and durable.outcome.work_id = examined.id
+          and ((durable.outcome.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+    )
   ) as matches,
   job.work_id,
   job.provider_key,
   job.scope_id,
   job.idempotency_key,
   job.purged,
+  job.description,
   job.name,
   job.version,
   job.provider_safety,
@@ -1103,7 +2313,8 @@ select
   job.repeat_until,
   job.lease_expires_at,
   job.deadline_at,
-  job.cancel_requested_at
+  job.cancel_requested_at,
+  job.has_failing_callback
 from (
   select
     source.scope_key,
@@ -1139,6 +2350,7 @@ from (
       durable.scope.scope_id,
       durable.work_state.idempotency_key,
       durable.work_state.purged,
+      durable.work_state.description,
       durable.contract.name,
       durable.contract.version,
       coalesce(durable.work_state.declared_safety, durable.contract.provider_safety) as provider_safety,
@@ -1234,7 +2446,20 @@ from (
       ) as repeat_until,
       durable.work_state.lease_expires_at,
       durable.work_state.deadline_at,
-      durable.work_state.cancel_requested_at
+      durable.work_state.cancel_requested_at,
+      (
+        durable.work_state.due_at is null
+        and (
+          select 1 as one
+          from durable.failing_call
+          where (
+            durable.failing_call.scope_key = durable.work_state.scope_key
+            and durable.failing_call.work_id = durable.work_state.work_id
+            and durable.failing_call.source = 'callback'
+          )
+          fetch next 1 rows only
+        ) is not null
+      ) as has_failing_callback
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
@@ -1279,6 +2504,53 @@ where (
       or job.effect = :effect
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
+    and (
+      select 1 as one
+      from unnest(cast(
+        :wanted_name
+        as varchar[]
+      ), cast(
+        :wanted_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, ordinality)
+      where not ((
+        select 1 as one
+        from durable.label
+        where (
+          durable.label.scope_key = examined.scope_key
+          and durable.label.work_id = examined.id
+          and durable.label.value = wanted.value
+          and ((wanted.name in (
+            '', durable.label.name
+          )) is true)
+        )
+        fetch next 1 rows only
+      ) is not null)
+      fetch next 1 rows only
+    ) is null
+    and (
+      :reference = ''
+      or (
+        select 1 as one
+        from durable.permit
+        where (
+          durable.permit.scope_key = examined.scope_key
+          and durable.permit.work_id = examined.id
+          and ((durable.permit.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+      or (
+        select 1 as one
+        from durable.outcome
+        where (
+          durable.outcome.scope_key = examined.scope_key
+          and durable.outcome.work_id = examined.id
+          and ((durable.outcome.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+    )
   )
   or examined.number = :page_size
 )
@@ -1319,12 +2591,60 @@ select
       or job.effect = :effect
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
+    and (
+      select 1 as one
+      from unnest(cast(
+        :wanted_name
+        as varchar[]
+      ), cast(
+        :wanted_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, ordinality)
+      where not ((
+        select 1 as one
+        from durable.label
+        where (
+          durable.label.scope_key = examined.scope_key
+          and durable.label.work_id = examined.id
+          and durable.label.value = wanted.value
+          and ((wanted.name in (
+            '', durable.label.name
+          )) is true)
+        )
+        fetch next 1 rows only
+      ) is not null)
+      fetch next 1 rows only
+    ) is null
+    and (
+      :reference = ''
+      or (
+        select 1 as one
+        from durable.permit
+        where (
+          durable.permit.scope_key = examined.scope_key
+          and durable.permit.work_id = examined.id
+          and ((durable.permit.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+      or (
+        select 1 as one
+        from durable.outcome
+        where (
+          durable.outcome.scope_key = examined.scope_key
+          and durable.outcome.work_id = examined.id
+          and ((durable.outcome.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+    )
   ) as matches,
   job.work_id,
   job.provider_key,
   job.scope_id,
   job.idempotency_key,
   job.purged,
+  job.description,
   job.name,
   job.version,
   job.provider_safety,
@@ -1351,7 +2671,8 @@ select
   job.repeat_until,
   job.lease_expires_at,
   job.deadline_at,
-  job.cancel_requested_at
+  job.cancel_requested_at,
+  job.has_failing_callback
 from (
   select
     source.scope_key,
@@ -1386,6 +2707,7 @@ from (
       durable.scope.scope_id,
       durable.work_state.idempotency_key,
       durable.work_state.purged,
+      durable.work_state.description,
       durable.contract.name,
       durable.contract.version,
       coalesce(durable.work_state.declared_safety, durable.contract.provider_safety) as provider_safety,
@@ -1481,7 +2803,20 @@ from (
       ) as repeat_until,
       durable.work_state.lease_expires_at,
       durable.work_state.deadline_at,
-      durable.work_state.cancel_requested_at
+      durable.work_state.cancel_requested_at,
+      (
+        durable.work_state.due_at is null
+        and (
+          select 1 as one
+          from durable.failing_call
+          where (
+            durable.failing_call.scope_key = durable.work_state.scope_key
+            and durable.failing_call.work_id = durable.work_state.work_id
+            and durable.failing_call.source = 'callback'
+          )
+          fetch next 1 rows only
+        ) is not null
+      ) as has_failing_callback
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
@@ -1526,6 +2861,53 @@ where (
       or job.effect = :effect
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
+    and (
+      select 1 as one
+      from unnest(cast(
+        :wanted_name
+        as varchar[]
+      ), cast(
+        :wanted_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, ordinality)
+      where not ((
+        select 1 as one
+        from durable.label
+        where (
+          durable.label.scope_key = examined.scope_key
+          and durable.label.work_id = examined.id
+          and durable.label.value = wanted.value
+          and ((wanted.name in (
+            '', durable.label.name
+          )) is true)
+        )
+        fetch next 1 rows only
+      ) is not null)
+      fetch next 1 rows only
+    ) is null
+    and (
+      :reference = ''
+      or (
+        select 1 as one
+        from durable.permit
+        where (
+          durable.permit.scope_key = examined.scope_key
+          and durable.permit.work_id = examined.id
+          and ((durable.permit.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+      or (
+        select 1 as one
+        from durable.outcome
+        where (
+          durable.outcome.scope_key = examined.scope_key
+          and durable.outcome.work_id = examined.id
+          and ((durable.outcome.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+    )
   )
   or examined.number = :page_size
 )
@@ -1566,12 +2948,60 @@ select
       or job.effect = :effect
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
+    and (
+      select 1 as one
+      from unnest(cast(
+        :wanted_name
+        as varchar[]
+      ), cast(
+        :wanted_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, ordinality)
+      where not ((
+        select 1 as one
+        from durable.label
+        where (
+          durable.label.scope_key = examined.scope_key
+          and durable.label.work_id = examined.id
+          and durable.label.value = wanted.value
+          and ((wanted.name in (
+            '', durable.label.name
+          )) is true)
+        )
+        fetch next 1 rows only
+      ) is not null)
+      fetch next 1 rows only
+    ) is null
+    and (
+      :reference = ''
+      or (
+        select 1 as one
+        from durable.permit
+        where (
+          durable.permit.scope_key = examined.scope_key
+          and durable.permit.work_id = examined.id
+          and ((durable.permit.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+      or (
+        select 1 as one
+        from durable.outcome
+        where (
+          durable.outcome.scope_key = examined.scope_key
+          and durable.outcome.work_id = examined.id
+          and ((durable.outcome.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+    )
   ) as matches,
   job.work_id,
   job.provider_key,
   job.scope_id,
   job.idempotency_key,
   job.purged,
+  job.description,
   job.name,
   job.version,
   job.provider_safety,
@@ -1598,7 +3028,8 @@ select
   job.repeat_until,
   job.lease_expires_at,
   job.deadline_at,
-  job.cancel_requested_at
+  job.cancel_requested_at,
+  job.has_failing_callback
 from (
   select
     source.scope_key,
@@ -1630,6 +3061,7 @@ from (
       durable.scope.scope_id,
       durable.work_state.idempotency_key,
       durable.work_state.purged,
+      durable.work_state.description,
       durable.contract.name,
       durable.contract.version,
       coalesce(durable.work_state.declared_safety, durable.contract.provider_safety) as provider_safety,
@@ -1725,7 +3157,20 @@ from (
       ) as repeat_until,
       durable.work_state.lease_expires_at,
       durable.work_state.deadline_at,
-      durable.work_state.cancel_requested_at
+      durable.work_state.cancel_requested_at,
+      (
+        durable.work_state.due_at is null
+        and (
+          select 1 as one
+          from durable.failing_call
+          where (
+            durable.failing_call.scope_key = durable.work_state.scope_key
+            and durable.failing_call.work_id = durable.work_state.work_id
+            and durable.failing_call.source = 'callback'
+          )
+          fetch next 1 rows only
+        ) is not null
+      ) as has_failing_callback
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
@@ -1770,6 +3215,53 @@ where (
       or job.effect = :effect
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
+    and (
+      select 1 as one
+      from unnest(cast(
+        :wanted_name
+        as varchar[]
+      ), cast(
+        :wanted_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, ordinality)
+      where not ((
+        select 1 as one
+        from durable.label
+        where (
+          durable.label.scope_key = examined.scope_key
+          and durable.label.work_id = examined.id
+          and durable.label.value = wanted.value
+          and ((wanted.name in (
+            '', durable.label.name
+          )) is true)
+        )
+        fetch next 1 rows only
+      ) is not null)
+      fetch next 1 rows only
+    ) is null
+    and (
+      :reference = ''
+      or (
+        select 1 as one
+        from durable.permit
+        where (
+          durable.permit.scope_key = examined.scope_key
+          and durable.permit.work_id = examined.id
+          and ((durable.permit.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+      or (
+        select 1 as one
+        from durable.outcome
+        where (
+          durable.outcome.scope_key = examined.scope_key
+          and durable.outcome.work_id = examined.id
+          and ((durable.outcome.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+    )
   )
   or examined.number = :page_size
 )
@@ -1810,12 +3302,60 @@ select
       or job.effect = :effect
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
+    and (
+      select 1 as one
+      from unnest(cast(
+        :wanted_name
+        as varchar[]
+      ), cast(
+        :wanted_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, ordinality)
+      where not ((
+        select 1 as one
+        from durable.label
+        where (
+          durable.label.scope_key = examined.scope_key
+          and durable.label.work_id = examined.id
+          and durable.label.value = wanted.value
+          and ((wanted.name in (
+            '', durable.label.name
+          )) is true)
+        )
+        fetch next 1 rows only
+      ) is not null)
+      fetch next 1 rows only
+    ) is null
+    and (
+      :reference = ''
+      or (
+        select 1 as one
+        from durable.permit
+        where (
+          durable.permit.scope_key = examined.scope_key
+          and durable.permit.work_id = examined.id
+          and ((durable.permit.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+      or (
+        select 1 as one
+        from durable.outcome
+        where (
+          durable.outcome.scope_key = examined.scope_key
+          and durable.outcome.work_id = examined.id
+          and ((durable.outcome.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+    )
   ) as matches,
   job.work_id,
   job.provider_key,
   job.scope_id,
   job.idempotency_key,
   job.purged,
+  job.description,
   job.name,
   job.version,
   job.provider_safety,
@@ -1842,7 +3382,8 @@ select
   job.repeat_until,
   job.lease_expires_at,
   job.deadline_at,
-  job.cancel_requested_at
+  job.cancel_requested_at,
+  job.has_failing_callback
 from (
   select
     source.scope_key,
@@ -1896,6 +3437,7 @@ from (
       durable.scope.scope_id,
       durable.work_state.idempotency_key,
       durable.work_state.purged,
+      durable.work_state.description,
       durable.contract.name,
       durable.contract.version,
       coalesce(durable.work_state.declared_safety, durable.contract.provider_safety) as provider_safety,
@@ -1991,7 +3533,20 @@ from (
       ) as repeat_until,
       durable.work_state.lease_expires_at,
       durable.work_state.deadline_at,
-      durable.work_state.cancel_requested_at
+      durable.work_state.cancel_requested_at,
+      (
+        durable.work_state.due_at is null
+        and (
+          select 1 as one
+          from durable.failing_call
+          where (
+            durable.failing_call.scope_key = durable.work_state.scope_key
+            and durable.failing_call.work_id = durable.work_state.work_id
+            and durable.failing_call.source = 'callback'
+          )
+          fetch next 1 rows only
+        ) is not null
+      ) as has_failing_callback
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
@@ -2036,6 +3591,53 @@ where (
       or job.effect = :effect
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
+    and (
+      select 1 as one
+      from unnest(cast(
+        :wanted_name
+        as varchar[]
+      ), cast(
+        :wanted_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, ordinality)
+      where not ((
+        select 1 as one
+        from durable.label
+        where (
+          durable.label.scope_key = examined.scope_key
+          and durable.label.work_id = examined.id
+          and durable.label.value = wanted.value
+          and ((wanted.name in (
+            '', durable.label.name
+          )) is true)
+        )
+        fetch next 1 rows only
+      ) is not null)
+      fetch next 1 rows only
+    ) is null
+    and (
+      :reference = ''
+      or (
+        select 1 as one
+        from durable.permit
+        where (
+          durable.permit.scope_key = examined.scope_key
+          and durable.permit.work_id = examined.id
+          and ((durable.permit.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+      or (
+        select 1 as one
+        from durable.outcome
+        where (
+          durable.outcome.scope_key = examined.scope_key
+          and durable.outcome.work_id = examined.id
+          and ((durable.outcome.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+    )
   )
   or examined.number = :page_size
 )
@@ -2076,12 +3678,60 @@ select
       or job.effect = :effect
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
+    and (
+      select 1 as one
+      from unnest(cast(
+        :wanted_name
+        as varchar[]
+      ), cast(
+        :wanted_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, ordinality)
+      where not ((
+        select 1 as one
+        from durable.label
+        where (
+          durable.label.scope_key = examined.scope_key
+          and durable.label.work_id = examined.id
+          and durable.label.value = wanted.value
+          and ((wanted.name in (
+            '', durable.label.name
+          )) is true)
+        )
+        fetch next 1 rows only
+      ) is not null)
+      fetch next 1 rows only
+    ) is null
+    and (
+      :reference = ''
+      or (
+        select 1 as one
+        from durable.permit
+        where (
+          durable.permit.scope_key = examined.scope_key
+          and durable.permit.work_id = examined.id
+          and ((durable.permit.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+      or (
+        select 1 as one
+        from durable.outcome
+        where (
+          durable.outcome.scope_key = examined.scope_key
+          and durable.outcome.work_id = examined.id
+          and ((durable.outcome.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+    )
   ) as matches,
   job.work_id,
   job.provider_key,
   job.scope_id,
   job.idempotency_key,
   job.purged,
+  job.description,
   job.name,
   job.version,
   job.provider_safety,
@@ -2108,7 +3758,8 @@ select
   job.repeat_until,
   job.lease_expires_at,
   job.deadline_at,
-  job.cancel_requested_at
+  job.cancel_requested_at,
+  job.has_failing_callback
 from (
   select
     source.scope_key,
@@ -2146,6 +3797,7 @@ from (
       durable.scope.scope_id,
       durable.work_state.idempotency_key,
       durable.work_state.purged,
+      durable.work_state.description,
       durable.contract.name,
       durable.contract.version,
       coalesce(durable.work_state.declared_safety, durable.contract.provider_safety) as provider_safety,
@@ -2241,7 +3893,20 @@ from (
       ) as repeat_until,
       durable.work_state.lease_expires_at,
       durable.work_state.deadline_at,
-      durable.work_state.cancel_requested_at
+      durable.work_state.cancel_requested_at,
+      (
+        durable.work_state.due_at is null
+        and (
+          select 1 as one
+          from durable.failing_call
+          where (
+            durable.failing_call.scope_key = durable.work_state.scope_key
+            and durable.failing_call.work_id = durable.work_state.work_id
+            and durable.failing_call.source = 'callback'
+          )
+          fetch next 1 rows only
+        ) is not null
+      ) as has_failing_callback
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
@@ -2286,6 +3951,53 @@ where (
       or job.effect = :effect
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
+    and (
+      select 1 as one
+      from unnest(cast(
+        :wanted_name
+        as varchar[]
+      ), cast(
+        :wanted_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, ordinality)
+      where not ((
+        select 1 as one
+        from durable.label
+        where (
+          durable.label.scope_key = examined.scope_key
+          and durable.label.work_id = examined.id
+          and durable.label.value = wanted.value
+          and ((wanted.name in (
+            '', durable.label.name
+          )) is true)
+        )
+        fetch next 1 rows only
+      ) is not null)
+      fetch next 1 rows only
+    ) is null
+    and (
+      :reference = ''
+      or (
+        select 1 as one
+        from durable.permit
+        where (
+          durable.permit.scope_key = examined.scope_key
+          and durable.permit.work_id = examined.id
+          and ((durable.permit.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+      or (
+        select 1 as one
+        from durable.outcome
+        where (
+          durable.outcome.scope_key = examined.scope_key
+          and durable.outcome.work_id = examined.id
+          and ((durable.outcome.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+    )
   )
   or examined.number = :page_size
 )
@@ -2326,12 +4038,60 @@ select
       or job.effect = :effect
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
+    and (
+      select 1 as one
+      from unnest(cast(
+        :wanted_name
+        as varchar[]
+      ), cast(
+        :wanted_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, ordinality)
+      where not ((
+        select 1 as one
+        from durable.label
+        where (
+          durable.label.scope_key = examined.scope_key
+          and durable.label.work_id = examined.id
+          and durable.label.value = wanted.value
+          and ((wanted.name in (
+            '', durable.label.name
+          )) is true)
+        )
+        fetch next 1 rows only
+      ) is not null)
+      fetch next 1 rows only
+    ) is null
+    and (
+      :reference = ''
+      or (
+        select 1 as one
+        from durable.permit
+        where (
+          durable.permit.scope_key = examined.scope_key
+          and durable.permit.work_id = examined.id
+          and ((durable.permit.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+      or (
+        select 1 as one
+        from durable.outcome
+        where (
+          durable.outcome.scope_key = examined.scope_key
+          and durable.outcome.work_id = examined.id
+          and ((durable.outcome.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+    )
   ) as matches,
   job.work_id,
   job.provider_key,
   job.scope_id,
   job.idempotency_key,
   job.purged,
+  job.description,
   job.name,
   job.version,
   job.provider_safety,
@@ -2358,7 +4118,8 @@ select
   job.repeat_until,
   job.lease_expires_at,
   job.deadline_at,
-  job.cancel_requested_at
+  job.cancel_requested_at,
+  job.has_failing_callback
 from (
   select
     source.scope_key,
@@ -2393,6 +4154,7 @@ from (
       durable.scope.scope_id,
       durable.work_state.idempotency_key,
       durable.work_state.purged,
+      durable.work_state.description,
       durable.contract.name,
       durable.contract.version,
       coalesce(durable.work_state.declared_safety, durable.contract.provider_safety) as provider_safety,
@@ -2488,7 +4250,20 @@ from (
       ) as repeat_until,
       durable.work_state.lease_expires_at,
       durable.work_state.deadline_at,
-      durable.work_state.cancel_requested_at
+      durable.work_state.cancel_requested_at,
+      (
+        durable.work_state.due_at is null
+        and (
+          select 1 as one
+          from durable.failing_call
+          where (
+            durable.failing_call.scope_key = durable.work_state.scope_key
+            and durable.failing_call.work_id = durable.work_state.work_id
+            and durable.failing_call.source = 'callback'
+          )
+          fetch next 1 rows only
+        ) is not null
+      ) as has_failing_callback
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
@@ -2533,6 +4308,53 @@ where (
       or job.effect = :effect
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
+    and (
+      select 1 as one
+      from unnest(cast(
+        :wanted_name
+        as varchar[]
+      ), cast(
+        :wanted_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, ordinality)
+      where not ((
+        select 1 as one
+        from durable.label
+        where (
+          durable.label.scope_key = examined.scope_key
+          and durable.label.work_id = examined.id
+          and durable.label.value = wanted.value
+          and ((wanted.name in (
+            '', durable.label.name
+          )) is true)
+        )
+        fetch next 1 rows only
+      ) is not null)
+      fetch next 1 rows only
+    ) is null
+    and (
+      :reference = ''
+      or (
+        select 1 as one
+        from durable.permit
+        where (
+          durable.permit.scope_key = examined.scope_key
+          and durable.permit.work_id = examined.id
+          and ((durable.permit.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+      or (
+        select 1 as one
+        from durable.outcome
+        where (
+          durable.outcome.scope_key = examined.scope_key
+          and durable.outcome.work_id = examined.id
+          and ((durable.outcome.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+    )
   )
   or examined.number = :page_size
 )
@@ -2573,12 +4395,60 @@ select
       or job.effect = :effect
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
+    and (
+      select 1 as one
+      from unnest(cast(
+        :wanted_name
+        as varchar[]
+      ), cast(
+        :wanted_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, ordinality)
+      where not ((
+        select 1 as one
+        from durable.label
+        where (
+          durable.label.scope_key = examined.scope_key
+          and durable.label.work_id = examined.id
+          and durable.label.value = wanted.value
+          and ((wanted.name in (
+            '', durable.label.name
+          )) is true)
+        )
+        fetch next 1 rows only
+      ) is not null)
+      fetch next 1 rows only
+    ) is null
+    and (
+      :reference = ''
+      or (
+        select 1 as one
+        from durable.permit
+        where (
+          durable.permit.scope_key = examined.scope_key
+          and durable.permit.work_id = examined.id
+          and ((durable.permit.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+      or (
+        select 1 as one
+        from durable.outcome
+        where (
+          durable.outcome.scope_key = examined.scope_key
+          and durable.outcome.work_id = examined.id
+          and ((durable.outcome.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+    )
   ) as matches,
   job.work_id,
   job.provider_key,
   job.scope_id,
   job.idempotency_key,
   job.purged,
+  job.description,
   job.name,
   job.version,
   job.provider_safety,
@@ -2605,7 +4475,8 @@ select
   job.repeat_until,
   job.lease_expires_at,
   job.deadline_at,
-  job.cancel_requested_at
+  job.cancel_requested_at,
+  job.has_failing_callback
 from (
   select
     source.scope_key,
@@ -2715,6 +4586,7 @@ from (
       durable.scope.scope_id,
       durable.work_state.idempotency_key,
       durable.work_state.purged,
+      durable.work_state.description,
       durable.contract.name,
       durable.contract.version,
       coalesce(durable.work_state.declared_safety, durable.contract.provider_safety) as provider_safety,
@@ -2810,7 +4682,20 @@ from (
       ) as repeat_until,
       durable.work_state.lease_expires_at,
       durable.work_state.deadline_at,
-      durable.work_state.cancel_requested_at
+      durable.work_state.cancel_requested_at,
+      (
+        durable.work_state.due_at is null
+        and (
+          select 1 as one
+          from durable.failing_call
+          where (
+            durable.failing_call.scope_key = durable.work_state.scope_key
+            and durable.failing_call.work_id = durable.work_state.work_id
+            and durable.failing_call.source = 'callback'
+          )
+          fetch next 1 rows only
+        ) is not null
+      ) as has_failing_callback
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
@@ -2855,6 +4740,53 @@ where (
       or job.effect = :effect
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
+    and (
+      select 1 as one
+      from unnest(cast(
+        :wanted_name
+        as varchar[]
+      ), cast(
+        :wanted_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, ordinality)
+      where not ((
+        select 1 as one
+        from durable.label
+        where (
+          durable.label.scope_key = examined.scope_key
+          and durable.label.work_id = examined.id
+          and durable.label.value = wanted.value
+          and ((wanted.name in (
+            '', durable.label.name
+          )) is true)
+        )
+        fetch next 1 rows only
+      ) is not null)
+      fetch next 1 rows only
+    ) is null
+    and (
+      :reference = ''
+      or (
+        select 1 as one
+        from durable.permit
+        where (
+          durable.permit.scope_key = examined.scope_key
+          and durable.permit.work_id = examined.id
+          and ((durable.permit.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+      or (
+        select 1 as one
+        from durable.outcome
+        where (
+          durable.outcome.scope_key = examined.scope_key
+          and durable.outcome.work_id = examined.id
+          and ((durable.outcome.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+    )
   )
   or examined.number = :page_size
 )
@@ -2895,12 +4827,60 @@ select
       or job.effect = :effect
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
+    and (
+      select 1 as one
+      from unnest(cast(
+        :wanted_name
+        as varchar[]
+      ), cast(
+        :wanted_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, ordinality)
+      where not ((
+        select 1 as one
+        from durable.label
+        where (
+          durable.label.scope_key = examined.scope_key
+          and durable.label.work_id = examined.id
+          and durable.label.value = wanted.value
+          and ((wanted.name in (
+            '', durable.label.name
+          )) is true)
+        )
+        fetch next 1 rows only
+      ) is not null)
+      fetch next 1 rows only
+    ) is null
+    and (
+      :reference = ''
+      or (
+        select 1 as one
+        from durable.permit
+        where (
+          durable.permit.scope_key = examined.scope_key
+          and durable.permit.work_id = examined.id
+          and ((durable.permit.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+      or (
+        select 1 as one
+        from durable.outcome
+        where (
+          durable.outcome.scope_key = examined.scope_key
+          and durable.outcome.work_id = examined.id
+          and ((durable.outcome.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+    )
   ) as matches,
   job.work_id,
   job.provider_key,
   job.scope_id,
   job.idempotency_key,
   job.purged,
+  job.description,
   job.name,
   job.version,
   job.provider_safety,
@@ -2927,7 +4907,8 @@ select
   job.repeat_until,
   job.lease_expires_at,
   job.deadline_at,
-  job.cancel_requested_at
+  job.cancel_requested_at,
+  job.has_failing_callback
 from (
   select
     source.scope_key,
@@ -2980,6 +4961,7 @@ from (
       durable.scope.scope_id,
       durable.work_state.idempotency_key,
       durable.work_state.purged,
+      durable.work_state.description,
       durable.contract.name,
       durable.contract.version,
       coalesce(durable.work_state.declared_safety, durable.contract.provider_safety) as provider_safety,
@@ -3075,7 +5057,20 @@ from (
       ) as repeat_until,
       durable.work_state.lease_expires_at,
       durable.work_state.deadline_at,
-      durable.work_state.cancel_requested_at
+      durable.work_state.cancel_requested_at,
+      (
+        durable.work_state.due_at is null
+        and (
+          select 1 as one
+          from durable.failing_call
+          where (
+            durable.failing_call.scope_key = durable.work_state.scope_key
+            and durable.failing_call.work_id = durable.work_state.work_id
+            and durable.failing_call.source = 'callback'
+          )
+          fetch next 1 rows only
+        ) is not null
+      ) as has_failing_callback
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
@@ -3120,6 +5115,53 @@ where (
       or job.effect = :effect
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
+    and (
+      select 1 as one
+      from unnest(cast(
+        :wanted_name
+        as varchar[]
+      ), cast(
+        :wanted_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, ordinality)
+      where not ((
+        select 1 as one
+        from durable.label
+        where (
+          durable.label.scope_key = examined.scope_key
+          and durable.label.work_id = examined.id
+          and durable.label.value = wanted.value
+          and ((wanted.name in (
+            '', durable.label.name
+          )) is true)
+        )
+        fetch next 1 rows only
+      ) is not null)
+      fetch next 1 rows only
+    ) is null
+    and (
+      :reference = ''
+      or (
+        select 1 as one
+        from durable.permit
+        where (
+          durable.permit.scope_key = examined.scope_key
+          and durable.permit.work_id = examined.id
+          and ((durable.permit.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+      or (
+        select 1 as one
+        from durable.outcome
+        where (
+          durable.outcome.scope_key = examined.scope_key
+          and durable.outcome.work_id = examined.id
+          and ((durable.outcome.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+    )
   )
   or examined.number = :page_size
 )
@@ -3160,12 +5202,60 @@ select
       or job.effect = :effect
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
+    and (
+      select 1 as one
+      from unnest(cast(
+        :wanted_name
+        as varchar[]
+      ), cast(
+        :wanted_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, ordinality)
+      where not ((
+        select 1 as one
+        from durable.label
+        where (
+          durable.label.scope_key = examined.scope_key
+          and durable.label.work_id = examined.id
+          and durable.label.value = wanted.value
+          and ((wanted.name in (
+            '', durable.label.name
+          )) is true)
+        )
+        fetch next 1 rows only
+      ) is not null)
+      fetch next 1 rows only
+    ) is null
+    and (
+      :reference = ''
+      or (
+        select 1 as one
+        from durable.permit
+        where (
+          durable.permit.scope_key = examined.scope_key
+          and durable.permit.work_id = examined.id
+          and ((durable.permit.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+      or (
+        select 1 as one
+        from durable.outcome
+        where (
+          durable.outcome.scope_key = examined.scope_key
+          and durable.outcome.work_id = examined.id
+          and ((durable.outcome.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+    )
   ) as matches,
   job.work_id,
   job.provider_key,
   job.scope_id,
   job.idempotency_key,
   job.purged,
+  job.description,
   job.name,
   job.version,
   job.provider_safety,
@@ -3192,7 +5282,8 @@ select
   job.repeat_until,
   job.lease_expires_at,
   job.deadline_at,
-  job.cancel_requested_at
+  job.cancel_requested_at,
+  job.has_failing_callback
 from (
   select
     source.scope_key,
@@ -3227,6 +5318,7 @@ from (
       durable.scope.scope_id,
       durable.work_state.idempotency_key,
       durable.work_state.purged,
+      durable.work_state.description,
       durable.contract.name,
       durable.contract.version,
       coalesce(durable.work_state.declared_safety, durable.contract.provider_safety) as provider_safety,
@@ -3322,7 +5414,20 @@ from (
       ) as repeat_until,
       durable.work_state.lease_expires_at,
       durable.work_state.deadline_at,
-      durable.work_state.cancel_requested_at
+      durable.work_state.cancel_requested_at,
+      (
+        durable.work_state.due_at is null
+        and (
+          select 1 as one
+          from durable.failing_call
+          where (
+            durable.failing_call.scope_key = durable.work_state.scope_key
+            and durable.failing_call.work_id = durable.work_state.work_id
+            and durable.failing_call.source = 'callback'
+          )
+          fetch next 1 rows only
+        ) is not null
+      ) as has_failing_callback
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
@@ -3367,6 +5472,53 @@ where (
       or job.effect = :effect
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
+    and (
+      select 1 as one
+      from unnest(cast(
+        :wanted_name
+        as varchar[]
+      ), cast(
+        :wanted_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, ordinality)
+      where not ((
+        select 1 as one
+        from durable.label
+        where (
+          durable.label.scope_key = examined.scope_key
+          and durable.label.work_id = examined.id
+          and durable.label.value = wanted.value
+          and ((wanted.name in (
+            '', durable.label.name
+          )) is true)
+        )
+        fetch next 1 rows only
+      ) is not null)
+      fetch next 1 rows only
+    ) is null
+    and (
+      :reference = ''
+      or (
+        select 1 as one
+        from durable.permit
+        where (
+          durable.permit.scope_key = examined.scope_key
+          and durable.permit.work_id = examined.id
+          and ((durable.permit.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+      or (
+        select 1 as one
+        from durable.outcome
+        where (
+          durable.outcome.scope_key = examined.scope_key
+          and durable.outcome.work_id = examined.id
+          and ((durable.outcome.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+    )
   )
   or examined.number = :page_size
 )

@@ -32,6 +32,8 @@ public final class WorkRequest<P, R> {
 
   private static final Duration MAX_DELAY = Duration.ofDays(366_000);
   private static final Instant YEAR_10000 = Instant.parse("+10000-01-01T00:00:00Z");
+  private static final int MAX_DESCRIPTION_LENGTH = 500;
+  private static final int MAX_LABELS = 10;
   private static final int MAX_HEADERS = 20;
   private static final int MAX_HEADER_LENGTH = 1_000;
 
@@ -39,6 +41,12 @@ public final class WorkRequest<P, R> {
   private final String key;
   private final P payload;
   private final Options options;
+  private final Identity identity;
+
+  /** What operators see of the job, and find it by. */
+  private record Identity(Optional<String> description, Map<String, String> labels) {
+    static final Identity NONE = new Identity(Optional.empty(), Map.of());
+  }
 
   private record Options(
       Duration delay,
@@ -61,14 +69,17 @@ public final class WorkRequest<P, R> {
             DEFAULT_PRIORITY,
             Optional.empty(),
             Map.of(),
-            Optional.empty()));
+            Optional.empty()),
+        Identity.NONE);
   }
 
-  private WorkRequest(WorkContract<P, R> contract, String key, P payload, Options options) {
+  private WorkRequest(
+      WorkContract<P, R> contract, String key, P payload, Options options, Identity identity) {
     this.contract = contract;
     this.key = key;
     this.payload = payload;
     this.options = options;
+    this.identity = identity;
   }
 
   /**
@@ -218,6 +229,49 @@ public final class WorkRequest<P, R> {
         new Options(delay(), runAt(), deadline(), priority(), retryPolicy(), headers(), value));
   }
 
+  /**
+   * Says what the job does, for the lists of the console and the CLI. The description is
+   * application data: it is shown to the same users as the payload, and removed with it. Default:
+   * none.
+   *
+   * @param description 1 to 500 characters, such as {@code 19.99 USD from alice@example.com}
+   * @return a copy with this description
+   * @throws FenceException DUR100 if the description is empty, is too long or contains NUL
+   */
+  public WorkRequest<P, R> description(String description) {
+    Arguments.length("description", description, 1, MAX_DESCRIPTION_LENGTH);
+    return new WorkRequest<>(
+        contract, key, payload, options, new Identity(Optional.of(description), labels()));
+  }
+
+  /**
+   * Adds or replaces a label by which operators can find the job, such as its customer. A request
+   * can have up to 10. Labels are application data, like the {@linkplain #description(String)
+   * description}.
+   *
+   * @param name 1 to 200 characters from {@code A-Z a-z 0-9 . _ : -}
+   * @param value 1 to 200 printable characters; searches compare it exactly, including case
+   * @return a copy with this label
+   * @throws FenceException DUR100 if the name or value is invalid, or there are too many labels
+   */
+  public WorkRequest<P, R> label(String name, String value) {
+    Map<String, String> labels = new LinkedHashMap<>(labels());
+    labels.put(Identifiers.check("label name", name), Arguments.labelValue(value));
+    between("label count", labels.size(), 0, MAX_LABELS);
+    return new WorkRequest<>(
+        contract, key, payload, options, new Identity(description(), Map.copyOf(labels)));
+  }
+
+  /** {@return what the job does, if set} */
+  public Optional<String> description() {
+    return identity.description;
+  }
+
+  /** {@return the labels as an unmodifiable map} */
+  public Map<String, String> labels() {
+    return identity.labels;
+  }
+
   /** {@return the job's contract} */
   public WorkContract<P, R> contract() {
     return contract;
@@ -286,6 +340,6 @@ public final class WorkRequest<P, R> {
           (changed.runAt.isPresent() ? "runAt" : "delay")
               + " cannot be combined with RetryPolicy.schedule(), which sets all due times");
     }
-    return new WorkRequest<>(contract, key, payload, changed);
+    return new WorkRequest<>(contract, key, payload, changed, identity);
   }
 }

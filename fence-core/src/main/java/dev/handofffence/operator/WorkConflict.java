@@ -10,7 +10,8 @@ import java.util.Optional;
  * @param number identifies the conflict within the job
  * @param kind the contradiction
  * @param recordedAt when the outcome arrived, by the database clock
- * @param source who reported the outcome: {@code worker}, {@code reconciler} or {@code application}
+ * @param source who reported the outcome: {@code worker}, {@code reconciler}, {@code application}
+ *     or {@code settlement}
  * @param reference the provider's ID of the operation, if it was reported
  * @param result the reported result, decoded as UTF-8; this is application data
  */
@@ -35,7 +36,12 @@ public record WorkConflict(
     /** The same operation was reported as both applied and rejected. */
     REJECTED_EFFECT,
     /** The effect happened, and an attempt that got no answer may have caused it a second time. */
-    POSSIBLE_DUPLICATE
+    POSSIBLE_DUPLICATE,
+    /**
+     * The job succeeded, but the provider's settlement report does not list it. The conflict closes
+     * by itself if another report does.
+     */
+    MISSING_EFFECT
   }
 
   /** Omits the reference and result. */

@@ -23,4 +23,10 @@ public interface WorkContent {
 
   /** {@return the headers that the job was enqueued with} */
   Map<String, String> headers();
+
+  /** {@return what the job does, if it was enqueued with a description} */
+  Optional<String> description();
+
+  /** {@return the labels that the job was enqueued with, sorted by name} */
+  Map<String, String> labels();
 }

@@ -6,7 +6,10 @@ import dev.handofffence.WorkState;
 import dev.handofffence.internal.store.Identifiers;
 import dev.handofffence.internal.validation.Arguments;
 import java.time.Instant;
+import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
@@ -142,6 +145,47 @@ public final class WorkFilter {
   public WorkFilter withKeyPrefix(String prefix) {
     Identifiers.key(prefix);
     return with(copy -> copy.keyPrefix = prefix);
+  }
+
+  /**
+   * Matches jobs with a {@linkplain dev.handofffence.WorkRequest#label label}. Call this method
+   * again to require another label. Labels are application data, so offer this search only to users
+   * who may read payloads.
+   *
+   * @param name the name of the label, such as {@code customer}
+   * @param value the exact value
+   * @return a copy with this condition
+   * @throws FenceException DUR100 if no label can have this name or value
+   */
+  public WorkFilter withLabel(String name, String value) {
+    Map<String, String> labels = new LinkedHashMap<>(labels());
+    labels.put(Identifiers.check("label name", name), Arguments.labelValue(value));
+    return with(copy -> copy.labels = Collections.unmodifiableMap(labels));
+  }
+
+  /**
+   * Like {@link #withLabel}, for a label with any name.
+   *
+   * @param value the exact value
+   * @return a copy with this condition
+   * @throws FenceException DUR100 unless the value has 1 to 200 printable characters
+   */
+  public WorkFilter withLabelValue(String value) {
+    Arguments.labelValue(value);
+    return with(copy -> copy.labelValue = value);
+  }
+
+  /**
+   * Matches jobs for which an attempt or a report has named an operation at the provider, whatever
+   * its outcome was.
+   *
+   * @param reference the provider's ID of the operation, such as {@code pi_3}
+   * @return a copy with this condition
+   * @throws FenceException DUR100 unless the reference has 1 to 255 printable characters
+   */
+  public WorkFilter withReference(String reference) {
+    Arguments.reference(reference);
+    return with(copy -> copy.reference = reference);
   }
 
   /**
@@ -289,6 +333,21 @@ public final class WorkFilter {
     return Optional.ofNullable(criteria.keyPrefix);
   }
 
+  /** {@return the required labels by name, in the order in which they were added} */
+  public Map<String, String> labels() {
+    return criteria.labels == null ? Map.of() : criteria.labels;
+  }
+
+  /** {@return the value that a label of any name must have, if set} */
+  public Optional<String> labelValue() {
+    return Optional.ofNullable(criteria.labelValue);
+  }
+
+  /** {@return the provider's ID of an operation, if set} */
+  public Optional<String> reference() {
+    return Optional.ofNullable(criteria.reference);
+  }
+
   /** {@return the status, if set} */
   public Optional<WorkStatus> status() {
     return Optional.ofNullable(criteria.status);
@@ -361,6 +420,9 @@ public final class WorkFilter {
     @Nullable Instant since;
     @Nullable List<WorkRevision> jobs;
     @Nullable Effect effect;
+    @Nullable Map<String, String> labels;
+    @Nullable String labelValue;
+    @Nullable String reference;
     boolean includesScheduled;
     boolean includesCanceled;
     boolean includesRejected;
@@ -379,6 +441,9 @@ public final class WorkFilter {
       copy.since = since;
       copy.jobs = jobs;
       copy.effect = effect;
+      copy.labels = labels;
+      copy.labelValue = labelValue;
+      copy.reference = reference;
       copy.includesScheduled = includesScheduled;
       copy.includesCanceled = includesCanceled;
       copy.includesRejected = includesRejected;
@@ -387,7 +452,20 @@ public final class WorkFilter {
 
     boolean hasCondition() {
       return Stream.of(
-              key, keyPrefix, state, status, workId, revision, scope, contract, code, since, effect)
+              key,
+              keyPrefix,
+              state,
+              status,
+              workId,
+              revision,
+              scope,
+              contract,
+              code,
+              since,
+              effect,
+              labels,
+              labelValue,
+              reference)
           .anyMatch(Objects::nonNull);
     }
   }

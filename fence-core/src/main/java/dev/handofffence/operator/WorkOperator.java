@@ -6,7 +6,9 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.internal.facade.StoreOperator;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.function.Consumer;
 import javax.sql.DataSource;
 
@@ -75,8 +77,8 @@ public interface WorkOperator {
    *
    * <p>The search can miss older matches. In a single scope, it examines the newest 20,000 jobs.
    * Otherwise, it searches 100 scopes at a time and examines the newest 2,000 jobs of each such
-   * batch. If the filter has a key, ID or state, an index narrows the search before these limits
-   * apply.
+   * batch. If the filter has a key, ID, reference, label or state, an index narrows the search
+   * before these limits apply.
    *
    * @param filter the jobs to list
    * @param limit the maximum number of results, 1 to 1,000
@@ -105,12 +107,21 @@ public interface WorkOperator {
   List<WorkView> listInOrder(String scope, String orderingKey, int limit);
 
   /**
-   * Loads the payload, result and headers of a job.
+   * Loads the payload, result, headers, description and labels of a job.
    *
    * @param work a job from {@link #list}
    * @return the content, or empty if the job has been purged
    */
   Optional<WorkContent> content(WorkView work);
+
+  /**
+   * Returns the descriptions of listed jobs, without a query. They are application data, so show
+   * them only to users who may read the jobs' {@link #content}.
+   *
+   * @param jobs jobs from {@link #list}
+   * @return the descriptions by job ID; a job without one, or a purged job, has no entry
+   */
+  Map<UUID, String> descriptions(List<WorkView> jobs);
 
   /** {@return up to 1,000 unacknowledged conflicts, oldest job first} */
   List<WorkConflict> conflicts();
@@ -276,6 +287,34 @@ public interface WorkOperator {
    */
   WorkOperator onProgress(Consumer<CommandResult> listener);
 
+  /**
+   * Supplies the history of a period: the events of all jobs, operator commands, foreign
+   * operations, epoch rotations and failovers. The events of the store come first, and then those
+   * of each scope. The events of one job are consecutive and in the order in which they occurred.
+   *
+   * <p>The export reads every stored job once, in short transactions, and holds only one page in
+   * memory. Choose a period that has ended, and export it before retention removes its jobs.
+   *
+   * @param from the start of the period by the database clock, inclusive
+   * @param to the end of the period, exclusive
+   * @param consumer receives each entry on the calling thread; if it throws, the export ends
+   * @throws FenceException DUR100 unless the period ends after its start
+   */
+  void exportHistory(Instant from, Instant to, Consumer<AuditEntry> consumer);
+
+  /**
+   * Like {@link #exportHistory(Instant, Instant, Consumer)}, but omits the events of the store and
+   * of other scopes.
+   *
+   * @param scope the scope
+   * @param from the start of the period by the database clock, inclusive
+   * @param to the end of the period, exclusive
+   * @param consumer receives each entry on the calling thread
+   * @throws FenceException DUR100 unless the period ends after its start, DUR113 if the scope does
+   *     not exist
+   */
+  void exportHistory(String scope, Instant from, Instant to, Consumer<AuditEntry> consumer);
+
   /** {@return all scopes, ordered by name} */
   List<ScopeView> scopes();
 
@@ -295,6 +334,9 @@ public interface WorkOperator {
 
   /** {@return the queries and commands for pauses and provider limits} */
   FlowAdmin flow();
+
+  /** {@return the commands that check the store against a provider's settlement reports} */
+  SettlementAdmin settlements();
 
   /** {@return the queries and commands for schedules} */
   ScheduleAdmin schedules();

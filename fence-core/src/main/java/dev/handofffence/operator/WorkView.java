@@ -138,4 +138,10 @@ public interface WorkView {
 
   /** {@return when cancellation was requested, if it was} */
   Optional<Instant> cancelRequestedAt();
+
+  /**
+   * {@return whether the job has finished and its completion callback is {@linkplain FailingCall
+   * failing}}
+   */
+  boolean hasFailingCallback();
 }

@@ -32,6 +32,9 @@ import dev.handofffence.fixture.Store;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.Preview;
+import dev.handofffence.operator.Settlement;
+import dev.handofffence.operator.SettlementLine;
+import dev.handofffence.operator.SettlementResult;
 import dev.handofffence.operator.WorkConflict;
 import dev.handofffence.operator.WorkCount;
 import dev.handofffence.operator.WorkDetails;
@@ -43,12 +46,14 @@ import java.net.SocketTimeoutException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.jooq.DSLContext;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
@@ -302,6 +307,17 @@ final class Shop implements AutoCloseable {
 
   Preview previewCancel(WorkFilter filter) {
     return operator.dryRun().cancel(filter, AUDIT).preview();
+  }
+
+  /** Reconciles a report whose period contains every job. */
+  SettlementResult reconcile(boolean dryRun, SettlementLine... lines) {
+    tick();
+    return (dryRun ? operator.dryRun() : operator)
+        .settlements()
+        .reconcile(
+            Settlement.of(CONTRACT, Instant.EPOCH, Instant.parse("9999-01-01T00:00:00Z")),
+            Stream.of(lines),
+            AUDIT);
   }
 
   void disableScope() {

@@ -256,7 +256,9 @@ final class Doctor {
   }
 
   private void checkConflicts() throws SQLException {
-    if (!RoundTrip.query(connection, DoctorSql.ANY_CONFLICT).isEmpty()) {
+    if (!RoundTrip.execute(connection, DoctorSql.FIND_CONFLICT, new Binds())
+        .of(DoctorSql.ANY_CONFLICT)
+        .isEmpty()) {
       add(
           "There are unacknowledged conflicts: an effect may be duplicated or misreported.",
           "Run fence conflicts list, check the provider, then run fence conflicts acknowledge.");

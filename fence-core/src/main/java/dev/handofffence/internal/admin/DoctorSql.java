@@ -3,6 +3,7 @@ package dev.handofffence.internal.admin;
 import static dev.handofffence.generated.Tables.ALL_SCOPES;
 import static dev.handofffence.generated.Tables.DISPATCH_QUEUE;
 import static dev.handofffence.generated.Tables.OPEN_CONFLICT;
+import static dev.handofffence.generated.Tables.OPEN_FOREIGN_OPERATION;
 import static dev.handofffence.generated.Tables.STORE;
 import static dev.handofffence.generated.Tables.WORKER;
 import static dev.handofffence.internal.sql.Columns.named;
@@ -11,10 +12,13 @@ import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.resultQuery;
 import static org.jooq.impl.DSL.select;
+import static org.jooq.impl.DSL.selectOne;
 
 import dev.handofffence.generated.Routines;
 import dev.handofffence.generated.enums.DispatchState;
 import dev.handofffence.internal.sql.JooqCompat;
+import dev.handofffence.internal.sql.PlannerSql;
+import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.StoreSql;
 import org.jooq.Field;
@@ -185,7 +189,14 @@ final class DoctorSql {
 
   /** Returns a row if there is an unacknowledged conflict. */
   static final Statement ANY_CONFLICT =
-      Statement.ofRows(select(OPEN_CONFLICT.WORK_ID).from(OPEN_CONFLICT).limit(inline(1)));
+      Statement.ofRows(
+          selectOne()
+              .from(OPEN_CONFLICT)
+              .unionAll(selectOne().from(OPEN_FOREIGN_OPERATION))
+              .limit(inline(1)));
+
+  static final Script FIND_CONFLICT =
+      Script.of(PlannerSql.OVERRIDE, ANY_CONFLICT, PlannerSql.RESTORE);
 
   private DoctorSql() {}
 }

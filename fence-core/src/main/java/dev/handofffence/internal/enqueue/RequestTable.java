@@ -8,6 +8,7 @@ import static dev.handofffence.generated.Tables.WORK;
 import dev.handofffence.WorkRequest;
 import dev.handofffence.internal.sql.ArrayColumn;
 import dev.handofffence.internal.sql.ArrayTable;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -62,6 +63,8 @@ final class RequestTable {
 
   static final ArrayColumn<NewWork, String> ORDERING_KEY =
       column(WORK.ORDERING_KEY, job -> job.request().orderingKey().orElse(null));
+  static final ArrayColumn<NewWork, byte[]> DESCRIPTION =
+      column(WORK.DESCRIPTION, job -> description(job.request()));
 
   static final ArrayColumn<NewWork, String> SCOPE_ID = column(SCOPE.SCOPE_ID, NewWork::scope);
   static final ArrayColumn<NewWork, String> CONTRACT_NAME =
@@ -81,6 +84,7 @@ final class RequestTable {
               IDEMPOTENCY_KEY,
               PAYLOAD,
               ORDERING_KEY,
+              DESCRIPTION,
               RANK,
               DELAY,
               RUN_AT,
@@ -115,6 +119,10 @@ final class RequestTable {
     return request.priority() == WorkRequest.DEFAULT_PRIORITY
         ? null
         : MAX_PRIORITY - request.priority();
+  }
+
+  private static byte @Nullable [] description(WorkRequest<?, ?> request) {
+    return request.description().map(text -> text.getBytes(StandardCharsets.UTF_8)).orElse(null);
   }
 
   private static @Nullable Instant deadline(WorkRequest<?, ?> request) {

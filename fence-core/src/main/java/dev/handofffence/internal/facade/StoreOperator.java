@@ -18,6 +18,8 @@ import dev.handofffence.internal.flow.StoreFlow;
 import dev.handofffence.internal.jdbc.AutocommitConnection;
 import dev.handofffence.internal.lifecycle.Fact;
 import dev.handofffence.internal.query.CountSql;
+import dev.handofffence.internal.query.DescriptionSql;
+import dev.handofffence.internal.query.HistoryExport;
 import dev.handofffence.internal.query.OperatorContext;
 import dev.handofffence.internal.query.OperatorSql;
 import dev.handofffence.internal.query.Search;
@@ -27,6 +29,7 @@ import dev.handofffence.internal.query.StoredContent;
 import dev.handofffence.internal.query.WorkDetailsSql;
 import dev.handofffence.internal.query.WorkViewSql;
 import dev.handofffence.internal.schedule.StoreSchedules;
+import dev.handofffence.internal.settlement.StoreSettlements;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Enums;
 import dev.handofffence.internal.sql.Row;
@@ -35,6 +38,7 @@ import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.Identifiers;
 import dev.handofffence.internal.store.LookupSql;
 import dev.handofffence.internal.validation.Arguments;
+import dev.handofffence.operator.AuditEntry;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.FailingCall;
@@ -42,6 +46,7 @@ import dev.handofffence.operator.FailoverAdmin;
 import dev.handofffence.operator.FlowAdmin;
 import dev.handofffence.operator.ScheduleAdmin;
 import dev.handofffence.operator.ScopeView;
+import dev.handofffence.operator.SettlementAdmin;
 import dev.handofffence.operator.WorkConflict;
 import dev.handofffence.operator.WorkContent;
 import dev.handofffence.operator.WorkCount;
@@ -169,7 +174,12 @@ public final class StoreOperator implements WorkOperator {
             "Reading the content of a job",
             connection ->
                 LookupSql.find(connection, work.scope(), work.key(), work.contractName()));
-    return row.flatMap(StoredContent::of);
+    return row.flatMap(found -> StoredContent.of(context, work, found));
+  }
+
+  @Override
+  public Map<UUID, String> descriptions(List<WorkView> jobs) {
+    return DescriptionSql.descriptions(jobs);
   }
 
   @Override
@@ -271,6 +281,16 @@ public final class StoreOperator implements WorkOperator {
   }
 
   @Override
+  public void exportHistory(Instant from, Instant to, Consumer<AuditEntry> consumer) {
+    new HistoryExport(context, from, to, consumer).exportStore();
+  }
+
+  @Override
+  public void exportHistory(String scope, Instant from, Instant to, Consumer<AuditEntry> consumer) {
+    new HistoryExport(context, from, to, consumer).exportScope(Identifiers.check("scope", scope));
+  }
+
+  @Override
   public List<ScopeView> scopes() {
     context.verifyStore();
     return context.allScopes();
@@ -288,6 +308,11 @@ public final class StoreOperator implements WorkOperator {
   @Override
   public FlowAdmin flow() {
     return new StoreFlow(context);
+  }
+
+  @Override
+  public SettlementAdmin settlements() {
+    return new StoreSettlements(context);
   }
 
   @Override

@@ -2,6 +2,7 @@ package dev.handofffence.internal.lifecycle;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -58,6 +59,14 @@ public sealed interface Cause {
 
   /** A webhook or a reconciler has reported something about one operation, or a success. */
   record Reported(Fact fact) implements Cause {}
+
+  /**
+   * The job was checked against a settlement report.
+   *
+   * @param lines all that the report says about the job
+   * @param isExpected whether the job succeeded in the period that the report covers
+   */
+  record Settled(List<Fact> lines, boolean isExpected) implements Cause {}
 
   /** An operator or a reconciler has looked up the job's unknown effect. */
   record Resolved(Fact fact) implements Cause {

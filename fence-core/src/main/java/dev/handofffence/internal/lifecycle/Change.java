@@ -11,6 +11,8 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.Set;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -47,6 +49,14 @@ public final class Change {
   /** A new conflict, which refers to an entry of the job's outcomes. */
   record Conflict(int entry, WorkConflict.Kind kind) {}
 
+  /**
+   * What a settlement report has found out about the job.
+   *
+   * @param resolves whether the effect was unknown, and is now known
+   * @param contradictions the kinds of all conflicts among the job's facts, new or not
+   */
+  public record Settlement(boolean resolves, Set<WorkConflict.Kind> contradictions) {}
+
   /** What happens to the job's completion events. */
   enum Callback {
     KEEP,
@@ -62,6 +72,10 @@ public final class Change {
   @Nullable PermitUpdate createdPermit;
   @Nullable Conflict conflict;
   Callback callback = Callback.KEEP;
+  @Nullable Settlement settlement;
+
+  /** Whether a settlement report lists the success that another one lacked. */
+  boolean withdrawsMissingEffect;
 
   /** Whether the cause reported nothing that was not known already. */
   boolean isRepeat;
@@ -112,6 +126,11 @@ public final class Change {
       return OutcomeStatus.COMPLETED;
     }
     return isRepeat ? OutcomeStatus.DUPLICATE : OutcomeStatus.RECORDED;
+  }
+
+  /** Returns the findings of a change that was caused by {@link Cause.Settled}. */
+  public Settlement settlement() {
+    return Objects.requireNonNull(settlement);
   }
 
   public boolean finishesJob() {

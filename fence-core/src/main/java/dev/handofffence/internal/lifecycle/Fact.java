@@ -47,13 +47,24 @@ public record Fact(
      * Like {@link #LOST}, for a new {@code MANUAL_RESOLUTION} job that may repeat a lost job. Such
      * a job may send, because every new job would otherwise need an operator.
      */
-    REPLAYED
+    REPLAYED,
+    /**
+     * A settlement report lists a success that was already known. It says nothing about the effect.
+     */
+    LISTED,
+    /**
+     * A settlement report should list the job's success, and does not. It says nothing about the
+     * effect.
+     */
+    UNLISTED
   }
 
   /** Who supplied a fact. The lowercase names are used in SQL. */
   public enum Source {
     WORKER,
     APPLICATION,
+    /** A line of the provider's settlement report, which counts like a webhook. */
+    SETTLEMENT,
     RECONCILER,
     OPERATOR,
     STORE
@@ -94,6 +105,11 @@ public record Fact(
 
   boolean isLoss() {
     return kind == Kind.LOST || kind == Kind.REPLAYED;
+  }
+
+  /** Whether the fact says only if a settlement report lists the job. */
+  boolean isListing() {
+    return kind == Kind.LISTED || kind == Kind.UNLISTED;
   }
 
   /** Whether the fact is a lookup's statement that no earlier request had an effect. */

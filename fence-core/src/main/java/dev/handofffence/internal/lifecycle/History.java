@@ -37,7 +37,9 @@ final class History {
     for (Fact fact : change.facts) {
       boolean isAudited =
           cause instanceof Cause.Resolved own && own.fact().source() == fact.source();
-      if (!fact.isLoss() && !isAudited) {
+      if (fact.isListing()) {
+        change.addEvent(0, fact.kind().name().toLowerCase(Locale.ROOT), null, null, null);
+      } else if (!fact.isLoss() && !isAudited) {
         reporter = fact.source().name().toLowerCase(Locale.ROOT);
         String name = fact.source() == Fact.Source.WORKER ? "late_outcome" : "outcome";
         String code = Objects.requireNonNullElse(fact.code(), "succeeded");
@@ -48,7 +50,13 @@ final class History {
       String kind = change.conflict.kind().name().toLowerCase(Locale.ROOT);
       change.addEvent(0, "conflict", kind, null, null);
     }
-    if (audit != null) {
+    // Most lines of a settlement report only confirm a job, and need no second entry.
+    boolean onlyConfirms =
+        cause instanceof Cause.Settled
+            && change.conflict == null
+            && !change.changesState()
+            && !change.changesEffect();
+    if (audit != null && !onlyConfirms) {
       change.addEvent(row.generation, audit.command(), row.label(), audit.actor(), audit.reason());
     } else if (endCode == null && reporter != null && change.changesState()) {
       change.addEvent(

@@ -170,7 +170,12 @@ final class JobReadSql {
   private static Statement workRows() {
     Set<Field<?>> omitted =
         Set.of(
-            WORK.PAYLOAD, WORK.HEADERS, WORK.FINGERPRINT, WORK.IDEMPOTENCY_KEY, WORK.CONTRACT_KEY);
+            WORK.PAYLOAD,
+            WORK.HEADERS,
+            WORK.DESCRIPTION,
+            WORK.FINGERPRINT,
+            WORK.IDEMPOTENCY_KEY,
+            WORK.CONTRACT_KEY);
     Table<?> work =
         select(WORK.fieldStream().filter(column -> !omitted.contains(column)).toList())
             .select(CONTRACT_KEY, IS_PURGED, IS_DISABLED, AWAITS_CALLBACK)

@@ -38,6 +38,7 @@ import dev.handofffence.internal.store.ServerSql;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.internal.store.StoreSql;
 import dev.handofffence.internal.store.WakeSql;
+import dev.handofffence.operator.WorkConflict;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashSet;
@@ -102,6 +103,9 @@ final class JobSql {
           .set(CONFLICT.ENTRY, part -> part.value.entry())
           .set(CONFLICT.KIND, part -> Enums.text(part.value.kind()));
 
+  private static final BoundRowsSql<Change> WITHDRAWN_CONFLICTS =
+      rowsOf(CONFLICT, Function.<Change>identity())
+          .set(CONFLICT.KIND, change -> Enums.text(WorkConflict.Kind.MISSING_EFFECT));
   private static final BoundRowsSql<Part<UUID>> MATCHED =
       new BoundRowsSql<Part<UUID>>(UNMATCHED_OUTCOME)
           .set(UNMATCHED_OUTCOME.SCOPE_KEY, part -> part.change.job.identity.scopeKey())
@@ -150,6 +154,8 @@ final class JobSql {
   private static final Script INSERT_CONFLICTS =
       script(CONFLICTS.insert(isAccepted(CONFLICTS, CONFLICT)).onConflictDoNothing());
 
+  private static final Script DELETE_CONFLICTS =
+      script(WITHDRAWN_CONFLICTS.delete(isAccepted(WITHDRAWN_CONFLICTS, CONFLICT)));
   private static final Script DELETE_MATCHED = script(MATCHED.delete(isAccepted(MATCHED, WORK)));
   private static final Script INSERT_EVENTS = script(EVENTS.insert(isAccepted(EVENTS, WORK_EVENT)));
   private static final Script INSERT_CALLBACKS =
@@ -203,6 +209,7 @@ final class JobSql {
     add(trip, INSERT_PERMITS, NEW_PERMITS, parts(changes, c -> listOf(c.createdPermit)));
     add(trip, INSERT_OUTCOMES, OUTCOMES, parts(changes, change -> change.facts));
     add(trip, INSERT_CONFLICTS, CONFLICTS, parts(changes, change -> listOf(change.conflict)));
+    add(trip, DELETE_CONFLICTS, WITHDRAWN_CONFLICTS, only(changes, c -> c.withdrawsMissingEffect));
     add(trip, DELETE_MATCHED, MATCHED, parts(changes, c -> c.job.facts.unmatched().keySet()));
     add(trip, INSERT_EVENTS, EVENTS, parts(changes, change -> change.events));
     add(

@@ -9,6 +9,7 @@ import static dev.handofffence.internal.lifecycle.Fact.Kind.REJECTED;
 import static dev.handofffence.internal.lifecycle.Fact.Kind.REPLAYED;
 import static dev.handofffence.internal.lifecycle.Fact.Kind.UNANSWERED;
 import static dev.handofffence.operator.WorkConflict.Kind.DUPLICATE_EFFECT;
+import static dev.handofffence.operator.WorkConflict.Kind.MISSING_EFFECT;
 import static dev.handofffence.operator.WorkConflict.Kind.POSSIBLE_DUPLICATE;
 import static dev.handofffence.operator.WorkConflict.Kind.REJECTED_EFFECT;
 import static dev.handofffence.operator.WorkConflict.Kind.UNEXPECTED_EFFECT;
@@ -107,7 +108,7 @@ final class Ledger {
         reports.add(permit.report());
       }
     }
-    reports.addAll(outcomes);
+    reports.addAll(only(outcomes, fact -> !fact.isListing()));
     this.requests = only(reports, fact -> fact.declaration() != null && !fact.is(NOT_SENT));
     this.successes =
         only(
@@ -341,7 +342,7 @@ final class Ledger {
               known ->
                   known.generation() == fact.generation()
                       && Objects.equals(known.code(), fact.code()));
-      case APPLICATION -> fact.reference() != null && same.findAny().isPresent();
+      case APPLICATION, SETTLEMENT -> fact.reference() != null && same.findAny().isPresent();
       // Unlike a webhook, a lookup cannot be a late copy of a superseded rejection.
       case RECONCILER ->
           fact.reference() != null
@@ -383,6 +384,20 @@ final class Ledger {
         .flatMap(attempt -> permit(attempt.generation()));
   }
 
+  /** Whether a settlement report has listed a success of the job. */
+  boolean isListed() {
+    return outcomes.stream()
+        .anyMatch(
+            fact ->
+                fact.is(Fact.Kind.LISTED)
+                    || (fact.is(APPLIED) && fact.source() == Source.SETTLEMENT));
+  }
+
+  /** Whether a settlement report lacks the job's success, and no other report lists it. */
+  boolean isMissing() {
+    return !only(outcomes, fact -> fact.is(Fact.Kind.UNLISTED)).isEmpty() && !isListed();
+  }
+
   /** Returns the contradictions among the facts. */
   Set<Conflict> conflicts() {
     Set<Conflict> conflicts = new HashSet<>();
@@ -410,6 +425,9 @@ final class Ledger {
       openRequests.stream()
           .filter(request -> request.is(UNANSWERED) && !request.declared().allowsRepeats())
           .forEach(open -> conflicts.add(new Conflict(POSSIBLE_DUPLICATE, subject(open))));
+    }
+    if (isMissing()) {
+      conflicts.add(new Conflict(MISSING_EFFECT, ""));
     }
     return conflicts;
   }
@@ -529,7 +547,7 @@ final class Ledger {
   /** When a webhook or a late report arrives says nothing about which attempt it concerns. */
   private boolean canBeOlder(Fact rejection, Fact attempt) {
     return switch (rejection.source()) {
-      case APPLICATION -> true;
+      case APPLICATION, SETTLEMENT -> true;
       case WORKER -> rejection.generation() < attempt.generation();
       case RECONCILER, OPERATOR, STORE -> rejection.revision() < position(attempt);
     };

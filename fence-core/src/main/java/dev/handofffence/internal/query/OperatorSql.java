@@ -104,7 +104,7 @@ public final class OperatorSql {
     return isJob(table, sameColumn(other, WORK.SCOPE_KEY), sameColumn(other, WORK.WORK_ID));
   }
 
-  private static Condition isJob(Table<?> table, Field<Long> scopeKey, Field<UUID> workId) {
+  static Condition isJob(Table<?> table, Field<Long> scopeKey, Field<UUID> workId) {
     return sameColumn(table, WORK.SCOPE_KEY)
         .eq(scopeKey)
         .and(sameColumn(table, WORK.WORK_ID).eq(workId));

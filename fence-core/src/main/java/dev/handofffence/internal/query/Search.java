@@ -100,7 +100,13 @@ public record Search(
     context.verifyStore();
     Candidates candidates = candidates(filter, defaults);
     boolean isLargeSet = candidates == Candidates.ALL || candidates == Candidates.SUCCEEDED;
-    if (isLargeSet && filter.keyPrefix().isPresent()) {
+    // These sets include jobs in every state, which a bulk command must not even consider.
+    boolean mayUseIndex = defaults == Candidates.ALL && !filter.namesJobs();
+    if (mayUseIndex && filter.reference().isPresent()) {
+      candidates = Candidates.BY_REFERENCE;
+    } else if (mayUseIndex && (!filter.labels().isEmpty() || filter.labelValue().isPresent())) {
+      candidates = Candidates.BY_LABEL;
+    } else if (isLargeSet && filter.keyPrefix().isPresent()) {
       candidates = Candidates.BY_KEY_PREFIX;
     }
     Search search = new Search(context, filter, context.scopeKeys(filter), candidates);

@@ -5,6 +5,8 @@ import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.EPOCH;
 import static dev.handofffence.generated.Tables.FAILING_CALL;
 import static dev.handofffence.generated.Tables.FINISHED_WORK;
+import static dev.handofffence.generated.Tables.LABEL;
+import static dev.handofffence.generated.Tables.OUTCOME;
 import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.generated.Tables.WORK;
@@ -28,11 +30,15 @@ import static org.jooq.impl.DSL.lateral;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.rowNumber;
 import static org.jooq.impl.DSL.select;
+import static org.jooq.impl.DSL.selectDistinct;
+import static org.jooq.impl.DSL.selectOne;
 import static org.jooq.impl.DSL.table;
 import static org.jooq.impl.DSL.trueCondition;
 
 import dev.handofffence.generated.enums.DispatchState;
 import dev.handofffence.generated.enums.PermitState;
+import dev.handofffence.internal.sql.ArrayColumn;
+import dev.handofffence.internal.sql.ArrayTable;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Conditions;
 import dev.handofffence.internal.sql.Enums;
@@ -41,6 +47,8 @@ import dev.handofffence.internal.sql.Times;
 import dev.handofffence.internal.store.ServerSql;
 import dev.handofffence.operator.WorkFilter;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
@@ -73,6 +81,21 @@ public final class SearchSql {
   private static final Param<String> CODE = param("code", SQLDataType.VARCHAR);
   private static final Param<Double> SINCE = param("since", SQLDataType.DOUBLE);
 
+  private static final Param<String> REFERENCE = param("reference", SQLDataType.VARCHAR);
+
+  /** A label that a job must have. The name {@link #ANY} matches every name. */
+  private record Label(String name, String value) {}
+
+  private static final ArrayColumn<Label, String> LABEL_NAMES =
+      ArrayColumn.of("wanted", "name", SQLDataType.VARCHAR, Label::name);
+  private static final ArrayColumn<Label, String> LABEL_VALUES =
+      ArrayColumn.of("wanted", "value", SQLDataType.VARCHAR, Label::value);
+  private static final ArrayTable<Label> LABELS =
+      new ArrayTable<>(List.of(LABEL_NAMES, LABEL_VALUES));
+
+  /** The value of the filter's first label, which selects the candidates. */
+  private static final Param<String> FIRST_LABEL = param("first_label", SQLDataType.VARCHAR);
+
   /** A set of jobs that can be read from an index. A search applies its filter to one such set. */
   public enum Candidates {
     BY_KEY,
@@ -83,6 +106,9 @@ public final class SearchSql {
     BY_KEY_PREFIX,
     /** The job whose ID or provider key equals the UUID in the filter. */
     BY_ID,
+    /** The jobs that have the value of the filter's first label, under any name. */
+    BY_LABEL,
+    BY_REFERENCE,
     UNFINISHED,
     /** The suspended and pending jobs. */
     SUSPENDED,
@@ -140,6 +166,8 @@ public final class SearchSql {
       case BY_KEY -> byKeyRange(KEY, KEY);
       case BY_KEY_PREFIX -> byKeyPrefix();
       case BY_ID -> newestPerScope(WORK, WORK.WORK_ID.eq(WORK_ID)).union(byProviderKey());
+      case BY_LABEL -> byLabel();
+      case BY_REFERENCE -> byReference(PERMIT).union(byReference(OUTCOME));
       case UNFINISHED -> newestPerScope(DISPATCH, trueCondition());
       case SUSPENDED -> suspended();
       case LEASED -> leased();
@@ -158,7 +186,13 @@ public final class SearchSql {
   }
 
   static Binds binds(WorkFilter filter) {
-    return new Binds()
+    List<Label> labels = new ArrayList<>();
+    filter.labels().forEach((name, value) -> labels.add(new Label(name, value)));
+    filter.labelValue().ifPresent(value -> labels.add(new Label(ANY, value)));
+    return LABELS
+        .bind(new Binds(), labels)
+        .set(FIRST_LABEL, labels.isEmpty() ? ANY : labels.get(0).value())
+        .set(REFERENCE, filter.reference().orElse(ANY))
         .set(SCOPE_ID, filter.scope().orElse(ANY))
         .set(KEY, filter.key().orElse(ANY))
         .set(KEY_PREFIX, filter.keyPrefix().orElse(ANY))
@@ -185,13 +219,17 @@ public final class SearchSql {
         WorkViewSql.selectJob(column(examined, scopeKey), column(examined, ID))
             .offset(inline(0)) // prevents flattening into a join
             .asTable("job");
+    Condition matches =
+        matches(job)
+            .and(hasLabels(column(examined, scopeKey), column(examined, ID)))
+            .and(hasReference(column(examined, scopeKey), column(examined, ID)));
     return Statement.ofRows(
-        select(column(examined, ID), column(examined, POSITION), field(matches(job)).as(MATCHES))
+        select(column(examined, ID), column(examined, POSITION), field(matches).as(MATCHES))
             .select(WorkViewSql.COLUMNS.stream().map(each -> column(job, each)).toList())
             .from(examined)
             .leftJoin(lateral(job))
             .on(trueCondition())
-            .where(matches(job))
+            .where(matches)
             .or(column(examined, POSITION).eq(PAGE_SIZE))
             .orderBy(column(examined, ID).desc()));
   }
@@ -214,6 +252,36 @@ public final class SearchSql {
                         .and(column(job, WORK_STATE.ATTEMPT_CODE).eq(CODE))))
         .and(matchesIfSet(EFFECT, column(job, WORK_STATE.EFFECT)))
         .and(column(job, WorkViewSql.CHANGED_AT).ge(Times.since1970(SINCE)));
+  }
+
+  private static Condition hasLabels(Field<Long> scopeKey, Field<UUID> workId) {
+    Condition isWanted =
+        LABEL
+            .VALUE
+            .eq(LABEL_VALUES.field())
+            .and(Conditions.isTrue(LABEL_NAMES.field().in(inline(ANY), LABEL.NAME)));
+    var missing =
+        selectOne().from(LABELS.table()).where(hasRow(LABEL, scopeKey, workId, isWanted).not());
+    return field(missing.limit(inline(1))).isNull();
+  }
+
+  private static Condition hasReference(Field<Long> scopeKey, Field<UUID> workId) {
+    return REFERENCE
+        .eq(inline(ANY))
+        .or(hasRow(PERMIT, scopeKey, workId, Conditions.isTrue(PERMIT.REFERENCE.eq(REFERENCE))))
+        .or(hasRow(OUTCOME, scopeKey, workId, Conditions.isTrue(OUTCOME.REFERENCE.eq(REFERENCE))));
+  }
+
+  /** This is a scalar subquery, because PostgreSQL may scan the whole table for an EXISTS. */
+  private static Condition hasRow(
+      Table<?> table, Field<Long> scopeKey, Field<UUID> workId, Condition filter) {
+    return field(
+            selectOne()
+                .from(table)
+                .where(OperatorSql.isJob(table, scopeKey, workId))
+                .and(filter)
+                .limit(inline(1)))
+        .isNotNull();
   }
 
   private static Condition matchesIfSet(Param<String> criterion, Field<String> column) {
@@ -246,6 +314,31 @@ public final class SearchSql {
             .asTable("keys");
     Field<UUID> id = column(keys, WORK.WORK_ID);
     return select(BATCH_SCOPE_KEY, id).from(BATCH_SCOPES, lateral(keys)).where(id.lt(BEFORE));
+  }
+
+  /** Selects a job once, even if several of its labels have the value. */
+  private static Select<Record2<Long, UUID>> byLabel() {
+    Table<?> newest =
+        selectDistinct(LABEL.WORK_ID)
+            .from(LABEL)
+            .where(LABEL.VALUE.eq(FIRST_LABEL))
+            .and(LABEL.SCOPE_KEY.eq(BATCH_SCOPE_KEY))
+            .and(LABEL.WORK_ID.lt(BEFORE))
+            .orderBy(LABEL.WORK_ID.desc())
+            .limit(PAGE_SIZE)
+            .asTable("newest");
+    return select(BATCH_SCOPE_KEY, column(newest, LABEL.WORK_ID))
+        .from(BATCH_SCOPES, lateral(newest));
+  }
+
+  private static Select<Record2<Long, UUID>> byReference(Table<?> table) {
+    Field<Long> scopeKey = sameColumn(table, WORK.SCOPE_KEY);
+    Field<UUID> id = sameColumn(table, WORK.WORK_ID);
+    return select(scopeKey, id)
+        .from(table)
+        .where(sameColumn(table, PERMIT.REFERENCE).eq(REFERENCE))
+        .and(Conditions.isTrue(scopeKey.eq(any(BATCH_SCOPE_KEYS))))
+        .and(Conditions.isTrue(id.lt(BEFORE)));
   }
 
   private static Select<Record2<Long, UUID>> byProviderKey() {

@@ -7,15 +7,24 @@ import dev.handofffence.internal.sql.Headers;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.store.LookupSql;
 import dev.handofffence.operator.WorkContent;
+import dev.handofffence.operator.WorkView;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The stored payload, result and headers of a job. */
-public record StoredContent(Row row) implements WorkContent {
+/** The application data of a job. */
+public record StoredContent(Row row, Optional<String> description, Map<String, String> labels)
+    implements WorkContent {
 
   /** Returns the content in a row, or empty if the job has been purged. */
-  public static Optional<WorkContent> of(Row row) {
-    return row.get(WORK.PAYLOAD) == null ? Optional.empty() : Optional.of(new StoredContent(row));
+  public static Optional<WorkContent> of(OperatorContext context, WorkView work, Row row) {
+    if (row.get(WORK.PAYLOAD) == null) {
+      return Optional.empty();
+    }
+    String description = DescriptionSql.descriptions(List.of(work)).get(work.workId());
+    return Optional.of(
+        new StoredContent(
+            row, Optional.ofNullable(description), DescriptionSql.labels(context, work)));
   }
 
   @Override

@@ -6,17 +6,24 @@ import dev.handofffence.WorkState;
 import dev.handofffence.operator.SuspendReason;
 import dev.handofffence.operator.WorkStatus;
 import dev.handofffence.operator.WorkView;
+import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.UUID;
 
-/** The implementation of {@link WorkView}. */
+/**
+ * The implementation of {@link WorkView}.
+ *
+ * @param storedDescription read with the job, which saves a lookup per listed job. Only {@link
+ *     DescriptionSql} reveals it
+ */
 record WorkSnapshot(
     UUID workId,
     UUID providerKey,
     String scope,
     String key,
     boolean isPurged,
+    Optional<ByteBuffer> storedDescription,
     String contractName,
     int contractVersion,
     ProviderSafety providerSafety,
@@ -43,7 +50,8 @@ record WorkSnapshot(
     Optional<Instant> repeatUntil,
     Optional<Instant> leaseExpiresAt,
     Optional<Instant> deadline,
-    Optional<Instant> cancelRequestedAt)
+    Optional<Instant> cancelRequestedAt,
+    boolean hasFailingCallback)
     implements WorkView {
 
   /** Describes the job without its scope and key, which may identify a customer. */

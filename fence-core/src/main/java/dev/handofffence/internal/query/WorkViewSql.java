@@ -2,6 +2,7 @@ package dev.handofffence.internal.query;
 
 import static dev.handofffence.generated.Tables.CONTRACT;
 import static dev.handofffence.generated.Tables.DISPATCH;
+import static dev.handofffence.generated.Tables.FAILING_CALL;
 import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.generated.Tables.WORK;
@@ -14,6 +15,7 @@ import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.noCondition;
 import static org.jooq.impl.DSL.nullif;
 import static org.jooq.impl.DSL.select;
+import static org.jooq.impl.DSL.selectOne;
 import static org.jooq.impl.DSL.when;
 
 import dev.handofffence.Effect;
@@ -26,6 +28,7 @@ import dev.handofffence.internal.store.WorkReader;
 import dev.handofffence.operator.SuspendReason;
 import dev.handofffence.operator.WorkStatus;
 import dev.handofffence.operator.WorkView;
+import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -99,6 +102,22 @@ public final class WorkViewSql {
   private static final Field<String> BLOCKED_BY =
       when(WORK_STATE.BLOCKED, keyOfBlockingJob()).as("blocked_by");
 
+  /** A job with a due time is unfinished, so its callback is not looked up. */
+  private static final Field<Boolean> HAS_FAILING_CALLBACK =
+      field(
+              WORK_STATE
+                  .DUE_AT
+                  .isNull()
+                  .and(
+                      field(
+                              selectOne()
+                                  .from(FAILING_CALL)
+                                  .where(isSameJob(FAILING_CALL, WORK_STATE))
+                                  .and(FAILING_CALL.SOURCE.eq(inline("callback")))
+                                  .limit(inline(1)))
+                          .isNotNull()))
+          .as("has_failing_callback");
+
   private static final Field<String> AWAITED_WORKER = awaitedWorker().as("awaited_worker");
 
   static final List<Field<?>> COLUMNS =
@@ -108,6 +127,7 @@ public final class WorkViewSql {
           SCOPE.SCOPE_ID,
           WORK_STATE.IDEMPOTENCY_KEY,
           WORK_STATE.PURGED,
+          WORK_STATE.DESCRIPTION,
           CONTRACT.NAME,
           CONTRACT.VERSION,
           PROVIDER_SAFETY,
@@ -134,7 +154,8 @@ public final class WorkViewSql {
           REPEAT_UNTIL,
           WORK_STATE.LEASE_EXPIRES_AT,
           WORK_STATE.DEADLINE_AT,
-          WORK_STATE.CANCEL_REQUESTED_AT);
+          WORK_STATE.CANCEL_REQUESTED_AT,
+          HAS_FAILING_CALLBACK);
 
   private WorkViewSql() {}
 
@@ -182,6 +203,7 @@ public final class WorkViewSql {
         row.get(SCOPE.SCOPE_ID),
         row.get(WORK_STATE.IDEMPOTENCY_KEY),
         row.get(WORK_STATE.PURGED),
+        Optional.ofNullable(row.get(WORK_STATE.DESCRIPTION)).map(ByteBuffer::wrap),
         row.get(CONTRACT.NAME),
         Integer.parseInt(row.get(CONTRACT.VERSION)),
         Enums.of(ProviderSafety.class, row.get(PROVIDER_SAFETY)),
@@ -210,7 +232,8 @@ public final class WorkViewSql {
         Optional.ofNullable(row.get(REPEAT_UNTIL)),
         Optional.ofNullable(row.get(WORK_STATE.LEASE_EXPIRES_AT)),
         Optional.ofNullable(row.get(WORK_STATE.DEADLINE_AT)),
-        Optional.ofNullable(row.get(WORK_STATE.CANCEL_REQUESTED_AT)));
+        Optional.ofNullable(row.get(WORK_STATE.CANCEL_REQUESTED_AT)),
+        row.get(HAS_FAILING_CALLBACK));
   }
 
   /**

@@ -87,6 +87,21 @@ public final class Arguments {
     }
   }
 
+  /** Checks that a period is not empty. */
+  public static void period(Instant from, Instant to) {
+    if (!from.isBefore(to)) {
+      throw invalid("the period must end after its start of " + from + ", but ends at " + to);
+    }
+  }
+
+  /** Checks the value of a label. */
+  public static String labelValue(String value) {
+    if (length("label value", value, 1, 200).chars().anyMatch(Character::isISOControl)) {
+      throw invalid("label value must not contain control characters");
+    }
+    return value;
+  }
+
   /** Returns a DUR100 exception. The message should name the parameter and the rule. */
   public static FenceException invalid(String message) {
     return new FenceException(Problem.INVALID_REQUEST, message);

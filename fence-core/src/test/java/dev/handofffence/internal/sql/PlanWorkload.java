@@ -25,6 +25,9 @@ import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.FlowTarget;
+import dev.handofffence.operator.Settlement;
+import dev.handofffence.operator.SettlementAdmin;
+import dev.handofffence.operator.SettlementLine;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkStatistics;
@@ -42,6 +45,7 @@ import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.jooq.DSLContext;
 import org.jooq.SQLDialect;
@@ -106,6 +110,7 @@ final class PlanWorkload {
     evidence();
     unmatchedEvidence();
     disputes();
+    settlement();
     commands();
     orderingKeys();
     searches();
@@ -128,6 +133,7 @@ final class PlanWorkload {
       joined.enqueue(CHARGE.request(key, ""));
       joined.enqueue(CHARGE.request(newKey(), ""));
       joined.enqueueAll(List.of(CHARGE.request(key, ""), CHARGE.request(newKey(), "")));
+      joined.enqueue(CHARGE.request(newKey(), "").label("customer", "alice"));
       joined.scope(newKey()).enqueue(CHARGE.request(key, ""));
       tx.rollback();
     }
@@ -304,6 +310,22 @@ final class PlanWorkload {
     operator.conflicts().forEach(conflict -> operator.acknowledge(conflict, AUDIT));
   }
 
+  /** Reconciles a report that lacks a job, and then one that lists it. */
+  private void settlement() {
+    Instant start =
+        Instant.parse(
+            database.queryValue(
+                "SELECT to_char(now() AT TIME ZONE 'UTC', 'YYYY-MM-DD\"T\"HH24:MI:SS.USZ')"));
+    String reference = newKey();
+    send(work -> WorkExit.succeeded("paid", reference));
+    Settlement report = Settlement.of(CHARGE.name(), start, start.plus(DAY)).inScope(SCOPE);
+    SettlementAdmin settlements = operator.settlements();
+    settlements.reconcile(report, Stream.of(SettlementLine.applied(newKey())), AUDIT);
+    settlements.reconcile(report, Stream.of(SettlementLine.applied(reference)), AUDIT);
+    settlements.foreignOperations().forEach(each -> settlements.acknowledge(each, AUDIT));
+    operator.exportHistory(Instant.EPOCH, Instant.EPOCH.plus(DAY), entry -> {});
+  }
+
   private void commands() {
     WorkFilter job = byKey(send(work -> WorkExit.failedWithoutEffect("declined")));
     operator.retry(job, AUDIT.commandId(newKey()));
@@ -350,6 +372,10 @@ final class PlanWorkload {
     operator.list(WorkFilter.byId(operator.list(WorkFilter.all(), 1).get(0).workId()), 1);
     operator.list(WorkFilter.all().withKeyPrefix("order-00"), 1);
     operator.list(WorkFilter.all().withEffect(Effect.UNKNOWN), 1);
+    String customer = newKey();
+    queue.enqueueAndCommit(BACKLOG.request(newKey(), "").label("customer", customer));
+    operator.descriptions(operator.list(WorkFilter.all().withLabel("customer", customer), 1));
+    operator.list(WorkFilter.all().withReference("a"), 1);
     operator.counts();
     operator.scopes();
     operator.statistics(WorkStatistics.Period.HOUR);

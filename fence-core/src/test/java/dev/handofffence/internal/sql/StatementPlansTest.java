@@ -41,6 +41,12 @@ class StatementPlansTest {
           entry("SearchSql.QUERIES[FAILING_CALL]", "examines pending callbacks and suspended jobs"),
           entry("ScheduleAdminSql.COUNTS", "counts all schedules"),
           entry("ScheduleAdminSql.LIST", "searches and sorts all schedules"),
+          entry("SettlementSql.SUCCEEDED", "reads a page of the scan of all succeeded jobs"),
+          entry("HistoryExportSql.JOB_EVENTS", "reads a page of the scan of all jobs"),
+          entry("HistoryExportSql.COMMANDS", "reads a page of the scan of all commands"),
+          entry(
+              "HistoryExportSql.FOREIGN_OPERATIONS",
+              "reads a page of the scan of all foreign operations"),
           entry("IntegritySql.CHECK", "the doctor checks every row"),
           entry("DoctorSql.OLD_WORK", "runs only together with the full integrity check"),
           entry("FailoverSql.COUNT_BY_FAILOVER", "examines the unfinished jobs after a failover"),
@@ -176,12 +182,14 @@ class StatementPlansTest {
      INSERT INTO durable.permit (scope_key, work_id, lease_generation, attempt, epoch_no, granted_at, settled_at, state, reference)
        SELECT scope_key, work_id, 1, 1, 1, now(), now(), 'applied', work_id FROM added;
      INSERT INTO durable.handoff (scope_key, work_id, lease_generation, handoff_id) SELECT scope_key, work_id, 1, 1 FROM added;
-     INSERT INTO durable.work_event (scope_key, work_id, lease_generation, event) SELECT scope_key, work_id, 1, 'suspended' FROM added;
+     INSERT INTO durable.label (scope_key, work_id, name, value) SELECT scope_key, work_id, 'customer', work_id FROM added;
+        INSERT INTO durable.work_event (scope_key, work_id, lease_generation, event) SELECT scope_key, work_id, 1, 'suspended' FROM added;
      INSERT INTO durable.outcome (scope_key, work_id, entry, lease_generation, revision, kind, source, reference)
        SELECT scope_key, work_id, 1, 0, 3, 'applied', 'application', work_id FROM added;
      INSERT INTO durable.unmatched_outcome (scope_key, check_at, lease_generation, kind, provider_key, contract_name, result_format, source, reference)
        SELECT scope_key, later, 0, 'applied', work_id, 'charge', 'text', 'application', 'foreign-' || work_id FROM added;
-     INSERT INTO durable.completion_event (scope_key, work_id, contract_key, revision, due_at)
+     INSERT INTO durable.foreign_operation (scope_key, reference, contracts, acknowledged_at) SELECT scope_key, work_id, 'charge', now() FROM added;
+        INSERT INTO durable.completion_event (scope_key, work_id, contract_key, revision, due_at)
        SELECT scope_key, work_id, contract_key, 2, later FROM added;
      INSERT INTO durable.attempt_error (scope_key, work_id, number, slot, source, exception_class, message, stack_trace)
        SELECT scope_key, work_id, 1, 1, 'attempt', 'Timeout', '', '' FROM added;

@@ -1,6 +1,7 @@
 package dev.handofffence.cli;
 
 import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.ForeignOperation;
 import dev.handofffence.operator.WorkConflict;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkView;
@@ -24,6 +25,11 @@ final class ConflictCommands {
   /** Returns the ID that users pass to {@code acknowledge}: the job ID and the conflict number. */
   private static String id(WorkConflict conflict) {
     return conflict.work().workId() + "/" + conflict.number();
+  }
+
+  /** Returns the ID of a conflict without a job. */
+  private static String id(ForeignOperation operation) {
+    return "foreign:" + operation.scope().orElse("") + "/" + operation.reference();
   }
 
   @Command(name = "list", description = "Lists unacknowledged conflicts.")
@@ -57,8 +63,22 @@ final class ConflictCommands {
             conflict.recordedAt(),
             id(conflict));
       }
+      List<ForeignOperation> foreign = operator().settlements().foreignOperations();
+      for (ForeignOperation each : foreign) {
+        rows.add(
+            null,
+            each.scope(),
+            String.join(",", each.contracts()),
+            null,
+            null,
+            "FOREIGN_OPERATION",
+            "settlement",
+            each.reference(),
+            each.recordedAt(),
+            id(each));
+      }
       rows.print(out(), asJson);
-      if (conflicts.size() == MAX_ROWS) {
+      if (conflicts.size() == MAX_ROWS || foreign.size() == MAX_ROWS) {
         err().println("Showing the oldest " + MAX_ROWS + " conflicts. There may be more.");
       }
       return ExitCode.OK;
@@ -82,6 +102,11 @@ final class ConflictCommands {
           operator.conflicts().stream().filter(each -> id(each).equals(id)).findAny();
       boolean changed =
           conflict.isPresent() && operator.acknowledge(conflict.get(), audit.toAuditInfo());
+      for (ForeignOperation foreign : operator.settlements().foreignOperations()) {
+        changed |=
+            id(foreign).equals(id)
+                && operator.settlements().acknowledge(foreign, audit.toAuditInfo());
+      }
       return Output.printResult(this, CommandResult.of(changed ? 1 : 0, Map.of()), isDryRun);
     }
   }

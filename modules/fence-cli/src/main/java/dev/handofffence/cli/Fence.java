@@ -45,6 +45,8 @@ import picocli.CommandLine.UnmatchedArgumentException;
       ScheduleCommands.class,
       CallCommands.class,
       ConflictCommands.class,
+      ReconcileCommand.class,
+      AuditCommands.class,
       StatsCommand.class,
       ScopeCommands.class,
       WorkerCommands.class,

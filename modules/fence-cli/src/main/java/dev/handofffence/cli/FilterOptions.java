@@ -1,11 +1,16 @@
 package dev.handofffence.cli;
 
 import dev.handofffence.Effect;
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkStatus;
 import java.time.Instant;
+import java.util.List;
 import java.util.UUID;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -15,6 +20,8 @@ import picocli.CommandLine.Parameters;
  * --state}.
  */
 final class FilterOptions {
+
+  private static final Pattern NAMED_LABEL = Pattern.compile("([\\w.:-]+)=(.+)");
 
   @Parameters(
       arity = "0..1",
@@ -27,6 +34,19 @@ final class FilterOptions {
       paramLabel = "TEXT",
       description = "Filters by the start of the job key.")
   private @Nullable String keyPrefix;
+
+  @Option(
+      names = "--label",
+      paramLabel = "[NAME=]VALUE",
+      description =
+          "Filters by label, such as customer=alice@example.com. Repeat it to require several labels.")
+  private @Nullable List<String> labels;
+
+  @Option(
+      names = "--operation",
+      paramLabel = "REFERENCE",
+      description = "Filters by the provider's reference for an operation, such as pi_3.")
+  private @Nullable String reference;
 
   @Option(names = "--scope", paramLabel = "NAME", description = "Filters by scope.")
   private @Nullable String scope;
@@ -68,6 +88,8 @@ final class FilterOptions {
 
   private boolean hasFilterOption() {
     return keyPrefix != null
+        || labels != null
+        || reference != null
         || scope != null
         || state != null
         || effect != null
@@ -83,7 +105,7 @@ final class FilterOptions {
             + key
             + (hasFilterOption()
                 ? " and matches the other filters."
-                : ". Keys must match exactly; try --key-prefix.");
+                : ". Keys must match exactly; try --key-prefix, --label or --operation.");
   }
 
   /**
@@ -99,6 +121,10 @@ final class FilterOptions {
     filter = contract == null ? filter : filter.withContract(contract);
     filter = code == null ? filter : filter.withCode(code);
     filter = since == null ? filter : filter.changedSince(since);
+    filter = reference == null ? filter : filter.withReference(reference);
+    for (String label : labels == null ? List.<String>of() : labels) {
+      filter = withLabel(filter, label);
+    }
     if (key == null) {
       return filter;
     }
@@ -107,6 +133,19 @@ final class FilterOptions {
       return filter.withId(id);
     }
     return filter.withKey(key);
+  }
+
+  /** Refuses a label that would replace an earlier one, because that would select more jobs. */
+  private static WorkFilter withLabel(WorkFilter filter, String text) {
+    Matcher label = NAMED_LABEL.matcher(text);
+    if (label.matches()
+        ? filter.labels().containsKey(label.group(1))
+        : filter.labelValue().isPresent()) {
+      throw new FenceException(Problem.INVALID_REQUEST, "each --label must have a different name");
+    }
+    return label.matches()
+        ? filter.withLabel(label.group(1), label.group(2))
+        : filter.withLabelValue(text);
   }
 
   private static @Nullable UUID parseUuid(String text) {

@@ -10,7 +10,9 @@ import dev.handofffence.operator.WorkHistoryEntry;
 import dev.handofffence.operator.WorkView;
 import java.io.PrintWriter;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /** Output formats shared by several commands. */
@@ -69,7 +71,7 @@ final class Output {
         .forEach((each, count) -> out.printf("Jobs that %s: %,d%n", each.description(), count));
   }
 
-  static Rows jobs(List<WorkView> jobs) {
+  static Rows jobs(List<WorkView> jobs, Map<UUID, String> descriptions) {
     Rows rows =
         Rows.of(
             "key",
@@ -81,7 +83,8 @@ final class Output {
             "attempt",
             "changed",
             "due",
-            "id");
+            "id",
+            "description");
     for (WorkView work : jobs) {
       rows.add(
           work.key(),
@@ -93,7 +96,8 @@ final class Output {
           work.attempt(),
           work.changedAt(),
           work.dueAt(),
-          work.workId());
+          work.workId(),
+          descriptions.get(work.workId()));
     }
     return rows;
   }
@@ -104,7 +108,9 @@ final class Output {
    * contracts.
    */
   static @Nullable String nextStep(WorkView work) {
-    if (work.isPurged()) {
+    if (work.hasFailingCallback() && work.effect() != Effect.UNKNOWN) {
+      return "the completion callback is failing; see fence work errors " + work.workId();
+    } else if (work.isPurged()) {
       return "none; the payload and history were purged";
     }
     return switch (work.state()) {

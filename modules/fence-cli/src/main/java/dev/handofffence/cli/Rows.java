@@ -1,7 +1,9 @@
 package dev.handofffence.cli;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.json.JsonWriteFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.ObjectWriter;
 import com.fasterxml.jackson.databind.SerializationFeature;
 import java.io.PrintWriter;
 import java.util.ArrayList;
@@ -19,6 +21,11 @@ final class Rows {
 
   private static final ObjectMapper JSON =
       new ObjectMapper().enable(SerializationFeature.INDENT_OUTPUT);
+
+  private static final ObjectWriter JSON_LINE =
+      JSON.writer()
+          .without(SerializationFeature.INDENT_OUTPUT)
+          .with(JsonWriteFeature.ESCAPE_NON_ASCII);
 
   /** Control characters, line separators and bidirectional overrides. */
   private static final Pattern UNSAFE_CHARACTERS =
@@ -60,6 +67,17 @@ final class Rows {
       out.println(json(rows.stream().map(Rows::toJsonValue).toList()));
     } else if (!rows.isEmpty()) {
       printTable(out);
+    }
+  }
+
+  /** Prints each row as one line of JSON. It is ASCII, so that no locale can damage it. */
+  void printJsonLines(PrintWriter out) {
+    try {
+      for (Map<String, Object> row : rows) {
+        out.println(escape(JSON_LINE.writeValueAsString(toJsonValue(row))));
+      }
+    } catch (JsonProcessingException e) {
+      throw new IllegalStateException(e);
     }
   }
 

@@ -15,7 +15,9 @@ import dev.handofffence.operator.WorkView;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
@@ -56,7 +58,8 @@ final class WorkCommands {
 
     @Override
     public Integer call() {
-      Rows jobs = Output.jobs(list(filters, limit, "Raise --limit or add a filter."));
+      List<WorkView> matches = list(filters, limit, "Raise --limit or add a filter.");
+      Rows jobs = Output.jobs(matches, operator().descriptions(matches));
       jobs.print(out(), asJson);
       return searchExitCode(!jobs.isEmpty(), filters);
     }
@@ -88,9 +91,19 @@ final class WorkCommands {
       return searchExitCode(!jobs.isEmpty(), filters);
     }
 
-    private Optional<String> result(WorkView work) {
-      return operator()
-          .content(work)
+    private @Nullable Object labels(Map<String, String> labels) {
+      if (labels.isEmpty()) {
+        return null;
+      }
+      Rows rows = Rows.of("name", "value");
+      labels.forEach(rows::add);
+      return asJson
+          ? rows
+          : labels.entrySet().stream().map(Object::toString).collect(Collectors.joining(", "));
+    }
+
+    private static Optional<String> result(Optional<WorkContent> content) {
+      return content
           .flatMap(WorkContent::result)
           .map(bytes -> new String(bytes, StandardCharsets.UTF_8));
     }
@@ -100,9 +113,12 @@ final class WorkCommands {
       Optional<FlowWait> waiting = operator().flow().waiting(work);
       Explanation explanation = Explanation.of(work, waiting);
       Optional<PermitView> running = details.runningAttempt();
+      Optional<WorkContent> content = operator().content(work);
       Rows fields =
           Rows.of(
               "key",
+              "description",
+              "labels",
               "effect",
               "state",
               "why",
@@ -132,6 +148,8 @@ final class WorkCommands {
       Rows history = Output.history(details);
       fields.add(
           work.key(),
+          content.flatMap(WorkContent::description),
+          labels(content.map(WorkContent::labels).orElse(Map.of())),
           work.effect(),
           work.status(),
           explanation.text(),
@@ -140,7 +158,7 @@ final class WorkCommands {
           running.map(PermitView::grantedAt),
           work.providerKey(),
           details.reference(),
-          showsResult ? result(work) : null,
+          showsResult ? result(content) : null,
           work.workId(),
           work.scope(),
           work.contractName() + "/" + work.contractVersion(),

@@ -136,6 +136,33 @@ class EffectCommandsTest {
     assertThat(job("disputed").effect()).isEqualTo(Effect.NO);
   }
 
+  @Test
+  void job_isFoundByLabelAndReference() {
+    queue.enqueueAndCommit(
+        CHARGE
+            .request("paid", "a note")
+            .description("19.99 USD\nforged")
+            .label("customer", "alice")
+            .label("shop", "a=b"));
+    run("paid", WorkExit.succeeded("ok", "pi_3"));
+    run("other", WorkExit.succeeded("ok", "pi_4"));
+
+    for (String filter :
+        List.of("--label alice", "--label customer=alice --label shop=a=b", "--operation pi_3")) {
+      assertThat(shell.fence(("work list " + filter).split(" ")).out().lines().skip(1))
+          .singleElement()
+          .asString()
+          .matches("paid .* YES .*19.99 USD.u000aforged");
+    }
+    assertThat(shell.fence("work", "list", "--label", "shop=alice").exit())
+        .isEqualTo(ExitCode.NO_MATCH);
+    assertThat(change("cancel --label a --label b --yes").err()).contains("different name");
+    assertThat(shell.fence("work", "show", "paid").out())
+        .containsPattern("labels +customer=alice, shop=a=b");
+    assertThat(shell.fence("work", "show", "paid", "--json").out())
+        .containsIgnoringWhitespaces("{\"name\":\"customer\",\"value\":\"alice\"}");
+  }
+
   private void createCanceledAndRejectedJobs() {
     run("rejected", WorkExit.rejected("declined"));
     run("both", WorkExit.rejected("declined"));

@@ -130,7 +130,7 @@ final class BulkActionPage {
     WorkFilter filter =
         criteria.isEmpty() || request.parameter("rows").isPresent()
             ? WorkFilter.exactly(selectedRows())
-            : criteria.filter(operator);
+            : criteria.filter(context);
     if (filter.jobs().filter(List::isEmpty).isPresent()) {
       return context.page(
           400,

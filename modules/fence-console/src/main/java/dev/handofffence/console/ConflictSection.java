@@ -1,7 +1,11 @@
 package dev.handofffence.console;
 
+import dev.handofffence.operator.ForeignOperation;
+import dev.handofffence.operator.SettlementAdmin;
 import dev.handofffence.operator.WorkConflict;
 import dev.handofffence.operator.WorkDetails;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 
@@ -39,7 +43,7 @@ final class ConflictSection {
         conflict.reference().map(reference -> Layout.detail("Reference", Labels.code(reference))),
         conflict
             .result()
-            .filter(result -> context.request().user().has(ConsoleUser.Permission.READ_PAYLOADS))
+            .filter(result -> context.readsPayloads())
             .map(result -> Layout.detail("Result", Labels.code(result))),
         context.form(
             "/conflicts",
@@ -75,6 +79,44 @@ final class ConflictSection {
               .forEach(conflict -> context.operator().acknowledge(conflict, context.audit()));
           return ConsoleResponse.redirect(
               context.path(WorkPage.PATH + context.field("job")) + "?done=1");
+        });
+  }
+
+  /** Renders a conflict without a job as a table row. */
+  List<Object> row(ForeignOperation operation) {
+    return List.of(
+        Html.of(
+            "{}{}",
+            Labels.code(operation.reference()),
+            operation
+                .providerKey()
+                .map(key -> Html.of("<span class=\"why\">Provider key {}</span>", key))),
+        String.join(", ", operation.contracts())
+            + operation.scope().map(" in scope "::concat).orElse(""),
+        Labels.timestamp(operation.recordedAt()),
+        context.form(
+            "/foreign",
+            "foreign " + id(operation),
+            Html.hidden(Map.of("operation", id(operation))),
+            Html.button("acknowledge", "Acknowledge")));
+  }
+
+  /** Identifies an operation in a form. A scope name has no slash. */
+  private static String id(ForeignOperation operation) {
+    return URLEncoder.encode(
+        operation.scope().orElse("") + "/" + operation.reference(), StandardCharsets.UTF_8);
+  }
+
+  ConsoleResponse submitForeignOperation() {
+    String id = context.field("operation");
+    SettlementAdmin settlements = context.operator().settlements();
+    return context.ifTokenValid(
+        "foreign " + id,
+        () -> {
+          settlements.foreignOperations().stream()
+              .filter(operation -> id(operation).equals(id))
+              .forEach(operation -> settlements.acknowledge(operation, context.audit()));
+          return ConsoleResponse.redirect(context.path("/attention"));
         });
   }
 }

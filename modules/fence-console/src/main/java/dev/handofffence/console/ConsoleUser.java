@@ -34,7 +34,10 @@ public record ConsoleUser(String name, Set<Permission> permissions) {
   public enum Permission {
     /** Change jobs, schedules, pauses, limits and workers; acknowledge conflicts and failovers. */
     OPERATE,
-    /** Read payloads, results, headers, exception messages and stack traces. */
+    /**
+     * Read payloads, results, headers, descriptions, labels, exception messages and stack traces,
+     * and search by label.
+     */
     READ_PAYLOADS
   }
 

@@ -31,7 +31,7 @@ final class FailingCallsPage {
   private ConsoleResponse show(Html message) {
     SearchCriteria criteria = SearchCriteria.of(context.request());
     List<FailingCall> calls =
-        context.operator().failingCalls(criteria.filter(context.operator()), MAX_ROWS + 1);
+        context.operator().failingCalls(criteria.filter(context), MAX_ROWS + 1);
     return context.page(
         "/attention",
         "Callbacks and reconcilers",
@@ -91,7 +91,7 @@ final class FailingCallsPage {
         CSRF_SUBJECT_PREFIX + criteria.query(),
         () -> {
           CommandResult result =
-              context.operator().retryCalls(criteria.filter(context.operator()), context.audit());
+              context.operator().retryCalls(criteria.filter(context), context.audit());
           return show(
               Html.of(
                   "{}{}",

@@ -153,6 +153,7 @@ public final class FenceConsole {
       case "/workers" -> new WorkersPage(context).submit();
       case "/store" -> new StorePage(context).release();
       case "/failovers" -> new FailoverSection(context).submit();
+      case "/foreign" -> new ConflictSection(context).submitForeignOperation();
       case "/conflicts" -> new ConflictSection(context).submit();
       case "/calls" -> new FailingCallsPage(context).submit();
       case "/providers" -> new ProvidersPage(context).submit();

@@ -87,6 +87,8 @@ final class Labels {
           "The provider accepted a request that was recorded as having no effect or as never sent";
       case DUPLICATE_EFFECT -> "The provider accepted a second operation for this job";
       case REJECTED_EFFECT -> "The same operation was reported as both applied and rejected";
+      case MISSING_EFFECT ->
+          "The job succeeded, but the provider's settlement report does not list it";
       case POSSIBLE_DUPLICATE ->
           "The effect happened, and an attempt that got no answer may have repeated it";
     };
@@ -201,6 +203,9 @@ final class Labels {
       case "disable_scope" -> "The scope was disabled";
       case "late_outcome" -> "Late outcome from a worker";
       case "outcome" -> "Outcome reported";
+      case "settlement" -> "Checked against a settlement report";
+      case "listed" -> "Listed in a settlement report";
+      case "unlisted" -> "Missing from a settlement report";
       case "conflict" -> "Conflicting outcome";
       case "acknowledge" -> "Conflict acknowledged";
       case "callback_failed" -> "Completion callback failed";

@@ -14,7 +14,7 @@ final class Layout {
   private static final List<Tab> TABS =
       List.of(
           new Tab("/", "Overview"),
-          new Tab("/attention", "Needs attention"),
+          new Tab("/attention", "Problems"),
           new Tab("/work", "Jobs"),
           new Tab("/contracts", "Contracts"),
           new Tab("/providers", "Providers"),
@@ -65,21 +65,29 @@ final class Layout {
         TABS.stream().map(entry -> link(base, entry, tab)).toList(),
         request.path().equals("/work") && request.method().equals("GET")
             ? Html.EMPTY
-            : search(base),
+            : search(request),
         request.user().name(),
         title,
         content);
   }
 
   /** The header search box, shown everywhere except on the search page. */
-  private static Html search(String base) {
+  private static Html search(ConsoleRequest request) {
     return Html.of(
         """
         <form class="find" method="get" action="{}/work" role="search">
-        <input type="search" name="q" aria-label="Key or ID" placeholder="Key or ID" required>
+        <input type="search" name="q" aria-label="Search" placeholder="{}" required>
         <button>Find</button></form>
         """,
-        base);
+        request.basePath(),
+        searchHint(request));
+  }
+
+  /** Says what the user can enter in a search box. */
+  static String searchHint(ConsoleRequest request) {
+    return request.user().has(ConsoleUser.Permission.READ_PAYLOADS)
+        ? "Key, ID, reference or label"
+        : "Key, ID or reference";
   }
 
   private static Html link(String base, Tab entry, String tab) {

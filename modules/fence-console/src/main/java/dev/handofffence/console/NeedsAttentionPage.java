@@ -3,6 +3,7 @@ package dev.handofffence.console;
 import dev.handofffence.Effect;
 import dev.handofffence.operator.FailingCall;
 import dev.handofffence.operator.FailoverView;
+import dev.handofffence.operator.ForeignOperation;
 import dev.handofffence.operator.PauseView;
 import dev.handofffence.operator.WorkConflict;
 import dev.handofffence.operator.WorkCount;
@@ -40,6 +41,7 @@ final class NeedsAttentionPage {
     List<WorkCount> counts = context.operator().counts();
     addFailovers();
     addConflicts();
+    addForeignOperations();
     addJobs(
         "Finished with an unknown effect",
         "Check with the provider, then record the outcome.",
@@ -78,7 +80,7 @@ final class NeedsAttentionPage {
         counts.stream()
             .filter(count -> count.status() == WorkStatus.FAILED && !isFinishedButUnknown(count)));
     return context.page(
-        "/attention", "Needs attention", Html.of("<div class=\"attention\">{}</div>", sections));
+        "/attention", "Problems", Html.of("<div class=\"attention\">{}</div>", sections));
   }
 
   private static boolean isFinishedButUnknown(WorkCount count) {
@@ -149,6 +151,20 @@ final class NeedsAttentionPage {
                 ? " The oldest " + MAX_CONFLICTS + " are shown."
                 : ""),
         Layout.table("Conflicts", List.of("Key", "Reason", "Reported"), rows));
+  }
+
+  private void addForeignOperations() {
+    List<ForeignOperation> open = context.operator().settlements().foreignOperations();
+    ConflictSection conflicts = new ConflictSection(context);
+    addSection(
+        "Conflicts without a job",
+        open.size(),
+        "A settlement report lists these operations, but no job has their provider key or reference."
+            + (open.size() > MAX_CONFLICTS ? " The oldest " + MAX_CONFLICTS + " are shown." : ""),
+        Layout.table(
+            "Conflicts without a job",
+            List.of("Reference", "Report", "Reported", "Action"),
+            open.stream().limit(MAX_CONFLICTS).map(conflicts::row).toList()));
   }
 
   private void addPausesAndHolds() {

@@ -30,7 +30,7 @@ final class OverviewAlerts {
 
   private void addStoreProblems(WorkStatistics statistics) {
     WorkOperator operator = context.operator();
-    if (!operator.conflicts().isEmpty()) {
+    if (!operator.conflicts().isEmpty() || !operator.settlements().foreignOperations().isEmpty()) {
       add(
           "bad",
           "A provider reported an outcome that contradicts a job's record.",

@@ -18,6 +18,11 @@ record PageContext(
     return request.user().has(Permission.OPERATE);
   }
 
+  /** Whether the user may see application data. */
+  boolean readsPayloads() {
+    return request.user().has(Permission.READ_PAYLOADS);
+  }
+
   /** Prefixes a path with the path at which the console is mounted. */
   String path(String relativePath) {
     return request.basePath() + relativePath;

@@ -43,7 +43,8 @@ final class ProvidersPage {
 
   private ConsoleResponse show(int status, Html message) {
     List<PauseView> pauses = context.operator().flow().pauses();
-    List<ProviderView> providers = providers(pauses);
+    List<WorkCount> counts = context.operator().counts();
+    List<ProviderView> providers = providers(pauses, counts);
     List<Html> parts = new ArrayList<>(List.of(message));
     pauses.forEach(pause -> parts.add(resumeSection(pause.target(), describe(pause))));
     providers.stream()
@@ -56,7 +57,7 @@ final class ProvidersPage {
           Layout.table(
               "Providers",
               List.of("Provider", "Contracts", "State", "Running", "Limit"),
-              providers.stream().map(ProvidersPage::row).toList()));
+              providers.stream().map(provider -> row(provider, counts)).toList()));
       if (context.canOperate()) {
         parts.add(pauseForm(providers));
         parts.add(limitForm(providers));
@@ -69,14 +70,14 @@ final class ProvidersPage {
    * Returns all providers, sorted by name. If a contract declares no provider, the contract's name
    * serves as its provider name.
    */
-  private List<ProviderView> providers(List<PauseView> pauses) {
+  private List<ProviderView> providers(List<PauseView> pauses, List<WorkCount> counts) {
     WorkOperator operator = context.operator();
     List<ProviderView> providers = new ArrayList<>(operator.flow().providers());
     List<String> contracts =
         new ArrayList<>(operator.statistics(WorkStatistics.Period.HOUR).contracts());
     providers.forEach(provider -> contracts.removeAll(provider.contracts()));
     Map<String, Long> running =
-        operator.counts().stream()
+        counts.stream()
             .filter(count -> count.status() == WorkStatus.RUNNING)
             .collect(Collectors.toMap(WorkCount::contract, WorkCount::count, Long::sum));
     for (String contract : contracts) {
@@ -142,11 +143,34 @@ final class ProvidersPage {
         .orElse(Labels.badge("succeeded", "active"));
   }
 
-  private static List<Object> row(ProviderView provider) {
+  /** Says how long the provider's attempts have been failing, if nothing else delays its jobs. */
+  private static Optional<Html> failures(ProviderView provider, List<WorkCount> counts) {
+    if (provider.waiting().isPresent() || provider.target().scope().isPresent()) {
+      return Optional.empty();
+    }
+    List<WorkCount> retrying =
+        counts.stream()
+            .filter(count -> count.status() == WorkStatus.RETRYING && count.code().isPresent())
+            .filter(count -> provider.contracts().contains(count.contract()))
+            .toList();
+    long jobs = retrying.stream().mapToLong(WorkCount::count).sum();
+    return retrying.stream()
+        .map(WorkCount::failingFor)
+        .max(Comparator.naturalOrder())
+        .map(
+            time ->
+                Html.of(
+                    "{} {} retrying for up to {}",
+                    Labels.badge("retrying", "failing"),
+                    Labels.count(jobs, "job", "jobs"),
+                    Labels.duration(time)));
+  }
+
+  private static List<Object> row(ProviderView provider, List<WorkCount> counts) {
     return List.of(
         provider.name() + inScope(provider.target()),
         String.join(", ", provider.contracts()),
-        state(provider),
+        failures(provider, counts).orElseGet(() -> state(provider)),
         provider.running(),
         provider.limit() + (provider.overridden() ? " (override)" : ""));
   }

@@ -16,6 +16,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.UUID;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
@@ -26,6 +28,11 @@ import java.util.stream.Collectors;
 record SearchCriteria(Map<String, String> fields) {
 
   static final String KEY = "q";
+  static final String LABEL = "label";
+
+  /** Differs from the field in which an operator names the operation of an action. */
+  static final String REFERENCE = "ref";
+
   static final String SCOPE = "scope";
   static final String STATE = "state";
   static final String EFFECT = "effect";
@@ -38,16 +45,29 @@ record SearchCriteria(Map<String, String> fields) {
 
   private static final Map<String, String> LABELS =
       Map.of(
-          KEY, "Key or ID",
-          SCOPE, "Scope",
-          STATE, "State",
-          EFFECT, "Effect",
-          CONTRACT, "Contract",
-          CODE, "Code or reason",
-          SINCE, "Changed");
+          KEY,
+          "Search",
+          LABEL,
+          "Label",
+          REFERENCE,
+          "Reference",
+          SCOPE,
+          "Scope",
+          STATE,
+          "State",
+          EFFECT,
+          "Effect",
+          CONTRACT,
+          "Contract",
+          CODE,
+          "Code or reason",
+          SINCE,
+          "Changed");
 
   private static final List<String> NAMES =
-      List.of(KEY, SCOPE, STATE, EFFECT, CONTRACT, CODE, SINCE);
+      List.of(KEY, LABEL, REFERENCE, SCOPE, STATE, EFFECT, CONTRACT, CODE, SINCE);
+
+  private static final Pattern NAMED_LABEL = Pattern.compile("([\\w.:-]+)=(.+)");
 
   private static Map<String, Duration> periods() {
     Map<String, Duration> periods = new LinkedHashMap<>();
@@ -118,23 +138,25 @@ record SearchCriteria(Map<String, String> fields) {
   }
 
   /**
-   * Converts the criteria to a filter. The text in the "Key or ID" field is tried as a job ID, then
-   * as an exact key. If neither matches a job, the text is used as a key prefix. A trailing
-   * asterisk is removed from the prefix.
+   * Converts the criteria to a filter. The text in the "Search" field is tried as a job ID, a key,
+   * a reference and the value of a label. If none matches a job, the text is used as a key prefix.
+   * A trailing asterisk is removed from the prefix.
    */
-  WorkFilter filter(WorkOperator operator) {
+  WorkFilter filter(PageContext context) {
     WorkFilter filter = WorkFilter.all();
     for (var field : fields.entrySet()) {
       String value = field.getValue();
       filter =
           switch (field.getKey()) {
+            case LABEL -> byLabel(context, filter, value);
+            case REFERENCE -> filter.withReference(value);
             case SCOPE -> filter.withScope(value);
             case STATE -> filter.withStatus(parse(STATE, WorkStatus.values(), value));
             case EFFECT -> filter.withEffect(parse(EFFECT, Effect.values(), value));
             case CONTRACT -> filter.withContract(value);
             case CODE -> filter.withCode(value);
             case SINCE -> filter.changedSince(Instant.now().minus(period(value)));
-            default -> byKeyOrId(operator, filter, value);
+            default -> byText(context, filter, value);
           };
     }
     return filter;
@@ -158,7 +180,23 @@ record SearchCriteria(Map<String, String> fields) {
     return period;
   }
 
-  private static WorkFilter byKeyOrId(WorkOperator operator, WorkFilter filter, String value) {
+  /**
+   * Matches {@code name=value}, or only a value. A search would reveal what the labels are, so it
+   * needs the permission to read them.
+   */
+  private static WorkFilter byLabel(PageContext context, WorkFilter filter, String text) {
+    if (!context.readsPayloads()) {
+      throw new FenceException(
+          Problem.INVALID_REQUEST, "a search by label requires the permission to read payloads");
+    }
+    Matcher label = NAMED_LABEL.matcher(text);
+    return label.matches()
+        ? filter.withLabel(label.group(1), label.group(2))
+        : filter.withLabelValue(text);
+  }
+
+  private static WorkFilter byText(PageContext context, WorkFilter filter, String value) {
+    WorkOperator operator = context.operator();
     try {
       UUID id = UUID.fromString(value);
       if (!operator.list(WorkFilter.byId(id), 1).isEmpty()) {
@@ -169,6 +207,11 @@ record SearchCriteria(Map<String, String> fields) {
     }
     if (!operator.list(WorkFilter.byKey(value), 1).isEmpty()) {
       return filter.withKey(value);
+    } else if (!operator.list(WorkFilter.all().withReference(value), 1).isEmpty()) {
+      return filter.withReference(value);
+    } else if (context.readsPayloads()
+        && !operator.list(WorkFilter.all().withLabelValue(value), 1).isEmpty()) {
+      return filter.withLabelValue(value);
     }
     return filter.withKeyPrefix(value.replaceFirst("(?<=.)[*]$", ""));
   }

@@ -14,6 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.stream.Stream;
 
 /** The Jobs page: a search form, the matching jobs, and the form for bulk actions. */
@@ -52,7 +53,7 @@ final class SearchPage {
     WorkFilter filter;
     List<WorkView> matches;
     try {
-      filter = criteria.filter(context.operator());
+      filter = criteria.filter(context);
       matches = context.operator().list(filter, limit);
     } catch (FenceException e) {
       if (e.problem() != Problem.INVALID_REQUEST) {
@@ -84,7 +85,8 @@ final class SearchPage {
     return Html.of(
         """
         <form class="search" method="get" action="{}" role="search">
-        <label class="wide">Key or ID<input type="search" name="q" value="{}" placeholder="Key, key prefix, job ID or provider key"></label>
+        <label class="wide">Search<input type="search" name="q" value="{}" placeholder="{}"></label>
+        {}<label>Reference<input name="ref" value="{}"></label>
         <label>Scope<input name="scope" value="{}"></label>
         <label>Contract<input name="contract" value="{}"></label>
         <input type="hidden" name="state" value="{}">
@@ -96,6 +98,13 @@ final class SearchPage {
         """,
         context.path("/work"),
         criteria.get(SearchCriteria.KEY),
+        Layout.searchHint(context.request()),
+        context.readsPayloads()
+            ? Html.of(
+                "<label>Label<input name=\"label\" value=\"{}\" placeholder=\"name=value\"></label>\n",
+                criteria.get(SearchCriteria.LABEL))
+            : Html.EMPTY,
+        criteria.get(SearchCriteria.REFERENCE),
         criteria.get(SearchCriteria.SCOPE),
         criteria.get(SearchCriteria.CONTRACT),
         criteria.get(SearchCriteria.STATE),
@@ -149,14 +158,28 @@ final class SearchPage {
 
   private Html results(List<WorkView> matches) {
     if (matches.isEmpty()) {
-      return Layout.messageBox("plain", "No jobs match.");
+      boolean skippedLabels =
+          !context.readsPayloads() && !criteria.get(SearchCriteria.KEY).isEmpty();
+      return Layout.messageBox(
+          "plain",
+          "No jobs match."
+              + (skippedLabels
+                  ? " Labels were not searched, because you may not read payloads."
+                  : ""));
     }
+    Map<UUID, String> descriptions =
+        context.readsPayloads() ? context.operator().descriptions(matches) : Map.of();
     boolean canOperate = context.canOperate();
     return Html.of(
         "<p>{}{}</p>{}{}",
         matchSummary(matches.size()),
         canOperate ? Html.of(". <a href=\"#actions\">Go to bulk actions</a>") : ".",
-        Layout.table("Jobs", COLUMNS, matches.stream().map(this::row).toList()),
+        Layout.table(
+            "Jobs",
+            COLUMNS,
+            matches.stream()
+                .map(work -> row(work, Optional.ofNullable(descriptions.get(work.workId()))))
+                .toList()),
         canOperate ? new BulkActionPage(context).form() : Html.EMPTY);
   }
 
@@ -176,7 +199,9 @@ final class SearchPage {
   }
 
   private Html details(WorkView work) {
-    if (work.status() == WorkStatus.SUCCEEDED) {
+    if (work.hasFailingCallback()) {
+      return Html.of("{} {}", Labels.outcomeCode(work), Labels.badge("urgent", "callback failing"));
+    } else if (work.status() == WorkStatus.SUCCEEDED) {
       return Html.EMPTY;
     }
     if (work.status() == WorkStatus.RUNNING) {
@@ -199,12 +224,13 @@ final class SearchPage {
         Labels.explanation(Explanation.of(work, wait)));
   }
 
-  private List<Object> row(WorkView work) {
+  private List<Object> row(WorkView work, Optional<String> description) {
     return List.of(
         Html.of(
-            "<div class=\"job\">{}<div>{}<span class=\"why\">{}</span></div></div>",
+            "<div class=\"job\">{}<div>{}{}<span class=\"why\">{}</span></div></div>",
             context.canOperate() ? BulkActionPage.checkbox(work) : Html.EMPTY,
             context.link(work),
+            description.map(text -> Html.of("<span class=\"description\">{}</span>", text)),
             work.scope()),
         work.contractName(),
         Labels.status(work.status()),

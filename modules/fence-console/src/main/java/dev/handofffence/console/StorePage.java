@@ -43,6 +43,7 @@ final class StorePage {
             <section id="restored"><h2>After a restore from a backup</h2>
             <p>If the restore is not listed as a failover on this page, rotate the epoch to lock out old processes. Run this as the schema owner:</p>
             <pre>fence epoch rotate --reason "restored the backup"</pre>
+            <p>Without the CLI, call <code>WorkStore.rotateEpoch</code> with the owner's data source.</p>
             <p>Unfinished jobs are then suspended until you release them on this page.</p></section>
             <section><h2>Identity</h2><dl><dt>Store</dt><dd>{}</dd><dt>Active epoch</dt><dd>{}</dd></dl></section>
             """,

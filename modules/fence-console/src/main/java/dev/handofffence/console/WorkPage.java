@@ -3,7 +3,6 @@ package dev.handofffence.console;
 import dev.handofffence.Effect;
 import dev.handofffence.Problem;
 import dev.handofffence.WorkState;
-import dev.handofffence.console.ConsoleUser.Permission;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.Consequence;
@@ -77,13 +76,14 @@ final class WorkPage {
     WorkDetails details = found.get();
     WorkView work = details.work();
     WorkOperator operator = context.operator();
-    boolean readsPayloads = context.request().user().has(Permission.READ_PAYLOADS);
+    boolean readsPayloads = context.readsPayloads();
     Optional<WorkContent> stored = readsPayloads ? operator.content(work) : Optional.empty();
     Html content =
         Html.of(
             """
-    {}{}{}{}<div class="columns"><div>{}{}{}</div><div>{}{}{}</div></div>
+    {}{}{}{}{}<div class="columns"><div>{}{}{}</div><div>{}{}{}</div></div>
     """,
+            stored.map(this::identity),
             message,
             new EffectSection(details, operator.flow().waiting(work), stored).render(),
             new ConflictSection(context).render(details),
@@ -94,7 +94,31 @@ final class WorkPage {
             choices(work),
             Layout.section("Details", detailList(work)),
             stored.map(WorkPage::content));
-    return context.page(status, "/work", work.key(), content);
+    return context.page(status, "/work", work.contractName() + " " + work.key(), content);
+  }
+
+  /** Renders the description, and each label as a link to the jobs that share it. */
+  private Html identity(WorkContent content) {
+    List<Html> labels = new ArrayList<>();
+    content
+        .labels()
+        .forEach(
+            (name, value) ->
+                labels.add(
+                    Html.of(
+                        "<li>{}</li>",
+                        context.link(
+                            "/work?"
+                                + new SearchCriteria(
+                                        Map.of(SearchCriteria.LABEL, name + "=" + value))
+                                    .query(),
+                            name + ": " + value))));
+    return Html.of(
+        "{}{}",
+        content.description().map(text -> Html.of("<p class=\"description\">{}</p>\n", text)),
+        labels.isEmpty()
+            ? Html.EMPTY
+            : Html.of("<ul class=\"labels\" aria-label=\"Labels\">{}</ul>\n", labels));
   }
 
   /** Renders what blocks the job and what it blocks. */

@@ -65,7 +65,7 @@ class ConsoleInBrowserTest {
     try (BrowserContext context = open("anna", options().setJavaScriptEnabled(javaScriptEnabled))) {
       Page page = context.newPage();
       page.navigate(fixture.url("/?refresh=off"));
-      field(page, "Key or ID").fill(key);
+      field(page, "Search").fill(key);
       button(page, "Find").click();
       assertThat(page.locator(".situation")).containsText("must be resolved manually");
 
@@ -84,7 +84,7 @@ class ConsoleInBrowserTest {
     try (BrowserContext context = open("anna", options())) {
       Page page = context.newPage();
       page.navigate(fixture.url("/?refresh=off"));
-      type(page, field(page, "Key or ID"), "order-5003");
+      type(page, field(page, "Search"), "order-5003");
       page.keyboard().press("Enter");
       assertThat(page.locator(".situation")).containsText("must be resolved manually");
 

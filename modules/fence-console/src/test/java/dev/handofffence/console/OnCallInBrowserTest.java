@@ -14,9 +14,11 @@ import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
+import dev.handofffence.WorkQueue;
 import dev.handofffence.worker.Worker;
 import java.time.Duration;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
@@ -77,13 +79,17 @@ class OnCallInBrowserTest {
   @Test
   @Order(1)
   void attentionPage_showsWhichJobsAreStuckAndForHowLong() {
-    openTab("Needs attention");
+    openTab("Problems");
     PageChecks.verify(page, "incident");
     assertThat(text("main"))
         .containsSubsequence(
             "payout-conflict", "Retrying", "Completion callback", "account_closed");
     assertThat(text("section:has(h2:has-text('Retrying'))")).contains("send-payout", "2 h");
 
+    assertThat(fixture.get("vera", "/work?state=succeeded").body())
+        .containsOnlyOnce("callback failing");
+    assertThat(fixture.get("vera", "/providers").body())
+        .containsPattern("failing</span> \\d+ jobs? retrying for up to 2 h");
     link(page, "1 call").click();
     assertThat(text("main")).contains("payout-paid", "IllegalStateException");
     PageChecks.verify(page, "calls");
@@ -116,7 +122,7 @@ class OnCallInBrowserTest {
 
   @Test
   void bulkRetryOfRecentFailures_skipsRejectedJobs() {
-    openTab("Needs attention");
+    openTab("Problems");
     link(page, "failures of the last hour").click();
     radioButton(page, "Retry jobs").check();
     submit("Preview all matches");
@@ -200,6 +206,42 @@ class OnCallInBrowserTest {
     }
   }
 
+  @Test
+  void support_seesInTwoPagesWhetherACustomerWasChargedAndRefunded() {
+    var charge =
+        WorkContract.of(
+            "charge-order", String.class, String.class, ProviderSafety.MANUAL_RESOLUTION);
+    var refund =
+        WorkContract.of(
+            "refund-order", String.class, String.class, ProviderSafety.MANUAL_RESOLUTION);
+    String key = UUID.randomUUID().toString();
+    String alice = "alice@example.com";
+    WorkQueue queue = fixture.queue();
+    queue.enqueueAndCommit(
+        charge.request(key, "").description("19.99 USD from " + alice).label("customer", alice));
+    fixture.runDue(charge, WorkExit.succeeded("ok", "pi_3"));
+    queue.enqueueAndCommit(
+        refund.request(key, "").description("19.99 USD to " + alice).label("customer", alice));
+    queue.enqueueAndCommit(refund.request("of-bob", "").label("customer", "bob@example.com"));
+    fixture.runDue(refund, WorkExit.rejected("charge_disputed"));
+
+    find(alice); // The overview is the first page, and this is the second.
+
+    PageChecks.verify(page, "customer");
+    assertThat(page.locator("tbody th .description").allInnerTexts())
+        .containsExactly("19.99 USD to " + alice, "19.99 USD from " + alice);
+    assertThat(page.locator("[data-column=Contract]").allInnerTexts())
+        .containsExactly("refund-order", "charge-order");
+    assertThat(page.locator("[data-column=Effect]").allInnerTexts()).containsExactly("no", "yes");
+
+    find("pi_3");
+    page.locator("tbody a").click();
+    PageChecks.verify(page, "labels");
+    assertThat(text("h1")).isEqualTo("charge-order " + key);
+    link(page, "customer: " + alice).click();
+    assertThat(text("main")).contains("2 jobs match");
+  }
+
   /** Runs last, because a failover makes the other jobs ambiguous. */
   @Test
   @Order(Integer.MAX_VALUE)
@@ -207,7 +249,7 @@ class OnCallInBrowserTest {
     // Simulate a failover by changing the recorded PostgreSQL timeline ID.
     fixture.sql("UPDATE durable.server SET timeline = 0");
     fixture.failedJob("order-after-failover");
-    openTab("Needs attention");
+    openTab("Problems");
     link(page, "Review the failover").click();
     PageChecks.verify(page, "failover");
     radioButton(page, "Nothing was lost").check();
@@ -221,7 +263,7 @@ class OnCallInBrowserTest {
   }
 
   private static void find(String key) {
-    field(page, "Key or ID").fill(key);
+    field(page, "Search").fill(key);
     button(page, "Find").click();
     page.waitForLoadState();
   }

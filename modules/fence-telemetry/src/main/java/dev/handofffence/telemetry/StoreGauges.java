@@ -7,6 +7,7 @@ import dev.handofffence.Problem;
 import dev.handofffence.WorkState;
 import dev.handofffence.operator.FailingCall;
 import dev.handofffence.operator.FailoverView;
+import dev.handofffence.operator.ForeignOperation;
 import dev.handofffence.operator.ScheduleView;
 import dev.handofffence.operator.WorkConflict;
 import dev.handofffence.operator.WorkCount;
@@ -24,6 +25,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -125,7 +127,7 @@ final class StoreGauges implements AutoCloseable {
       update(operator.counts());
       flow.update(operator.flow().providers(), operator.flow().pauses());
       updateFailingCalls(operator.failingCallCounts());
-      updateConflicts(operator.conflicts());
+      updateConflicts(operator.conflicts(), operator.settlements().foreignOperations());
       updateSchedules(operator.schedules().counts());
       lastRefreshFailed = false;
       return true;
@@ -134,7 +136,7 @@ final class StoreGauges implements AutoCloseable {
       update(List.of());
       flow.update(List.of(), List.of());
       updateFailingCalls(List.of());
-      updateConflicts(List.of());
+      updateConflicts(List.of(), List.of());
       updateSchedules(List.of());
       if (!lastRefreshFailed) {
         // Log only the class, because the message may contain SQL.
@@ -158,10 +160,16 @@ final class StoreGauges implements AutoCloseable {
     setJobs(pending, counts, each -> each.state() == WorkState.PENDING);
   }
 
-  void updateConflicts(List<WorkConflict> unacknowledged) {
+  void updateConflicts(List<WorkConflict> unacknowledged, List<ForeignOperation> foreign) {
     conflicts.set(
-        unacknowledged.stream(),
-        each -> tags(each.work().contractName(), "kind", each.kind()),
+        Stream.concat(
+            unacknowledged.stream()
+                .map(each -> tags(each.work().contractName(), "kind", each.kind())),
+            foreign.stream()
+                .map(
+                    each ->
+                        Tags.of("contract", each.contracts().get(0), "kind", "foreign_operation"))),
+        tags -> tags,
         each -> 1);
   }
 

@@ -117,7 +117,7 @@ class WorkMetricsTest {
     metrics.onLeaseLost(StubEvent.success());
     try (StoreGauges store = new StoreGauges(registry, code -> code.orElse("none"))) {
       store.updateFailovers(List.of());
-      store.updateConflicts(List.of(conflict()));
+      store.updateConflicts(List.of(conflict()), List.of());
       store.updateSchedules(
           List.of(new ScheduleView.Count("charge-card", ScheduleView.Status.OVERDUE, 1, 0)));
       store.updateFailingCalls(

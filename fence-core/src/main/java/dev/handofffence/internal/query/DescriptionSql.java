@@ -1,0 +1,51 @@
+package dev.handofffence.internal.query;
+
+import static dev.handofffence.generated.Tables.LABEL;
+import static org.jooq.impl.DSL.select;
+
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.operator.WorkView;
+import java.nio.charset.StandardCharsets;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.UUID;
+
+/** Reads the descriptions and labels of jobs. */
+public final class DescriptionSql {
+
+  private static final Statement LABELS =
+      Statement.ofRows(
+          select(LABEL.NAME, LABEL.VALUE).from(LABEL).where(OperatorSql.isBoundJob(LABEL)));
+
+  private DescriptionSql() {}
+
+  /** Returns the descriptions by job ID, and omits the jobs that have none. */
+  public static Map<UUID, String> descriptions(List<WorkView> jobs) {
+    Map<UUID, String> descriptions = new HashMap<>();
+    for (WorkView job : jobs) {
+      if (job instanceof WorkSnapshot snapshot) {
+        snapshot
+            .storedDescription()
+            .ifPresent(
+                stored ->
+                    descriptions.put(
+                        job.workId(),
+                        StandardCharsets.UTF_8.decode(stored.duplicate()).toString()));
+      }
+    }
+    return Map.copyOf(descriptions);
+  }
+
+  /** Returns the labels of a job, sorted by name. */
+  public static Map<String, String> labels(OperatorContext context, WorkView job) {
+    Map<String, String> labels = new TreeMap<>();
+    for (Row row : context.query(OperatorSql.USE_SCOPE, LABELS, OperatorSql.binds(job))) {
+      labels.put(row.get(LABEL.NAME), row.get(LABEL.VALUE));
+    }
+    return Collections.unmodifiableMap(labels);
+  }
+}

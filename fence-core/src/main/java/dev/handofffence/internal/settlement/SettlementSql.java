@@ -1,0 +1,239 @@
+package dev.handofffence.internal.settlement;
+
+import static dev.handofffence.generated.Tables.ALL_PROVIDER_KEYS;
+import static dev.handofffence.generated.Tables.ALL_REFERENCES;
+import static dev.handofffence.generated.Tables.CONTRACT;
+import static dev.handofffence.generated.Tables.FOREIGN_OPERATION;
+import static dev.handofffence.generated.Tables.OPEN_FOREIGN_OPERATION;
+import static dev.handofffence.generated.Tables.PERMIT;
+import static dev.handofffence.generated.Tables.WORK;
+import static dev.handofffence.generated.Tables.WORK_STATE;
+import static dev.handofffence.internal.query.OperatorSql.SCOPE_KEY;
+import static dev.handofffence.internal.sql.Columns.column;
+import static dev.handofffence.internal.sql.Columns.named;
+import static dev.handofffence.internal.sql.Conditions.isTrue;
+import static org.jooq.impl.DSL.any;
+import static org.jooq.impl.DSL.array;
+import static org.jooq.impl.DSL.coalesce;
+import static org.jooq.impl.DSL.deleteFrom;
+import static org.jooq.impl.DSL.field;
+import static org.jooq.impl.DSL.inline;
+import static org.jooq.impl.DSL.insertInto;
+import static org.jooq.impl.DSL.lateral;
+import static org.jooq.impl.DSL.param;
+import static org.jooq.impl.DSL.select;
+import static org.jooq.impl.DSL.selectDistinct;
+import static org.jooq.impl.DSL.unnest;
+import static org.jooq.impl.DSL.update;
+import static org.jooq.impl.DSL.when;
+
+import dev.handofffence.generated.enums.PermitState;
+import dev.handofffence.internal.command.CommandSql;
+import dev.handofffence.internal.query.OperatorSql;
+import dev.handofffence.internal.sql.ArrayColumn;
+import dev.handofffence.internal.sql.ArrayTable;
+import dev.handofffence.internal.sql.Conditions;
+import dev.handofffence.internal.sql.InsertSelect;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.sql.SessionSettings;
+import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.store.StoreSql;
+import dev.handofffence.operator.ForeignOperation;
+import dev.handofffence.operator.SettlementLine;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import org.jooq.Condition;
+import org.jooq.Field;
+import org.jooq.Param;
+import org.jooq.Table;
+import org.jooq.impl.SQLDataType;
+
+/**
+ * Finds the jobs that a settlement report lists or should list, and stores its foreign operations.
+ */
+final class SettlementSql {
+
+  /** The scope key of a report that covers all scopes. */
+  static final long ALL_SCOPES = 0;
+
+  /** The number of succeeded jobs that one query examines. */
+  static final int PAGE_SIZE = 2_000;
+
+  static final Param<String[]> CONTRACTS = param("contracts", SQLDataType.CLOB.array());
+  static final Param<Instant> FROM = param("from_time", SQLDataType.INSTANT);
+  static final Param<Instant> TO = param("to_time", SQLDataType.INSTANT);
+  static final Param<UUID> AFTER = param("after", SQLDataType.UUID);
+  static final Param<String> REFERENCE = param("reference", SQLDataType.CLOB);
+
+  private static final ArrayColumn<SettlementLine, String> REFERENCES =
+      ArrayColumn.of("line", "reference", SQLDataType.CLOB, SettlementLine::reference);
+  private static final ArrayColumn<SettlementLine, UUID> PROVIDER_KEYS =
+      ArrayColumn.of(
+          "line", "provider_key", SQLDataType.UUID, line -> line.providerKey().orElse(null));
+  static final ArrayTable<SettlementLine> LINES =
+      new ArrayTable<>(List.of(REFERENCES, PROVIDER_KEYS));
+
+  private static final ArrayColumn<UUID, UUID> WORK_IDS =
+      ArrayColumn.of("job", "work_id", SQLDataType.UUID, id -> id);
+  static final ArrayTable<UUID> JOBS = new ArrayTable<>(List.of(WORK_IDS));
+
+  /** Returns the {@link #CONTRACTS} that the store knows. */
+  static final Statement KNOWN_CONTRACTS =
+      Statement.ofRows(
+          selectDistinct(CONTRACT.NAME).from(CONTRACT).where(CONTRACT.NAME.eq(any(CONTRACTS))));
+
+  /** Whether a job was found by the line's provider key, and not by its reference. */
+  static final Field<Boolean> BY_KEY = named("by_key", SQLDataType.BOOLEAN);
+
+  /** Returns for each line the job with its provider key, and up to two jobs with its reference. */
+  static final Statement MATCH = match();
+
+  /** Whether a job is of one of the contracts and succeeded in the period. */
+  static final Field<Boolean> IS_EXPECTED = named("is_expected", SQLDataType.BOOLEAN);
+
+  /** Returns one page of the succeeded jobs of a scope, in the order of their IDs. */
+  static final Statement SUCCEEDED = succeeded();
+
+  /** Reads what a finding says about each of the {@link #JOBS}. */
+  static final Statement DESCRIBE = describe();
+
+  /** Must come last in its transaction, because it changes the visible scopes. */
+  static final Script DELETE_FOREIGN =
+      Script.of(
+          Statement.of(
+              select(
+                  SessionSettings.setLocally(
+                      StoreSql.SCOPES,
+                      array(inline(ALL_SCOPES), SCOPE_KEY).cast(SQLDataType.VARCHAR)))),
+          deleteForeign());
+
+  static final Statement INSERT_FOREIGN =
+      Statement.of(
+          new InsertSelect()
+              .set(FOREIGN_OPERATION.SCOPE_KEY, SCOPE_KEY)
+              .set(FOREIGN_OPERATION.REFERENCE, REFERENCES.field())
+              .set(FOREIGN_OPERATION.PROVIDER_KEY, PROVIDER_KEYS.field())
+              .set(
+                  FOREIGN_OPERATION.CONTRACTS,
+                  SessionSettings.function(
+                      "array_to_string", SQLDataType.CLOB, CONTRACTS, inline(",")))
+              .build(
+                  insertInto(FOREIGN_OPERATION),
+                  select -> select.from(LINES.table()).orderBy(REFERENCES.field()))
+              .onConflictDoNothing());
+
+  static final Statement LIST_FOREIGN =
+      Statement.ofRows(
+          select(OPEN_FOREIGN_OPERATION.fields())
+              .from(OPEN_FOREIGN_OPERATION)
+              .orderBy(OPEN_FOREIGN_OPERATION.RECORDED_AT)
+              .limit(OperatorSql.ROW_LIMIT));
+
+  /** Returns a row if the operation was open. */
+  static final Statement ACKNOWLEDGE_FOREIGN =
+      Statement.ofRows(
+          update(FOREIGN_OPERATION)
+              .set(FOREIGN_OPERATION.ACKNOWLEDGED_AT, OperatorSql.NOW)
+              .set(FOREIGN_OPERATION.ACTOR, CommandSql.ACTOR)
+              .set(FOREIGN_OPERATION.REASON, CommandSql.REASON)
+              .where(FOREIGN_OPERATION.SCOPE_KEY.eq(SCOPE_KEY))
+              .and(FOREIGN_OPERATION.REFERENCE.eq(REFERENCE))
+              .and(isTrue(FOREIGN_OPERATION.ACKNOWLEDGED_AT.isNull()))
+              .returningResult(FOREIGN_OPERATION.SCOPE_KEY));
+
+  private SettlementSql() {}
+
+  static ForeignOperation foreignOperation(Row row) {
+    var foreign = OPEN_FOREIGN_OPERATION;
+    return new ForeignOperation(
+        row.get(foreign.REFERENCE),
+        Optional.ofNullable(row.get(foreign.PROVIDER_KEY)),
+        Optional.ofNullable(row.get(foreign.SCOPE_ID)),
+        List.of(row.get(foreign.CONTRACTS).split(",", -1)),
+        row.get(foreign.RECORDED_AT));
+  }
+
+  private static Statement match() {
+    var keys = ALL_PROVIDER_KEYS;
+    var references = ALL_REFERENCES;
+    Table<?> named =
+        select(references.SCOPE_KEY, references.WORK_ID)
+            .from(references)
+            .where(references.REFERENCE.eq(REFERENCES.field()))
+            .and(isCovered(references.SCOPE_KEY, references.CONTRACT_NAME))
+            .offset(inline(0)) // keeps DISTINCT from favoring the primary keys
+            .asTable("named");
+    Table<?> jobs =
+        select(keys.SCOPE_KEY, keys.WORK_ID, inline(true).as(BY_KEY))
+            .from(keys)
+            .where(keys.PROVIDER_KEY.eq(PROVIDER_KEYS.field()))
+            .and(isCovered(keys.SCOPE_KEY, keys.CONTRACT_NAME))
+            .unionAll(
+                selectDistinct(
+                        column(named, keys.SCOPE_KEY), column(named, keys.WORK_ID), inline(false))
+                    .from(named)
+                    .limit(inline(2)))
+            .asTable("jobs");
+    return Statement.ofRows(
+        select(LINES.ordinality()).select(jobs.fields()).from(LINES.table(), lateral(jobs)));
+  }
+
+  private static Condition isCovered(Field<Long> scopeKey, Field<String> contract) {
+    return isTrue(SCOPE_KEY.in(inline(ALL_SCOPES), scopeKey).and(contract.eq(any(CONTRACTS))));
+  }
+
+  private static Statement succeeded() {
+    Field<Instant> succeededAt = coalesce(PERMIT.RESOLVED_AT, PERMIT.SETTLED_AT);
+    Field<Boolean> isOfContract =
+        field(
+            select(field(WORK.CONTRACT_NAME.eq(any(CONTRACTS))))
+                .from(WORK)
+                .where(WORK.SCOPE_KEY.eq(SCOPE_KEY))
+                .and(WORK.WORK_ID.eq(PERMIT.WORK_ID)));
+    return Statement.ofRows(
+        select(
+                PERMIT.WORK_ID,
+                when(succeededAt.ge(FROM).and(succeededAt.lt(TO)), isOfContract).as(IS_EXPECTED))
+            .from(PERMIT)
+            .where(PERMIT.SCOPE_KEY.eq(SCOPE_KEY))
+            .and(PERMIT.WORK_ID.gt(AFTER))
+            .and(PERMIT.STATE.eq(inline(PermitState.applied)))
+            .orderBy(PERMIT.WORK_ID)
+            .limit(inline(PAGE_SIZE)));
+  }
+
+  private static Statement describe() {
+    Table<?> job =
+        select(
+                WORK_STATE.WORK_ID,
+                WORK_STATE.CONTRACT_NAME,
+                WORK_STATE.IDEMPOTENCY_KEY,
+                WORK_STATE.REFERENCE)
+            .from(WORK_STATE)
+            .where(WORK_STATE.SCOPE_KEY.eq(SCOPE_KEY))
+            .and(WORK_STATE.WORK_ID.eq(WORK_IDS.field()))
+            .limit(inline(1)) // forces one lookup per job
+            .asTable("found");
+    return Statement.ofRows(
+        select(job.fields()).from(JOBS.table(), lateral(job)).orderBy(JOBS.ordinality()));
+  }
+
+  /** Looks up each row by its whole primary key. A join could scan the scope instead. */
+  private static Statement deleteForeign() {
+    Field<Object> ctid = field("ctid");
+    Table<?> scopes = unnest(array(inline(ALL_SCOPES), SCOPE_KEY)).as("scopes", "scope_key");
+    Field<Object> row =
+        field(
+            select(ctid)
+                .from(FOREIGN_OPERATION)
+                .where(FOREIGN_OPERATION.SCOPE_KEY.eq(column(scopes, FOREIGN_OPERATION.SCOPE_KEY)))
+                .and(FOREIGN_OPERATION.REFERENCE.eq(REFERENCES.field())));
+    return Statement.of(
+        deleteFrom(FOREIGN_OPERATION)
+            .where(Conditions.inArray(ctid, select(row).from(LINES.table(), scopes)))
+            .and(isTrue(FOREIGN_OPERATION.ACKNOWLEDGED_AT.isNull())));
+  }
+}

@@ -1,0 +1,64 @@
+package dev.handofffence.internal.settlement;
+
+import dev.handofffence.internal.command.Command;
+import dev.handofffence.internal.command.CommandSql;
+import dev.handofffence.internal.lifecycle.Change;
+import dev.handofffence.internal.query.OperatorContext;
+import dev.handofffence.internal.query.OperatorSql;
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.store.ScopeKey;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.ForeignOperation;
+import dev.handofffence.operator.Settlement;
+import dev.handofffence.operator.SettlementAdmin;
+import dev.handofffence.operator.SettlementLine;
+import dev.handofffence.operator.SettlementResult;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Implements {@link SettlementAdmin}. */
+public record StoreSettlements(OperatorContext context) implements SettlementAdmin {
+
+  @Override
+  public SettlementResult reconcile(
+      Settlement settlement, Stream<SettlementLine> lines, AuditInfo audit) {
+    try (SortedLines sorted = new SortedLines()) {
+      return new SettlementRun(
+              context, Command.of(context, "settlement", audit), settlement, sorted)
+          .run(lines);
+    }
+  }
+
+  @Override
+  public List<ForeignOperation> foreignOperations() {
+    context.verifyStore();
+    Binds binds =
+        new Binds()
+            .set(OperatorSql.SCOPE_KEY, SettlementSql.ALL_SCOPES)
+            .set(OperatorSql.ROW_LIMIT, OperatorContext.MAX_ROWS);
+    return context
+        .query(OperatorSql.USE_SCOPE, SettlementSql.LIST_FOREIGN, binds)
+        .map(SettlementSql::foreignOperation);
+  }
+
+  @Override
+  public boolean acknowledge(ForeignOperation operation, AuditInfo audit) {
+    if (context.dryRun()) {
+      return foreignOperations().contains(operation);
+    }
+    Change.Audit by = Command.of(context, "acknowledge", audit).forHistory();
+    Binds binds =
+        new Binds()
+            .set(
+                OperatorSql.SCOPE_KEY,
+                operation.scope().map(ScopeKey::of).orElse(SettlementSql.ALL_SCOPES))
+            .set(SettlementSql.REFERENCE, operation.reference())
+            .set(CommandSql.ACTOR, by.actor())
+            .set(CommandSql.REASON, by.reason());
+    return context.tryUpdate(
+        "Acknowledging a foreign operation",
+        CommandSql.BEGIN,
+        SettlementSql.ACKNOWLEDGE_FOREIGN,
+        binds);
+  }
+}

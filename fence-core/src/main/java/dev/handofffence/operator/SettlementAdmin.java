@@ -1,0 +1,53 @@
+package dev.handofffence.operator;
+
+import dev.handofffence.FenceException;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * Checks the store against a provider's settlement reports (protocol section 7). Thread-safe.
+ *
+ * <pre>{@code
+ * SettlementResult result =
+ *     operator.settlements().reconcile(Settlement.of("charge-card", from, to), lines, audit);
+ * }</pre>
+ */
+public interface SettlementAdmin {
+
+  /**
+   * Adds each line to the facts of its job, like a webhook, and records every disagreement as a
+   * {@linkplain WorkOperator#conflicts conflict} or a {@linkplain #foreignOperations foreign
+   * operation}. A job's absence from the report changes neither its state nor its effect.
+   *
+   * <p>The lines are read once, to their end, before anything changes. If the stream throws,
+   * nothing has changed. A long report is sorted in temporary files, so the memory use grows only
+   * with the findings and the lines that match no job. The jobs are then changed in transactions of
+   * up to 500. Repeat an interrupted call; a repetition changes no job twice. Supports {@link
+   * WorkOperator#dryRun}.
+   *
+   * @param settlement what the report covers
+   * @param lines the whole report, in any order; the caller closes the stream
+   * @param audit the reason and actor, recorded for each job that is resolved or has a new conflict
+   * @return the findings
+   * @throws FenceException DUR100 if no job was ever enqueued with one of the contracts, DUR113 if
+   *     the scope does not exist, and DUR132 if a line's reference belongs to several jobs; nothing
+   *     has changed in these cases. DUR118 if a job stays locked for ten seconds
+   * @throws java.io.UncheckedIOException if a temporary file cannot be written or read
+   */
+  SettlementResult reconcile(Settlement settlement, Stream<SettlementLine> lines, AuditInfo audit);
+
+  /**
+   * {@return up to 1,000 unacknowledged operations that match no job, oldest first} An operation
+   * leaves this list if a later run finds its job.
+   */
+  List<ForeignOperation> foreignOperations();
+
+  /**
+   * Closes a foreign operation after it has been explained or refunded.
+   *
+   * @param operation an operation from {@link #foreignOperations}
+   * @param audit the reason and actor
+   * @return false if it was already closed
+   */
+  boolean acknowledge(ForeignOperation operation, AuditInfo audit);
+}

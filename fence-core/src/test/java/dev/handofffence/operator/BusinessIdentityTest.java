@@ -1,0 +1,189 @@
+package dev.handofffence.operator;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.entry;
+
+import dev.handofffence.Evidence;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExit;
+import dev.handofffence.WorkQueue;
+import dev.handofffence.WorkRequest;
+import dev.handofffence.WorkState;
+import dev.handofffence.fixture.Store;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
+/** Tests descriptions and labels, and the search by label and by reference. */
+class BusinessIdentityTest {
+
+  private static final WorkContract<String, String> CHARGE =
+      WorkContract.of("charge", String.class, String.class, ProviderSafety.MANUAL_RESOLUTION);
+  private static final String ALICE = "alice@example.com";
+  private static final WorkFilter OF_ALICE = WorkFilter.all().withLabel("customer", ALICE);
+
+  @AutoClose private final Store store = new Store();
+  private final WorkQueue queue = store.queue();
+  private final WorkOperator operator = store.operator();
+
+  @Test
+  void everyWayToEnqueue_storesTheDescriptionAndLabels() throws SQLException {
+    queue.enqueueAndCommit(charge("first-use"));
+    queue.enqueueAndCommit(charge("single").priority(9).orderingKey("account").header("h", "v"));
+    queue.enqueueAndCommit(
+        CHARGE.request("large", "x".repeat(70_000)).label("customer", ALICE).description("large"));
+    queue.scope("other").enqueueAllAndCommit(List.of(charge("batch"), CHARGE.request("plain", "")));
+    try (Connection tx = store.runtime().getConnection()) {
+      tx.setAutoCommit(false);
+      queue.in(tx).enqueue(charge("rolled-back"));
+      tx.rollback();
+      queue.in(tx).enqueue(charge("joined"));
+      queue.in(tx).enqueueAll(List.of(charge("joined-1"), charge("joined-2")));
+      tx.commit();
+    }
+
+    List<WorkView> found = operator.list(OF_ALICE, 100);
+
+    assertThat(found)
+        .extracting(WorkView::key)
+        .containsExactlyInAnyOrder(
+            "first-use", "single", "large", "batch", "joined", "joined-1", "joined-2");
+    assertThat(operator.descriptions(operator.list(WorkFilter.all(), 100)))
+        .isEqualTo(found.stream().collect(Collectors.toMap(WorkView::workId, WorkView::key)));
+  }
+
+  @Test
+  void duplicate_keepsTheFirstDescriptionAndLabels() {
+    String text = "19,99 € \"{a,b}\" \\ 😀";
+    queue.enqueueAndCommit(charge("order").description(text).label("note", text));
+
+    assertThat(
+            queue
+                .enqueueAndCommit(charge("order").label("customer", "bob").label("more", "x"))
+                .isDuplicate())
+        .isTrue();
+
+    WorkContent content = operator.content(operator.list(OF_ALICE, 1).get(0)).orElseThrow();
+    assertThat(content.description()).contains(text);
+    assertThat(content.labels()).containsExactly(entry("customer", ALICE), entry("note", text));
+    assertThat(store.database.queryValue("SELECT count(*) FROM durable.label")).isEqualTo("2");
+  }
+
+  @Test
+  void labelConditions_allApply_andFindEachJobOnce() {
+    queue.enqueueAndCommit(charge("own").label("payer", ALICE));
+    queue.enqueueAndCommit(charge("gift").label("customer", "bob").label("payer", ALICE));
+    queue.scope("other").enqueueAndCommit(charge("abroad"));
+
+    assertThat(keys(OF_ALICE)).containsExactly("abroad", "own");
+    assertThat(keys(OF_ALICE.withScope("other"))).containsExactly("abroad");
+    assertThat(keys(OF_ALICE.withLabel("payer", ALICE))).containsExactly("own");
+    assertThat(keys(OF_ALICE.withKey("gift"))).isEmpty();
+    assertThat(keys(OF_ALICE.withKeyPrefix("ow"))).containsExactly("own");
+    assertThat(keys(OF_ALICE.withState(WorkState.FAILED))).isEmpty();
+    assertThat(keys(WorkFilter.all().withLabelValue(ALICE)))
+        .containsExactly("abroad", "gift", "own");
+    assertThat(keys(WorkFilter.all().withLabelValue("alice"))).isEmpty();
+  }
+
+  @Test
+  void label_isFoundBehindMoreJobsThanASearchExamines() {
+    queue.enqueueAndCommit(charge("old"));
+    queue.scope("other").enqueueAndCommit(CHARGE.request("plain", ""));
+    for (int batch = 0; batch < 3; batch++) {
+      queue.enqueueAllAndCommit(
+          Stream.<WorkRequest<?, ?>>generate(() -> Store.request(CHARGE)).limit(1_000).toList());
+    }
+
+    assertThat(keys(OF_ALICE)).containsExactly("old");
+    assertThat(keys(OF_ALICE.withState(WorkState.READY))).containsExactly("old");
+  }
+
+  @Test
+  void bulkCommand_changesOnlyUnfinishedJobsWithTheLabel() {
+    run("paid", WorkExit.succeeded("ok"));
+    queue.enqueueAndCommit(charge("waiting"));
+    queue.enqueueAndCommit(charge("of-bob").label("customer", "bob"));
+
+    assertThat(operator.cancel(OF_ALICE, AuditInfo.reason("account closed")).changed()).isOne();
+
+    assertThat(keys(WorkFilter.byState(WorkState.CANCELED))).containsExactly("waiting");
+  }
+
+  @Test
+  void reference_findsTheJob_whoeverNamedIt() {
+    run("paid", WorkExit.succeeded("ok", "ch_1"));
+    run("declined", WorkExit.rejected("card", "ch_2"));
+    run("pending", WorkExit.pending("ch_3", Duration.ofDays(1)));
+    queue.complete(CHARGE, "ch_3", Evidence.applied("ok"));
+    queue.complete(
+        CHARGE,
+        queue.find(CHARGE, "paid").orElseThrow().providerKey(),
+        "ch_4",
+        Evidence.applied("again"));
+
+    assertThat(
+            Stream.of("ch_1", "ch_2", "ch_3", "ch_4", "ch_5")
+                .map(each -> keys(WorkFilter.all().withReference(each))))
+        .containsExactly(
+            List.of("paid"), List.of("declined"), List.of("pending"), List.of("paid"), List.of());
+    assertThat(keys(WorkFilter.byKey("paid").withReference("ch_2"))).isEmpty();
+    assertThat(keys(OF_ALICE.withReference("ch_4"))).containsExactly("paid");
+  }
+
+  @Test
+  void erasure_removesTheDescriptionAndLabels() {
+    run("order", WorkExit.succeeded("ok"));
+    WorkView job = operator.list(OF_ALICE, 1).get(0);
+
+    store.workStore().eraseWork(job.scope(), CHARGE.name(), "order", "olga", "request");
+
+    assertThat(keys(OF_ALICE)).isEmpty();
+    assertThat(operator.descriptions(operator.list(WorkFilter.byKey("order"), 1))).isEmpty();
+    assertThat(store.database.queryValue("SELECT count(*) FROM durable.label")).isEqualTo("0");
+  }
+
+  @Test
+  void invalidValues_areRefusedWithoutBeingShown() {
+    WorkRequest<String, String> full =
+        IntStream.range(1, 10)
+            .boxed()
+            .reduce(charge("order"), (request, n) -> request.label("n" + n, "v"), (a, b) -> a);
+    for (Runnable call :
+        List.<Runnable>of(
+            () -> full.label("eleventh", ALICE),
+            () -> full.label("customer", ALICE + "\n"),
+            () -> full.label("customer", ALICE.repeat(20)),
+            () -> full.label("customer", ""),
+            () -> full.label(ALICE, "v"),
+            () -> full.description(""),
+            () -> full.description(ALICE + "\0"),
+            () -> full.description(ALICE.repeat(30)),
+            () -> WorkFilter.exactly(List.of()).withLabel("customer", ALICE),
+            () -> WorkFilter.exactly(List.of()).withLabelValue(ALICE),
+            () -> WorkFilter.exactly(List.of()).withReference(ALICE))) {
+      assertThatThrownBy(call::run).hasMessageStartingWith("DUR100").hasMessageNotContaining(ALICE);
+    }
+  }
+
+  private static WorkRequest<String, String> charge(String key) {
+    return CHARGE.request(key, "10 EUR").description(key).label("customer", ALICE);
+  }
+
+  private void run(String key, WorkExit<String> exit) {
+    queue.enqueueAndCommit(charge(key));
+    store.worker(CHARGE, work -> exit).runOnce(1, Duration.ofMinutes(5));
+  }
+
+  private List<String> keys(WorkFilter filter) {
+    return operator.list(filter, 100).stream().map(WorkView::key).toList();
+  }
+}

@@ -1,0 +1,289 @@
+-- HistoryExportSql.COMMANDS
+select
+  page.page_cursor,
+  page.number,
+  events.event_time,
+  events.event_name,
+  events.event_code,
+  events.event_reference,
+  events.event_actor,
+  events.event_reason,
+  events.work_id,
+  events.contract_name,
+  events.idempotency_key,
+  events.provider_key
+from (
+  select
+    cast(durable.operator_command.command_id as text) as page_cursor,
+    row_number() over (order by durable.operator_command.command_id) as number,
+    durable.operator_command.performed_at,
+    durable.operator_command.kind,
+    durable.operator_command.work_id,
+    durable.operator_command.actor,
+    durable.operator_command.reason
+  from durable.operator_command
+  where (
+    durable.operator_command.scope_key = :scope_key
+    and durable.operator_command.command_id > :after
+  )
+  order by durable.operator_command.command_id
+  fetch next 500 rows only
+) as page
+  left outer join lateral (
+    select
+      page.performed_at as event_time,
+      page.kind as event_name,
+      cast(null as text) as event_code,
+      cast(null as text) as event_reference,
+      page.actor as event_actor,
+      page.reason as event_reason,
+      job.work_id,
+      job.contract_name,
+      job.idempotency_key,
+      job.provider_key
+    from (
+      select 1 as one
+    ) as one
+      left outer join lateral (
+        select
+          durable.work.work_id,
+          durable.work.contract_name,
+          durable.work.idempotency_key,
+          durable.work.provider_key,
+          (durable.work.payload is null) as purged
+        from durable.work
+        where (
+          durable.work.scope_key = :scope_key
+          and durable.work.work_id = page.work_id
+        )
+        fetch next 1 rows only
+      ) as job
+        on true
+    where (
+      (((
+        page.performed_at >= cast(:from_time as timestamp with time zone)
+        and page.performed_at < cast(:to_time as timestamp with time zone)
+      )) is true)
+      and ((not (job.purged)) is not true)
+    )
+    offset 0 rows
+  ) as events
+    on true
+where (
+  events.event_name is not null
+  or page.number = 500
+)
+order by page.number, events.event_time;
+
+-- HistoryExportSql.FOREIGN_OPERATIONS
+select
+  page.page_cursor,
+  page.number,
+  events.event_time,
+  events.event_name,
+  events.event_code,
+  events.event_reference,
+  events.event_actor,
+  events.event_reason,
+  events.work_id,
+  events.contract_name,
+  events.idempotency_key,
+  events.provider_key
+from (
+  select
+    cast(durable.foreign_operation.reference as text) as page_cursor,
+    row_number() over (order by durable.foreign_operation.reference) as number,
+    durable.foreign_operation.reference,
+    durable.foreign_operation.recorded_at,
+    durable.foreign_operation.acknowledged_at,
+    durable.foreign_operation.actor,
+    durable.foreign_operation.reason
+  from durable.foreign_operation
+  where (
+    durable.foreign_operation.scope_key = :scope_key
+    and durable.foreign_operation.reference > :after
+  )
+  order by durable.foreign_operation.reference
+  fetch next 500 rows only
+) as page
+  left outer join lateral (
+    select
+      page.recorded_at as event_time,
+      'foreign_operation' as event_name,
+      cast(null as text) as event_code,
+      page.reference as event_reference,
+      'settlement' as event_actor,
+      cast(null as text) as event_reason,
+      cast(null as uuid) as work_id,
+      cast(null as text) as contract_name,
+      cast(null as text) as idempotency_key,
+      cast(null as uuid) as provider_key
+    where (((
+      page.recorded_at >= cast(:from_time as timestamp with time zone)
+      and page.recorded_at < cast(:to_time as timestamp with time zone)
+    )) is true)
+    union all
+    select
+      page.acknowledged_at as event_time,
+      'foreign_operation_acknowledged' as event_name,
+      cast(null as text) as event_code,
+      page.reference as event_reference,
+      page.actor as event_actor,
+      page.reason as event_reason,
+      cast(null as uuid) as work_id,
+      cast(null as text) as contract_name,
+      cast(null as text) as idempotency_key,
+      cast(null as uuid) as provider_key
+    where (((
+      page.acknowledged_at >= cast(:from_time as timestamp with time zone)
+      and page.acknowledged_at < cast(:to_time as timestamp with time zone)
+    )) is true)
+  ) as events
+    on true
+where (
+  events.event_name is not null
+  or page.number = 500
+)
+order by page.number, events.event_time;
+
+-- HistoryExportSql.JOB_EVENTS
+select
+  page.page_cursor,
+  page.number,
+  events.event_time,
+  events.event_name,
+  events.event_code,
+  events.event_reference,
+  events.event_actor,
+  events.event_reason,
+  events.work_id,
+  events.contract_name,
+  events.idempotency_key,
+  events.provider_key,
+  events.lease_generation,
+  events.step
+from (
+  select
+    cast(durable.work.work_id as text) as page_cursor,
+    row_number() over (order by durable.work.work_id) as number,
+    durable.work.work_id,
+    durable.work.contract_name,
+    durable.work.idempotency_key,
+    durable.work.provider_key,
+    durable.work.enqueued_at,
+    (durable.work.payload is null) as purged
+  from durable.work
+  where (
+    durable.work.scope_key = :scope_key
+    and durable.work.work_id > cast(:after as uuid)
+  )
+  order by durable.work.work_id
+  fetch next 500 rows only
+) as page
+  left outer join lateral (
+    select
+      durable.work_history.recorded_at as event_time,
+      durable.work_history.event as event_name,
+      durable.work_history.code as event_code,
+      case
+        when durable.work_history.event in (
+          'outcome', 'late_outcome'
+        ) then durable.work_history.reason
+        when durable.work_history.step = 2 then (
+          select durable.permit.reference
+          from durable.permit
+          where (
+            durable.permit.scope_key = durable.work_history.scope_key
+            and durable.permit.work_id = durable.work_history.work_id
+            and durable.permit.lease_generation = durable.work_history.lease_generation
+          )
+        )
+      end as event_reference,
+      durable.work_history.actor as event_actor,
+      case
+        when not (durable.work_history.event in (
+          'outcome', 'late_outcome'
+        )) then durable.work_history.reason
+      end as event_reason,
+      page.work_id,
+      page.contract_name,
+      page.idempotency_key,
+      page.provider_key,
+      durable.work_history.lease_generation,
+      durable.work_history.step
+    from durable.work_history
+    where (
+      durable.work_history.scope_key = :scope_key
+      and durable.work_history.work_id = page.work_id
+      and (((
+        durable.work_history.recorded_at >= cast(:from_time as timestamp with time zone)
+        and durable.work_history.recorded_at < cast(:to_time as timestamp with time zone)
+      )) is true)
+      and page.enqueued_at < cast(:to_time as timestamp with time zone)
+      and (
+        not (page.purged)
+        or (
+          select 1 as one
+          from durable.work_event
+          where (
+            durable.work_event.scope_key = :scope_key
+            and durable.work_event.work_id = page.work_id
+          )
+          fetch next 1 rows only
+        ) is not null
+      )
+    )
+    offset 0 rows
+  ) as events
+    on true
+where (
+  events.event_name is not null
+  or page.number = 500
+)
+order by page.number, events.event_time, events.lease_generation, events.step;
+
+-- HistoryExportSql.STORE_EVENTS
+select
+  events.event_time,
+  events.event_name,
+  events.event_code,
+  events.event_reference,
+  events.event_actor,
+  events.event_reason,
+  cast(null as uuid) as work_id,
+  cast(null as text) as contract_name,
+  cast(null as text) as idempotency_key,
+  cast(null as uuid) as provider_key
+from (
+  select
+    durable.epoch.activated_at as event_time,
+    'epoch_activated' as event_name,
+    cast(durable.epoch.epoch as text) as event_code,
+    cast(null as text) as event_reference,
+    durable.epoch.actor as event_actor,
+    durable.epoch.reason as event_reason
+  from durable.epoch
+  union all
+  select
+    durable.failover.detected_at as event_time,
+    'failover_detected' as event_name,
+    durable.failover.kind as event_code,
+    cast(null as text) as event_reference,
+    cast(null as text) as event_actor,
+    cast(null as text) as event_reason
+  from durable.failover
+  union all
+  select
+    durable.failover.acknowledged_at as event_time,
+    'failover_acknowledged' as event_name,
+    durable.failover.kind as event_code,
+    cast(null as text) as event_reference,
+    durable.failover.actor as event_actor,
+    durable.failover.reason as event_reason
+  from durable.failover
+) as events
+where (((
+  events.event_time >= cast(:from_time as timestamp with time zone)
+  and events.event_time < cast(:to_time as timestamp with time zone)
+)) is true)
+order by events.event_time;

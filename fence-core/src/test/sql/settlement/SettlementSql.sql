@@ -1,0 +1,193 @@
+-- SettlementSql.ACKNOWLEDGE_FOREIGN
+update durable.foreign_operation
+set
+  acknowledged_at = pg_catalog.clock_timestamp(),
+  actor = :actor,
+  reason = :reason
+where (
+  durable.foreign_operation.scope_key = :scope_key
+  and durable.foreign_operation.reference = :reference
+  and ((durable.foreign_operation.acknowledged_at is null) is true)
+)
+returning durable.foreign_operation.scope_key;
+
+-- SettlementSql.DELETE_FOREIGN[0]
+select pg_catalog.set_config(
+  'durable.scopes',
+  cast(
+    array[0, :scope_key]
+    as varchar
+  ),
+  true
+);
+
+-- SettlementSql.DELETE_FOREIGN[1]
+delete from durable.foreign_operation
+where (
+  (ctid = any (array (select (
+    select ctid
+    from durable.foreign_operation
+    where (
+      durable.foreign_operation.scope_key = scopes.scope_key
+      and durable.foreign_operation.reference = line.reference
+    )
+  )
+  from
+    unnest(cast(
+      :line_reference
+      as text[]
+    ), cast(
+      :line_provider_key
+      as uuid[]
+    )) with ordinality as line (reference, provider_key, ordinality),
+    unnest(array[0, :scope_key]) as scopes (scope_key)
+  )))
+  and ((durable.foreign_operation.acknowledged_at is null) is true)
+);
+
+-- SettlementSql.DESCRIBE
+select found.work_id, found.contract_name, found.idempotency_key, found.reference
+from
+  unnest(cast(
+    :job_work_id
+    as uuid[]
+  )) with ordinality as job (work_id, ordinality),
+  lateral (
+    select durable.work_state.work_id, durable.work_state.contract_name, durable.work_state.idempotency_key, durable.work_state.reference
+    from durable.work_state
+    where (
+      durable.work_state.scope_key = :scope_key
+      and durable.work_state.work_id = job.work_id
+    )
+    fetch next 1 rows only
+  ) as found
+order by job.ordinality;
+
+-- SettlementSql.INSERT_FOREIGN
+insert into durable.foreign_operation (scope_key, reference, provider_key, contracts)
+select
+  :scope_key,
+  line.reference,
+  line.provider_key,
+  pg_catalog.array_to_string(cast(
+    :contracts
+    as text[]
+  ), ',')
+from unnest(cast(
+  :line_reference
+  as text[]
+), cast(
+  :line_provider_key
+  as uuid[]
+)) with ordinality as line (reference, provider_key, ordinality)
+order by line.reference
+on conflict
+do nothing;
+
+-- SettlementSql.KNOWN_CONTRACTS
+select distinct durable.contract.name
+from durable.contract
+where durable.contract.name = any (
+  cast(
+    :contracts
+    as text[]
+  )
+);
+
+-- SettlementSql.LIST_FOREIGN
+select
+  durable.open_foreign_operation.scope_id,
+  durable.open_foreign_operation.reference,
+  durable.open_foreign_operation.provider_key,
+  durable.open_foreign_operation.contracts,
+  durable.open_foreign_operation.recorded_at
+from durable.open_foreign_operation
+order by durable.open_foreign_operation.recorded_at
+fetch next :limit rows only;
+
+-- SettlementSql.MATCH
+select line.ordinality, jobs.scope_key, jobs.work_id, jobs.by_key
+from
+  unnest(cast(
+    :line_reference
+    as text[]
+  ), cast(
+    :line_provider_key
+    as uuid[]
+  )) with ordinality as line (reference, provider_key, ordinality),
+  lateral (
+    (
+      select
+        durable.all_provider_keys.scope_key,
+        durable.all_provider_keys.work_id,
+        true as by_key
+      from durable.all_provider_keys
+      where (
+        durable.all_provider_keys.provider_key = line.provider_key
+        and (((
+          :scope_key in (
+            0, durable.all_provider_keys.scope_key
+          )
+          and durable.all_provider_keys.contract_name = any (
+            cast(
+              :contracts
+              as text[]
+            )
+          )
+        )) is true)
+      )
+    )
+    union all (
+      select distinct named.scope_key, named.work_id, false
+      from (
+        select durable.all_references.scope_key, durable.all_references.work_id
+        from durable.all_references
+        where (
+          durable.all_references.reference = line.reference
+          and (((
+            :scope_key in (
+              0, durable.all_references.scope_key
+            )
+            and durable.all_references.contract_name = any (
+              cast(
+                :contracts
+                as text[]
+              )
+            )
+          )) is true)
+        )
+        offset 0 rows
+      ) as named
+      fetch next 2 rows only
+    )
+  ) as jobs;
+
+-- SettlementSql.SUCCEEDED
+select
+  durable.permit.work_id,
+  case
+    when (
+      coalesce(durable.permit.resolved_at, durable.permit.settled_at) >= cast(:from_time as timestamp with time zone)
+      and coalesce(durable.permit.resolved_at, durable.permit.settled_at) < cast(:to_time as timestamp with time zone)
+    ) then (
+      select (durable.work.contract_name = any (
+        cast(
+          :contracts
+          as text[]
+        )
+      ))
+      from durable.work
+      where (
+        durable.work.scope_key = :scope_key
+        and durable.work.work_id = durable.permit.work_id
+      )
+    )
+  end as is_expected
+from durable.permit
+where (
+  durable.permit.scope_key = :scope_key
+  and durable.permit.work_id > cast(:after as uuid)
+  and durable.permit.state = cast('applied' as durable.permit_state)
+)
+order by durable.permit.work_id
+fetch next 2000 rows only;

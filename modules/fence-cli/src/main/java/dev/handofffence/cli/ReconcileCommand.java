@@ -1,0 +1,117 @@
+package dev.handofffence.cli;
+
+import dev.handofffence.operator.Settlement;
+import dev.handofffence.operator.SettlementResult;
+import dev.handofffence.operator.SettlementResult.Job;
+import dev.handofffence.operator.WorkOperator;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The {@code fence reconcile} command, which checks the store against a settlement report. */
+@Command(
+    name = "reconcile",
+    description = {
+      "Checks jobs against a provider's settlement report, and resolves ambiguous ones.",
+      "Records duplicate, foreign and missing operations as conflicts. It is safe to repeat."
+    })
+@SuppressWarnings("NullAway.Init") // picocli sets the fields
+final class ReconcileCommand extends StoreCommand {
+
+  @Parameters(
+      paramLabel = "FILE",
+      description =
+          "A CSV file with the column reference, and optionally provider_key, status and code.")
+  private Path file;
+
+  @Option(
+      names = "--contract",
+      required = true,
+      paramLabel = "NAME",
+      description = "A contract whose operations the report lists. Repeat it for several.")
+  private Set<String> contracts;
+
+  @Option(
+      names = "--scope",
+      paramLabel = "NAME",
+      description = "The only scope that the report covers (default: all).")
+  private @Nullable String scope;
+
+  @Mixin private PeriodOptions period;
+  @Mixin private AuditOptions audit;
+  @Mixin private Confirmation confirmation;
+
+  @Override
+  public Integer call() {
+    if (!confirmation.isDryRun && !confirmation.skipsPrompt) {
+      if (Files.exists(file) && !Files.isRegularFile(file)) {
+        throw usageError(
+            "A preview reads the report twice. Pass a regular file, --yes or --dry-run.");
+      }
+      err().println(summary(reconcile(operator().dryRun()), true));
+      if (!confirmation.confirm(this, "Record the report?")) {
+        return ExitCode.USAGE;
+      }
+    }
+    SettlementResult result = reconcile(confirmation.isDryRun ? operator().dryRun() : operator());
+    print(result);
+    if (confirmation.isDryRun) {
+      err().println("Dry run; nothing was changed.");
+    }
+    return result.agrees() ? ExitCode.OK : ExitCode.PROBLEMS_FOUND;
+  }
+
+  private SettlementResult reconcile(WorkOperator operator) {
+    Settlement settlement =
+        new Settlement(contracts, period.from, period.to, Optional.ofNullable(scope));
+    return SettlementFile.read(
+        file, lines -> operator.settlements().reconcile(settlement, lines, audit.toAuditInfo()));
+  }
+
+  private static String summary(SettlementResult result, boolean isDryRun) {
+    return "Lines: %,d. %s: %,d. Duplicate: %,d. Without a job: %,d. Missing: %,d. Contradicted: %,d."
+        .formatted(
+            result.lines(),
+            isDryRun ? "Would resolve" : "Resolved",
+            result.resolved(),
+            result.duplicates().size(),
+            result.withoutJob().size(),
+            result.missing().size(),
+            result.contradicted().size());
+  }
+
+  private void print(SettlementResult result) {
+    Rows findings = Rows.of("finding", "references", "key", "scope", "contract", "id");
+    add(findings, "DUPLICATE", result.duplicates());
+    result.withoutJob().forEach(line -> findings.add("WITHOUT_JOB", line.reference()));
+    add(findings, "MISSING", result.missing());
+    add(findings, "CONTRADICTED", result.contradicted());
+    if (asJson) {
+      Rows.of("lines", "resolved", "dryRun", "findings")
+          .add(result.lines(), result.resolved(), confirmation.isDryRun, findings)
+          .printOne(out(), true);
+    } else {
+      out().println(summary(result, confirmation.isDryRun));
+      findings.print(out(), false);
+    }
+  }
+
+  private static void add(Rows findings, String finding, List<Job> jobs) {
+    for (Job job : jobs) {
+      findings.add(
+          finding,
+          String.join(" ", job.references()),
+          job.key(),
+          job.scope(),
+          job.contract(),
+          job.workId());
+    }
+  }
+}

@@ -1,0 +1,264 @@
+package dev.handofffence.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.handofffence.Effect;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkContext;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExecutor;
+import dev.handofffence.WorkExit;
+import dev.handofffence.WorkQueue;
+import dev.handofffence.testing.PostgresServer;
+import dev.handofffence.worker.Worker;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.io.Writer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Random;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests {@code fence reconcile} and {@code fence audit export}. */
+class ReconcileCommandTest {
+
+  private static final WorkContract<String, String> CHARGE =
+      WorkContract.of("charge-card", String.class, String.class, ProviderSafety.MANUAL_RESOLUTION);
+  private static final String PERIOD = "--from 2020-01-01T00:00:00Z --to 9999-01-01T00:00:00Z";
+
+  @AutoClose private final Shell shell = new Shell();
+  @TempDir Path folder;
+  private WorkQueue queue;
+  private UUID ambiguous;
+
+  private record Timeout(WorkContract<String, String> contract)
+      implements WorkExecutor<String, String> {
+    @Override
+    public WorkExit<String> execute(WorkContext<String, String> work) {
+      return work.handOff(tx -> true).thenSubmit(key -> WorkExit.ambiguous("timeout"));
+    }
+  }
+
+  @BeforeEach
+  void init() {
+    assertThat(shell.fence("init", "--single-role").exit()).isZero();
+    queue = WorkQueue.of(PostgresServer.shared().superuser(shell.database));
+    queue.enqueueAndCommit(
+        CHARGE.request("café", "secret").description("secret").label("customer", "secret"));
+    Worker.builder(queue).register(new Timeout(CHARGE)).runOnce(1, Duration.ofMinutes(5));
+    ambiguous = queue.find(CHARGE, "café").orElseThrow().providerKey();
+  }
+
+  @Test
+  void report_isPreviewedConfirmedAndRecorded() throws IOException {
+    write(
+        "\uFEFFstatus,reference,provider_key,code\r\napplied,ch_1,"
+            + ambiguous.toString().replace("-", "")
+            + ",\r\n\r\napplied,\"ch,2\",,\r\nrejected,ch_3,,\r\n");
+
+    assertThat(shell.fence(reconcile("--dry-run")).out()).contains("Lines: 3. Would resolve: 1.");
+    assertThat(shell.fence(reconcile("")).exit()).isEqualTo(ExitCode.USAGE);
+    assertThat(effect()).isEqualTo(Effect.UNKNOWN);
+
+    Shell.Result result = Shell.run(shell.environment(), prompt -> "y", reconcile(""));
+    assertThat(result.exit()).isEqualTo(ExitCode.PROBLEMS_FOUND);
+    assertThat(result.out()).containsPattern("WITHOUT_JOB +ch,2").doesNotContain("ch_3");
+    assertThat(effect()).isEqualTo(Effect.YES);
+    assertThat(shell.fence("conflicts", "list").out())
+        .contains("FOREIGN_OPERATION", "foreign:/ch,2");
+    assertThat(
+            shell.fence("conflicts", "acknowledge", "foreign:/ch,2", "--reason", "manual").exit())
+        .isZero();
+    assertThat(shell.fence("conflicts", "list").out()).isEmpty();
+
+    write("reference\nch_1\n");
+    assertThat(shell.fence(reconcile("--yes")).exit()).isZero();
+  }
+
+  @Test
+  void malformedLine_isRejectedWithItsNumber_andNothingChanges() throws IOException {
+    String valid = "reference,provider_key,status,code\nch_1," + ambiguous + ",applied,\n\n";
+    for (String line :
+        List.of(
+            "ch_2,,applied",
+            "ch_2,,applied,,",
+            ",,applied,",
+            "ch_2,1-2-3-4-5,applied,",
+            "ch_2,,paid,",
+            "ch_2,,,",
+            "ch_2,,applied,declined",
+            "\"ch\n2\",,applied,",
+            "\"ch_2,,applied,",
+            "\"ch\"2,,applied,",
+            "ch_2,,rejected,\"declined",
+            "x".repeat(256) + ",,applied,",
+            "ch\uFFFD,,applied,")) {
+      write(valid + line + "\nch_3,,applied,\n");
+      assertRejected("(?i)line 4");
+    }
+    for (String header :
+        List.of(
+            "",
+            "provider_key",
+            "reference,providerkey",
+            "reference,reference",
+            "reference;status")) {
+      write(header);
+      assertRejected("Line 1");
+    }
+    Files.delete(folder.resolve("report.csv"));
+    assertRejected("Cannot read");
+  }
+
+  @Test
+  void export_printsOneAsciiJsonObjectPerLine_withoutApplicationData() throws IOException {
+    shell.fence(
+        "work", "resolve", "café", "--applied", "--result", "secret", "--reason", "two\nlines");
+
+    Shell.Result result = shell.fence(("audit export --scope default " + PERIOD).split(" "));
+
+    List<JsonNode> entries = new ArrayList<>();
+    for (String line : result.out().lines().toList()) {
+      entries.add(new ObjectMapper().readTree(line));
+    }
+    assertThat(result.out()).matches("\\p{ASCII}+").doesNotContain("secret");
+    assertThat(entries)
+        .allMatch(entry -> entry.get("key").asText().equals("café"))
+        .anyMatch(entry -> entry.path("reason").asText().equals("two\nlines"));
+    assertThat(entries)
+        .map(entry -> entry.get("event").asText())
+        .containsSubsequence(
+            "enqueued", "claimed", "handed_off", "unresolved", "resolve", "succeeded");
+  }
+
+  @Test
+  void export_failsIfItsOutputCannotBeWritten() {
+    PrintWriter closed = new PrintWriter(Writer.nullWriter());
+    closed.close();
+    StringWriter err = new StringWriter();
+
+    int exit =
+        Fence.run(
+            shell.environment(),
+            prompt -> "",
+            closed,
+            new PrintWriter(err, true),
+            ("audit export " + PERIOD).split(" "));
+
+    assertThat(exit).isEqualTo(ExitCode.FAILED);
+    assertThat(err.toString()).contains("incomplete");
+  }
+
+  @Test
+  @Tag("slow")
+  void reportOfSeveralBatches_findsExactlyThePlantedCharges() throws Exception {
+    assertFindsPlantedCharges(3_000);
+  }
+
+  @Test
+  @Tag("scale")
+  void reportOf100000Lines_findsExactlyThePlantedChargesIn128Megabytes() throws Exception {
+    assertFindsPlantedCharges(100_000);
+  }
+
+  /** Of each thousand jobs, one is charged twice and one is missing. Two charges have no job. */
+  private void assertFindsPlantedCharges(int jobs) throws Exception {
+    shell.sql(
+        """
+        INSERT INTO durable.work (scope_key, contract_key, work_id, provider_key, fingerprint, contract_name, idempotency_key, payload)
+        SELECT scope_key, contract_key, md5('id' || n)::uuid, lpad(to_hex(n), 32, '0')::uuid, fingerprint, contract_name, 'order-' || n, payload
+        FROM durable.work, generate_series(1, JOBS) n;
+        INSERT INTO durable.permit (granted_at, settled_at, scope_key, lease_generation, attempt, epoch_no, state, work_id, lease_owner, report, revision, reference)
+        SELECT now(), now(), durable.scope_key('default'), 1, 1, 1, 'applied', md5('id' || n)::uuid, gen_random_uuid(), 'applied', 3,
+               CASE WHEN n % 3 > 0 THEN 'ch_' || n END
+        FROM generate_series(1, JOBS) n
+        """
+            .replace("JOBS", String.valueOf(jobs)));
+    List<String> lines = new ArrayList<>();
+    List<String> planted = new ArrayList<>();
+    for (int n = 1; n <= jobs; n++) {
+      UUID key = new UUID(0, n);
+      if (n % 1_000 == 7) {
+        planted.add("MISSING order-" + n);
+        continue;
+      }
+      lines.add("ch_" + n + "," + (n % 3 == 1 ? "" : key));
+      if (n % 1_000 == 8) {
+        lines.add("again_" + n + "," + key);
+        planted.add("DUPLICATE order-" + n);
+      } else if (n % 500 == 9) {
+        lines.add("foreign_" + n + "," + (n % 1_000 == 9 ? "" : new UUID(1, n)));
+        planted.add("WITHOUT_JOB foreign_" + n);
+      }
+    }
+    Collections.shuffle(lines, new Random(1));
+    write("reference,provider_key\n" + String.join("\n", lines));
+
+    List<String> command =
+        new ArrayList<>(
+            List.of(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-Xmx128m",
+                "-XX:+UseSerialGC",
+                "-XX:TieredStopAtLevel=1",
+                "-cp",
+                System.getProperty("java.class.path"),
+                Fence.class.getName()));
+    command.addAll(List.of(reconcile("--yes --json")));
+    ProcessBuilder builder =
+        new ProcessBuilder(command)
+            .redirectOutput(folder.resolve("out").toFile())
+            .redirectError(folder.resolve("err").toFile());
+    builder.environment().putAll(shell.environment());
+    int exit = builder.start().waitFor();
+
+    assertThat(exit).as(Files.readString(folder.resolve("err"))).isEqualTo(ExitCode.PROBLEMS_FOUND);
+    JsonNode result = new ObjectMapper().readTree(folder.resolve("out").toFile());
+    assertThat(result.get("lines").asInt()).isEqualTo(lines.size());
+    assertThat(result.get("findings"))
+        .map(
+            each ->
+                each.get("finding").asText()
+                    + " "
+                    + each.get(each.has("key") ? "key" : "references").asText())
+        .containsExactlyInAnyOrderElementsOf(planted);
+    assertThat(shell.fence("conflicts", "list").out().lines().skip(1)).hasSameSizeAs(planted);
+    assertThat(effect()).isEqualTo(Effect.UNKNOWN);
+  }
+
+  private void assertRejected(String message) {
+    Shell.Result result = shell.fence(reconcile("--yes"));
+    assertThat(result.exit()).as(result.out()).isEqualTo(ExitCode.FAILED);
+    assertThat(result.err()).containsPattern(message);
+    assertThat(effect()).isEqualTo(Effect.UNKNOWN);
+  }
+
+  private Effect effect() {
+    return queue.find(CHARGE, "café").orElseThrow().effect();
+  }
+
+  private void write(String csv) throws IOException {
+    Files.writeString(folder.resolve("report.csv"), csv);
+  }
+
+  private String[] reconcile(String options) {
+    String others = "--contract charge-card --reason daily " + PERIOD + " " + options;
+    return Stream.concat(
+            Stream.of("reconcile", folder.resolve("report.csv").toString()),
+            Stream.of(others.split(" ")))
+        .toArray(String[]::new);
+  }
+}

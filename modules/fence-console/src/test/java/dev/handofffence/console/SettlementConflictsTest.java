@@ -1,0 +1,55 @@
+package dev.handofffence.console;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.WorkExit;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.Settlement;
+import dev.handofffence.operator.SettlementLine;
+import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.testing.PostgresServer;
+import java.time.Instant;
+import java.util.Map;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
+/** Tests that the findings of a settlement report appear as conflicts. */
+class SettlementConflictsTest {
+
+  @AutoClose private final ConsoleFixture fixture = new ConsoleFixture();
+
+  @Test
+  void findings_areShownAndAcknowledged() {
+    fixture.run("order-twice", "", WorkExit.succeeded("ok", "ch_1"));
+    UUID missing = fixture.run("order-missing", "", WorkExit.succeeded("ok", "ch_2"));
+    UUID key =
+        fixture.queue().find(ConsoleFixture.CHARGE, "order-twice").orElseThrow().providerKey();
+    WorkOperator.of(PostgresServer.shared().superuser(fixture.database))
+        .settlements()
+        .reconcile(
+            Settlement.of("charge-card", Instant.EPOCH, Instant.parse("9999-01-01T00:00:00Z")),
+            Stream.of(
+                SettlementLine.applied("ch_3").withProviderKey(key),
+                SettlementLine.applied("<ch 4>")),
+            AuditInfo.reason("daily report"));
+
+    assertThat(fixture.get("vera", "/attention").body())
+        .containsSubsequence(
+            "order-twice",
+            "second operation",
+            "order-missing",
+            "does not list it",
+            "Conflicts without a job",
+            "&lt;ch 4&gt;");
+    assertThat(fixture.get("vera", "/work/" + missing).body())
+        .contains("<strong>Yes</strong>", "Missing from a settlement report");
+
+    Map<String, String> form = ConsoleFixture.form(fixture.get("anna", "/attention"), "/foreign\"");
+    form.put("reason", "a manual charge");
+    assertThat(fixture.post("vera", "/foreign", form).statusCode()).isEqualTo(403);
+    assertThat(fixture.post("anna", "/foreign", form).statusCode()).isEqualTo(303);
+    assertThat(fixture.get("vera", "/attention").body()).doesNotContain("without a job");
+  }
+}
