@@ -836,6 +836,22 @@
       </build>
     </profile>
 
+    <!-- mvn -Pcomparison: runs the fault matrix with all peers, and updates docs/comparison.md. -->
+    <profile>
+      <id>comparison</id>
+      <modules>
+        <module>examples/peers</module>
+      </modules>
+      <properties>
+        <enforcer.skip>true</enforcer.skip>
+        <spotless.check.skip>true</spotless.check.skip>
+        <maven.test.skip>true</maven.test.skip>
+      </properties>
+      <build>
+        <defaultGoal>package</defaultGoal>
+      </build>
+    </profile>
+
     <!-- mvn -Pshop -pl examples/spring-shop -am: builds and runs the Spring Boot example. -->
     <profile>
       <id>shop</id>

@@ -75,7 +75,6 @@
       <id>quickstart</id>
       <properties>
         <console>false</console><!-- -Dconsole serves the console afterwards -->
-        <matrix>false</matrix><!-- -Dmatrix runs the fault matrix instead and updates docs/comparison.md -->
       </properties>
       <build>
         <plugins>
@@ -99,8 +98,6 @@
                     <argument>-Dorg.jooq.no-logo=true</argument>
                     <argument>-Dorg.jooq.no-tips=true</argument>
                     <argument>-Dconsole=${console}</argument>
-                    <argument>-Dmatrix=${matrix}</argument>
-                    <argument>-Dmatrix.page=${project.basedir}/../../docs/comparison.md</argument>
                     <argument>-classpath</argument>
                     <classpath />
                     <argument>dev.handofffence.comparison.Main</argument>

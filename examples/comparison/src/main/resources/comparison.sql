@@ -7,7 +7,7 @@ CREATE TABLE payment (
   status text NOT NULL DEFAULT 'UNPAID'
 );
 
--- The ledger in which DbSchedulerTasks records an attempt before it calls the provider.
+-- The ledger in which DbSchedulerLibrary records an attempt before it calls the provider.
 CREATE TABLE charge_attempt (payment integer PRIMARY KEY REFERENCES payment, started_at timestamptz NOT NULL DEFAULT clock_timestamp());
 
 -- The table in which db-scheduler stores its jobs.

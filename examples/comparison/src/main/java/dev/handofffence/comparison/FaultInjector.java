@@ -1,12 +1,15 @@
 package dev.handofffence.comparison;
 
+import dev.handofffence.comparison.Scenario.Change;
 import dev.handofffence.comparison.Scenario.Fault;
 import dev.handofffence.comparison.Scenario.Point;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 
 /**
- * Injects the fault of a {@link Scenario} into one payment, in the same way for Handoff Fence and
- * db-scheduler. Thread-safe.
+ * Injects the fault of a {@link Scenario} into one payment, in the same way for every library.
+ * Thread-safe.
  */
 final class FaultInjector {
 
@@ -20,6 +23,7 @@ final class FaultInjector {
 
   private final CompletableFuture<Boolean> reached = new CompletableFuture<>();
   private final CompletableFuture<Boolean> released = new CompletableFuture<>();
+  private volatile long faultyProcess;
   private volatile boolean takenOver;
   private volatile boolean resumedAttemptFinished;
 
@@ -37,18 +41,27 @@ final class FaultInjector {
    *
    * @return false if the request must fail
    */
-  boolean reach(Point point) {
+  boolean reach(Point point, long process) {
     if (reached.isDone()) {
       takenOver = true;
     } else if (point == scenario.point() && reached.complete(true)) {
+      faultyProcess = process;
       if (scenario.fault().stopsProcess()) {
         return released.join();
       }
       change.run();
-      release();
-      return scenario.fault() != Fault.TIMEOUT;
+      released.completeOnTimeout(true, pause().toMillis(), TimeUnit.MILLISECONDS).join();
+      return scenario.fault() != Fault.TIMEOUT && scenario.fault() != Fault.OUTAGE;
     }
     return true;
+  }
+
+  /** Some libraries deliver a cancellation asynchronously, so even a brief fault takes a moment. */
+  private Duration pause() {
+    if (scenario.fault() == Fault.LONG_STALL) {
+      return Library.SEND_LIMIT.plusSeconds(1);
+    }
+    return scenario.change() == Change.CANCELED ? Duration.ofSeconds(2) : Duration.ZERO;
   }
 
   boolean isReached() {
@@ -68,8 +81,8 @@ final class FaultInjector {
     released.complete(true);
   }
 
-  void attemptFinished() {
-    if (released.isDone()) {
+  void attemptFinished(long process) {
+    if (released.isDone() && process == faultyProcess) {
       resumedAttemptFinished = true;
     }
   }

@@ -1,44 +1,58 @@
 package dev.handofffence.comparison;
 
+import dev.handofffence.comparison.Result.Status;
 import dev.handofffence.comparison.Scenario.Change;
 import dev.handofffence.comparison.Scenario.Fault;
 import dev.handofffence.comparison.Scenario.Point;
+import dev.handofffence.testing.PostgresServer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
+import java.util.Map;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Produces the tables of docs/comparison.md. To add a row, add a scenario to {@link #ROWS}. */
-final class FaultMatrix {
+public final class FaultMatrix {
 
   private static final String BEGIN = "<!-- begin generated matrix -->\n";
   private static final String END = "<!-- end generated matrix -->";
-  private static final List<Strategy> COLUMNS = List.of(Strategy.values());
   private static final List<Scenario> ROWS =
       List.of(
-          Scenario.of(Fault.FREEZE, Point.BEFORE_CHECK),
-          Scenario.of(Fault.FREEZE, Point.AFTER_CHECK),
-          Scenario.of(Fault.FREEZE, Point.IN_SEND),
-          Scenario.of(Fault.FREEZE, Point.AFTER_SEND),
-          Scenario.of(Fault.KILL, Point.BEFORE_CHECK),
-          Scenario.of(Fault.KILL, Point.AFTER_CHECK),
-          Scenario.of(Fault.KILL, Point.IN_SEND),
-          Scenario.of(Fault.KILL, Point.AFTER_SEND),
-          Scenario.of(Fault.TIMEOUT, Point.AFTER_SEND),
+          Scenario.of(Fault.OUTAGE, Point.AT_PROVIDER).with(Change.CUSTOMER_WITHDRAWS),
+          Scenario.of(Fault.KILL, Point.BEFORE_WRITE).with(Change.CUSTOMER_WITHDRAWS),
+          Scenario.of(Fault.KILL, Point.AFTER_SEND).with(Change.CUSTOMER_WITHDRAWS),
           Scenario.of(Fault.FREEZE, Point.BEFORE_CHECK).with(Change.CUSTOMER_WITHDRAWS),
           Scenario.of(Fault.FREEZE, Point.AFTER_CHECK).with(Change.CUSTOMER_WITHDRAWS),
+          Scenario.of(Fault.FREEZE, Point.IN_CONNECT).with(Change.CUSTOMER_WITHDRAWS),
+          Scenario.of(Fault.FREEZE, Point.BEFORE_WRITE).with(Change.CUSTOMER_WITHDRAWS),
           Scenario.of(Fault.STALL, Point.AFTER_CHECK).with(Change.CUSTOMER_WITHDRAWS),
-          Scenario.of(Fault.FREEZE, Point.IN_SEND).with(Change.CUSTOMER_WITHDRAWS),
-          Scenario.of(Fault.KILL, Point.AFTER_SEND).with(Change.CUSTOMER_WITHDRAWS),
+          Scenario.of(Fault.LONG_STALL, Point.IN_CONNECT).with(Change.CUSTOMER_WITHDRAWS),
           Scenario.of(Fault.STALL, Point.BEFORE_CHECK).with(Change.TENANT_DISABLED),
           Scenario.of(Fault.FREEZE, Point.AFTER_CHECK).with(Change.TENANT_DISABLED),
           Scenario.of(Fault.KILL, Point.AFTER_SEND).with(Change.TENANT_DISABLED),
-          Scenario.of(Fault.KILL, Point.BEFORE_CHECK).with(Change.KEY_EXPIRES),
+          Scenario.of(Fault.OUTAGE, Point.AT_PROVIDER).with(Change.CANCELED),
+          Scenario.of(Fault.STALL, Point.AFTER_CHECK).with(Change.CANCELED),
+          Scenario.of(Fault.STALL, Point.AFTER_SEND).with(Change.CANCELED),
+          Scenario.of(Fault.TIMEOUT, Point.AFTER_SEND).with(Change.CANCELED),
+          Scenario.of(Fault.TIMEOUT, Point.AFTER_SEND),
+          Scenario.of(Fault.KILL, Point.BEFORE_CHECK),
+          Scenario.of(Fault.KILL, Point.AFTER_CHECK),
+          Scenario.of(Fault.KILL, Point.BEFORE_WRITE),
+          Scenario.of(Fault.KILL, Point.AFTER_SEND),
+          Scenario.of(Fault.FREEZE, Point.BEFORE_CHECK),
+          Scenario.of(Fault.FREEZE, Point.AFTER_CHECK),
+          Scenario.of(Fault.FREEZE, Point.IN_CONNECT),
+          Scenario.of(Fault.FREEZE, Point.BEFORE_WRITE),
+          Scenario.of(Fault.FREEZE, Point.AFTER_SEND),
+          Scenario.of(Fault.DISCONNECT, Point.AFTER_CHECK),
+          Scenario.of(Fault.DISCONNECT, Point.IN_CONNECT),
+          Scenario.of(Fault.DISCONNECT, Point.BEFORE_WRITE),
+          Scenario.of(Fault.DISCONNECT, Point.AFTER_SEND),
           Scenario.of(Fault.KILL, Point.AFTER_SEND).with(Change.KEY_EXPIRES),
           Scenario.of(Fault.KILL, Point.BEFORE_CHECK).with(Change.FAILOVER),
           Scenario.of(Fault.KILL, Point.AFTER_SEND).with(Change.FAILOVER));
@@ -46,12 +60,17 @@ final class FaultMatrix {
   private FaultMatrix() {}
 
   /**
-   * Tests every implementation of the payment job ({@link Strategy}) against every fault ({@link
-   * Scenario}). Replaces the generated tables in the Markdown file {@code page}, and returns the
-   * new tables.
+   * Tests every implementation of the payment job against every fault, on a temporary database.
+   * Replaces the generated tables in the Markdown file {@code page}, and returns the new tables.
    */
-  static String update(Path page, Harness harness) throws IOException {
-    String tables = measure(harness);
+  public static String update(Path page, List<Class<? extends Library>> libraries)
+      throws IOException {
+    String tables;
+    try (Harness harness =
+        new Harness(
+            PostgresServer.startDurable(), libraries, step -> System.out.println("... " + step))) {
+      tables = measure(harness);
+    }
     String text = Files.readString(page);
     int begin = text.indexOf(BEGIN);
     int end = text.indexOf(END);
@@ -63,8 +82,12 @@ final class FaultMatrix {
   }
 
   private static String measure(Harness harness) throws IOException {
-    List<Result> kills = Quickstart.runKills(harness, COLUMNS);
-    List<Result> cells = new ArrayList<>();
+    List<Strategy> strategies =
+        harness.libraries().stream()
+            .flatMap(
+                each -> each.styles().stream().map(style -> new Strategy(each.getClass(), style)))
+            .toList();
+    List<Result> results = new ArrayList<>();
     var runs =
         ROWS.stream()
             .flatMap(row -> Stream.of(row, row.withKeys(true)))
@@ -72,18 +95,11 @@ final class FaultMatrix {
                 Collectors.groupingBy(
                     FaultMatrix::runGroup, LinkedHashMap::new, Collectors.toList()));
     for (List<Scenario> scenarios : runs.values()) {
-      cells.addAll(harness.run(scenarios, COLUMNS, 1));
+      results.addAll(harness.run(scenarios, strategies, 1));
     }
-
-    // In the page's legend, H marks payments that need a human operator.
-    return table(cells, false)
-        + line(
-            "the quickstart's " + Quickstart.PAYMENTS + " payments: charged twice / H",
-            COLUMNS.stream()
-                .map(s -> Totals.of(s, kills))
-                .map(t -> t.chargedTwice() + " / " + t.needOperator()))
-        + table(cells, true)
-        + "\n";
+    return Stream.of(Style.values())
+        .map(style -> table(style, harness.libraries(), results))
+        .collect(Collectors.joining("", "", "\n"));
   }
 
   /**
@@ -95,24 +111,50 @@ final class FaultMatrix {
     if (row.change().isGlobal()) {
       return row.change();
     }
-    return row.fault() == Fault.FREEZE ? Fault.FREEZE : Fault.KILL;
+    return row.fault().stopsProcess() ? row.fault() : Fault.KILL;
   }
 
-  private static String table(List<Result> cells, boolean honorsKeys) {
-    StringBuilder table =
-        new StringBuilder(
-            "\n### Provider " + (honorsKeys ? "with" : "without") + " idempotency keys\n\n");
-    table.append(line("fault", COLUMNS.stream().map(s -> s.name().toLowerCase(Locale.ROOT))));
-    table.append(line("---", COLUMNS.stream().map(s -> "---")));
+  private static String table(Style style, List<Library> all, List<Result> results) {
+    List<Library> libraries = all.stream().filter(each -> each.styles().contains(style)).toList();
+    List<List<Result>> columns =
+        libraries.stream()
+            .map(library -> new Strategy(library.getClass(), style))
+            .map(
+                strategy ->
+                    results.stream().filter(r -> r.payment().strategy().equals(strategy)).toList())
+            .toList();
+    StringBuilder table = new StringBuilder("\n### " + style.heading + "\n\n");
+    table.append(line("Fault", libraries.stream().map(Library::name)));
+    table.append(line("---", libraries.stream().map(library -> "---")));
     for (Scenario row : ROWS) {
-      table.append(
-          line(
-              row.label(),
-              cells.stream()
-                  .filter(r -> r.payment().scenario().equals(row.withKeys(honorsKeys)))
-                  .map(Result::cell)));
+      table.append(line(row.label(), columns.stream().map(column -> cell(column, row))));
     }
+    table.append(line("**Wrong**", columns.stream().map(column -> count(column, Result::isWrong))));
+    Predicate<Result> needsOperator = result -> result.status() == Status.NEEDS_OPERATOR;
+    table.append(
+        line("**Need an operator**", columns.stream().map(column -> count(column, needsOperator))));
     return table.toString();
+  }
+
+  /** Shows the result without idempotency keys, followed by the one with keys if it differs. */
+  private static String cell(List<Result> column, Scenario row) {
+    List<String> cells =
+        column.stream()
+            .filter(result -> result.payment().scenario().withKeys(false).equals(row))
+            .map(Result::cell)
+            .distinct()
+            .toList();
+    return cells.isEmpty() ? "-" : String.join(" / ", cells);
+  }
+
+  private static String count(List<Result> column, Predicate<Result> condition) {
+    Map<Boolean, Long> byKeys =
+        column.stream()
+            .filter(condition)
+            .collect(
+                Collectors.partitioningBy(
+                    result -> result.payment().scenario().honorsKeys(), Collectors.counting()));
+    return "%s / %s of %s".formatted(byKeys.get(false), byKeys.get(true), column.size() / 2);
   }
 
   private static String line(String label, Stream<String> cells) {

@@ -1,5 +1,8 @@
 package dev.handofffence.comparison;
 
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.toList;
+
 import dev.handofffence.comparison.ProviderServer.TrackedPayment;
 import dev.handofffence.comparison.Result.Status;
 import dev.handofffence.comparison.Scenario.Change;
@@ -7,7 +10,10 @@ import dev.handofffence.comparison.Scenario.Fault;
 import dev.handofffence.testing.PostgresServer;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import javax.sql.DataSource;
@@ -28,10 +34,16 @@ final class Harness implements AutoCloseable {
   private final Consumer<String> progress;
   private int lastId;
 
-  Harness(PostgresServer server, Consumer<String> progress) throws IOException {
-    this.database = new PaymentDatabase(server);
+  Harness(
+      PostgresServer server, List<Class<? extends Library>> libraries, Consumer<String> progress)
+      throws IOException {
     this.provider = new ProviderServer();
+    this.database = new PaymentDatabase(server, new ProviderClient(provider.url()), libraries);
     this.progress = progress;
+  }
+
+  List<Library> libraries() {
+    return database.libraries();
   }
 
   DataSource dataSource() {
@@ -40,8 +52,8 @@ final class Harness implements AutoCloseable {
 
   /**
    * Runs one payment for each combination of a scenario and a {@link Strategy}, which is an
-   * implementation of the payment job. Scenarios that kill workers cannot be mixed with scenarios
-   * that freeze workers.
+   * implementation of the payment job, unless its library does not support the scenario. Scenarios
+   * that kill workers cannot be mixed with scenarios that freeze workers.
    */
   List<Result> run(List<Scenario> scenarios, List<Strategy> strategies, int processes)
       throws IOException {
@@ -50,15 +62,22 @@ final class Harness implements AutoCloseable {
     if (faults.size() > 1) {
       throw new IllegalArgumentException("Use a separate run for each of " + faults);
     }
-    List<TrackedPayment> all =
-        scenarios.stream()
-            .flatMap(scenario -> strategies.stream().map(s -> newPayment(s, scenario)))
-            .toList();
+    List<TrackedPayment> all = new ArrayList<>();
+    for (Strategy strategy : strategies) {
+      scenarios.stream()
+          .filter(scenario -> database.library(strategy.library()).supports(scenario.change()))
+          .forEach(scenario -> all.add(newPayment(strategy, scenario)));
+    }
     List<TrackedPayment> blocked =
         all.stream().filter(tracked -> tracked.payment.scenario().fault().stopsProcess()).toList();
-    int threads = blocked.size() + SPARE_THREADS;
-    try (var workers = new WorkerProcesses(database.url, provider.url(), threads);
-        var replacement = new WorkerProcesses(database.url, provider.url(), SPARE_THREADS)) {
+    var libraries = strategies.stream().map(Strategy::library).distinct().toList();
+    Map<Class<?>, List<TrackedPayment>> blockedByLibrary =
+        blocked.stream()
+            .collect(groupingBy(each -> each.payment.library(), LinkedHashMap::new, toList()));
+    int threads =
+        blockedByLibrary.values().stream().mapToInt(List::size).max().orElse(0) + SPARE_THREADS;
+    try (var workers = new WorkerProcesses(database.url, provider.url(), threads, libraries);
+        var replacement = new WorkerProcesses(database.url, provider.url(), threads, libraries)) {
       progress.accept(
           "starting " + processes + (processes == 1 ? " worker process" : " worker processes"));
       boolean failsOver = scenarios.get(0).change() == Change.FAILOVER;
@@ -73,10 +92,14 @@ final class Harness implements AutoCloseable {
       others.forEach(tracked -> database.enqueue(tracked.payment));
       awaitEach(others, "first attempt", tracked -> tracked.injector.isResumedAttemptFinished());
       awaitEach(others, "final status", this::hasFinalStatus);
-      if (!failsOver) {
-        blocked.forEach(tracked -> database.enqueue(tracked.payment));
+      // One library at a time, so that an attempt with a fixed timeout need not wait for slow
+      // polls.
+      for (List<TrackedPayment> payments : blockedByLibrary.values()) {
+        if (!failsOver) {
+          payments.forEach(tracked -> database.enqueue(tracked.payment));
+        }
+        awaitEach(payments, "fault point", tracked -> tracked.injector.isReached());
       }
-      awaitEach(blocked, "fault point", tracked -> tracked.injector.isReached());
       if (blocked.isEmpty()) {
         workers.shutDown();
       } else {
@@ -110,20 +133,28 @@ final class Harness implements AutoCloseable {
       throw new IllegalStateException(
           "A lease expired before the fault was injected. Repeat the run with less load.");
     }
+    if (fault == Fault.DISCONNECT) {
+      database.disconnectWorkers();
+    }
     switch (blocked.get(0).payment.scenario().change()) {
       case FAILOVER -> database.failOver();
       case KEY_EXPIRES -> {
         database.advanceTime(Duration.ofHours(25));
         blocked.forEach(TrackedPayment::forgetKeys);
       }
-      default -> blocked.forEach(tracked -> database.applyChange(tracked.payment));
+      default -> blocked.forEach(this::applyChange);
     }
     progress.accept(
-        "a new worker takes over when the " + WorkerMain.LEASE.toSeconds() + " s leases expire");
+        "a new worker takes over when the " + Library.LEASE.toSeconds() + " s leases expire");
     replacement.start(1);
-    awaitEach(blocked, "takeover", this::hasFinalStatus);
+    long resumeAt = System.nanoTime() + Library.LEASE.multipliedBy(4).toNanos();
+    awaitEach(
+        blocked,
+        "takeover",
+        tracked ->
+            hasFinalStatus(tracked) || (fault != Fault.KILL && System.nanoTime() - resumeAt > 0));
     blocked.forEach(tracked -> tracked.injector.release());
-    if (fault == Fault.FREEZE) {
+    if (fault != Fault.KILL) {
       progress.accept("SIGCONT");
       workers.signal("CONT");
       // A shutdown cancels attempts, so first wait to see whether the resumed ones still send.
@@ -135,9 +166,12 @@ final class Harness implements AutoCloseable {
   }
 
   private TrackedPayment newPayment(Strategy strategy, Scenario scenario) {
-    Payment payment = new Payment(++lastId, strategy, scenario);
-    return provider.track(
-        payment, new FaultInjector(scenario, () -> database.applyChange(payment)));
+    Payment payment = new Payment(++lastId, strategy.library(), strategy.style(), scenario);
+    return provider.track(payment, this::applyChange);
+  }
+
+  private void applyChange(TrackedPayment tracked) {
+    database.applyChange(tracked.payment, () -> tracked.isRevoked = true);
   }
 
   private boolean hasFinalStatus(TrackedPayment tracked) {
@@ -146,7 +180,8 @@ final class Harness implements AutoCloseable {
 
   private Result result(TrackedPayment tracked) {
     Status status = database.finalStatus(tracked.payment).orElseThrow();
-    return new Result(tracked.payment, tracked.charges(), status, tracked.decision);
+    return new Result(
+        tracked.payment, tracked.charges(), tracked.isChargedLate, status, tracked.decision);
   }
 
   private static void awaitEach(

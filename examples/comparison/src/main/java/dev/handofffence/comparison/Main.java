@@ -8,21 +8,18 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
-import java.nio.file.Path;
 import java.util.EnumSet;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** The entry point of {@code mvn -q -Pquickstart [-Dmatrix] [-Dconsole]}. */
+/** The entry point of {@code mvn -q -Pquickstart [-Dconsole]}. */
 public final class Main {
 
   private Main() {}
 
   /**
-   * Runs the quickstart demo on a temporary database. With {@code -Dmatrix}, it instead tests every
-   * implementation of the payment job against every fault and updates the tables in
-   * docs/comparison.md.
+   * Runs the quickstart demo on a temporary database.
    *
    * @param args unused
    */
@@ -41,8 +38,7 @@ public final class Main {
     System.out.println("Starting a temporary PostgreSQL database ...");
     PostgresServer server;
     try {
-      server =
-          Boolean.getBoolean("matrix") ? PostgresServer.startDurable() : PostgresServer.shared();
+      server = PostgresServer.shared();
     } finally {
       started.complete(true);
     }
@@ -50,15 +46,11 @@ public final class Main {
   }
 
   private static void run(PostgresServer server) throws IOException {
-    try (Harness harness = new Harness(server, step -> System.out.println("   ... " + step))) {
-      if (Boolean.getBoolean("matrix")) {
-        Path page = Path.of(System.getProperty("matrix.page", "docs/comparison.md"));
-        System.out.print(FaultMatrix.update(page, harness));
-      } else {
-        Quickstart quickstart = new Quickstart(harness, System.out::println);
-        quickstart.showOutcomes();
-        quickstart.showKills();
-      }
+    try (Harness harness =
+        new Harness(server, Quickstart.LIBRARIES, step -> System.out.println("   ... " + step))) {
+      Quickstart quickstart = new Quickstart(harness, System.out::println);
+      quickstart.showOutcomes();
+      quickstart.showKills();
       if (Boolean.getBoolean("console")) {
         try (ConsoleServer console = serveConsole(harness)) {
           System.out.println("\nConsole: " + jobsPage(console) + "\nPress Enter to exit.");

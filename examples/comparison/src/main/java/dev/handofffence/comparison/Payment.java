@@ -5,13 +5,19 @@ import dev.handofffence.comparison.Scenario.Change;
 /**
  * One payment in the comparison.
  *
- * @param strategy the implementation that processes the payment
+ * @param id the primary key of the payment
+ * @param library the library that processes the payment
+ * @param style how the job is written
  * @param scenario the fault to inject
  */
-record Payment(int id, Strategy strategy, Scenario scenario) {
+public record Payment(int id, Class<? extends Library> library, Style style, Scenario scenario) {
 
-  String key() {
+  public String key() {
     return "order-" + id;
+  }
+
+  Strategy strategy() {
+    return new Strategy(library, style);
   }
 
   /**

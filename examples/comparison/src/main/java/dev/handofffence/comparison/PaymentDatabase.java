@@ -2,34 +2,31 @@ package dev.handofffence.comparison;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.github.kagkarlsson.scheduler.SchedulerClient;
-import com.github.kagkarlsson.scheduler.task.TaskInstance;
 import com.zaxxer.hikari.HikariDataSource;
-import dev.handofffence.WorkQueue;
 import dev.handofffence.comparison.Result.Status;
-import dev.handofffence.operator.AuditInfo;
-import dev.handofffence.operator.WorkFilter;
-import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.store.WorkStore;
 import dev.handofffence.testing.PostgresServer;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
-import java.time.Instant;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.UUID;
 import org.jooq.DSLContext;
 import org.jooq.SQLDialect;
+import org.jooq.exception.DataAccessException;
 import org.jooq.impl.DSL;
 
 /**
- * A new database with the tables of the application, Handoff Fence and db-scheduler. The role that
- * owns the database is not a superuser.
+ * A new database with the tables of the application and the libraries. The role that owns the
+ * database is not a superuser.
  */
 final class PaymentDatabase implements AutoCloseable {
 
   private static final String ROLE = "fence_comparison";
+  private static final String LOCK_NOT_AVAILABLE = "55P03";
   private static final String PASSWORD = "only-for-tests";
 
   final String url;
@@ -37,11 +34,11 @@ final class PaymentDatabase implements AutoCloseable {
   private final PostgresServer server;
   private final DSLContext superuser;
   private final DSLContext db;
-  private final WorkQueue queue;
-  private final WorkOperator operator;
-  private final SchedulerClient scheduler;
+  private final Map<Class<? extends Library>, Library> libraries = new LinkedHashMap<>();
 
-  PaymentDatabase(PostgresServer server) throws IOException {
+  PaymentDatabase(
+      PostgresServer server, ProviderClient provider, List<Class<? extends Library>> types)
+      throws IOException {
     String name = server.createDatabase();
     this.server = server;
     superuser = DSL.using(server.superuser(name), SQLDialect.POSTGRES);
@@ -59,36 +56,45 @@ final class PaymentDatabase implements AutoCloseable {
         """
             .formatted(ROLE, PASSWORD, name));
     url = server.jdbcUrl(name);
-    pool = pool(url);
+    pool = pool(url, "harness");
     db = DSL.using(pool, SQLDialect.POSTGRES);
     WorkStore.of(pool).deploy();
     try (InputStream schema = PaymentDatabase.class.getResourceAsStream("/comparison.sql")) {
       db.execute(new String(Objects.requireNonNull(schema).readAllBytes(), UTF_8));
     }
-    queue = WorkQueue.of(pool);
-    operator = WorkOperator.of(pool);
-    scheduler = SchedulerClient.Builder.create(pool).build();
+    types.forEach(type -> libraries.put(type, Library.create(type, new Shop(pool, provider))));
   }
 
-  static HikariDataSource pool(String url) {
+  List<Library> libraries() {
+    return List.copyOf(libraries.values());
+  }
+
+  Library library(Class<? extends Library> type) {
+    return Objects.requireNonNull(libraries.get(type));
+  }
+
+  static HikariDataSource pool(String url, String applicationName) {
     HikariDataSource pool = new HikariDataSource();
     pool.setJdbcUrl(url);
     pool.setUsername(ROLE);
     pool.setPassword(PASSWORD);
     pool.setMinimumIdle(1);
+    pool.addDataSourceProperty("ApplicationName", applicationName);
     return pool;
   }
 
   void enqueue(Payment payment) {
     db.execute("INSERT INTO tenant VALUES (?) ON CONFLICT DO NOTHING", payment.tenant());
     db.execute("INSERT INTO payment VALUES (?, ?)", payment.id(), payment.tenant());
-    if (payment.strategy().isFenced()) {
-      FencedCharge.enqueue(queue, payment);
-    } else {
-      scheduler.scheduleIfNotExists(
-          new TaskInstance<Void>(payment.strategy().name(), Integer.toString(payment.id())),
-          Instant.now());
-    }
+    library(payment.library()).enqueue(payment);
+  }
+
+  /** Ends every session except those of the harness. */
+  void disconnectWorkers() {
+    superuser.fetch(
+        "SELECT pg_terminate_backend(pid, 60000) FROM pg_stat_activity"
+            + " WHERE datname = current_database() AND usename = ? AND application_name <> 'harness'",
+        ROLE);
   }
 
   void copyToStandby() {
@@ -119,54 +125,62 @@ final class PaymentDatabase implements AutoCloseable {
         });
   }
 
-  void applyChange(Payment payment) {
+  /**
+   * Applies the change of a payment's scenario, and runs {@code committed} when it has taken
+   * effect.
+   */
+  void applyChange(Payment payment, Runnable committed) {
+    Library library = library(payment.library());
     switch (payment.scenario().change()) {
       case NONE, KEY_EXPIRES, FAILOVER -> {}
       case CUSTOMER_WITHDRAWS ->
-          db.execute("UPDATE payment SET authorized = false WHERE id = ?", payment.id());
+          update(committed, "UPDATE payment SET authorized = false WHERE id = ?", payment.id());
       case TENANT_DISABLED -> {
-        if (payment.strategy().isFenced()) {
-          operator.disableScope(payment.tenant(), AuditInfo.reason("account closed"));
+        if (library.disable(payment.tenant())) {
+          committed.run();
         } else {
-          db.execute("UPDATE tenant SET enabled = false WHERE id = ?", payment.tenant());
+          update(committed, "UPDATE tenant SET enabled = false WHERE id = ?", payment.tenant());
         }
+      }
+      case CANCELED -> {
+        library.cancel(payment);
+        committed.run();
       }
     }
   }
 
-  /** Returns the recorded status, or empty while the queue is still processing the payment. */
-  Optional<Status> finalStatus(Payment payment) {
-    if (!payment.strategy().isFenced()) {
-      return db.resultQuery(
-              "SELECT status FROM payment WHERE id = ? AND NOT EXISTS"
-                  + " (SELECT FROM scheduled_tasks WHERE task_instance = id::text)",
-              payment.id())
-          .fetchOptionalInto(String.class)
-          .map(Status::valueOf);
+  /** If the attempt holds a lock on the row, the update waits for it in the background. */
+  private void update(Runnable committed, String sql, Object id) {
+    try {
+      db.transaction(
+          tx -> {
+            tx.dsl().execute("SET LOCAL lock_timeout = '100ms'");
+            tx.dsl().execute(sql, id);
+          });
+      committed.run();
+    } catch (DataAccessException e) {
+      if (!LOCK_NOT_AVAILABLE.equals(e.sqlState())) {
+        throw e;
+      }
+      new Thread(
+              () -> {
+                superuser.execute(sql, id);
+                committed.run();
+              })
+          .start();
     }
-    var job =
-        queue
-            .scope(payment.tenant())
-            .find(FencedCharge.contractOf(payment.strategy()), payment.key());
-    UUID id = job.orElseThrow().id();
-    if (job.orElseThrow().state().isTerminal()
-        && operator.conflicts().stream()
-            .anyMatch(conflict -> conflict.work().workId().equals(id))) {
-      return Optional.of(Status.NEEDS_OPERATOR);
-    }
-    return switch (job.orElseThrow().state()) {
-      case SUCCEEDED -> Optional.of(Status.PAID);
-      case FAILED, CANCELED -> Optional.of(Status.UNPAID);
-      case SUSPENDED ->
-          awaitsReconciler(payment) ? Optional.empty() : Optional.of(Status.NEEDS_OPERATOR);
-      default -> Optional.empty();
-    };
   }
 
-  private boolean awaitsReconciler(Payment payment) {
-    var job = operator.list(WorkFilter.byKey(payment.key()), 1).get(0);
-    boolean noLongerSuspended = job.suspendReason().isEmpty();
-    return noLongerSuspended || (payment.strategy() == Strategy.RECONCILER && job.ambiguous());
+  /** Returns the recorded status, or empty while the library is still processing the payment. */
+  Optional<Status> finalStatus(Payment payment) {
+    return switch (library(payment.library()).state(payment)) {
+      case RUNNING -> Optional.empty();
+      case NEEDS_OPERATOR -> Optional.of(Status.NEEDS_OPERATOR);
+      case ENDED ->
+          db.resultQuery("SELECT status FROM payment WHERE id = ?", payment.id())
+              .fetchOptionalInto(String.class)
+              .map(Status::valueOf);
+    };
   }
 
   @Override

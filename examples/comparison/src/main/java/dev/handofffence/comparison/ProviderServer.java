@@ -13,6 +13,7 @@ import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.function.Consumer;
 
 /**
  * A local HTTP server that acts as the payment provider. Workers also report the progress of each
@@ -26,16 +27,21 @@ final class ProviderServer implements AutoCloseable {
     final Payment payment;
     final FaultInjector injector;
     volatile String decision = "";
+    volatile boolean isRevoked;
+    volatile boolean isChargedLate;
     private final List<String> chargedKeys = new ArrayList<>();
 
-    private TrackedPayment(Payment payment, FaultInjector injector) {
+    private TrackedPayment(Payment payment, Consumer<TrackedPayment> change) {
       this.payment = payment;
-      this.injector = injector;
+      this.injector = new FaultInjector(payment.scenario(), () -> change.accept(this));
     }
 
     private synchronized void charge(String key) {
       if (!payment.scenario().honorsKeys() || !chargedKeys.contains(key)) {
         chargedKeys.add(key);
+        if (isRevoked) {
+          isChargedLate = true;
+        }
       }
     }
 
@@ -68,33 +74,40 @@ final class ProviderServer implements AutoCloseable {
     return "http://localhost:" + server.getAddress().getPort();
   }
 
-  TrackedPayment track(Payment payment, FaultInjector injector) {
-    TrackedPayment tracked = new TrackedPayment(payment, injector);
+  TrackedPayment track(Payment payment, Consumer<TrackedPayment> change) {
+    TrackedPayment tracked = new TrackedPayment(payment, change);
     payments.put(payment.id(), tracked);
     return tracked;
   }
 
-  /** Handles a request for {@code /PAYMENT_ID/OPERATION[/ARGUMENT]}. */
+  /** Handles a request for {@code /PROCESS_ID/PAYMENT_ID/OPERATION[/ARGUMENT]}. */
   private void handle(HttpExchange exchange) throws IOException {
     try (exchange) {
       String[] path = exchange.getRequestURI().getPath().split("/", -1);
-      TrackedPayment tracked = Objects.requireNonNull(payments.get(Integer.valueOf(path[1])));
+      long process = Long.parseLong(path[1]);
+      TrackedPayment tracked = Objects.requireNonNull(payments.get(Integer.valueOf(path[2])));
+      exchange.getRequestBody().readAllBytes(); // throws if the client abandons the request
       int status = 200;
-      switch (path[2]) {
-        case "charge" -> {
-          tracked.charge(path[3]);
-          status = tracked.injector.reach(Point.AFTER_SEND) ? 200 : 504;
-        }
+      switch (path[3]) {
+        case "charge" -> status = charge(tracked, path[4], process);
         case "lookup" -> status = tracked.charges() > 0 ? 200 : 404;
-        case "reach" -> status = tracked.injector.reach(Point.valueOf(path[3])) ? 200 : 504;
-        case "decided" -> tracked.decision = path[3];
-        case "finished" -> tracked.injector.attemptFinished();
+        case "reach" -> tracked.injector.reach(Point.valueOf(path[4]), process);
+        case "decided" -> tracked.decision = path[4];
+        case "finished" -> tracked.injector.attemptFinished(process);
         default -> status = 400;
       }
       // A stale keep-alive connection would cause an unintended fault.
       exchange.getResponseHeaders().set("Connection", "close");
       exchange.sendResponseHeaders(status, -1);
     }
+  }
+
+  private static int charge(TrackedPayment tracked, String key, long process) {
+    if (!tracked.injector.reach(Point.AT_PROVIDER, process)) {
+      return 503;
+    }
+    tracked.charge(key);
+    return tracked.injector.reach(Point.AFTER_SEND, process) ? 200 : 504;
   }
 
   @Override

@@ -18,7 +18,12 @@ import java.util.stream.Stream;
  */
 record Quickstart(Harness harness, Consumer<String> out) {
 
-  static final int PAYMENTS = 200;
+  static final List<Class<? extends Library>> LIBRARIES =
+      List.of(FenceLibrary.class, DbSchedulerLibrary.class);
+
+  private static final Strategy PLAIN = new Strategy(DbSchedulerLibrary.class, Style.GUIDE);
+  private static final Strategy RECONCILER = new Strategy(FenceLibrary.class, Style.LOOKUP);
+  private static final int PAYMENTS = 200;
   private static final int KILLED_PER_POINT = 10;
   private static final String ROW_FORMAT = "   %-27s%14s%15s%13s%18s";
 
@@ -30,7 +35,8 @@ record Quickstart(Harness harness, Consumer<String> out) {
             .toList();
     List<String> labels =
         List.of("nothing changed", "authorization was revoked", "the tenant was disabled");
-    List<Result> results = harness.run(scenarios, List.of(Strategy.MANUAL), 1);
+    List<Result> results =
+        harness.run(scenarios, List.of(new Strategy(FenceLibrary.class, Style.ONCE)), 1);
     out.accept("");
     for (int i = 0; i < results.size(); i++) {
       String code = results.get(i).decision();
@@ -49,8 +55,8 @@ record Quickstart(Harness harness, Consumer<String> out) {
             + KILLED_PER_POINT
             + " payments at each of four points:");
     out.accept("   before the check, after the check, in the send, and after the send.");
-    List<Strategy> strategies = List.of(Strategy.PLAIN, Strategy.RECONCILER);
-    List<Result> results = runKills(harness, strategies);
+    List<Strategy> strategies = List.of(PLAIN, RECONCILER);
+    List<Result> results = runKills(strategies);
     out.accept("");
     out.accept(
         ROW_FORMAT.formatted(
@@ -63,21 +69,21 @@ record Quickstart(Harness harness, Consumer<String> out) {
       Totals totals = Totals.of(strategy, results);
       out.accept(
           ROW_FORMAT.formatted(
-              strategy.label,
+              strategy.equals(PLAIN) ? "db-scheduler, plain check" : "Handoff Fence, reconciler",
               totals.chargedOnce(),
               totals.chargedTwice(),
               totals.notCharged(),
               totals.needOperator()));
     }
     out.accept("\nA hand-written ledger with provider lookup also prevents these double charges.");
-    out.accept(
-        "docs/comparison.md covers all faults, including those that db-scheduler handles as well or better.");
+    out.accept("docs/comparison.md has more libraries and faults, including ties and losses.");
     return results;
   }
 
-  static List<Result> runKills(Harness harness, List<Strategy> strategies) throws IOException {
+  private List<Result> runKills(List<Strategy> strategies) throws IOException {
     List<Scenario> scenarios = new ArrayList<>();
-    for (Point point : Point.values()) {
+    for (Point point :
+        List.of(Point.BEFORE_CHECK, Point.AFTER_CHECK, Point.BEFORE_WRITE, Point.AFTER_SEND)) {
       scenarios.addAll(Collections.nCopies(KILLED_PER_POINT, Scenario.of(Fault.KILL, point)));
     }
     scenarios.addAll(Collections.nCopies(PAYMENTS - scenarios.size(), Scenario.UNDISTURBED));

@@ -7,53 +7,67 @@ import java.util.Locale;
  * Change}, which is an event that occurs during the fault, such as the revocation of an
  * authorization.
  *
+ * @param fault what happens to the attempt
+ * @param point where it happens
+ * @param change what happens in the meantime
  * @param honorsKeys whether the provider honors idempotency keys
  */
-record Scenario(Fault fault, Point point, Change change, boolean honorsKeys) {
+public record Scenario(Fault fault, Point point, Change change, boolean honorsKeys) {
 
   static final Scenario UNDISTURBED = of(Fault.STALL, Point.BEFORE_CHECK);
 
-  enum Fault {
+  /** What happens to an attempt. */
+  public enum Fault {
     /**
      * The attempt pauses briefly while the scenario's {@link Change} is committed. The worker keeps
      * its lease.
      */
     STALL,
+    /** A stall that outlasts {@link Library#SEND_LIMIT}, but not the lease. */
+    LONG_STALL,
+    /** The provider responds with HTTP 503, which means that it has not charged. */
+    OUTAGE,
     /** The request to the provider fails with HTTP 504. */
     TIMEOUT,
     /**
      * The worker process is stopped with SIGSTOP. It is resumed after another worker has processed
-     * the job.
+     * the job, or has waited four lease durations for the frozen one.
      */
     FREEZE,
+    /** A freeze during which the worker also loses its database connections. */
+    DISCONNECT,
     /** The worker process is killed with SIGKILL. */
     KILL;
 
     boolean stopsProcess() {
-      return this == FREEZE || this == KILL;
+      return this == FREEZE || this == DISCONNECT || this == KILL;
     }
   }
 
   /** The points of an attempt at which a fault can be injected, in execution order. */
-  enum Point {
+  public enum Point {
     /** Before the transaction that checks the payment's authorization. */
     BEFORE_CHECK,
-    /**
-     * After the transaction that checks the authorization has committed. Some implementations of
-     * the payment job check the lease once more after this point, using the worker's clock.
-     */
+    /** After the transaction that checks the authorization has committed. */
     AFTER_CHECK,
-    /** Inside the provider's client, before the request is sent. */
-    IN_SEND,
+    /** Inside the provider's client, before it has connected and made its last check. */
+    IN_CONNECT,
+    /** Between the client's last check and its write of the request body. */
+    BEFORE_WRITE,
+    /** The provider has received the request, but has not charged. */
+    AT_PROVIDER,
     /** The provider has charged; the worker has not seen the response. */
     AFTER_SEND
   }
 
-  enum Change {
+  /** What happens during a fault. */
+  public enum Change {
     NONE,
     /** The customer revokes the authorization for the payment. */
     CUSTOMER_WITHDRAWS,
     TENANT_DISABLED,
+    /** The application cancels the job through its library. */
+    CANCELED,
     /** No worker runs for 25 hours, and the provider forgets its idempotency keys. */
     KEY_EXPIRES,
     /**

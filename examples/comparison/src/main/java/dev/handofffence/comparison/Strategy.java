@@ -1,24 +1,9 @@
 package dev.handofffence.comparison;
 
 /**
- * The implementations of the payment job that docs/comparison.md compares. Their code is in {@link
- * DbSchedulerTasks} and {@link FencedCharge}.
+ * One implementation of the payment job.
+ *
+ * @param library the library that runs the job
+ * @param style how carefully the job is written
  */
-enum Strategy {
-  PLAIN("db-scheduler, plain check"),
-  LEDGER("db-scheduler, ledger"),
-  LOOKUP("db-scheduler, lookup"),
-  KEYED("Handoff Fence, keyed"),
-  MANUAL("Handoff Fence, manual"),
-  RECONCILER("Handoff Fence, reconciler");
-
-  final String label;
-
-  Strategy(String label) {
-    this.label = label;
-  }
-
-  boolean isFenced() {
-    return this == KEYED || this == MANUAL || this == RECONCILER;
-  }
-}
+record Strategy(Class<? extends Library> library, Style style) {}

@@ -8,7 +8,7 @@ record Totals(long chargedOnce, long chargedTwice, long notCharged, long needOpe
 
   static Totals of(Strategy strategy, List<Result> results) {
     List<Result> matching =
-        results.stream().filter(r -> r.payment().strategy() == strategy).toList();
+        results.stream().filter(r -> r.payment().strategy().equals(strategy)).toList();
     return new Totals(
         matching.stream().filter(r -> r.charges() == 1).count(),
         matching.stream().filter(r -> r.charges() > 1).count(),

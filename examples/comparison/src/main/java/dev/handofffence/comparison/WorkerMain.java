@@ -1,33 +1,27 @@
 package dev.handofffence.comparison;
 
-import com.github.kagkarlsson.scheduler.Scheduler;
-import dev.handofffence.worker.Worker;
 import java.io.IOException;
-import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 
 /**
- * A worker process that runs both Handoff Fence and db-scheduler. Killing or freezing the process
- * therefore affects both libraries at the same instant.
+ * A worker process that runs all libraries. Killing or freezing the process therefore affects them
+ * at the same instant.
  */
 public final class WorkerMain {
-
-  /**
-   * How long a worker can be unresponsive before it loses its jobs to another worker. Applies to
-   * both libraries.
-   */
-  static final Duration LEASE = Duration.ofSeconds(8);
 
   static final String READY = "ready";
 
   private WorkerMain() {}
 
   /**
-   * Starts both libraries, and shuts them down gracefully when a byte arrives on standard input. If
+   * Starts the libraries, and shuts them down gracefully when a byte arrives on standard input. If
    * the parent process exits, this process halts immediately.
    *
-   * @param args the JDBC URL, the provider's URL, and the number of threads per library
+   * @param args the JDBC URL, the provider's URL, the number of threads per library, and the class
+   *     of each library
    */
-  public static void main(String[] args) throws IOException {
+  public static void main(String[] args) throws IOException, ClassNotFoundException {
     Thread.currentThread()
         .setUncaughtExceptionHandler(
             (thread, failure) -> {
@@ -36,12 +30,15 @@ public final class WorkerMain {
             });
     ProviderClient provider = new ProviderClient(args[1]);
     int threads = Integer.parseInt(args[2]);
-    Worker worker = FencedCharge.start(PaymentDatabase.pool(args[0]), provider, threads);
-    Scheduler scheduler = DbSchedulerTasks.start(PaymentDatabase.pool(args[0]), provider, threads);
+    List<Runnable> stops = new ArrayList<>();
+    for (String name : List.of(args).subList(3, args.length)) {
+      Shop shop = new Shop(PaymentDatabase.pool(args[0], "worker"), provider);
+      stops.add(
+          Library.create(Class.forName(name).asSubclass(Library.class), shop).startWorker(threads));
+    }
     System.out.println(READY);
     if (System.in.read() != -1) {
-      worker.close();
-      scheduler.stop();
+      stops.forEach(Runnable::run);
     }
     Runtime.getRuntime().halt(0);
   }

@@ -15,7 +15,11 @@ final class WorkerProcesses implements AutoCloseable {
   private final Thread killAtExit = new Thread(this::kill, "kill-workers");
   private final ProcessBuilder command;
 
-  WorkerProcesses(String jdbcUrl, String providerUrl, int threads) {
+  WorkerProcesses(
+      String jdbcUrl,
+      String providerUrl,
+      int threads,
+      List<? extends Class<? extends Library>> libraries) {
     command =
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -29,6 +33,10 @@ final class WorkerProcesses implements AutoCloseable {
                 providerUrl,
                 Integer.toString(threads))
             .redirectError(ProcessBuilder.Redirect.INHERIT);
+    libraries.forEach(library -> command.command().add(library.getName()));
+    System.getProperties().stringPropertyNames().stream()
+        .filter(name -> name.startsWith("comparison."))
+        .forEach(name -> command.command().add(1, "-D" + name + "=" + System.getProperty(name)));
     command.environment().put("CLASSPATH", System.getProperty("java.class.path"));
     Runtime.getRuntime().addShutdownHook(killAtExit);
   }

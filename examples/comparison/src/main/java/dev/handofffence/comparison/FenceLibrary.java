@@ -1,0 +1,186 @@
+package dev.handofffence.comparison;
+
+import dev.handofffence.CancellationToken;
+import dev.handofffence.Effect;
+import dev.handofffence.Evidence;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.SendCheck;
+import dev.handofffence.Work;
+import dev.handofffence.WorkCompletionHandler;
+import dev.handofffence.WorkContext;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExecutor;
+import dev.handofffence.WorkExit;
+import dev.handofffence.WorkListener;
+import dev.handofffence.WorkQueue;
+import dev.handofffence.WorkReconciler;
+import dev.handofffence.comparison.ProviderClient.NotChargedException;
+import dev.handofffence.comparison.Scenario.Point;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.worker.Worker;
+import java.time.Duration;
+import java.util.EnumSet;
+import java.util.Objects;
+import java.util.Set;
+import org.jooq.DSLContext;
+
+/** The payment job on Handoff Fence. Each {@link Style} has its own contract. */
+public final class FenceLibrary extends Library {
+
+  private static final String PAYMENT_HEADER = "payment";
+
+  private final WorkQueue queue;
+  private final WorkOperator operator;
+
+  public FenceLibrary(Shop shop) {
+    super(shop);
+    queue = WorkQueue.builder(shop.pool()).listener(new HandoffListener(shop.provider())).build();
+    operator = WorkOperator.of(shop.pool());
+  }
+
+  private static WorkContract<Integer, String> contractOf(Style style) {
+    return switch (style) {
+      case GUIDE -> contractOf("charge-keyed", ProviderSafety.PROVIDER_KEYED);
+      case LOOKUP -> contractOf("charge-reconciler", ProviderSafety.RECONCILE_BEFORE_RETRY);
+      case ONCE -> contractOf("charge-manual", ProviderSafety.MANUAL_RESOLUTION);
+    };
+  }
+
+  private static WorkContract<Integer, String> contractOf(String name, ProviderSafety safety) {
+    return WorkContract.of(name, Integer.class, String.class, safety)
+        .leaseDuration(LEASE)
+        .sendTimeLimit(SEND_LIMIT)
+        .notFoundDelay(Duration.ofSeconds(1)); // this provider lists a charge at once
+  }
+
+  private class Charge
+      implements WorkExecutor<Integer, String>, WorkCompletionHandler<Integer, String> {
+    private final WorkContract<Integer, String> contract;
+
+    Charge(Style style) {
+      contract = contractOf(style);
+    }
+
+    @Override
+    public WorkContract<Integer, String> contract() {
+      return contract;
+    }
+
+    @Override
+    public WorkExit<String> execute(WorkContext<Integer, String> job) {
+      return shop.attempt(job.payload(), () -> charge(job, job.payload()));
+    }
+
+    private WorkExit<String> charge(WorkContext<Integer, String> job, int id) {
+      shop.provider().reportPoint(id, Point.BEFORE_CHECK);
+      return job.handOff(tx -> Shop.isAuthorized(tx, id))
+          .ifThrown(NotChargedException.class, e -> WorkExit.retryBeforeEffect("unavailable"))
+          .thenSend(key -> shop.provider().charge(id, key.toString(), SendCheck.current()::verify));
+    }
+
+    @Override
+    public void onCompletion(DSLContext tx, Work<Integer, String> job) {
+      if (job.effect() == Effect.YES) {
+        Shop.markPaid(tx, job.payload());
+      }
+    }
+  }
+
+  private final class ReconcilingCharge extends Charge implements WorkReconciler<Integer, String> {
+
+    ReconcilingCharge() {
+      super(Style.LOOKUP);
+    }
+
+    @Override
+    public Evidence<String> reconcile(Work<Integer, String> job, CancellationToken cancellation) {
+      return shop.provider()
+          .lookup(job.payload())
+          .map(Evidence::applied)
+          .orElseGet(Evidence::notFound);
+    }
+  }
+
+  /**
+   * Reports the result of each handoff to the test harness. The listener runs on the attempt's
+   * thread between the handoff's commit and the send, so the harness can also inject a fault there.
+   */
+  private record HandoffListener(ProviderClient provider) implements WorkListener {
+
+    @Override
+    public void onHandoff(WorkListener.Event event) {
+      int id = Integer.parseInt(Objects.requireNonNull(event.headers().get(PAYMENT_HEADER)));
+      String decision = event.code().orElseThrow();
+      provider.reportDecision(id, decision);
+      if (decision.equals("prepared")) {
+        provider.reportPoint(id, Point.AFTER_CHECK);
+      }
+    }
+  }
+
+  @Override
+  protected String name() {
+    return "Handoff Fence";
+  }
+
+  @Override
+  protected Set<Style> styles() {
+    return EnumSet.allOf(Style.class);
+  }
+
+  @Override
+  protected Runnable startWorker(int threads) {
+    Worker worker =
+        Worker.builder(queue)
+            .register(new Charge(Style.GUIDE), new Charge(Style.ONCE), new ReconcilingCharge())
+            .concurrency(threads)
+            .start();
+    return worker::close;
+  }
+
+  @Override
+  protected void enqueue(Payment payment) {
+    queue
+        .scope(payment.tenant())
+        .enqueueAndCommit(
+            contractOf(payment.style())
+                .request(payment.key(), payment.id())
+                .header(PAYMENT_HEADER, Integer.toString(payment.id())));
+  }
+
+  @Override
+  protected void cancel(Payment payment) {
+    queue.scope(payment.tenant()).cancel(contractOf(payment.style()), payment.key());
+  }
+
+  @Override
+  protected boolean disable(String tenant) {
+    operator.disableScope(tenant, AuditInfo.reason("account closed"));
+    return true;
+  }
+
+  @Override
+  protected State state(Payment payment) {
+    Work<Integer, String> job =
+        queue
+            .scope(payment.tenant())
+            .find(contractOf(payment.style()), payment.key())
+            .orElseThrow();
+    if (job.state().isTerminal()) {
+      if (operator.conflicts().stream().anyMatch(each -> each.work().workId().equals(job.id()))) {
+        return State.NEEDS_OPERATOR;
+      }
+      String unpaid = "SELECT 1 FROM payment WHERE id = ? AND status = 'UNPAID'";
+      boolean awaitsCallback =
+          job.effect() == Effect.YES && shop.db().fetch(unpaid, payment.id()).isNotEmpty();
+      return awaitsCallback ? State.RUNNING : State.ENDED;
+    }
+    var view = operator.list(WorkFilter.byKey(payment.key()), 1).get(0);
+    boolean awaitsReconciler = payment.style() == Style.LOOKUP && view.ambiguous();
+    return view.suspendReason().isEmpty() || awaitsReconciler
+        ? State.RUNNING
+        : State.NEEDS_OPERATOR;
+  }
+}

@@ -1,0 +1,17 @@
+package dev.handofffence.comparison;
+
+/** The ways to write the payment job. Each has a table in docs/comparison.md. */
+public enum Style {
+  /** Retries with a stable idempotency key. */
+  GUIDE("As each guide recommends"),
+  /** Queries the provider before a repeat, and does not send if its authorization is too old. */
+  LOOKUP("With a careful lookup"),
+  /** Leaves the payment to an operator if an attempt may have sent. */
+  ONCE("At most one send");
+
+  final String heading;
+
+  Style(String heading) {
+    this.heading = heading;
+  }
+}

@@ -1,0 +1,41 @@
+package dev.handofffence.peers;
+
+import dev.handofffence.comparison.DbSchedulerLibrary;
+import dev.handofffence.comparison.FaultMatrix;
+import dev.handofffence.comparison.FenceLibrary;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+
+/** The entry point of {@code mvn -q -Pcomparison}. */
+public final class Main {
+
+  private Main() {}
+
+  /**
+   * Runs the fault matrix and updates its page.
+   *
+   * @param args the path of docs/comparison.md
+   */
+  public static void main(String[] args) {
+    System.setProperty("comparison.lease", "20"); // the shortest that JobRunr allows
+    try {
+      TemporalLibrary.startServer();
+      // Temporal comes last, because its activities time out while they wait for the fault.
+      System.out.print(
+          FaultMatrix.update(
+              Path.of(args[0]),
+              List.of(
+                  FenceLibrary.class,
+                  DbSchedulerLibrary.class,
+                  JobRunrLibrary.class,
+                  OutboxLibrary.class,
+                  DbosLibrary.class,
+                  TemporalLibrary.class)));
+    } catch (IOException | RuntimeException e) {
+      e.printStackTrace();
+      System.exit(1);
+    }
+    System.exit(0); // some clients leave threads behind
+  }
+}
