@@ -843,6 +843,7 @@
         <module>examples/peers</module>
       </modules>
       <properties>
+        <errorprone.main>-proc:none</errorprone.main>
         <enforcer.skip>true</enforcer.skip>
         <spotless.check.skip>true</spotless.check.skip>
         <maven.test.skip>true</maven.test.skip>
