@@ -69,6 +69,7 @@ record Oracle(Shop shop) {
               wasChargedTwice
                   || (order.acceptedAfterLookup && order.account.operations().size() > 1);
           case REJECTED_EFFECT -> order.wronglyResolved;
+          case MISSING_EFFECT -> false; // the soak checks no settlement report
           case POSSIBLE_DUPLICATE ->
               order.reportedAfterLookup && order.handoffs > 1 && order.isPaid();
           case UNEXPECTED_EFFECT ->
