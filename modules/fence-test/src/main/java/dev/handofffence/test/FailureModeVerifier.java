@@ -90,7 +90,6 @@ final class FailureModeVerifier<P, R> implements Faults.OtherWorkers {
         run::called,
         () -> {
           enqueue(scoped, request);
-          worker.runDue();
           finish(scoped, request.key());
         });
     Work<P, R> work = scoped.find(contract, request.key()).orElseThrow();
@@ -124,15 +123,12 @@ final class FailureModeVerifier<P, R> implements Faults.OtherWorkers {
     return request;
   }
 
-  /** Advances time and runs the job until it can make no more progress. */
+  /** Runs the job and advances time until the job can make no more progress. */
   private void finish(WorkQueue scoped, String key) {
-    for (int step = 0; step < MAX_STEPS && canProgress(scoped, key); step++) {
-      Optional<Duration> next = storeTime.nextEvent();
-      if (next.isEmpty()) {
-        return;
-      }
+    Optional<Duration> next = worker.runUntilNextEvent();
+    for (int step = 0; step < MAX_STEPS && next.isPresent() && canProgress(scoped, key); step++) {
       storeTime.advance(next.get());
-      worker.runDue();
+      next = worker.runUntilNextEvent();
     }
   }
 

@@ -213,7 +213,7 @@ final class ManualWorker implements TestWorker {
    * nor be reported as a future event. The loop repeats until nothing changes, because running a
    * job can schedule a retry.
    */
-  private Optional<Duration> runUntilNextEvent() {
+  Optional<Duration> runUntilNextEvent() {
     while (true) {
       Optional<Duration> next = storeTime.nextEvent();
       Due before = storeTime.due();

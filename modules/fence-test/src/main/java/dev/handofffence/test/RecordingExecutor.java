@@ -17,7 +17,7 @@ import org.jooq.DSLContext;
 class RecordingExecutor<P, R> implements WorkExecutor<P, R>, WorkCompletionHandler<P, R> {
 
   private final WorkExecutor<P, R> delegate;
-  private final Supplier<ScenarioRun> currentRun;
+  final Supplier<ScenarioRun> currentRun;
 
   private RecordingExecutor(WorkExecutor<P, R> delegate, Supplier<ScenarioRun> currentRun) {
     this.delegate = delegate;
@@ -94,7 +94,11 @@ class RecordingExecutor<P, R> implements WorkExecutor<P, R>, WorkCompletionHandl
 
     @Override
     public Evidence<R> reconcile(Work<P, R> work, CancellationToken cancellation) throws Exception {
-      return reconciler.reconcile(work, cancellation);
+      // The reconciler's delay outlasts a request in flight. No scenario advances the clock that
+      // far during an attempt, so only a pause of the test's own machine can get here that early.
+      return currentRun.get().isRunning(work.id())
+          ? Evidence.unknown()
+          : reconciler.reconcile(work, cancellation);
     }
   }
 }

@@ -54,6 +54,11 @@ final class ScenarioRun {
     return List.copyOf(attempts);
   }
 
+  /** Whether an attempt of the job is in progress in a process that has not crashed. */
+  synchronized boolean isRunning(UUID work) {
+    return running.stream().anyMatch(each -> each.work().id().equals(work) && !each.hasCrashed());
+  }
+
   /** Keeps a completion callback's exception for the failure report. */
   synchronized void completionThrew(Throwable error) {
     if (!attempts.isEmpty()) {
