@@ -32,6 +32,20 @@ jobs:
             target/evidence
             target/rails/*/*.log
 
+  site:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v4
+      - uses: ./.github/actions/setup
+        with:
+          java: 17
+      - run: node internal/site/build.mjs -B -ntp
+      - uses: actions/upload-artifact@v4
+        with:
+          name: site
+          path: target/site/html
+
   long-tests:
     runs-on: ubuntu-24.04
     timeout-minutes: 120

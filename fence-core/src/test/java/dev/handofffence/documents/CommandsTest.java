@@ -29,7 +29,14 @@ class CommandsTest {
 
   /** Properties defined by Maven, its plugins or the tutorial's project. */
   private static final Set<String> STANDARD_PROPERTIES =
-      Set.of("skipTests", "test", "surefire.failIfNoSpecifiedTests", "exec.mainClass", "exec.args");
+      Set.of(
+          "skipTests",
+          "test",
+          "surefire.failIfNoSpecifiedTests",
+          "exec.mainClass",
+          "exec.args",
+          "artifact",
+          "outputDirectory");
 
   private static final Pattern LINK = Pattern.compile("\\]\\(([^)#]*)(?:#([^)]*))?\\)");
 
@@ -90,7 +97,7 @@ class CommandsTest {
     } else if (word.startsWith("-D")) {
       checkProperty(word.substring(2), command);
     } else if (word.contains(":")
-        && !word.matches("(spring-boot|flyway):.*")) { // plugins of the reader's project
+        && !word.matches("(spring-boot|flyway|dependency):.*")) { // run outside this project
       String plugin = word.substring(0, word.indexOf(':')) + "-maven-plugin";
       assertThat(poms).as(command).contains("<artifactId>" + plugin + "</artifactId>");
     } else if (word.contains("/")) {
@@ -114,7 +121,7 @@ class CommandsTest {
   private static List<String> mavenCommands(Page page) {
     return page.commands().stream()
         .filter(command -> command.matches("(\\w+=\\S+ )*mvn .*"))
-        .map(command -> command.replaceAll("\\s+#.*", "").replaceAll(".*?\\bmvn ", ""))
+        .map(command -> command.replaceAll("\\s+(#|&&).*", "").replaceAll(".*?\\bmvn ", ""))
         .toList();
   }
 
