@@ -43,6 +43,7 @@
     <module>modules/fence-test</module>
     <module>modules/fence-okhttp</module>
     <module>modules/fence-telemetry</module>
+    <module>modules/fence-jta</module>
     <module>modules/fence-spring-boot-starter</module>
     <module>examples/spring-shop</module>
     <module>modules/fence-console</module>
@@ -65,7 +66,7 @@
     <flatten.mode>resolveCiFriendliesOnly</flatten.mode>
     <javadoc.doclint>all</javadoc.doclint>
     <!-- The compiler requires complete Javadoc in these packages. -->
-    <javadoc.packages>dev.handofffence,dev.handofffence.worker,dev.handofffence.operator,dev.handofffence.store,dev.handofffence.test,dev.handofffence.okhttp,dev.handofffence.telemetry,dev.handofffence.console,dev.handofffence.codegen,dev.handofffence.cli,dev.handofffence.spring</javadoc.packages>
+    <javadoc.packages>dev.handofffence,dev.handofffence.worker,dev.handofffence.operator,dev.handofffence.store,dev.handofffence.test,dev.handofffence.okhttp,dev.handofffence.telemetry,dev.handofffence.jta,dev.handofffence.console,dev.handofffence.codegen,dev.handofffence.cli,dev.handofffence.spring</javadoc.packages>
 
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
@@ -94,11 +95,13 @@
     <jspecify.version>1.0.1</jspecify.version>
     <fastcsv.version>4.1.0</fastcsv.version>
     <junit.version>6.1.3</junit.version>
+    <kotlin.version>2.4.21</kotlin.version>
     <nullaway.version>0.14.3</nullaway.version>
     <okhttp.version>4.12.0</okhttp.version><!-- oldest supported release -->
     <picocli.version>4.7.7</picocli.version>
     <playwright.version>1.64.0</playwright.version>
     <postgresql.version>42.7.14</postgresql.version>
+    <quarkus.version>3.33.2</quarkus.version><!-- long-term support release -->
     <slf4j.version>2.0.20</slf4j.version>
     <spring.version>7.0.10</spring.version>
     <spring-boot.version>3.5.16</spring-boot.version><!-- oldest supported release line -->
@@ -162,6 +165,11 @@
       <dependency>
         <groupId>dev.handofffence</groupId>
         <artifactId>fence-spring-boot-starter</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.handofffence</groupId>
+        <artifactId>fence-jta</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -621,12 +629,14 @@
   </build>
 
   <profiles>
-    <!-- mvn verify -Pfull: adds the slow tests, the Spring Boot 4 run and static analysis of test sources.
+    <!-- mvn verify -Pfull: adds the slow tests, the runs on other frameworks and static analysis of test sources.
          A profile with the same id in fence-core adds the coverage gate. -->
     <profile>
       <id>full</id>
       <modules>
         <module>internal/spring-boot-4-tests</module>
+        <module>internal/quarkus-tests</module>
+        <module>internal/kotlin-tests</module>
       </modules>
       <properties>
         <fence.test.excludedGroups>scale</fence.test.excludedGroups>

@@ -50,6 +50,11 @@
       </dependency>
       <dependency>
         <groupId>dev.handofffence</groupId>
+        <artifactId>fence-jta</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.handofffence</groupId>
         <artifactId>fence-console</artifactId>
         <version>${project.version}</version>
       </dependency>

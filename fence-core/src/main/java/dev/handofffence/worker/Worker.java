@@ -102,7 +102,7 @@ public interface Worker extends AutoCloseable {
 
     /**
      * Sets the maximum number of concurrent attempts. Default: four per processor, but at most a
-     * third of the connection pool's size.
+     * third of the {@linkplain #connectionPoolSize connection pool's size}.
      *
      * @param concurrency 1 to 1,000
      * @return this builder
@@ -111,8 +111,26 @@ public interface Worker extends AutoCloseable {
     Builder concurrency(int concurrency);
 
     /**
-     * Sets the thread pool for executors and reconcilers. Default: virtual threads if the JDK
-     * supports them, otherwise a cached pool.
+     * Declares the maximum size of the connection pool behind the queue's data source. The worker
+     * derives its default concurrency and its limit on completion callbacks from it, so that
+     * connections remain for the application.
+     *
+     * <p>Default: the size of the HikariCP, Agroal, DBCP, Tomcat or c3p0 pool that the data source
+     * is or {@linkplain DataSource#unwrap unwraps} to. A {@code PGSimpleDataSource} has no limit.
+     * For any other data source, the worker assumes 10 and logs a warning when it starts.
+     *
+     * @param size 1 to 10,000 connections; {@link #start} needs at least 4
+     * @return this builder
+     * @throws FenceException DUR100 if a value is out of range
+     */
+    Builder connectionPoolSize(int size);
+
+    /**
+     * Sets the thread pool for executors and reconcilers. Default: a cached pool of platform
+     * threads.
+     *
+     * <p>For virtual threads, pass {@code Executors.newVirtualThreadPerTaskExecutor()}. They are
+     * not preempted, so executors that compute can delay those of other jobs.
      *
      * @param threadPool the pool; the worker never shuts it down
      * @return this builder

@@ -105,6 +105,11 @@ final class Jackson2Codec<T> implements JsonCodec<T> {
   }
 
   @Override
+  public String kotlinModule() {
+    return "com.fasterxml.jackson.module:jackson-module-kotlin";
+  }
+
+  @Override
   public String path(Exception failure) {
     return failure instanceof JsonMappingException e
         ? e.getPath().stream()

@@ -11,10 +11,12 @@ import com.fasterxml.jackson.databind.introspect.BeanPropertyDefinition;
 import com.fasterxml.jackson.databind.util.TokenBuffer;
 import java.io.IOException;
 import java.io.Serial;
+import java.lang.reflect.AnnotatedElement;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -22,13 +24,19 @@ import org.jspecify.annotations.Nullable;
  * Rejects a JSON object that lacks a required property of a bean. Jackson 2 checks this only for
  * the parameters of constructors and factory methods. This deserializer extends the check to
  * setters, fields and builders.
+ *
+ * <p>A nullable Kotlin property is omitted if it is null, so it is read as null if it is absent,
+ * whatever its default value.
  */
 final class Jackson2RequiredProperties extends DelegatingDeserializer {
 
   @Serial private static final long serialVersionUID = 1L;
 
   private final Class<?> valueType;
-  private transient volatile @Nullable List<SettableBeanProperty> required;
+  private transient volatile @Nullable Properties properties;
+
+  private record Properties(
+      List<SettableBeanProperty> required, List<SettableBeanProperty> nullIfAbsent) {}
 
   Jackson2RequiredProperties(JsonDeserializer<?> delegate, Class<?> valueType) {
     super(delegate);
@@ -55,11 +63,15 @@ final class Jackson2RequiredProperties extends DelegatingDeserializer {
       present.add(parser.currentName());
       buffer.copyCurrentStructure(parser);
     }
+    for (SettableBeanProperty property : properties(context).nullIfAbsent) {
+      if (isAbsent(property, present, context)) {
+        buffer.writeNullField(property.getName());
+      }
+    }
     buffer.writeEndObject();
-    for (SettableBeanProperty property : required(context)) {
-      if (!present.contains(property.getName())
-          && property.findAliases(context.getConfig()).stream()
-              .noneMatch(alias -> present.contains(alias.getSimpleName()))) {
+
+    for (SettableBeanProperty property : properties(context).required) {
+      if (isAbsent(property, present, context)) {
         context.reportPropertyInputMismatch(
             handledType(),
             property.getName(),
@@ -70,27 +82,50 @@ final class Jackson2RequiredProperties extends DelegatingDeserializer {
     return super.deserialize(buffer.asParserOnFirstToken(), context);
   }
 
-  /** Returns the bean's required properties, which are cached after the first call. */
-  private List<SettableBeanProperty> required(DeserializationContext context) {
-    List<SettableBeanProperty> properties = required;
-    if (properties == null) {
-      var delegate = (BeanDeserializerBase) getDelegatee();
+  private static boolean isAbsent(
+      SettableBeanProperty property, Set<String> present, DeserializationContext context) {
+    return !present.contains(property.getName())
+        && property.findAliases(context.getConfig()).stream()
+            .noneMatch(alias -> present.contains(alias.getSimpleName()));
+  }
+
+  /** Classifies the bean's properties. The result is cached after the first call. */
+  private Properties properties(DeserializationContext context) {
+    Properties known = properties;
+    if (known == null) {
       var type = context.constructType(valueType);
-      properties =
-          context.getConfig().introspect(type).findProperties().stream()
-              .filter(Jackson2RequiredProperties::isRequired)
-              .map(property -> delegate.findProperty(property.getFullName()))
-              .filter(Objects::nonNull)
-              .toList();
-      required = properties;
+      var all = context.getConfig().introspect(type).findProperties();
+      known =
+          new Properties(
+              settable(all, Jackson2RequiredProperties::isRequired),
+              settable(all, property -> matches(property, KotlinProperties::isNullable)));
+      properties = known;
     }
-    return properties;
+    return known;
+  }
+
+  private List<SettableBeanProperty> settable(
+      List<BeanPropertyDefinition> all, Predicate<BeanPropertyDefinition> condition) {
+    var delegate = (BeanDeserializerBase) getDelegatee();
+    return all.stream()
+        .filter(condition)
+        .map(property -> delegate.findProperty(property.getFullName()))
+        .filter(Objects::nonNull)
+        .toList();
+  }
+
+  private static boolean matches(
+      BeanPropertyDefinition property, Predicate<AnnotatedElement> condition) {
+    return Stream.of(property.getGetter(), property.getField())
+        .filter(Objects::nonNull)
+        .anyMatch(member -> condition.test(member.getAnnotated()));
   }
 
   private static boolean isRequired(BeanPropertyDefinition property) {
     var reference = property.findReferenceType();
     return (property.hasGetter() || property.hasField())
         && (reference == null || !reference.isBackReference())
+        && !matches(property, KotlinProperties::hasDefault)
         && Stream.of(property.getGetter(), property.getField(), property.getConstructorParameter())
             .filter(Objects::nonNull)
             .noneMatch(Jackson2Introspector::isOptional);

@@ -110,6 +110,11 @@ final class Jackson3Codec<T> implements JsonCodec<T> {
   }
 
   @Override
+  public String kotlinModule() {
+    return "tools.jackson.module:jackson-module-kotlin";
+  }
+
+  @Override
   public String path(Exception failure) {
     return failure instanceof JacksonException e
         ? e.getPath().stream()

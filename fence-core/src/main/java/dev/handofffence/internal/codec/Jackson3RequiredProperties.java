@@ -1,9 +1,11 @@
 package dev.handofffence.internal.codec;
 
+import java.lang.reflect.AnnotatedElement;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JsonParser;
@@ -20,11 +22,17 @@ import tools.jackson.databind.util.TokenBuffer;
  * Rejects a JSON object that lacks a required property of a bean. Jackson 3 checks this only for
  * the parameters of constructors and factory methods. This deserializer extends the check to
  * setters, fields and builders.
+ *
+ * <p>A nullable Kotlin property is omitted if it is null, so it is read as null if it is absent,
+ * whatever its default value.
  */
 final class Jackson3RequiredProperties extends DelegatingDeserializer {
 
   private final Class<?> valueType;
-  private volatile @Nullable List<SettableBeanProperty> required;
+  private volatile @Nullable Properties properties;
+
+  private record Properties(
+      List<SettableBeanProperty> required, List<SettableBeanProperty> nullIfAbsent) {}
 
   Jackson3RequiredProperties(ValueDeserializer<?> delegate, Class<?> valueType) {
     super(delegate);
@@ -51,11 +59,15 @@ final class Jackson3RequiredProperties extends DelegatingDeserializer {
       present.add(parser.currentName());
       buffer.copyCurrentStructure(parser);
     }
+    for (SettableBeanProperty property : properties(context).nullIfAbsent) {
+      if (isAbsent(property, present, context)) {
+        buffer.writeNullProperty(property.getName());
+      }
+    }
     buffer.writeEndObject();
-    for (SettableBeanProperty property : required(context)) {
-      if (!present.contains(property.getName())
-          && property.findAliases(context.getConfig()).stream()
-              .noneMatch(alias -> present.contains(alias.getSimpleName()))) {
+
+    for (SettableBeanProperty property : properties(context).required) {
+      if (isAbsent(property, present, context)) {
         context.reportPropertyInputMismatch(
             handledType(),
             property.getName(),
@@ -66,27 +78,50 @@ final class Jackson3RequiredProperties extends DelegatingDeserializer {
     return super.deserialize(buffer.asParserOnFirstToken(context), context);
   }
 
-  /** Returns the bean's required properties, which are cached after the first call. */
-  private List<SettableBeanProperty> required(DeserializationContext context) {
-    List<SettableBeanProperty> properties = required;
-    if (properties == null) {
-      var delegate = (BeanDeserializerBase) getDelegatee();
+  private static boolean isAbsent(
+      SettableBeanProperty property, Set<String> present, DeserializationContext context) {
+    return !present.contains(property.getName())
+        && property.findAliases(context.getConfig()).stream()
+            .noneMatch(alias -> present.contains(alias.getSimpleName()));
+  }
+
+  /** Classifies the bean's properties. The result is cached after the first call. */
+  private Properties properties(DeserializationContext context) {
+    Properties known = properties;
+    if (known == null) {
       var type = context.constructType(valueType);
-      properties =
-          context.introspectBeanDescription(type).findProperties().stream()
-              .filter(Jackson3RequiredProperties::isRequired)
-              .map(property -> delegate.findProperty(property.getFullName()))
-              .filter(Objects::nonNull)
-              .toList();
-      required = properties;
+      var all = context.introspectBeanDescription(type).findProperties();
+      known =
+          new Properties(
+              settable(all, Jackson3RequiredProperties::isRequired),
+              settable(all, property -> matches(property, KotlinProperties::isNullable)));
+      properties = known;
     }
-    return properties;
+    return known;
+  }
+
+  private List<SettableBeanProperty> settable(
+      List<BeanPropertyDefinition> all, Predicate<BeanPropertyDefinition> condition) {
+    var delegate = (BeanDeserializerBase) getDelegatee();
+    return all.stream()
+        .filter(condition)
+        .map(property -> delegate.findProperty(property.getFullName()))
+        .filter(Objects::nonNull)
+        .toList();
+  }
+
+  private static boolean matches(
+      BeanPropertyDefinition property, Predicate<AnnotatedElement> condition) {
+    return Stream.of(property.getGetter(), property.getField())
+        .filter(Objects::nonNull)
+        .anyMatch(member -> condition.test(member.getAnnotated()));
   }
 
   private static boolean isRequired(BeanPropertyDefinition property) {
     var reference = property.findReferenceType();
     return (property.hasGetter() || property.hasField())
         && (reference == null || !reference.isBackReference())
+        && !matches(property, KotlinProperties::hasDefault)
         && Stream.of(property.getGetter(), property.getField(), property.getConstructorParameter())
             .filter(Objects::nonNull)
             .noneMatch(Jackson3Introspector::isOptional);

@@ -23,6 +23,9 @@ interface JsonCodec<T> extends PayloadCodec<T> {
    */
   void makeAccessible(Field field);
 
+  /** Returns the Maven coordinates of the Kotlin module for this version of Jackson. */
+  String kotlinModule();
+
   /** Returns the property path of a failure, such as {@code .lines[].price}, without map keys. */
   String path(Exception failure);
 

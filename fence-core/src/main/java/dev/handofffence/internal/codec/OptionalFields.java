@@ -19,7 +19,7 @@ import java.util.stream.Stream;
 
 /**
  * Identifies fields that may be absent: those with an {@code Optional} type or any annotation named
- * {@code Nullable}.
+ * {@code Nullable}, and nullable Kotlin properties.
  *
  * <p>Such a field is omitted from the JSON if it is null or an empty {@code Optional}. Adding an
  * optional field therefore does not change existing fingerprints.
@@ -32,7 +32,9 @@ final class OptionalFields {
   private OptionalFields() {}
 
   static boolean isOptional(Class<?> type, AnnotatedElement declaration) {
-    return TYPES.contains(type) || isNullable(declaration);
+    return TYPES.contains(type)
+        || isNullable(declaration)
+        || KotlinProperties.isNullable(declaration);
   }
 
   /**

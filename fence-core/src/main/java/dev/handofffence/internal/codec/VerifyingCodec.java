@@ -12,11 +12,13 @@ import org.jspecify.annotations.Nullable;
 final class VerifyingCodec<T> implements PayloadCodec<T> {
 
   private final String typeName;
+  private final boolean isKotlin;
   private final JsonCodec<T> json;
   private final PayloadFields fields;
 
   VerifyingCodec(Class<T> type, JsonCodec<T> json) {
     this.typeName = type.getSimpleName();
+    this.isKotlin = KotlinProperties.isKotlin(type);
     this.json = json;
     this.fields = new PayloadFields(json::makeAccessible);
   }
@@ -60,7 +62,8 @@ final class VerifyingCodec<T> implements PayloadCodec<T> {
             + difference
             + ". Use a record with concrete field types, add @JsonProperty or @JsonTypeInfo, or"
             + " supply a PayloadCodec. With Jackson 2, java.time types need jackson-datatype-jsr310,"
-            + " and Optional needs jackson-datatype-jdk8.",
+            + " and Optional needs jackson-datatype-jdk8."
+            + (isKotlin ? " Kotlin classes need " + json.kotlinModule() + "." : ""),
         cause);
   }
 }

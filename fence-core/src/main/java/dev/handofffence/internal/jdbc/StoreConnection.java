@@ -12,11 +12,15 @@ import java.util.function.LongSupplier;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.postgresql.PGConnection;
+import org.postgresql.core.BaseConnection;
 
 /**
  * A long-lived connection of a worker. The worker keeps the connection open between statements in
  * order to reach the database even when the pool is exhausted. A broken connection is replaced on
  * the next use.
+ *
+ * <p>Statements run on the driver's connection, past any JDBC proxy. They belong to no request of
+ * the application, so a tracing proxy would start a trace for every poll and heartbeat.
  *
  * <p>Connecting fails with DUR101 if the isolation level or a driver option is unsupported.
  * Thread-safe: calls run one at a time, in arrival order.
@@ -146,7 +150,7 @@ public final class StoreConnection implements AutoCloseable {
     lastUsedAt = clock.getAsLong();
     try {
       current.setNetworkTimeout(Runnable::run, Math.toIntExact(Math.max(1, timeout.toMillis())));
-      return statements.apply(current);
+      return statements.apply(driverConnection(current));
     } catch (SQLException | RuntimeException failure) {
       if (FailureKind.of(failure).mayHaveBrokenConnection()) {
         close();
@@ -157,6 +161,12 @@ public final class StoreConnection implements AutoCloseable {
       close();
       throw failure;
     }
+  }
+
+  private static Connection driverConnection(Connection connection) throws SQLException {
+    return connection.isWrapperFor(BaseConnection.class)
+        ? connection.unwrap(BaseConnection.class)
+        : connection;
   }
 
   /**
@@ -178,6 +188,8 @@ public final class StoreConnection implements AutoCloseable {
         // Cancel first, because a backend that waits for a lock does not notice a closed socket.
         connection.unwrap(PGConnection.class).cancelQuery();
       } finally {
+        // A pool with JTA support accepts calls only on the thread of the transaction.
+        abort(driverConnection(connection));
         abort(connection);
       }
     } catch (SQLException | RuntimeException e) {
@@ -213,7 +225,8 @@ public final class StoreConnection implements AutoCloseable {
       opened.setAutoCommit(true); // otherwise, reading the isolation level begins a transaction
       ConnectionModes.requireSupportedDriver(opened, StoreConnection::unsupported);
       ConnectionModes.requireReadCommitted(opened, StoreConnection::unsupported);
-      holdsSessionLock = sessionLock != null && SessionLockSql.lock(opened, sessionLock);
+      holdsSessionLock =
+          sessionLock != null && SessionLockSql.lock(driverConnection(opened), sessionLock);
     } catch (SQLException | RuntimeException | Error e) {
       restoreAndClose(opened);
       throw e;
@@ -245,7 +258,7 @@ public final class StoreConnection implements AutoCloseable {
       holdsSessionLock = false;
       try {
         current.setNetworkTimeout(Runnable::run, Math.toIntExact(VALIDATION_TIMEOUT.toMillis()));
-        SessionLockSql.unlock(current, sessionLock);
+        SessionLockSql.unlock(driverConnection(current), sessionLock);
       } catch (SQLException | RuntimeException e) {
         abort(current);
       }

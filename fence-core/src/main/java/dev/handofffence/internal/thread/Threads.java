@@ -2,7 +2,6 @@ package dev.handofffence.internal.thread;
 
 import java.time.Duration;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Executors;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -39,19 +38,6 @@ public final class Threads {
     Thread thread = new Thread(task, "handoff-fence-" + name);
     thread.setDaemon(true);
     return thread;
-  }
-
-  /**
-   * Returns the default thread pool for jobs: virtual threads if the JDK has them, otherwise a
-   * cached pool.
-   */
-  public static Executor forExecutors() {
-    try {
-      // The library targets JDK 17, which lacks this method.
-      return (Executor) Executors.class.getMethod("newVirtualThreadPerTaskExecutor").invoke(null);
-    } catch (ReflectiveOperationException e) {
-      return pool("executor");
-    }
   }
 
   /** Returns an unbounded pool of platform threads that terminate when idle. */

@@ -3,8 +3,13 @@ package dev.handofffence.internal.worker;
 import dev.handofffence.FenceException;
 import dev.handofffence.internal.completion.CompletionScheduler;
 import dev.handofffence.internal.validation.Arguments;
+import java.lang.reflect.Method;
+import java.sql.SQLException;
 import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
 import javax.sql.DataSource;
+import org.postgresql.ds.PGSimpleDataSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -29,9 +34,19 @@ final class PoolSize {
    */
   private static final int MIN_CALLBACKS = 4;
 
-  /** The size getters of HikariCP, Commons DBCP, Tomcat and c3p0. */
-  private static final List<String> GETTERS =
-      List.of("getMaximumPoolSize", "getMaxTotal", "getMaxActive", "getMaxPoolSize");
+  /** The size that is assumed for an unknown pool. It is HikariCP's default. */
+  private static final int ASSUMED_SIZE = 10;
+
+  /** The pools that are recognized, each with the chain of getters that returns its size. */
+  private static final Map<String, List<String>> POOLS =
+      Map.of(
+          "com.zaxxer.hikari.HikariDataSource", List.of("getMaximumPoolSize"),
+          "io.agroal.api.AgroalDataSource",
+              List.of("getConfiguration", "connectionPoolConfiguration", "maxSize"),
+          "org.apache.commons.dbcp2.BasicDataSource", List.of("getMaxTotal"),
+          "org.apache.tomcat.dbcp.dbcp2.BasicDataSource", List.of("getMaxTotal"),
+          "org.apache.tomcat.jdbc.pool.DataSource", List.of("getMaxActive"),
+          "com.mchange.v2.c3p0.ComboPooledDataSource", List.of("getMaxPoolSize"));
 
   private PoolSize() {}
 
@@ -41,9 +56,16 @@ final class PoolSize {
    * @throws FenceException DUR100 if no connection would be left for executors
    */
   static void check(WorkerConfig config) {
-    int size = of(config.runtimeDataSource());
+    int size = orAssumed(config.poolSize());
     int recommended = HELD_UNDER_LOAD + forHandoffs(config.concurrency());
-    if (size <= HELD_UNDER_LOAD) {
+    if (config.poolSize().isEmpty()) {
+      LOG.warn(
+          "The size of the connection pool behind {} is unknown, so the worker assumes {}. It needs"
+              + " {} connections. Set the worker option connectionPoolSize to the actual size.",
+          config.runtimeDataSource().getClass().getName(),
+          size,
+          recommended);
+    } else if (size <= HELD_UNDER_LOAD) {
       throw Arguments.invalid(
           "the maximum pool size is %d, but a worker holds up to %d connections; increase it to %d"
               .formatted(size, HELD_UNDER_LOAD, recommended));
@@ -73,28 +95,54 @@ final class PoolSize {
    */
   static int forCallbacks(WorkerConfig config) {
     int max = Math.max(MIN_CALLBACKS, config.concurrency());
-    return Math.max(1, Math.min(max, (of(config.runtimeDataSource()) - HELD_WHEN_IDLE) / 2));
+    return Math.max(1, Math.min(max, (orAssumed(config.poolSize()) - HELD_WHEN_IDLE) / 2));
   }
 
   /**
    * Limits the default concurrency to a third of the pool size, which leaves connections for the
    * application even if all handoffs and callbacks block.
    */
-  static int limitConcurrency(DataSource runtime, int concurrency) {
-    return Math.max(1, Math.min(concurrency, of(runtime) / 3));
+  static int limitConcurrency(OptionalInt poolSize, int concurrency) {
+    return Math.max(1, Math.min(concurrency, orAssumed(poolSize) / 3));
   }
 
-  /** Returns the maximum pool size, or {@link Integer#MAX_VALUE} if it is unknown or unlimited. */
-  private static int of(DataSource source) {
-    for (String getter : GETTERS) {
-      try {
-        if (source.getClass().getMethod(getter).invoke(source) instanceof Integer max) {
-          return max > 0 ? max : Integer.MAX_VALUE;
-        }
-      } catch (ReflectiveOperationException | RuntimeException e) {
-        // Try the next pool's getter.
-      }
+  private static int orAssumed(OptionalInt poolSize) {
+    return poolSize.orElse(ASSUMED_SIZE);
+  }
+
+  /**
+   * Returns the maximum size of the pool that the data source is or wraps, or empty if it is
+   * unknown. Opens no connection.
+   */
+  static OptionalInt of(DataSource source) {
+    if (source instanceof PGSimpleDataSource) {
+      return OptionalInt.of(Integer.MAX_VALUE); // there is no pool to exhaust
     }
-    return Integer.MAX_VALUE;
+    return POOLS.entrySet().stream()
+        .flatMapToInt(pool -> read(source, pool.getKey(), pool.getValue()).stream())
+        .min();
+  }
+
+  private static OptionalInt read(DataSource source, String poolClass, List<String> getters) {
+    try {
+      Class<?> type = load(poolClass);
+      Object value = type.isInstance(source) ? source : source.unwrap(type);
+      for (String name : getters) {
+        Method getter = type.getMethod(name);
+        value = getter.invoke(value);
+        type = getter.getReturnType();
+      }
+      return value instanceof Integer size && size > 0 ? OptionalInt.of(size) : OptionalInt.empty();
+    } catch (ReflectiveOperationException | SQLException | RuntimeException | LinkageError e) {
+      return OptionalInt.empty(); // another pool, or a wrapper that does not unwrap
+    }
+  }
+
+  private static Class<?> load(String name) throws ClassNotFoundException {
+    try {
+      return Class.forName(name, false, Thread.currentThread().getContextClassLoader());
+    } catch (ClassNotFoundException e) {
+      return Class.forName(name, false, PoolSize.class.getClassLoader());
+    }
   }
 }

@@ -5,6 +5,7 @@ import dev.handofffence.internal.log.ApplicationError;
 import dev.handofffence.internal.schedule.Scheduler;
 import dev.handofffence.internal.store.StoreIdentity;
 import java.time.Duration;
+import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.Executor;
 import javax.sql.DataSource;
@@ -19,6 +20,7 @@ record WorkerConfig(
     UUID workerId,
     String name,
     int concurrency,
+    OptionalInt poolSize,
     Executor threadPool,
     Duration minPollInterval,
     Duration maxPollInterval,

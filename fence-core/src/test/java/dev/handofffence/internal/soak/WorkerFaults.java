@@ -9,6 +9,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
+import org.postgresql.core.BaseConnection;
 
 /**
  * Injects random errors and hangs into the code that a worker calls during the soak test:
@@ -64,20 +65,23 @@ final class WorkerFaults {
             (proxy, method, arguments) -> {
               if (method.getName().equals("getConnection")) {
                 failOneIn(50);
-                return withFaults(source.getConnection());
+                return withFaults(Connection.class, source.getConnection());
               }
               return method.invoke(source, arguments);
             });
   }
 
-  private Connection withFaults(Connection connection) {
+  private Connection withFaults(Class<? extends Connection> type, Connection connection) {
     return (Connection)
         Proxy.newProxyInstance(
             getClass().getClassLoader(),
-            new Class<?>[] {Connection.class},
+            new Class<?>[] {type},
             (proxy, method, arguments) -> {
               if (method.getName().equals("prepareStatement")) {
                 failOneIn(2_000);
+              } else if (method.getName().equals("unwrap")
+                  && arguments[0] == BaseConnection.class) {
+                return withFaults(BaseConnection.class, connection.unwrap(BaseConnection.class));
               }
               try {
                 return method.invoke(connection, arguments);

@@ -19,6 +19,7 @@ import java.util.regex.Pattern;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.postgresql.PGConnection;
+import org.postgresql.core.BaseConnection;
 import org.postgresql.util.PSQLWarning;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 
@@ -144,6 +145,9 @@ final class PlanRecorder implements AutoCloseable {
     private Object call(Object target, Method method, Object[] arguments) throws Throwable {
       try {
         Object result = method.invoke(target, arguments);
+        if (method.getName().equals("unwrap") && arguments[0] == BaseConnection.class) {
+          return record(BaseConnection.class, result); // a worker runs its statements on this one
+        }
         return result instanceof java.sql.Statement && target instanceof Connection
             ? record(method.getReturnType(), result)
             : result;

@@ -18,6 +18,7 @@ final class Published {
           "fence-test",
           "fence-okhttp",
           "fence-telemetry",
+          "fence-jta",
           "fence-spring-boot-starter",
           "fence-console",
           "fence-cli");

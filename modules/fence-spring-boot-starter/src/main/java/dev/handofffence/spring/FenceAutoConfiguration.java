@@ -8,10 +8,10 @@ import dev.handofffence.WorkQueue;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.spring.FenceProperties.Credentials;
 import dev.handofffence.spring.FenceProperties.Retention;
-import dev.handofffence.spring.FenceProperties.WorkerSettings;
 import dev.handofffence.store.RetentionPolicy;
 import dev.handofffence.store.WorkStore;
 import dev.handofffence.worker.Worker;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -122,31 +122,26 @@ class FenceAutoConfiguration {
       ObjectProvider<PlatformTransactionManager> managers,
       ObjectProvider<Schedule> schedules,
       ObjectProvider<LifecycleProperties> lifecycle,
+      ObjectProvider<WorkerCustomizer> customizers,
       Map<String, WorkExecutor<?, ?>> executors) {
     ExecutorValidator.rejectTransactional(executors);
     // Report a missing transaction manager at startup instead of at the first handoff.
     TransactionManagers.of(fenceDatabase.source(), managers);
-    ShutdownTimeouts shutdown =
-        ShutdownTimeouts.within(
-            lifecycle.getIfAvailable(LifecycleProperties::new).getTimeoutPerShutdownPhase());
     Worker.Builder worker =
         Worker.builder(queue)
             .register(executors.values().toArray(new WorkExecutor<?, ?>[0]))
-            .schedule(schedules.stream().toArray(Schedule[]::new))
-            .drainTimeout(shutdown.drain())
-            .stopTimeout(shutdown.stop());
+            .schedule(schedules.stream().toArray(Schedule[]::new));
     properties
         .providers()
         .forEach((name, limits) -> worker.mergeProvider(limits.applyTo(name, executors.values())));
-    WorkerSettings settings = properties.worker();
-    Optional.ofNullable(settings.concurrency()).ifPresent(worker::concurrency);
-    Optional.ofNullable(settings.name()).ifPresent(worker::name);
-    Optional.ofNullable(settings.heartbeatInterval()).ifPresent(worker::heartbeatInterval);
-    Optional.ofNullable(settings.stallThreshold()).ifPresent(worker::stallThreshold);
+    Duration shutdownPhase =
+        lifecycle.getIfAvailable(LifecycleProperties::new).getTimeoutPerShutdownPhase();
+    properties.worker().applyTo(worker, shutdownPhase);
     Optional.ofNullable(properties.dispatcher())
         .filter(Credentials::isUsable)
         .map(fenceDatabase::as)
         .ifPresent(worker::dispatcher);
+    customizers.orderedStream().forEach(customizer -> customizer.customize(worker));
     return new ManagedWorker(worker);
   }
 

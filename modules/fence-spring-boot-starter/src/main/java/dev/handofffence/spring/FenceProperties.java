@@ -20,7 +20,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param providers Concurrency and rate limits, by provider name. They replace the limits declared
  *     in the application's code.
  */
-@ConfigurationProperties("fence")
+@ConfigurationProperties(prefix = "fence", ignoreUnknownFields = false)
 record FenceProperties(
     @DefaultValue("true") boolean enabled,
     @DefaultValue Schema schema,
@@ -62,24 +62,6 @@ record FenceProperties(
     /** Fails startup if the schema is missing or incompatible. */
     CHECK
   }
-
-  /**
-   * Worker settings.
-   *
-   * @param enabled Whether to run a worker in this process.
-   * @param concurrency Maximum concurrent attempts. Defaults to four per processor, but at most a
-   *     third of the connection pool's size.
-   * @param name Worker name shown to operators. Defaults to the process ID.
-   * @param heartbeatInterval Time between heartbeats. Defaults to 5 s.
-   * @param stallThreshold Time without progress after which the worker is reported as stalled. Also
-   *     the timeout for completion callbacks. Defaults to 60 s.
-   */
-  record WorkerSettings(
-      @DefaultValue("true") boolean enabled,
-      @Nullable Integer concurrency,
-      @Nullable String name,
-      @Nullable Duration heartbeatInterval,
-      @Nullable Duration stallThreshold) {}
 
   /**
    * Timeouts for handoff transactions that the library begins.

@@ -1,6 +1,9 @@
 package dev.handofffence.spring;
 
+import static java.util.Objects.requireNonNullElse;
+
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The worker's two shutdown timeouts, which together fit into {@code
@@ -17,12 +20,32 @@ record ShutdownTimeouts(Duration drain, Duration stop) {
 
   /**
    * Divides Spring's timeout between draining and stopping, after subtracting a safety margin.
-   * Stopping gets up to a third of the time, and draining gets the rest.
+   * Stopping gets up to a third of the time, and draining gets the rest. If only one of the two is
+   * configured, the other gets no more than what remains.
+   *
+   * @throws SetupException if the configured timeouts exceed Spring's
    */
-  static ShutdownTimeouts within(Duration phaseTimeout) {
+  static ShutdownTimeouts within(
+      Duration phaseTimeout,
+      @Nullable Duration configuredDrain,
+      @Nullable Duration configuredStop) {
     Duration usable = phaseTimeout.minus(min(MAX_SAFETY_MARGIN, phaseTimeout.dividedBy(4)));
-    Duration stop = min(MAX_STOP_TIMEOUT, usable.dividedBy(3));
-    return new ShutdownTimeouts(usable.minus(stop), stop);
+    Duration defaultStop =
+        min(min(MAX_STOP_TIMEOUT, usable.dividedBy(3)), remainder(usable, configuredDrain));
+    Duration stop = requireNonNullElse(configuredStop, defaultStop);
+    Duration drain = requireNonNullElse(configuredDrain, remainder(usable, stop));
+    if (drain.plus(stop).compareTo(phaseTimeout) > 0) {
+      throw new SetupException(
+          "The worker's shutdown can take %s, but Spring closes the connection pool after %s."
+              .formatted(drain.plus(stop), phaseTimeout),
+          "Increase spring.lifecycle.timeout-per-shutdown-phase, or reduce"
+              + " fence.worker.drain-timeout and fence.worker.stop-timeout.");
+    }
+    return new ShutdownTimeouts(drain, stop);
+  }
+
+  private static Duration remainder(Duration total, @Nullable Duration used) {
+    return used == null ? total : total.minus(min(total, used));
   }
 
   private static Duration min(Duration first, Duration second) {

@@ -1,0 +1,51 @@
+package shop;
+
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.Work;
+import dev.handofffence.WorkCompletionHandler;
+import dev.handofffence.WorkContext;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExecutor;
+import dev.handofffence.WorkExit;
+import jakarta.inject.Singleton;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jooq.DSLContext;
+
+/** Charges a purchase, with the callbacks that a test has registered for the purchase's ID. */
+@Singleton
+class ChargeCard implements WorkExecutor<String, String>, WorkCompletionHandler<String, String> {
+
+  static final WorkContract<String, String> CONTRACT =
+      WorkContract.of("charge-card", String.class, String.class, ProviderSafety.PROVIDER_KEYED);
+
+  final Map<String, Predicate<DSLContext>> handoffs = new ConcurrentHashMap<>();
+  final Map<String, Consumer<DSLContext>> completions = new ConcurrentHashMap<>();
+
+  /** The provider's ledger: one purchase ID for each call. */
+  final List<String> charged = new CopyOnWriteArrayList<>();
+
+  @Override
+  public WorkContract<String, String> contract() {
+    return CONTRACT;
+  }
+
+  @Override
+  public WorkExit<String> execute(WorkContext<String, String> work) {
+    return work.handOff(handoffs.getOrDefault(work.payload(), tx -> true)::test)
+        .thenSend(
+            key -> {
+              charged.add(work.payload());
+              return "ch_" + key;
+            });
+  }
+
+  @Override
+  public void onCompletion(DSLContext tx, Work<String, String> work) {
+    completions.getOrDefault(work.payload(), unused -> {}).accept(tx);
+  }
+}

@@ -1,0 +1,40 @@
+package shop;
+
+import dev.handofffence.WorkQueue;
+import dev.handofffence.jta.JtaTransactions;
+import dev.handofffence.store.WorkStore;
+import dev.handofffence.worker.Worker;
+import jakarta.enterprise.event.Observes;
+import jakarta.enterprise.event.Shutdown;
+import jakarta.enterprise.event.Startup;
+import jakarta.enterprise.inject.Produces;
+import jakarta.inject.Singleton;
+import jakarta.persistence.EntityManager;
+import jakarta.transaction.TransactionManager;
+import javax.sql.DataSource;
+
+@Singleton
+class Fence {
+
+  @Produces
+  @Singleton
+  WorkQueue queue(DataSource dataSource, TransactionManager manager, EntityManager entities) {
+    WorkStore.of(dataSource).deploy();
+    return WorkQueue.builder(dataSource)
+        .transactions(JtaTransactions.of(manager, dataSource).withJpa(entities))
+        .build();
+  }
+
+  @Produces
+  @Singleton
+  Worker worker(WorkQueue queue, ChargeCard executor) {
+    return Worker.builder(queue).register(executor).start();
+  }
+
+  /** Injecting the worker here makes Quarkus create it at startup. */
+  void start(@Observes Startup event, Worker worker) {}
+
+  void stop(@Observes Shutdown event, Worker worker) {
+    worker.close();
+  }
+}
