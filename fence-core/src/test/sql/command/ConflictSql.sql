@@ -80,7 +80,7 @@ select
   job.lease_expires_at,
   job.deadline_at,
   job.cancel_requested_at,
-  job.has_failing_callback
+  job.has_failing_call
 from
   (
     select durable.open_conflict.scope_key, durable.open_conflict.work_id, durable.open_conflict.entry, durable.open_conflict.kind
@@ -193,8 +193,7 @@ from
       durable.work_state.deadline_at,
       durable.work_state.cancel_requested_at,
       (
-        durable.work_state.due_at is null
-        and (
+        (
           select 1 as one
           from durable.failing_call
           where (
@@ -204,7 +203,20 @@ from
           )
           fetch next 1 rows only
         ) is not null
-      ) as has_failing_callback
+        or (
+          durable.work_state.reason is not null
+          and (
+            select 1 as one
+            from durable.failing_call
+            where (
+              durable.failing_call.scope_key = durable.work_state.scope_key
+              and durable.failing_call.work_id = durable.work_state.work_id
+              and durable.failing_call.source = 'reconciler'
+            )
+            fetch next 1 rows only
+          ) is not null
+        )
+      ) as has_failing_call
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key

@@ -114,7 +114,7 @@ select
   job.lease_expires_at,
   job.deadline_at,
   job.cancel_requested_at,
-  job.has_failing_callback
+  job.has_failing_call
 from (
   select
     source.scope_key,
@@ -284,8 +284,7 @@ from (
       durable.work_state.deadline_at,
       durable.work_state.cancel_requested_at,
       (
-        durable.work_state.due_at is null
-        and (
+        (
           select 1 as one
           from durable.failing_call
           where (
@@ -295,7 +294,20 @@ from (
           )
           fetch next 1 rows only
         ) is not null
-      ) as has_failing_callback
+        or (
+          durable.work_state.reason is not null
+          and (
+            select 1 as one
+            from durable.failing_call
+            where (
+              durable.failing_call.scope_key = durable.work_state.scope_key
+              and durable.failing_call.work_id = durable.work_state.work_id
+              and durable.failing_call.source = 'reconciler'
+            )
+            fetch next 1 rows only
+          ) is not null
+        )
+      ) as has_failing_call
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
@@ -508,7 +520,7 @@ select
   job.lease_expires_at,
   job.deadline_at,
   job.cancel_requested_at,
-  job.has_failing_callback
+  job.has_failing_call
 from (
   select
     source.scope_key,
@@ -654,8 +666,7 @@ from (
       durable.work_state.deadline_at,
       durable.work_state.cancel_requested_at,
       (
-        durable.work_state.due_at is null
-        and (
+        (
           select 1 as one
           from durable.failing_call
           where (
@@ -665,7 +676,20 @@ from (
           )
           fetch next 1 rows only
         ) is not null
-      ) as has_failing_callback
+        or (
+          durable.work_state.reason is not null
+          and (
+            select 1 as one
+            from durable.failing_call
+            where (
+              durable.failing_call.scope_key = durable.work_state.scope_key
+              and durable.failing_call.work_id = durable.work_state.work_id
+              and durable.failing_call.source = 'reconciler'
+            )
+            fetch next 1 rows only
+          ) is not null
+        )
+      ) as has_failing_call
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
@@ -878,7 +902,7 @@ select
   job.lease_expires_at,
   job.deadline_at,
   job.cancel_requested_at,
-  job.has_failing_callback
+  job.has_failing_call
 from (
   select
     source.scope_key,
@@ -1011,8 +1035,7 @@ from (
       durable.work_state.deadline_at,
       durable.work_state.cancel_requested_at,
       (
-        durable.work_state.due_at is null
-        and (
+        (
           select 1 as one
           from durable.failing_call
           where (
@@ -1022,7 +1045,20 @@ from (
           )
           fetch next 1 rows only
         ) is not null
-      ) as has_failing_callback
+        or (
+          durable.work_state.reason is not null
+          and (
+            select 1 as one
+            from durable.failing_call
+            where (
+              durable.failing_call.scope_key = durable.work_state.scope_key
+              and durable.failing_call.work_id = durable.work_state.work_id
+              and durable.failing_call.source = 'reconciler'
+            )
+            fetch next 1 rows only
+          ) is not null
+        )
+      ) as has_failing_call
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
@@ -1235,7 +1271,7 @@ select
   job.lease_expires_at,
   job.deadline_at,
   job.cancel_requested_at,
-  job.has_failing_callback
+  job.has_failing_call
 from (
   select
     source.scope_key,
@@ -1368,8 +1404,7 @@ from (
       durable.work_state.deadline_at,
       durable.work_state.cancel_requested_at,
       (
-        durable.work_state.due_at is null
-        and (
+        (
           select 1 as one
           from durable.failing_call
           where (
@@ -1379,7 +1414,20 @@ from (
           )
           fetch next 1 rows only
         ) is not null
-      ) as has_failing_callback
+        or (
+          durable.work_state.reason is not null
+          and (
+            select 1 as one
+            from durable.failing_call
+            where (
+              durable.failing_call.scope_key = durable.work_state.scope_key
+              and durable.failing_call.work_id = durable.work_state.work_id
+              and durable.failing_call.source = 'reconciler'
+            )
+            fetch next 1 rows only
+          ) is not null
+        )
+      ) as has_failing_call
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
@@ -1592,7 +1640,7 @@ select
   job.lease_expires_at,
   job.deadline_at,
   job.cancel_requested_at,
-  job.has_failing_callback
+  job.has_failing_call
 from (
   select
     source.scope_key,
@@ -1725,8 +1773,7 @@ from (
       durable.work_state.deadline_at,
       durable.work_state.cancel_requested_at,
       (
-        durable.work_state.due_at is null
-        and (
+        (
           select 1 as one
           from durable.failing_call
           where (
@@ -1736,7 +1783,20 @@ from (
           )
           fetch next 1 rows only
         ) is not null
-      ) as has_failing_callback
+        or (
+          durable.work_state.reason is not null
+          and (
+            select 1 as one
+            from durable.failing_call
+            where (
+              durable.failing_call.scope_key = durable.work_state.scope_key
+              and durable.failing_call.work_id = durable.work_state.work_id
+              and durable.failing_call.source = 'reconciler'
+            )
+            fetch next 1 rows only
+          ) is not null
+        )
+      ) as has_failing_call
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
@@ -1949,7 +2009,7 @@ select
   job.lease_expires_at,
   job.deadline_at,
   job.cancel_requested_at,
-  job.has_failing_callback
+  job.has_failing_call
 from (
   select
     source.scope_key,
@@ -2090,8 +2150,7 @@ from (
       durable.work_state.deadline_at,
       durable.work_state.cancel_requested_at,
       (
-        durable.work_state.due_at is null
-        and (
+        (
           select 1 as one
           from durable.failing_call
           where (
@@ -2101,7 +2160,20 @@ from (
           )
           fetch next 1 rows only
         ) is not null
-      ) as has_failing_callback
+        or (
+          durable.work_state.reason is not null
+          and (
+            select 1 as one
+            from durable.failing_call
+            where (
+              durable.failing_call.scope_key = durable.work_state.scope_key
+              and durable.failing_call.work_id = durable.work_state.work_id
+              and durable.failing_call.source = 'reconciler'
+            )
+            fetch next 1 rows only
+          ) is not null
+        )
+      ) as has_failing_call
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
@@ -2314,7 +2386,7 @@ select
   job.lease_expires_at,
   job.deadline_at,
   job.cancel_requested_at,
-  job.has_failing_callback
+  job.has_failing_call
 from (
   select
     source.scope_key,
@@ -2448,8 +2520,7 @@ from (
       durable.work_state.deadline_at,
       durable.work_state.cancel_requested_at,
       (
-        durable.work_state.due_at is null
-        and (
+        (
           select 1 as one
           from durable.failing_call
           where (
@@ -2459,7 +2530,20 @@ from (
           )
           fetch next 1 rows only
         ) is not null
-      ) as has_failing_callback
+        or (
+          durable.work_state.reason is not null
+          and (
+            select 1 as one
+            from durable.failing_call
+            where (
+              durable.failing_call.scope_key = durable.work_state.scope_key
+              and durable.failing_call.work_id = durable.work_state.work_id
+              and durable.failing_call.source = 'reconciler'
+            )
+            fetch next 1 rows only
+          ) is not null
+        )
+      ) as has_failing_call
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
@@ -2672,7 +2756,7 @@ select
   job.lease_expires_at,
   job.deadline_at,
   job.cancel_requested_at,
-  job.has_failing_callback
+  job.has_failing_call
 from (
   select
     source.scope_key,
@@ -2805,8 +2889,7 @@ from (
       durable.work_state.deadline_at,
       durable.work_state.cancel_requested_at,
       (
-        durable.work_state.due_at is null
-        and (
+        (
           select 1 as one
           from durable.failing_call
           where (
@@ -2816,7 +2899,20 @@ from (
           )
           fetch next 1 rows only
         ) is not null
-      ) as has_failing_callback
+        or (
+          durable.work_state.reason is not null
+          and (
+            select 1 as one
+            from durable.failing_call
+            where (
+              durable.failing_call.scope_key = durable.work_state.scope_key
+              and durable.failing_call.work_id = durable.work_state.work_id
+              and durable.failing_call.source = 'reconciler'
+            )
+            fetch next 1 rows only
+          ) is not null
+        )
+      ) as has_failing_call
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
@@ -3029,7 +3125,7 @@ select
   job.lease_expires_at,
   job.deadline_at,
   job.cancel_requested_at,
-  job.has_failing_callback
+  job.has_failing_call
 from (
   select
     source.scope_key,
@@ -3159,8 +3255,7 @@ from (
       durable.work_state.deadline_at,
       durable.work_state.cancel_requested_at,
       (
-        durable.work_state.due_at is null
-        and (
+        (
           select 1 as one
           from durable.failing_call
           where (
@@ -3170,7 +3265,20 @@ from (
           )
           fetch next 1 rows only
         ) is not null
-      ) as has_failing_callback
+        or (
+          durable.work_state.reason is not null
+          and (
+            select 1 as one
+            from durable.failing_call
+            where (
+              durable.failing_call.scope_key = durable.work_state.scope_key
+              and durable.failing_call.work_id = durable.work_state.work_id
+              and durable.failing_call.source = 'reconciler'
+            )
+            fetch next 1 rows only
+          ) is not null
+        )
+      ) as has_failing_call
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
@@ -3383,7 +3491,7 @@ select
   job.lease_expires_at,
   job.deadline_at,
   job.cancel_requested_at,
-  job.has_failing_callback
+  job.has_failing_call
 from (
   select
     source.scope_key,
@@ -3535,8 +3643,7 @@ from (
       durable.work_state.deadline_at,
       durable.work_state.cancel_requested_at,
       (
-        durable.work_state.due_at is null
-        and (
+        (
           select 1 as one
           from durable.failing_call
           where (
@@ -3546,7 +3653,20 @@ from (
           )
           fetch next 1 rows only
         ) is not null
-      ) as has_failing_callback
+        or (
+          durable.work_state.reason is not null
+          and (
+            select 1 as one
+            from durable.failing_call
+            where (
+              durable.failing_call.scope_key = durable.work_state.scope_key
+              and durable.failing_call.work_id = durable.work_state.work_id
+              and durable.failing_call.source = 'reconciler'
+            )
+            fetch next 1 rows only
+          ) is not null
+        )
+      ) as has_failing_call
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
@@ -3759,7 +3879,7 @@ select
   job.lease_expires_at,
   job.deadline_at,
   job.cancel_requested_at,
-  job.has_failing_callback
+  job.has_failing_call
 from (
   select
     source.scope_key,
@@ -3895,8 +4015,7 @@ from (
       durable.work_state.deadline_at,
       durable.work_state.cancel_requested_at,
       (
-        durable.work_state.due_at is null
-        and (
+        (
           select 1 as one
           from durable.failing_call
           where (
@@ -3906,7 +4025,20 @@ from (
           )
           fetch next 1 rows only
         ) is not null
-      ) as has_failing_callback
+        or (
+          durable.work_state.reason is not null
+          and (
+            select 1 as one
+            from durable.failing_call
+            where (
+              durable.failing_call.scope_key = durable.work_state.scope_key
+              and durable.failing_call.work_id = durable.work_state.work_id
+              and durable.failing_call.source = 'reconciler'
+            )
+            fetch next 1 rows only
+          ) is not null
+        )
+      ) as has_failing_call
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
@@ -4119,7 +4251,7 @@ select
   job.lease_expires_at,
   job.deadline_at,
   job.cancel_requested_at,
-  job.has_failing_callback
+  job.has_failing_call
 from (
   select
     source.scope_key,
@@ -4252,8 +4384,7 @@ from (
       durable.work_state.deadline_at,
       durable.work_state.cancel_requested_at,
       (
-        durable.work_state.due_at is null
-        and (
+        (
           select 1 as one
           from durable.failing_call
           where (
@@ -4263,7 +4394,20 @@ from (
           )
           fetch next 1 rows only
         ) is not null
-      ) as has_failing_callback
+        or (
+          durable.work_state.reason is not null
+          and (
+            select 1 as one
+            from durable.failing_call
+            where (
+              durable.failing_call.scope_key = durable.work_state.scope_key
+              and durable.failing_call.work_id = durable.work_state.work_id
+              and durable.failing_call.source = 'reconciler'
+            )
+            fetch next 1 rows only
+          ) is not null
+        )
+      ) as has_failing_call
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
@@ -4476,7 +4620,7 @@ select
   job.lease_expires_at,
   job.deadline_at,
   job.cancel_requested_at,
-  job.has_failing_callback
+  job.has_failing_call
 from (
   select
     source.scope_key,
@@ -4684,8 +4828,7 @@ from (
       durable.work_state.deadline_at,
       durable.work_state.cancel_requested_at,
       (
-        durable.work_state.due_at is null
-        and (
+        (
           select 1 as one
           from durable.failing_call
           where (
@@ -4695,7 +4838,20 @@ from (
           )
           fetch next 1 rows only
         ) is not null
-      ) as has_failing_callback
+        or (
+          durable.work_state.reason is not null
+          and (
+            select 1 as one
+            from durable.failing_call
+            where (
+              durable.failing_call.scope_key = durable.work_state.scope_key
+              and durable.failing_call.work_id = durable.work_state.work_id
+              and durable.failing_call.source = 'reconciler'
+            )
+            fetch next 1 rows only
+          ) is not null
+        )
+      ) as has_failing_call
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
@@ -4908,7 +5064,7 @@ select
   job.lease_expires_at,
   job.deadline_at,
   job.cancel_requested_at,
-  job.has_failing_callback
+  job.has_failing_call
 from (
   select
     source.scope_key,
@@ -5059,8 +5215,7 @@ from (
       durable.work_state.deadline_at,
       durable.work_state.cancel_requested_at,
       (
-        durable.work_state.due_at is null
-        and (
+        (
           select 1 as one
           from durable.failing_call
           where (
@@ -5070,7 +5225,20 @@ from (
           )
           fetch next 1 rows only
         ) is not null
-      ) as has_failing_callback
+        or (
+          durable.work_state.reason is not null
+          and (
+            select 1 as one
+            from durable.failing_call
+            where (
+              durable.failing_call.scope_key = durable.work_state.scope_key
+              and durable.failing_call.work_id = durable.work_state.work_id
+              and durable.failing_call.source = 'reconciler'
+            )
+            fetch next 1 rows only
+          ) is not null
+        )
+      ) as has_failing_call
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
@@ -5283,7 +5451,7 @@ select
   job.lease_expires_at,
   job.deadline_at,
   job.cancel_requested_at,
-  job.has_failing_callback
+  job.has_failing_call
 from (
   select
     source.scope_key,
@@ -5416,8 +5584,7 @@ from (
       durable.work_state.deadline_at,
       durable.work_state.cancel_requested_at,
       (
-        durable.work_state.due_at is null
-        and (
+        (
           select 1 as one
           from durable.failing_call
           where (
@@ -5427,7 +5594,20 @@ from (
           )
           fetch next 1 rows only
         ) is not null
-      ) as has_failing_callback
+        or (
+          durable.work_state.reason is not null
+          and (
+            select 1 as one
+            from durable.failing_call
+            where (
+              durable.failing_call.scope_key = durable.work_state.scope_key
+              and durable.failing_call.work_id = durable.work_state.work_id
+              and durable.failing_call.source = 'reconciler'
+            )
+            fetch next 1 rows only
+          ) is not null
+        )
+      ) as has_failing_call
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key

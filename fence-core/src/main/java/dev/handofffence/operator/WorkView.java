@@ -140,8 +140,8 @@ public interface WorkView {
   Optional<Instant> cancelRequestedAt();
 
   /**
-   * {@return whether the job has finished and its completion callback is {@linkplain FailingCall
+   * {@return whether the job's completion callback or reconciler is {@linkplain FailingCall
    * failing}}
    */
-  boolean hasFailingCallback();
+  boolean hasFailingCall();
 }

@@ -51,7 +51,7 @@ record WorkSnapshot(
     Optional<Instant> leaseExpiresAt,
     Optional<Instant> deadline,
     Optional<Instant> cancelRequestedAt,
-    boolean hasFailingCallback)
+    boolean hasFailingCall)
     implements WorkView {
 
   /** Describes the job without its scope and key, which may identify a customer. */

@@ -102,21 +102,10 @@ public final class WorkViewSql {
   private static final Field<String> BLOCKED_BY =
       when(WORK_STATE.BLOCKED, keyOfBlockingJob()).as("blocked_by");
 
-  /** A job with a due time is unfinished, so its callback is not looked up. */
-  private static final Field<Boolean> HAS_FAILING_CALLBACK =
-      field(
-              WORK_STATE
-                  .DUE_AT
-                  .isNull()
-                  .and(
-                      field(
-                              selectOne()
-                                  .from(FAILING_CALL)
-                                  .where(isSameJob(FAILING_CALL, WORK_STATE))
-                                  .and(FAILING_CALL.SOURCE.eq(inline("callback")))
-                                  .limit(inline(1)))
-                          .isNotNull()))
-          .as("has_failing_callback");
+  /** Only a job with a reason can have a reconciler, so other jobs are spared that lookup. */
+  private static final Field<Boolean> HAS_FAILING_CALL =
+      field(isFailing("callback").or(WORK_STATE.REASON.isNotNull().and(isFailing("reconciler"))))
+          .as("has_failing_call");
 
   private static final Field<String> AWAITED_WORKER = awaitedWorker().as("awaited_worker");
 
@@ -155,7 +144,7 @@ public final class WorkViewSql {
           WORK_STATE.LEASE_EXPIRES_AT,
           WORK_STATE.DEADLINE_AT,
           WORK_STATE.CANCEL_REQUESTED_AT,
-          HAS_FAILING_CALLBACK);
+          HAS_FAILING_CALL);
 
   private WorkViewSql() {}
 
@@ -233,7 +222,7 @@ public final class WorkViewSql {
         Optional.ofNullable(row.get(WORK_STATE.LEASE_EXPIRES_AT)),
         Optional.ofNullable(row.get(WORK_STATE.DEADLINE_AT)),
         Optional.ofNullable(row.get(WORK_STATE.CANCEL_REQUESTED_AT)),
-        row.get(HAS_FAILING_CALLBACK));
+        row.get(HAS_FAILING_CALL));
   }
 
   /**
@@ -280,5 +269,15 @@ public final class WorkViewSql {
         .orderBy(PERMIT.LEASE_GENERATION.desc())
         .limit(inline(1))
         .asField();
+  }
+
+  private static Condition isFailing(String source) {
+    return field(
+            selectOne()
+                .from(FAILING_CALL)
+                .where(isSameJob(FAILING_CALL, WORK_STATE))
+                .and(FAILING_CALL.SOURCE.eq(inline(source)))
+                .limit(inline(1)))
+        .isNotNull();
   }
 }

@@ -108,7 +108,7 @@ final class Output {
    * contracts.
    */
   static @Nullable String nextStep(WorkView work) {
-    if (work.hasFailingCallback() && work.effect() != Effect.UNKNOWN) {
+    if (work.hasFailingCall() && work.state().isTerminal() && work.effect() != Effect.UNKNOWN) {
       return "the completion callback is failing; see fence work errors " + work.workId();
     } else if (work.isPurged()) {
       return "none; the payload and history were purged";

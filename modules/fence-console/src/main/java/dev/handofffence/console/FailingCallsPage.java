@@ -45,6 +45,9 @@ final class FailingCallsPage {
 
   /** Renders the failing call of a job, if it has one. */
   Html section(WorkView work) {
+    if (!work.hasFailingCall()) {
+      return Html.EMPTY;
+    }
     List<FailingCall> calls =
         context
             .operator()

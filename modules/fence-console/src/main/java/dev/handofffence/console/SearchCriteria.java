@@ -140,7 +140,7 @@ record SearchCriteria(Map<String, String> fields) {
   /**
    * Converts the criteria to a filter. The text in the "Search" field is tried as a job ID, a key,
    * a reference and the value of a label. If none matches a job, the text is used as a key prefix.
-   * A trailing asterisk is removed from the prefix.
+   * Text with a trailing asterisk is always a prefix.
    */
   WorkFilter filter(PageContext context) {
     WorkFilter filter = WorkFilter.all();
@@ -196,6 +196,9 @@ record SearchCriteria(Map<String, String> fields) {
   }
 
   private static WorkFilter byText(PageContext context, WorkFilter filter, String value) {
+    if (value.length() > 1 && value.endsWith("*")) {
+      return filter.withKeyPrefix(value.substring(0, value.length() - 1));
+    }
     WorkOperator operator = context.operator();
     try {
       UUID id = UUID.fromString(value);
@@ -213,6 +216,6 @@ record SearchCriteria(Map<String, String> fields) {
         && !operator.list(WorkFilter.all().withLabelValue(value), 1).isEmpty()) {
       return filter.withLabelValue(value);
     }
-    return filter.withKeyPrefix(value.replaceFirst("(?<=.)[*]$", ""));
+    return filter.withKeyPrefix(value);
   }
 }

@@ -199,7 +199,7 @@ final class SearchPage {
   }
 
   private Html details(WorkView work) {
-    if (work.hasFailingCallback()) {
+    if (work.hasFailingCall() && work.state().isTerminal()) {
       return Html.of("{} {}", Labels.outcomeCode(work), Labels.badge("urgent", "callback failing"));
     } else if (work.status() == WorkStatus.SUCCEEDED) {
       return Html.EMPTY;
