@@ -168,12 +168,14 @@ CREATE TABLE durable.store
     min_reader_version integer     NOT NULL,
     min_writer_version integer     NOT NULL,
     created_at         timestamptz NOT NULL DEFAULT pg_catalog.clock_timestamp(),
+    digest_key_id      bytea       NOT NULL DEFAULT '',
     CONSTRAINT store_pk PRIMARY KEY (singleton),
     CONSTRAINT store_singleton_check CHECK (singleton),
     CONSTRAINT store_versions_check CHECK (min_reader_version BETWEEN 1 AND min_writer_version AND min_writer_version <= schema_version)
 );
 
 COMMENT ON TABLE durable.store IS 'A single row with the store id, active epoch and schema version.';
+COMMENT ON COLUMN durable.store.digest_key_id IS 'Identifies the digest key of an encrypted store. Empty until encryption is turned on.';
 COMMENT ON COLUMN durable.store.epoch_no IS
     'Sequence number of the active epoch, as stored in job rows. Processes compare the UUID, because a restored store reuses numbers.';
 

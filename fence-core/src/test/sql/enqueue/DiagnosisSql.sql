@@ -12,9 +12,7 @@ select
     where durable.scope.scope_key = request.scope_key
   ) as scope_collides,
   existing.work_id as existing_id,
-  (existing.fingerprint in (
-    request.fingerprint, cast(E'' as bytea)
-  )) as is_duplicate,
+  existing.fingerprint as existing_fingerprint,
   coalesce(
     (
       select durable.unfinished_work.state
@@ -59,10 +57,6 @@ from unnest(
     as text[]
   ),
   cast(
-    :request_fingerprint
-    as bytea[]
-  ),
-  cast(
     :request_deadline_at
     as timestamp with time zone[]
   )
@@ -72,7 +66,6 @@ from unnest(
   scope_id,
   name,
   idempotency_key,
-  fingerprint,
   deadline_at,
   ordinality
 )

@@ -70,6 +70,7 @@ with
       from durable.contract
       where durable.contract.contract_key = :single_contract_key))
       and ((cast(:single_deadline_at as timestamp with time zone) <= pg_catalog.clock_timestamp()) is not true)
+      and (((substr(:single_fingerprint, 33) = durable.store.digest_key_id)) is true)
       and durable.store.store_id = cast(:store_id as uuid)
       and durable.store.active_epoch = cast(:epoch as uuid)
       and durable.store.schema_version >= 1
@@ -470,6 +471,7 @@ with
       from durable.contract
       where durable.contract.contract_key = :single_contract_key))
       and ((cast(:single_deadline_at as timestamp with time zone) <= pg_catalog.clock_timestamp()) is not true)
+      and (((substr(:single_fingerprint, 33) = durable.store.digest_key_id)) is true)
       and durable.store.store_id = cast(:store_id as uuid)
       and durable.store.active_epoch = cast(:epoch as uuid)
       and durable.store.schema_version >= 1

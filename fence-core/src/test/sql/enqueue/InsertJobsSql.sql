@@ -131,6 +131,7 @@ with
           as bigint[]
         )
       ))))
+      and (((substr(request.fingerprint, 33) = durable.store.digest_key_id)) is true)
       and ((request.deadline_at <= pg_catalog.clock_timestamp()) is not true)
     )
   ),

@@ -45,11 +45,11 @@ from unnest(
   ),
   cast(
     :error_message
-    as text[]
+    as bytea[]
   ),
   cast(
     :error_stack_trace
-    as text[]
+    as bytea[]
   )
 ) with ordinality as error (
   scope_key,

@@ -4,7 +4,8 @@ select
   durable.store.active_epoch,
   durable.store.schema_version,
   durable.store.min_reader_version,
-  durable.store.min_writer_version
+  durable.store.min_writer_version,
+  durable.store.digest_key_id
 from durable.store;
 
 -- StoreSql.SET_READ_COMMITTED

@@ -1,9 +1,10 @@
 package dev.handofffence;
 
 /**
- * Serializes payloads and results. Implementations must be thread-safe and deterministic: if equal
- * payloads produce different bytes, a repeated enqueue request appears to have a different payload
- * and fails with DUR102.
+ * Serializes payloads and results. Implementations must be thread-safe and deterministic, because a
+ * job's identity and provider key depend on the bytes. Enqueueing encodes a payload twice, and
+ * fails with DUR100 if the results differ. To encrypt data, use {@link Encryption} instead of a
+ * codec.
  *
  * @param <T> the value type
  */

@@ -374,7 +374,19 @@ public enum Problem {
       "DUR427",
       "The scope name collides with another scope.",
       "The name has the same 64-bit hash as an existing scope. An accidental collision is very unlikely.",
-      "Use a different scope name.");
+      "Use a different scope name."),
+  /** DUR435: An encryption key is missing. */
+  ENCRYPTION_KEY_MISSING(
+      "DUR435",
+      "An encryption key is missing.",
+      "The store is encrypted, and this process has no keys or lacks the one for a value, or the value is damaged. Jobs that no worker can decrypt are suspended.",
+      "Configure all keys that are in use, then retry the suspended jobs."),
+  /** DUR436: The digest key is not the store's. */
+  ENCRYPTION_MISMATCH(
+      "DUR436",
+      "The digest key is not the store's.",
+      "This process has another digest key than the one with which encryption was turned on, or a failover or restore has turned encryption off.",
+      "Configure the original digest key. After a failover or restore, run `fence encrypt` again.");
 
   private static final String PAGE = "docs/diagnostics.md";
 

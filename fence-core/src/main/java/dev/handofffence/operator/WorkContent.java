@@ -12,13 +12,22 @@ public interface WorkContent {
   /** {@return the payload format: {@code json}, {@code text}, {@code bytes} or a custom format} */
   String payloadFormat();
 
-  /** {@return the encoded payload} */
+  /**
+   * {@return the encoded payload}
+   *
+   * @throws dev.handofffence.FenceException DUR435 if it cannot be {@linkplain
+   *     WorkOperator#encryption decrypted}
+   */
   byte[] payload();
 
   /** {@return the result format, as in {@link WorkView#resultFormat}} */
   String resultFormat();
 
-  /** {@return the encoded result; empty unless the job succeeded with a result} */
+  /**
+   * {@return the encoded result; empty unless the job succeeded with a result}
+   *
+   * @throws dev.handofffence.FenceException DUR435 if it cannot be decrypted
+   */
   Optional<byte[]> result();
 
   /** {@return the headers that the job was enqueued with} */

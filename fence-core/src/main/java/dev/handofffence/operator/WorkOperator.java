@@ -1,5 +1,6 @@
 package dev.handofffence.operator;
 
+import dev.handofffence.Encryption;
 import dev.handofffence.Evidence;
 import dev.handofffence.FenceException;
 import dev.handofffence.ProviderSafety;
@@ -46,6 +47,15 @@ public interface WorkOperator {
   static WorkOperator of(DataSource dataSource) {
     return new StoreOperator(dataSource);
   }
+
+  /**
+   * Sets the keys of an encrypted store. Without them, reading a payload or result and resolving a
+   * job with a result throw DUR435, and other encrypted texts are replaced by a placeholder.
+   *
+   * @param keys the keys that the application uses
+   * @return a copy that uses the keys
+   */
+  WorkOperator encryption(Encryption keys);
 
   /**
    * Counts the jobs that have not succeeded, and the succeeded jobs whose effect is disputed.

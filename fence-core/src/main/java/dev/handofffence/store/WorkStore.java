@@ -1,5 +1,6 @@
 package dev.handofffence.store;
 
+import dev.handofffence.Encryption;
 import dev.handofffence.FenceException;
 import dev.handofffence.internal.admin.DefaultWorkStore;
 import java.time.Duration;
@@ -129,6 +130,23 @@ public interface WorkStore {
    * @param enabled whether to use the sentinel; initially false
    */
   void useSentinel(boolean enabled);
+
+  /**
+   * Turns encryption on permanently, and encrypts every stored value that lacks the current key.
+   * First give the keys to {@linkplain dev.handofffence.WorkQueue.Builder#encryption every queue}.
+   * Existing jobs keep their provider keys and stay duplicates (protocol section 4).
+   *
+   * <p>The first call waits up to one minute for open transactions. Each call reads all jobs,
+   * commits after about 100 values and skips locked rows, so it can run alongside workers.
+   * <b>Repeat it until it returns zero</b>, both initially and before you remove an old key.
+   *
+   * @param keys the keys that the application uses
+   * @return the number of values that were unencrypted or had another key
+   * @throws FenceException DUR436 if the store has another digest key, DUR406 if the wait times
+   *     out, or DUR100 if the keys are faulty or the role is not the owner; nothing is changed.
+   *     DUR435 if a value cannot be decrypted; the other values are encrypted
+   */
+  long encrypt(Encryption keys);
 
   /**
    * Removes data that is older than the policy allows: finished jobs, job keys, and the records of

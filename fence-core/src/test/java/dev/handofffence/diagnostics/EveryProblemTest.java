@@ -48,6 +48,8 @@ class EveryProblemTest {
       case UNSUPPORTED_DATABASE -> fixture.anotherDatabaseProduct();
       case ERASURE_REFUSED -> fixture.eraseActiveScope();
       case WORK_PURGED -> fixture.payloadOfAnErasedJob();
+      case ENCRYPTION_KEY_MISSING -> fixture.enqueueWithoutKeys();
+      case ENCRYPTION_MISMATCH -> fixture.encryptWithAnotherDigestKey();
       case SCOPE_COLLISION -> fixture.enqueueInACollidingScope();
       case FLOW_TARGET_NOT_FOUND -> fixture.pauseUnknownProvider();
       case SCHEDULE_NOT_FOUND -> fixture.pauseUnknownSchedule();

@@ -25,6 +25,7 @@ import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.CompetingTransaction;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.GatedConnections;
+import dev.handofffence.fixture.Keys;
 import dev.handofffence.fixture.ScopedRows;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.operator.CommandResult;
@@ -109,6 +110,16 @@ final class ProblemFixture implements AutoCloseable {
   Problem enqueueAfterARotation() {
     WorkStore.of(database.owner()).rotateEpoch("dora", "restored");
     return thrownBy(() -> queue().enqueueAndCommit(SEND.request("c", "a note")));
+  }
+
+  Problem enqueueWithoutKeys() {
+    WorkStore.of(database.owner()).encrypt(new Keys().original());
+    return thrownBy(() -> queue().enqueueAndCommit(SEND.request("c", "a note")));
+  }
+
+  Problem encryptWithAnotherDigestKey() {
+    WorkStore.of(database.owner()).encrypt(new Keys().original());
+    return thrownBy(() -> WorkStore.of(database.owner()).encrypt(new Keys().original()));
   }
 
   Problem enqueueInAnotherStore() {

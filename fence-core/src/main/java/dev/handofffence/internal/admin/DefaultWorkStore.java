@@ -1,5 +1,6 @@
 package dev.handofffence.internal.admin;
 
+import dev.handofffence.Encryption;
 import dev.handofffence.generated.tables.records.StoreRecord;
 import dev.handofffence.store.DatabaseRoles;
 import dev.handofffence.store.RetentionPolicy;
@@ -78,6 +79,11 @@ public final class DefaultWorkStore implements WorkStore {
   @Override
   public void useSentinel(boolean enabled) {
     FailoverDetection.configure(dataSource, ReplicationSql.SET_SENTINEL, enabled);
+  }
+
+  @Override
+  public long encrypt(Encryption keys) {
+    return StoreEncryption.encrypt(dataSource, Objects.requireNonNull(keys, "keys"));
   }
 
   @Override

@@ -1,6 +1,7 @@
 package dev.handofffence.internal.codec;
 
 import dev.handofffence.PayloadCodec;
+import dev.handofffence.internal.validation.Arguments;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.MalformedInputException;
 import java.nio.charset.StandardCharsets;
@@ -63,6 +64,23 @@ public final class PayloadCodecs {
     throw new IllegalStateException(
         "JSON payloads require Jackson. Add tools.jackson.core:jackson-databind or"
             + " com.fasterxml.jackson.core:jackson-databind, or supply a custom PayloadCodec.");
+  }
+
+  /**
+   * Encodes a payload twice, and rejects it if the results differ. A request that is repeated after
+   * a failover would otherwise get another provider key.
+   */
+  public static <T> byte[] encodeDeterministically(PayloadCodec<T> codec, T value)
+      throws Exception {
+    byte[] bytes = codec.encode(value);
+    PayloadCodec<T> unverified =
+        codec instanceof VerifyingCodec<T> verifying ? verifying.json() : codec;
+    if (!(codec instanceof SimpleCodec) && !Arrays.equals(bytes, unverified.encode(value))) {
+      throw Arguments.invalid(
+          "the payload codec must be deterministic, but encoded one value in two ways. To encrypt"
+              + " payloads, use WorkQueue.Builder.encryption() instead of a codec or serializer");
+    }
+    return bytes;
   }
 
   private static boolean isPresent(String className) {

@@ -23,6 +23,10 @@ final class VerifyingCodec<T> implements PayloadCodec<T> {
     this.fields = new PayloadFields(json::makeAccessible);
   }
 
+  JsonCodec<T> json() {
+    return json;
+  }
+
   @Override
   public String format() {
     return json.format();

@@ -11,7 +11,6 @@ import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.WorkFilter;
 import java.time.Instant;
-import java.util.HexFormat;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
@@ -62,7 +61,7 @@ public record CommandSpec(
     boolean namesOperation = evidence.isApplied() || source == Fact.Source.OPERATOR;
     String reference = evidence.reference().filter(each -> namesOperation).orElse(null);
     Fact fact = Report.fact(source, reference, evidence, result);
-    String resultHex = result == null ? "none" : HexFormat.of().formatHex(result.bytes());
+    String resultHex = result == null ? "none" : result.digest();
     return new CommandSpec(
         source == Fact.Source.OPERATOR ? "resolve" : "reconcile",
         new Cause.Resolved(fact),

@@ -23,9 +23,10 @@ import dev.handofffence.internal.sql.PlannerSql;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.store.StoreCipher;
+import dev.handofffence.internal.store.StoreCipher.Content;
 import dev.handofffence.internal.store.StoreSql;
 import dev.handofffence.operator.WorkConflict;
-import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.UUID;
 import org.jooq.CommonTableExpression;
@@ -116,7 +117,7 @@ public final class ConflictSql {
         with(deleted, CommandSql.insertHistory(deleted, NOW, kind)).select(kind).from(deleted));
   }
 
-  public static WorkConflict read(Row row) {
+  public static WorkConflict read(Row row, StoreCipher cipher) {
     return new WorkConflict(
         WorkViewSql.view(row),
         row.get(CONFLICT.ENTRY),
@@ -125,6 +126,6 @@ public final class ConflictSql {
         row.get(OUTCOME.SOURCE),
         Optional.ofNullable(row.get(OUTCOME.REFERENCE)),
         Optional.ofNullable(row.get(OUTCOME.RESULT))
-            .map(bytes -> new String(bytes, StandardCharsets.UTF_8)));
+            .map(bytes -> cipher.display(Content.RESULT, bytes)));
   }
 }

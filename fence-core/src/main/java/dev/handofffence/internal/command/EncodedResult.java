@@ -5,8 +5,12 @@ import dev.handofffence.FenceException;
 import dev.handofffence.PayloadCodec;
 import dev.handofffence.Problem;
 import dev.handofffence.internal.codec.PayloadCodecs;
+import dev.handofffence.internal.store.CanonicalDigest;
+import dev.handofffence.internal.store.StoreCipher;
+import dev.handofffence.internal.store.StoreCipher.Content;
 import dev.handofffence.internal.validation.Arguments;
 import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
 import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -22,10 +26,16 @@ public final class EncodedResult {
   private static final String JSON = "json";
 
   private final byte[] bytes;
+  private final byte[] digest;
   private final Predicate<String> isCompatible;
 
   private EncodedResult(byte[] bytes, Predicate<String> isCompatible) {
+    this(bytes, new CanonicalDigest("handoff-fence-evidence-1").bytes(bytes).sum(), isCompatible);
+  }
+
+  private EncodedResult(byte[] bytes, byte[] digest, Predicate<String> isCompatible) {
     this.bytes = bytes;
+    this.digest = digest;
     this.isCompatible = isCompatible;
   }
 
@@ -72,6 +82,21 @@ public final class EncodedResult {
     } catch (Exception e) {
       throw new FenceException(Problem.INVALID_REQUEST, "the result cannot be encoded", e);
     }
+  }
+
+  /** Returns a result in stored form. The store must have been checked. */
+  public static @Nullable EncodedResult sealed(@Nullable EncodedResult result, StoreCipher cipher) {
+    return result == null
+        ? null
+        : new EncodedResult(
+            cipher.seal(Content.RESULT, result.bytes),
+            cipher.sealDigest(result.digest),
+            result.isCompatible);
+  }
+
+  /** Returns a value that is the same for equal results, even if they are encrypted. */
+  String digest() {
+    return HexFormat.of().formatHex(digest);
   }
 
   /** Returns the encoded result without copying it. */

@@ -10,6 +10,8 @@ import dev.handofffence.internal.lifecycle.Change;
 import dev.handofffence.internal.lifecycle.Fact;
 import dev.handofffence.internal.lifecycle.Job;
 import dev.handofffence.internal.lifecycle.Jobs;
+import dev.handofffence.internal.store.StoreCipher;
+import dev.handofffence.internal.store.StoreCipher.Content;
 import dev.handofffence.internal.validation.Arguments;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -39,6 +41,14 @@ public record Report(Fact fact, String resultFormat) {
     return new Report(
         fact(Fact.Source.APPLICATION, reference, evidence, result),
         contract.resultCodec().format());
+  }
+
+  /** Returns the report with its result in stored form. The store must have been checked. */
+  public Report sealed(StoreCipher cipher) {
+    byte[] result = fact.result();
+    return result == null
+        ? this
+        : new Report(fact.withResult(cipher.seal(Content.RESULT, result)), resultFormat);
   }
 
   /** Converts evidence other than {@link Evidence#unknown}. */

@@ -9,6 +9,8 @@ import dev.handofffence.internal.claim.ClaimedWork;
 import dev.handofffence.internal.claim.ContractRow;
 import dev.handofffence.internal.claim.RecordedOutcomes.ClaimedEvent;
 import dev.handofffence.internal.log.JobEvent;
+import dev.handofffence.internal.store.StoreCipher;
+import dev.handofffence.internal.store.StoreCipher.Content;
 import dev.handofffence.internal.store.StoredWork;
 import dev.handofffence.internal.store.WorkReader;
 import java.util.Optional;
@@ -53,7 +55,7 @@ public record CompletionEvent(
 
   /** Creates the event of a job whose first claim has just succeeded, without reading the job. */
   public static CompletionEvent ofSuccess(
-      AttemptOutcome outcome, ContractRow row, ClaimedEvent claimed) {
+      AttemptOutcome outcome, ContractRow row, ClaimedEvent claimed, StoreCipher cipher) {
     ClaimedWork work = outcome.work();
     byte[] result = outcome.result();
     Snapshot job =
@@ -67,10 +69,13 @@ public record CompletionEvent(
                 work.key(),
                 () ->
                     WorkReader.payload(
-                        contract, row.version(), row.payloadFormat(), work.payload()),
+                        contract,
+                        row.version(),
+                        row.payloadFormat(),
+                        cipher.open(Content.PAYLOAD, work.payload())),
                 WorkState.SUCCEEDED,
                 Effect.YES,
-                () -> WorkReader.result(contract, row.resultFormat(), result),
+                () -> WorkReader.result(contract, row.resultFormat(), result, cipher),
                 /* code= */ Optional.empty(),
                 work.claim().attempt(),
                 /* dueAt= */ Optional.empty(),

@@ -55,15 +55,8 @@ final class DiagnosisSql {
 
   static final Field<UUID> EXISTING_ID = column(EXISTING, WORK.WORK_ID).as("existing_id");
 
-  /**
-   * Whether the existing job has the same payload as the request. An erased job has an empty
-   * fingerprint and counts as a duplicate of any payload.
-   */
-  static final Field<Boolean> IS_DUPLICATE =
-      field(
-              column(EXISTING, WORK.FINGERPRINT)
-                  .in(RequestTable.FINGERPRINT.field(), inline(new byte[0])))
-          .as("is_duplicate");
+  static final Field<byte[]> FINGERPRINT =
+      column(EXISTING, WORK.FINGERPRINT).as("existing_fingerprint");
 
   /**
    * The existing job's state, computed as in the {@code work_state} view. Using the view would read
@@ -90,7 +83,7 @@ final class DiagnosisSql {
   static final Statement QUERY =
       Statement.ofRows(
           select(RequestTable.WORK_ID.field(), IS_DISABLED, SCOPE_COLLIDES)
-              .select(EXISTING_ID, IS_DUPLICATE, STATE, DEADLINE_PASSED)
+              .select(EXISTING_ID, FINGERPRINT, STATE, DEADLINE_PASSED)
               .from(RequestTable.IDENTITIES.table())
               .leftJoin(lateral(EXISTING))
               .on(noCondition()));

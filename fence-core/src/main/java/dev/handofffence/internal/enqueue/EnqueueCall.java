@@ -3,6 +3,7 @@ package dev.handofffence.internal.enqueue;
 import dev.handofffence.OperationResult;
 import dev.handofffence.Problem;
 import dev.handofffence.WorkState;
+import dev.handofffence.generated.tables.records.StoreRecord;
 import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.SqlFailure;
@@ -15,7 +16,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,8 +29,9 @@ final class EnqueueCall {
 
   /**
    * The maximum number of times that the insert is tried. The second try also creates missing scope
-   * and contract rows. A third is needed if an existing job with the same key prevented the insert,
-   * but retention has deleted that job since.
+   * and contract rows, and encrypts the jobs if encryption was just turned on. A third is needed if
+   * an existing job with the same key prevented the insert, but retention has deleted that job
+   * since.
    */
   private static final int MAX_ROUNDS = 3;
 
@@ -46,11 +50,18 @@ final class EnqueueCall {
 
   /** Returns each request's result, keyed by {@link NewWork#id}. */
   Map<UUID, OperationResult<Enqueued>> run(Connection connection) throws SQLException {
+    store.cipher().problem().ifPresent(this::rejectAll);
+    removeResolved();
     try {
       for (int round = 0; round < MAX_ROUNDS && !remaining.isEmpty(); round++) {
         // A job that had to wait for its contract row would fall behind later ones with its key.
         boolean firstUse = round > 0 || remaining.stream().filter(NewWork::isOrdered).count() > 1;
-        sql.insert(connection, store, remaining, firstUse).forEach(this::succeed);
+        sql.insert(
+                connection,
+                store,
+                remaining.stream().map(job -> job.sealed(store)).toList(),
+                firstUse)
+            .forEach(this::succeed);
         removeResolved();
         if (!remaining.isEmpty()) {
           resolve(sql.diagnose(connection, store, remaining));
@@ -71,9 +82,13 @@ final class EnqueueCall {
    * problem is reported if several apply.
    */
   private void resolve(Results diagnosis) {
-    StoreCheck.problem(StoreSql.store(diagnosis.of(StoreSql.READ)), store)
+    StoreRecord actual = StoreSql.store(diagnosis.of(StoreSql.READ));
+    Map<UUID, NewWork> jobs = remaining.stream().collect(Collectors.toMap(NewWork::id, job -> job));
+    StoreCheck.problem(actual, store)
+        .or(() -> store.cipher().problem(Objects.requireNonNull(actual).getDigestKeyId()))
         .ifPresentOrElse(
-            this::rejectAll, () -> diagnosis.of(DiagnosisSql.QUERY).forEach(this::resolve));
+            this::rejectAll,
+            () -> diagnosis.of(DiagnosisSql.QUERY).forEach(row -> resolve(row, jobs)));
     removeResolved();
   }
 
@@ -81,7 +96,7 @@ final class EnqueueCall {
    * Records the result of one request. If the row shows no reason why the insert was skipped, the
    * request gets no result yet, and {@link #run} retries the insert.
    */
-  private void resolve(Row request) {
+  private void resolve(Row request, Map<UUID, NewWork> jobs) {
     UUID id = request.get(RequestTable.WORK_ID.field());
     UUID existingId = request.get(DiagnosisSql.EXISTING_ID);
     if (id.equals(existingId)) {
@@ -93,7 +108,7 @@ final class EnqueueCall {
       reject(id, Problem.SCOPE_DISABLED);
     } else if (existingId != null && request.get(DiagnosisSql.STATE) == null) {
       reject(id, Problem.SCHEMA_INCONSISTENT);
-    } else if (isTrue(request.get(DiagnosisSql.IS_DUPLICATE))) {
+    } else if (existingId != null && isDuplicate(request, Objects.requireNonNull(jobs.get(id)))) {
       WorkState state = WorkState.valueOf(request.get(DiagnosisSql.STATE).toUpperCase(Locale.ROOT));
       results.put(id, OperationResult.success(new Enqueued(existingId, true, state)));
     } else if (existingId != null) {
@@ -109,6 +124,12 @@ final class EnqueueCall {
    */
   private static boolean isTrue(@Nullable Boolean value) {
     return Boolean.TRUE.equals(value);
+  }
+
+  /** An erased job has an empty fingerprint, and is a duplicate of any payload. */
+  private boolean isDuplicate(Row request, NewWork job) {
+    byte[] existing = request.get(DiagnosisSql.FINGERPRINT);
+    return existing.length == 0 || store.cipher().matches(existing, job.fingerprint());
   }
 
   private void succeed(UUID id) {

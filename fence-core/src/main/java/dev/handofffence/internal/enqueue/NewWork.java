@@ -2,7 +2,13 @@ package dev.handofffence.internal.enqueue;
 
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkRequest;
+import dev.handofffence.internal.store.ProviderKey;
+import dev.handofffence.internal.store.StoreCipher;
+import dev.handofffence.internal.store.StoreCipher.Content;
+import dev.handofffence.internal.store.StoreIdentity;
+import java.util.Arrays;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /** An encoded request, with the ID that the job will have if it is inserted. */
 @SuppressWarnings("ArrayRecordComponent") // The arrays are never modified or compared.
@@ -14,7 +20,8 @@ public record NewWork(
     long scopeKey,
     ContractSettings settings,
     byte[] payload,
-    byte[] fingerprint) {
+    byte[] fingerprint,
+    byte @Nullable [] description) {
 
   public WorkContract<?, ?> contract() {
     return request.contract();
@@ -25,7 +32,33 @@ public record NewWork(
   }
 
   NewWork withProviderKey(UUID key) {
-    return new NewWork(scope, request, id, key, scopeKey, settings, payload, fingerprint);
+    return new NewWork(
+        scope, request, id, key, scopeKey, settings, payload, fingerprint, description);
+  }
+
+  /**
+   * Returns the job as it is stored. A provider key that depends on the fingerprint follows the
+   * stored one, so that it cannot be used to guess an encrypted payload.
+   */
+  public NewWork sealed(StoreIdentity store) {
+    StoreCipher cipher = store.cipher();
+    byte[] stored = cipher.sealDigest(fingerprint);
+    boolean needsKey =
+        !Arrays.equals(stored, fingerprint) && providerKey.equals(providerKey(store, fingerprint));
+    return new NewWork(
+        scope,
+        request,
+        id,
+        needsKey ? providerKey(store, stored) : providerKey,
+        scopeKey,
+        settings,
+        cipher.seal(Content.PAYLOAD, payload),
+        stored,
+        description == null ? null : cipher.seal(Content.DESCRIPTION, description));
+  }
+
+  private UUID providerKey(StoreIdentity store, byte[] digest) {
+    return ProviderKey.of(store.storeId(), scope, contract().name(), request.key(), digest);
   }
 
   /** Omits the scope, which may identify a customer. */

@@ -5,11 +5,13 @@ import dev.handofffence.Problem;
 import dev.handofffence.RetryPolicy;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkRequest;
+import dev.handofffence.internal.codec.PayloadCodecs;
 import dev.handofffence.internal.store.Fingerprint;
 import dev.handofffence.internal.store.ProviderKey;
 import dev.handofffence.internal.store.ScopeKey;
 import dev.handofffence.internal.store.TimeOrderedIds;
 import dev.handofffence.internal.validation.Arguments;
+import java.nio.charset.StandardCharsets;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.UUID;
@@ -52,7 +54,15 @@ final class RequestEncoder {
     byte[] fingerprint = Fingerprint.of(contract.name(), contract.payloadCodec().format(), payload);
     UUID providerKey = ProviderKey.of(storeId, scope, contract.name(), request.key(), fingerprint);
     return new NewWork(
-        scope, request, ids.next(), providerKey, scopeKey, settings(request), payload, fingerprint);
+        scope,
+        request,
+        ids.next(),
+        providerKey,
+        scopeKey,
+        settings(request),
+        payload,
+        fingerprint,
+        request.description().map(text -> text.getBytes(StandardCharsets.UTF_8)).orElse(null));
   }
 
   @SuppressWarnings("ReferenceEquality") // an equal but distinct object is only a cache miss
@@ -69,7 +79,8 @@ final class RequestEncoder {
 
   private static <P> byte[] payload(WorkRequest<P, ?> request) {
     try {
-      return request.contract().payloadCodec().encode(request.payload());
+      return PayloadCodecs.encodeDeterministically(
+          request.contract().payloadCodec(), request.payload());
     } catch (FenceException e) {
       throw e;
     } catch (Exception e) {

@@ -8,7 +8,6 @@ import static dev.handofffence.generated.Tables.WORK;
 import dev.handofffence.WorkRequest;
 import dev.handofffence.internal.sql.ArrayColumn;
 import dev.handofffence.internal.sql.ArrayTable;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -64,7 +63,7 @@ final class RequestTable {
   static final ArrayColumn<NewWork, String> ORDERING_KEY =
       column(WORK.ORDERING_KEY, job -> job.request().orderingKey().orElse(null));
   static final ArrayColumn<NewWork, byte[]> DESCRIPTION =
-      column(WORK.DESCRIPTION, job -> description(job.request()));
+      column(WORK.DESCRIPTION, NewWork::description);
 
   static final ArrayColumn<NewWork, String> SCOPE_ID = column(SCOPE.SCOPE_ID, NewWork::scope);
   static final ArrayColumn<NewWork, String> CONTRACT_NAME =
@@ -94,8 +93,7 @@ final class RequestTable {
   /** The columns that {@link DiagnosisSql} needs to find out why a job was not inserted. */
   static final ArrayTable<NewWork> IDENTITIES =
       new ArrayTable<>(
-          List.of(
-              WORK_ID, SCOPE_KEY, SCOPE_ID, CONTRACT_NAME, IDEMPOTENCY_KEY, FINGERPRINT, DEADLINE));
+          List.of(WORK_ID, SCOPE_KEY, SCOPE_ID, CONTRACT_NAME, IDEMPOTENCY_KEY, DEADLINE));
 
   private RequestTable() {}
 
@@ -119,10 +117,6 @@ final class RequestTable {
     return request.priority() == WorkRequest.DEFAULT_PRIORITY
         ? null
         : MAX_PRIORITY - request.priority();
-  }
-
-  private static byte @Nullable [] description(WorkRequest<?, ?> request) {
-    return request.description().map(text -> text.getBytes(StandardCharsets.UTF_8)).orElse(null);
   }
 
   private static @Nullable Instant deadline(WorkRequest<?, ?> request) {

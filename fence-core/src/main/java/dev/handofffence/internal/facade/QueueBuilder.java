@@ -1,5 +1,6 @@
 package dev.handofffence.internal.facade;
 
+import dev.handofffence.Encryption;
 import dev.handofffence.ErrorRedactor;
 import dev.handofffence.TransactionRunner;
 import dev.handofffence.WorkListener;
@@ -13,6 +14,7 @@ import dev.handofffence.internal.handoff.FenceSettings;
 import dev.handofffence.internal.handoff.HandoffTimeouts;
 import dev.handofffence.internal.jdbc.DefaultTransactionRunner;
 import dev.handofffence.internal.store.ActiveStore;
+import dev.handofffence.internal.store.StoreCipher;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.internal.validation.Arguments;
 import java.time.Duration;
@@ -36,6 +38,7 @@ public final class QueueBuilder implements WorkQueue.Builder {
   private int maxPayloadBytes = MEBIBYTE;
   private final List<WorkListener> listeners = new ArrayList<>();
   private ErrorRedactor redactor = Throwable::getMessage;
+  private @Nullable Encryption encryption;
   private @Nullable UUID storeId;
   private @Nullable UUID epoch;
   private @Nullable Duration lockTimeout;
@@ -50,6 +53,12 @@ public final class QueueBuilder implements WorkQueue.Builder {
   @Override
   public WorkQueue.Builder errorRedactor(ErrorRedactor redactor) {
     this.redactor = Objects.requireNonNull(redactor, "redactor");
+    return this;
+  }
+
+  @Override
+  public QueueBuilder encryption(Encryption keys) {
+    this.encryption = Objects.requireNonNull(keys, "keys");
     return this;
   }
 
@@ -114,10 +123,11 @@ public final class QueueBuilder implements WorkQueue.Builder {
   @Override
   public StoreQueue build() {
     HandoffTimeouts timeouts = new HandoffTimeouts(lockTimeout, statementTimeout, idleTimeout);
+    StoreCipher cipher = new StoreCipher(encryption);
     StoreIdentity store =
         storeId != null && epoch != null
-            ? new StoreIdentity(storeId, epoch)
-            : ActiveStore.find(database, storeId, epoch);
+            ? new StoreIdentity(storeId, epoch, cipher)
+            : ActiveStore.find(database, storeId, epoch, cipher);
     Duration maxBatchWait = EnqueueBatcher.supports(database) ? EnqueueBatcher.MAX_WAIT : null;
     return new StoreQueue(
         new QueueContext(

@@ -2,6 +2,7 @@ package dev.handofffence.internal.facade;
 
 import static dev.handofffence.internal.query.OperatorSql.WORK_ID;
 
+import dev.handofffence.Encryption;
 import dev.handofffence.Evidence;
 import dev.handofffence.internal.command.BulkCommand;
 import dev.handofffence.internal.command.Command;
@@ -37,6 +38,7 @@ import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.Identifiers;
 import dev.handofffence.internal.store.LookupSql;
+import dev.handofffence.internal.store.StoreCipher;
 import dev.handofffence.internal.validation.Arguments;
 import dev.handofffence.operator.AuditEntry;
 import dev.handofffence.operator.AuditInfo;
@@ -71,6 +73,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 
 /** Implements {@link WorkOperator}. Each call uses the epoch that is active at that time. */
 public final class StoreOperator implements WorkOperator {
@@ -80,21 +83,34 @@ public final class StoreOperator implements WorkOperator {
   private final OperatorContext context;
 
   public StoreOperator(DataSource dataSource) {
-    this(Objects.requireNonNull(dataSource, "dataSource"), false, progress -> {});
+    this(Objects.requireNonNull(dataSource, "dataSource"), false, progress -> {}, null);
   }
 
-  private StoreOperator(DataSource dataSource, boolean dryRun, Consumer<CommandResult> listener) {
-    this.context = new OperatorContext(dataSource, dryRun, listener);
+  private StoreOperator(
+      DataSource dataSource,
+      boolean dryRun,
+      Consumer<CommandResult> listener,
+      @Nullable Encryption keys) {
+    this.context = new OperatorContext(dataSource, dryRun, listener, keys);
   }
 
   @Override
   public WorkOperator dryRun() {
-    return new StoreOperator(context.dataSource(), true, context.listener());
+    return new StoreOperator(context.dataSource(), true, context.listener(), context.keys());
+  }
+
+  @Override
+  public WorkOperator encryption(Encryption keys) {
+    return new StoreOperator(
+        context.dataSource(),
+        context.dryRun(),
+        context.listener(),
+        Objects.requireNonNull(keys, "keys"));
   }
 
   @Override
   public WorkOperator onProgress(Consumer<CommandResult> listener) {
-    return new StoreOperator(context.dataSource(), context.dryRun(), listener);
+    return new StoreOperator(context.dataSource(), context.dryRun(), listener, context.keys());
   }
 
   @Override
@@ -179,14 +195,15 @@ public final class StoreOperator implements WorkOperator {
 
   @Override
   public Map<UUID, String> descriptions(List<WorkView> jobs) {
-    return DescriptionSql.descriptions(jobs);
+    return DescriptionSql.descriptions(context, jobs);
   }
 
   @Override
   public List<WorkError> errors(WorkView work) {
     Rows errors =
         context.query(OperatorSql.USE_SCOPE, WorkDetailsSql.ERRORS, OperatorSql.binds(work));
-    return errors.map(WorkDetailsSql::error);
+    StoreCipher cipher = context.cipher();
+    return errors.map(row -> WorkDetailsSql.error(row, cipher));
   }
 
   @Override
@@ -213,7 +230,8 @@ public final class StoreOperator implements WorkOperator {
   public List<WorkConflict> conflicts() {
     context.verifyStore();
     Rows conflicts = context.query(ConflictSql.USE_SCOPES, ConflictSql.LIST, new Binds());
-    return conflicts.map(ConflictSql::read);
+    StoreCipher cipher = context.cipher();
+    return conflicts.map(row -> ConflictSql.read(row, cipher));
   }
 
   @Override
@@ -271,6 +289,9 @@ public final class StoreOperator implements WorkOperator {
               + (evidence.isUnknown() ? "unknown()" : "notFound()"));
     }
     EncodedResult result = EncodedResult.of(evidence, this::isJson);
+    if (result != null) {
+      result = EncodedResult.sealed(result, context.verifyStore().cipher());
+    }
     return new BulkCommand(context, audit)
         .changeJobs(CommandSpec.resolve(Fact.Source.OPERATOR, filter, evidence, result));
   }

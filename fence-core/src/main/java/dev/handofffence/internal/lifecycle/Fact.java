@@ -91,8 +91,12 @@ public record Fact(
   }
 
   Fact withoutResult() {
+    return withResult(null);
+  }
+
+  public Fact withResult(byte @Nullable [] stored) {
     return new Fact(
-        kind, source, generation, revision, reference, code, null, declaration, failover);
+        kind, source, generation, revision, reference, code, stored, declaration, failover);
   }
 
   boolean is(Kind expected) {

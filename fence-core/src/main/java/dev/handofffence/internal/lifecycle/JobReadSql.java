@@ -16,7 +16,6 @@ import static dev.handofffence.generated.Tables.WORKER;
 import static dev.handofffence.internal.sql.Columns.column;
 import static dev.handofffence.internal.sql.Columns.sameColumn;
 import static dev.handofffence.internal.sql.Conditions.isTrue;
-import static java.util.Objects.requireNonNull;
 import static org.jooq.impl.DSL.any;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
@@ -255,7 +254,10 @@ final class JobReadSql {
     Map<UUID, Job> jobs = new LinkedHashMap<>();
     for (Row work : results.of(WORK_ROWS)) {
       UUID id = work.get(ID);
-      Row contract = requireNonNull(contracts.get(work.get(CONTRACT_KEY)));
+      Row contract = contracts.get(work.get(CONTRACT_KEY));
+      if (contract == null) {
+        continue; // a partial copy of the store
+      }
       List<Row> ownPermits = permits.getOrDefault(id, List.of());
       Job.Facts facts =
           JobDecoder.facts(

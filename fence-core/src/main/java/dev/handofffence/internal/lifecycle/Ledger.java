@@ -23,9 +23,9 @@ import static java.util.Objects.requireNonNullElse;
 import dev.handofffence.Effect;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.internal.lifecycle.Fact.Source;
+import dev.handofffence.internal.store.Envelope;
 import dev.handofffence.operator.PermitState;
 import dev.handofffence.operator.WorkConflict;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -664,11 +664,8 @@ final class Ledger {
     if (allRequestsAre(ProviderSafety.PROVIDER_KEYED)) {
       // The provider answers every request with the same operation, and thus the same result.
       long results =
-          unnamed.stream()
-              .filter(fact -> fact.result() != null)
-              .map(fact -> ByteBuffer.wrap(fact.result()))
-              .distinct()
-              .count();
+          Envelope.countDistinct(
+              unnamed.stream().map(Fact::result).filter(Objects::nonNull).toList());
       return Math.max(countOperations(named.stream()), results);
     }
     long unlinked = countOperations(named.stream().filter(fact -> !isLinked(fact)));

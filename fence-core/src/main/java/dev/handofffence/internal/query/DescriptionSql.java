@@ -5,8 +5,10 @@ import static org.jooq.impl.DSL.select;
 
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.store.StoreCipher;
+import dev.handofffence.internal.store.StoreCipher.Content;
 import dev.handofffence.operator.WorkView;
-import java.nio.charset.StandardCharsets;
+import java.nio.ByteBuffer;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
@@ -24,7 +26,8 @@ public final class DescriptionSql {
   private DescriptionSql() {}
 
   /** Returns the descriptions by job ID, and omits the jobs that have none. */
-  public static Map<UUID, String> descriptions(List<WorkView> jobs) {
+  public static Map<UUID, String> descriptions(OperatorContext context, List<WorkView> jobs) {
+    StoreCipher cipher = context.cipher();
     Map<UUID, String> descriptions = new HashMap<>();
     for (WorkView job : jobs) {
       if (job instanceof WorkSnapshot snapshot) {
@@ -33,11 +36,16 @@ public final class DescriptionSql {
             .ifPresent(
                 stored ->
                     descriptions.put(
-                        job.workId(),
-                        StandardCharsets.UTF_8.decode(stored.duplicate()).toString()));
+                        job.workId(), cipher.display(Content.DESCRIPTION, bytes(stored))));
       }
     }
     return Map.copyOf(descriptions);
+  }
+
+  private static byte[] bytes(ByteBuffer stored) {
+    byte[] bytes = new byte[stored.remaining()];
+    stored.duplicate().get(bytes);
+    return bytes;
   }
 
   /** Returns the labels of a job, sorted by name. */

@@ -4,6 +4,7 @@ import static dev.handofffence.internal.query.OperatorSql.BATCH_SCOPE_KEYS;
 import static dev.handofffence.internal.query.OperatorSql.ROW_LIMIT;
 import static dev.handofffence.internal.query.OperatorSql.SCOPE_ID;
 
+import dev.handofffence.Encryption;
 import dev.handofffence.internal.jdbc.AutocommitConnection;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Results;
@@ -14,6 +15,7 @@ import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.ActiveStore;
 import dev.handofffence.internal.store.ScopeKey;
+import dev.handofffence.internal.store.StoreCipher;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
@@ -26,6 +28,7 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The settings and database access that all operator calls share.
@@ -33,7 +36,10 @@ import javax.sql.DataSource;
  * @param listener receives the running total after each batch of a bulk command
  */
 public record OperatorContext(
-    DataSource dataSource, boolean dryRun, Consumer<CommandResult> listener) {
+    DataSource dataSource,
+    boolean dryRun,
+    Consumer<CommandResult> listener,
+    @Nullable Encryption keys) {
 
   /** The maximum size of a list or a page. */
   public static final int MAX_ROWS = 1_000;
@@ -46,7 +52,12 @@ public record OperatorContext(
 
   /** Returns the store identity, or throws if the schema is incompatible. */
   public StoreIdentity verifyStore() {
-    return ActiveStore.find(dataSource, null, null);
+    return ActiveStore.find(dataSource, null, null, cipher());
+  }
+
+  /** Returns a cipher for reading. To write, use that of {@link #verifyStore}. */
+  public StoreCipher cipher() {
+    return new StoreCipher(keys);
   }
 
   /** Fills in the default actor and command ID. */

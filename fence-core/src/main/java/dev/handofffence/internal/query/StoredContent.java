@@ -6,6 +6,8 @@ import static dev.handofffence.generated.Tables.WORK;
 import dev.handofffence.internal.sql.Headers;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.store.LookupSql;
+import dev.handofffence.internal.store.StoreCipher;
+import dev.handofffence.internal.store.StoreCipher.Content;
 import dev.handofffence.operator.WorkContent;
 import dev.handofffence.operator.WorkView;
 import java.util.List;
@@ -13,7 +15,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /** The application data of a job. */
-public record StoredContent(Row row, Optional<String> description, Map<String, String> labels)
+public record StoredContent(
+    Row row, StoreCipher cipher, Optional<String> description, Map<String, String> labels)
     implements WorkContent {
 
   /** Returns the content in a row, or empty if the job has been purged. */
@@ -21,10 +24,13 @@ public record StoredContent(Row row, Optional<String> description, Map<String, S
     if (row.get(WORK.PAYLOAD) == null) {
       return Optional.empty();
     }
-    String description = DescriptionSql.descriptions(List.of(work)).get(work.workId());
+    String description = DescriptionSql.descriptions(context, List.of(work)).get(work.workId());
     return Optional.of(
         new StoredContent(
-            row, Optional.ofNullable(description), DescriptionSql.labels(context, work)));
+            row,
+            context.cipher(),
+            Optional.ofNullable(description),
+            DescriptionSql.labels(context, work)));
   }
 
   @Override
@@ -34,7 +40,7 @@ public record StoredContent(Row row, Optional<String> description, Map<String, S
 
   @Override
   public byte[] payload() {
-    return row.get(WORK.PAYLOAD);
+    return cipher.open(Content.PAYLOAD, row.get(WORK.PAYLOAD));
   }
 
   @Override
@@ -44,7 +50,8 @@ public record StoredContent(Row row, Optional<String> description, Map<String, S
 
   @Override
   public Optional<byte[]> result() {
-    return Optional.ofNullable(row.get(LookupSql.RESULT));
+    return Optional.ofNullable(row.get(LookupSql.RESULT))
+        .map(stored -> cipher.open(Content.RESULT, stored));
   }
 
   @Override

@@ -26,6 +26,8 @@ import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.store.StoreCipher;
+import dev.handofffence.internal.store.StoreCipher.Content;
 import dev.handofffence.operator.ErrorSource;
 import dev.handofffence.operator.PermitState;
 import dev.handofffence.operator.PermitView;
@@ -131,14 +133,14 @@ public final class WorkDetailsSql {
             .orderBy(position));
   }
 
-  public static WorkError error(Row row) {
+  public static WorkError error(Row row, StoreCipher cipher) {
     return new WorkError(
         row.get(ATTEMPT_ERROR.RECORDED_AT),
         Enums.of(ErrorSource.class, row.get(ATTEMPT_ERROR.SOURCE)),
         row.get(ATTEMPT_ERROR.NUMBER),
         row.get(ATTEMPT_ERROR.EXCEPTION_CLASS),
-        row.get(ATTEMPT_ERROR.MESSAGE),
-        row.get(ATTEMPT_ERROR.STACK_TRACE));
+        cipher.display(Content.ERROR, row.get(ATTEMPT_ERROR.MESSAGE)),
+        cipher.display(Content.ERROR, row.get(ATTEMPT_ERROR.STACK_TRACE)));
   }
 
   public static WorkDetails details(WorkView work, Results results) {

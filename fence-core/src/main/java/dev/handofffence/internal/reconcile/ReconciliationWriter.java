@@ -77,7 +77,8 @@ public record ReconciliationWriter(StoreIdentity store, DataSource runtime) {
       return withLockedJob(work, (transaction, job) -> notFound(transaction, job, work, contract))
           .orElseGet(ReconciliationWriter::unchanged);
     }
-    EncodedResult encoded = EncodedResult.of(evidence, contract.resultCodec());
+    EncodedResult encoded =
+        EncodedResult.sealed(EncodedResult.of(evidence, contract.resultCodec()), store.cipher());
     String operation = evidence.reference().or(work::reference).orElse(null);
     Report report =
         new Report(

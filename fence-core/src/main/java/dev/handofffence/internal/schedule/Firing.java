@@ -19,6 +19,7 @@ import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.store.StoreCipher.Content;
 import dev.handofffence.internal.store.WorkReader;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -234,7 +235,7 @@ record Firing(
             current,
             schedule.get(SCHEDULE.CONTRACT_VERSION),
             schedule.get(SCHEDULE.PAYLOAD_FORMAT),
-            schedule.get(SCHEDULE.PAYLOAD));
+            context.store().cipher().open(Content.PAYLOAD, schedule.get(SCHEDULE.PAYLOAD)));
     WorkRequest<P, ?> request =
         current
             .request(schedule.get(SCHEDULE.NAME) + "@" + run.label(), payload)

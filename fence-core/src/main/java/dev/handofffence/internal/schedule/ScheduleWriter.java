@@ -39,7 +39,7 @@ public record ScheduleWriter(
 
   /** Stores the application's schedule, and returns the jobs of the old definition's due runs. */
   public List<NewWork> save(Schedule schedule, NewWork template) throws SQLException {
-    return store(new Definition(schedule, template, null), stored -> true)
+    return store(new Definition(schedule, template.sealed(context.store()), null), stored -> true)
         .orElseThrow(
             () ->
                 Arguments.invalid(
@@ -64,7 +64,7 @@ public record ScheduleWriter(
       }
     }
     return store(
-        new Definition(declared.schedule(), declared.template(), own),
+        new Definition(declared.schedule(), declared.template().sealed(context.store()), own),
         stored -> {
           String current = stored.get(SCHEDULE.DECLARATION);
           return own.equals(current) || (current != null && !stored.get(FiringSql.IS_HELD));

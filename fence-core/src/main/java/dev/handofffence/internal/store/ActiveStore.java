@@ -26,13 +26,13 @@ public final class ActiveStore {
    *     the store ID or epoch differs from the expected one
    */
   public static StoreIdentity find(
-      DataSource database, @Nullable UUID storeId, @Nullable UUID epoch) {
+      DataSource database, @Nullable UUID storeId, @Nullable UUID epoch, StoreCipher cipher) {
     StoreRecord row =
         AutocommitConnection.withAnyIsolation(
             database, "Reading the store identity", ActiveStore::read);
     UUID active = epoch == null ? row.getActiveEpoch() : epoch;
     StoreIdentity expected =
-        new StoreIdentity(storeId == null ? row.getStoreId() : storeId, active);
+        new StoreIdentity(storeId == null ? row.getStoreId() : storeId, active, cipher);
     StoreCheck.verify(row, expected);
     return expected;
   }

@@ -39,11 +39,13 @@ public final class ErrorSql {
   public record Entry(
       long scopeKey, UUID workId, ErrorSource source, int number, ApplicationError error) {}
 
-  private static final ArrayColumn<Entry, Long> SCOPE_KEY =
+  private record Stored(Entry entry, StoreCipher cipher) {}
+
+  private static final ArrayColumn<Stored, Long> SCOPE_KEY =
       column(ATTEMPT_ERROR.SCOPE_KEY, Entry::scopeKey);
-  private static final ArrayColumn<Entry, UUID> WORK_ID =
+  private static final ArrayColumn<Stored, UUID> WORK_ID =
       column(ATTEMPT_ERROR.WORK_ID, Entry::workId);
-  private static final ArrayTable<Entry> ENTRIES =
+  private static final ArrayTable<Stored> ENTRIES =
       new ArrayTable<>(
           List.of(
               SCOPE_KEY,
@@ -52,8 +54,8 @@ public final class ErrorSql {
               column(ATTEMPT_ERROR.NUMBER, Entry::number),
               column(ATTEMPT_ERROR.SLOT, entry -> Math.min(entry.number, MAX_ROWS)),
               column(ATTEMPT_ERROR.EXCEPTION_CLASS, entry -> entry.error.exceptionClass()),
-              column(ATTEMPT_ERROR.MESSAGE, entry -> entry.error.message()),
-              column(ATTEMPT_ERROR.STACK_TRACE, entry -> entry.error.stackTrace())));
+              text(ATTEMPT_ERROR.MESSAGE, ApplicationError::message),
+              text(ATTEMPT_ERROR.STACK_TRACE, ApplicationError::stackTrace)));
 
   private static final Script INSERT = Script.of(upsert());
 
@@ -67,7 +69,11 @@ public final class ErrorSql {
   public static RoundTrip append(RoundTrip roundTrip, StoreIdentity store, List<Entry> errors) {
     return errors.isEmpty()
         ? roundTrip
-        : roundTrip.add(INSERT, ENTRIES.bind(StoreSql.bind(new Binds(), store), errors));
+        : roundTrip.add(
+            INSERT,
+            ENTRIES.bind(
+                StoreSql.bind(new Binds(), store),
+                errors.stream().map(error -> new Stored(error, store.cipher())).toList()));
   }
 
   private static Statement upsert() {
@@ -99,7 +105,17 @@ public final class ErrorSql {
             .set(ATTEMPT_ERROR.STACK_TRACE, excluded(ATTEMPT_ERROR.STACK_TRACE)));
   }
 
-  private static <T> ArrayColumn<Entry, T> column(Field<T> column, Function<Entry, T> value) {
-    return ArrayColumn.of("error", column.getName(), column.getDataType(), value);
+  private static <T> ArrayColumn<Stored, T> column(Field<T> column, Function<Entry, T> value) {
+    return ArrayColumn.of(
+        "error", column.getName(), column.getDataType(), row -> value.apply(row.entry));
+  }
+
+  private static ArrayColumn<Stored, byte[]> text(
+      Field<byte[]> column, Function<ApplicationError, String> text) {
+    return ArrayColumn.of(
+        "error",
+        column.getName(),
+        column.getDataType(),
+        row -> row.cipher.sealError(text.apply(row.entry.error)));
   }
 }

@@ -18,10 +18,16 @@ public final class StoreCheck {
 
   private StoreCheck() {}
 
-  /** Returns the first failed check, or empty if the store is usable. */
+  /**
+   * Returns the first failed check, or empty if the store is usable. Also tells the cipher whether
+   * the store is encrypted.
+   */
   public static Optional<Problem> problem(@Nullable StoreRecord store, StoreIdentity expected) {
     if (store == null) {
       return Optional.of(Problem.SCHEMA_INCONSISTENT);
+    }
+    if (store.getStoreId().equals(expected.storeId())) {
+      expected.cipher().observe(store.getDigestKeyId());
     }
     return schemaProblem(store).or(() -> identityProblem(store, expected));
   }

@@ -10,8 +10,14 @@ import org.jspecify.annotations.Nullable;
  *
  * @param storeId the ID assigned by the first migration
  * @param epoch the epoch that must be active
+ * @param cipher the runtime's encryption keys for this store
  */
-public record StoreIdentity(UUID storeId, UUID epoch) {
+public record StoreIdentity(UUID storeId, UUID epoch, StoreCipher cipher) {
+
+  /** Creates the identity of a runtime without encryption keys. */
+  public StoreIdentity(UUID storeId, UUID epoch) {
+    this(storeId, epoch, new StoreCipher(null));
+  }
 
   public StoreIdentity {
     Objects.requireNonNull(storeId, "storeId");
@@ -23,6 +29,6 @@ public record StoreIdentity(UUID storeId, UUID epoch) {
    * process may do even if its own epoch is outdated.
    */
   public StoreIdentity inEpochOf(@Nullable StoreRecord store) {
-    return store == null ? this : new StoreIdentity(storeId, store.getActiveEpoch());
+    return store == null ? this : new StoreIdentity(storeId, store.getActiveEpoch(), cipher);
   }
 }

@@ -97,7 +97,8 @@ public final class StoreSql {
           STORE.ACTIVE_EPOCH,
           STORE.SCHEMA_VERSION,
           STORE.MIN_READER_VERSION,
-          STORE.MIN_WRITER_VERSION);
+          STORE.MIN_WRITER_VERSION,
+          STORE.DIGEST_KEY_ID);
 
   /** Reads the store's row. */
   public static final Statement READ = Statement.ofRows(select(COLUMNS).from(STORE));

@@ -15,9 +15,10 @@ import dev.handofffence.internal.lifecycle.Exit;
 import dev.handofffence.internal.log.ApplicationError;
 import dev.handofffence.internal.log.Failures;
 import dev.handofffence.internal.store.Fingerprint;
+import dev.handofffence.internal.store.StoreCipher;
+import dev.handofffence.internal.store.StoreCipher.Content;
 import dev.handofffence.internal.store.WorkReader;
 import java.lang.invoke.MethodHandles;
-import java.security.MessageDigest;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -38,6 +39,7 @@ final class Invoker {
   private final InvocationBinder binder;
   private final WorkListener listener;
   private final int maxResultBytes;
+  private final StoreCipher cipher;
 
   Invoker(WorkerConfig config) {
     this.binder =
@@ -46,6 +48,7 @@ final class Invoker {
             config.store(),
             config.queue().fences(),
             new CommitVerifier(config.runtimeDataSource(), config.store()));
+    this.cipher = config.store().cipher();
     this.listener = config.queue().listener();
     this.maxResultBytes = config.queue().maxPayloadBytes();
   }
@@ -103,16 +106,17 @@ final class Invoker {
    */
   private <P, R> @Nullable RunningWork<P, R> prepare(Attempt attempt, WorkContract<P, R> contract) {
     ContractRow row = attempt.contractRow();
-    String failureCode = "payload_undecodable";
+    String failureCode = "encryption_key_missing";
     try {
-      String mismatch = findMismatch(contract, row, attempt.work());
+      cipher.requireKeys();
+      byte[] bytes = cipher.open(Content.PAYLOAD, attempt.work().payload());
+      failureCode = "payload_undecodable";
+      String mismatch = findMismatch(contract, row, attempt.work(), bytes);
       if (mismatch != null) {
         attempt.setOutcome(Exit.UNAVAILABLE, mismatch);
         return null;
       }
-      P payload =
-          WorkReader.payload(
-              contract, row.version(), row.payloadFormat(), attempt.work().payload());
+      P payload = WorkReader.payload(contract, row.version(), row.payloadFormat(), bytes);
       failureCode = "executor_unavailable";
       var limits = new Invocation.Limits(contract.sendTimeLimit(), now -> isCurrent(attempt, now));
       Invocation invocation = binder.prepare(attempt.claim(), limits);
@@ -140,8 +144,8 @@ final class Invoker {
    * Checks that this worker's contract supports the job's stored payload and result formats, and
    * that the payload matches its fingerprint. Returns the code of the first mismatch, or null.
    */
-  private static @Nullable String findMismatch(
-      WorkContract<?, ?> contract, ContractRow row, ClaimedWork work) {
+  private @Nullable String findMismatch(
+      WorkContract<?, ?> contract, ContractRow row, ClaimedWork work, byte[] payload) {
     var codec = WorkReader.codec(contract, row.version());
     if (codec.isEmpty() || !codec.get().format().equals(row.payloadFormat())) {
       return "payload_format_unknown";
@@ -149,8 +153,8 @@ final class Invoker {
     if (hasResult(contract, row) && !contract.resultCodec().format().equals(row.resultFormat())) {
       return "result_format_unknown";
     }
-    byte[] fingerprint = Fingerprint.of(row.name(), row.payloadFormat(), work.payload());
-    return MessageDigest.isEqual(work.fingerprint(), fingerprint) ? null : "payload_hash_mismatch";
+    byte[] fingerprint = Fingerprint.of(row.name(), row.payloadFormat(), payload);
+    return cipher.matches(work.fingerprint(), fingerprint) ? null : "payload_hash_mismatch";
   }
 
   /**
@@ -225,7 +229,7 @@ final class Invoker {
     try {
       byte[] bytes = contract.resultCodec().encode(result);
       if (bytes.length <= maxResultBytes) {
-        attempt.setResult(bytes);
+        attempt.setResult(cipher.sealResult(attempt.work().providerKey(), bytes));
       } else {
         attempt.setOutcome(Exit.SUCCEEDED, "result_too_large");
         LOG.warn(

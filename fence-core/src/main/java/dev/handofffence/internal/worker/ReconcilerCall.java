@@ -14,6 +14,7 @@ import dev.handofffence.internal.log.JobEvent;
 import dev.handofffence.internal.reconcile.AmbiguousWork;
 import dev.handofffence.internal.reconcile.ReconciliationWriter;
 import dev.handofffence.internal.reconcile.Reconciliations.Due;
+import dev.handofffence.internal.store.StoreCipher.Content;
 import dev.handofffence.internal.store.StoredWork;
 import dev.handofffence.internal.store.WorkReader;
 import dev.handofffence.operator.ErrorSource;
@@ -155,7 +156,10 @@ final class ReconcilerCall<P, R> {
         work.key(),
         () ->
             WorkReader.payload(
-                contract, work.contractVersion(), work.payloadFormat(), work.payload()),
+                contract,
+                work.contractVersion(),
+                work.payloadFormat(),
+                config.store().cipher().open(Content.PAYLOAD, work.payload())),
         WorkState.SUSPENDED,
         Effect.UNKNOWN,
         Optional::empty,

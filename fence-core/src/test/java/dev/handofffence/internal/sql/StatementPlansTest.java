@@ -125,7 +125,12 @@ class StatementPlansTest {
         });
     names.forEach(
         (text, name) -> {
-          if (usesTheSchema(text) && !plans.containsKey(name) && !NOT_EXECUTED.containsKey(name)) {
+          // WorkStore.encrypt reads every job, and cannot be undone for the next run.
+          boolean isExempt = name.startsWith("EncryptionSql.");
+          if (!isExempt
+              && usesTheSchema(text)
+              && !plans.containsKey(name)
+              && !NOT_EXECUTED.containsKey(name)) {
             fail(name + ": PlanWorkload does not execute it", "");
           }
         });

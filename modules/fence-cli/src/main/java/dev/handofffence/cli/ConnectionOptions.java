@@ -1,10 +1,17 @@
 package dev.handofffence.cli;
 
+import dev.handofffence.Encryption;
+import dev.handofffence.TinkEncryption;
+import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.postgresql.PGProperty;
@@ -23,6 +30,9 @@ final class ConnectionOptions {
           "PGSSLKEY", PGProperty.SSL_KEY,
           "PGCONNECT_TIMEOUT", PGProperty.CONNECT_TIMEOUT,
           "PGOPTIONS", PGProperty.OPTIONS);
+
+  private static final String DATA_KEYS = "FENCE_DATA_KEYS";
+  private static final String DIGEST_KEY = "FENCE_DIGEST_KEY";
 
   private static final int DEFAULT_PORT = 5432;
 
@@ -61,6 +71,25 @@ final class ConnectionOptions {
 
   ConnectionOptions(Map<String, String> environment) {
     this.environment = environment;
+  }
+
+  /**
+   * Returns the keys in the files that FENCE_DATA_KEYS and FENCE_DIGEST_KEY name, if one is set.
+   */
+  Optional<Encryption> keys() {
+    return Stream.of(DATA_KEYS, DIGEST_KEY)
+            .allMatch(name -> optionOrEnvironment(null, name, "").isEmpty())
+        ? Optional.empty()
+        : Optional.of(TinkEncryption.parse(keyset(DATA_KEYS), keyset(DIGEST_KEY)));
+  }
+
+  private String keyset(String variable) {
+    try {
+      return Files.readString(Path.of(optionOrEnvironment(null, variable, "")));
+    } catch (IOException | InvalidPathException e) {
+      // The cause is omitted, because its message would show a key that was set instead of a path.
+      throw new IllegalStateException(variable + " must name a readable file with a Tink keyset.");
+    }
   }
 
   DataSource dataSource() {

@@ -75,8 +75,9 @@ final class ConsoleCommand extends StoreCommand {
     }
     ConsoleUser user =
         new ConsoleUser(actor == null ? System.getProperty("user.name") : actor, permissions);
+    FenceConsole console = FenceConsole.of(pool);
     return ConsoleServer.start(
-        FenceConsole.of(pool),
+        database.keys().map(console::encryption).orElse(console),
         new InetSocketAddress(InetAddress.getLoopbackAddress(), port),
         path,
         headers -> Optional.of(user));

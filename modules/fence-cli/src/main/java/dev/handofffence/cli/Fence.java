@@ -52,6 +52,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
       WorkerCommands.class,
       RetentionCommand.class,
       EraseCommands.class,
+      EncryptCommand.class,
       ConsoleCommand.class,
       CompletionCommand.class
     },

@@ -35,7 +35,8 @@ abstract class StoreCommand implements Callable<Integer> {
   }
 
   WorkOperator operator() {
-    return WorkOperator.of(database.dataSource());
+    WorkOperator operator = WorkOperator.of(database.dataSource());
+    return database.keys().map(operator::encryption).orElse(operator);
   }
 
   /**

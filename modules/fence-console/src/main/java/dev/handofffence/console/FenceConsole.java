@@ -1,5 +1,6 @@
 package dev.handofffence.console;
 
+import dev.handofffence.Encryption;
 import dev.handofffence.FenceException;
 import dev.handofffence.console.ConsoleUser.Permission;
 import dev.handofffence.operator.WorkOperator;
@@ -13,6 +14,7 @@ import java.util.Objects;
 import java.util.Optional;
 import javax.sql.DataSource;
 import org.jooq.exception.DataAccessException;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -39,11 +41,14 @@ public final class FenceConsole {
   private final DataSource operator;
   private final DataSource viewer;
   private final FormTokens tokens;
+  private final @Nullable Encryption keys;
 
-  private FenceConsole(DataSource operator, DataSource viewer, FormTokens tokens) {
+  private FenceConsole(
+      DataSource operator, DataSource viewer, FormTokens tokens, @Nullable Encryption keys) {
     this.operator = operator;
     this.viewer = viewer;
     this.tokens = tokens;
+    this.keys = keys;
   }
 
   /**
@@ -57,7 +62,8 @@ public final class FenceConsole {
     Objects.requireNonNull(operator, "operator");
     byte[] secret = new byte[SECRET_BYTES];
     new SecureRandom().nextBytes(secret);
-    return new FenceConsole(operator, operator, new FormTokens(secret, InstantSource.system()));
+    return new FenceConsole(
+        operator, operator, new FormTokens(secret, InstantSource.system()), null);
   }
 
   /**
@@ -68,7 +74,8 @@ public final class FenceConsole {
    * @return a copy with this data source
    */
   public FenceConsole viewer(DataSource dataSource) {
-    return new FenceConsole(operator, Objects.requireNonNull(dataSource, "dataSource"), tokens);
+    return new FenceConsole(
+        operator, Objects.requireNonNull(dataSource, "dataSource"), tokens, keys);
   }
 
   /**
@@ -84,7 +91,18 @@ public final class FenceConsole {
       throw new IllegalArgumentException(
           "secret must have at least " + SECRET_BYTES + " bytes, but had " + secret.length);
     }
-    return new FenceConsole(operator, viewer, new FormTokens(secret, InstantSource.system()));
+    return new FenceConsole(operator, viewer, new FormTokens(secret, InstantSource.system()), keys);
+  }
+
+  /**
+   * Sets the keys of an encrypted store. Without them, the console works but shows no encrypted
+   * data, and cannot record a result. Default: none.
+   *
+   * @param keys the keys that the application uses
+   * @return a copy with these keys
+   */
+  public FenceConsole encryption(Encryption keys) {
+    return new FenceConsole(operator, viewer, tokens, Objects.requireNonNull(keys, "keys"));
   }
 
   /**
@@ -163,7 +181,9 @@ public final class FenceConsole {
 
   private PageContext context(ConsoleRequest request) {
     DataSource dataSource = request.user().has(Permission.OPERATE) ? operator : viewer;
-    return new PageContext(request, WorkOperator.of(dataSource), WorkStore.of(dataSource), tokens);
+    WorkOperator jobs = WorkOperator.of(dataSource);
+    return new PageContext(
+        request, keys == null ? jobs : jobs.encryption(keys), WorkStore.of(dataSource), tokens);
   }
 
   /**

@@ -1,6 +1,7 @@
 package dev.handofffence.console;
 
 import dev.handofffence.Effect;
+import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.WorkState;
 import dev.handofffence.operator.AuditInfo;
@@ -85,7 +86,11 @@ final class WorkPage {
     """,
             stored.map(this::identity),
             message,
-            new EffectSection(details, operator.flow().waiting(work), stored).render(),
+            new EffectSection(
+                    details,
+                    operator.flow().waiting(work),
+                    stored.filter(each -> decryptionError(each).isEmpty()))
+                .render(),
             new ConflictSection(context).render(details),
             new FailingCallsPage(context).section(work),
             work.orderingKey().map(key -> ordering(work, key)),
@@ -93,7 +98,7 @@ final class WorkPage {
             Layout.section("History", timeline(details)),
             choices(work),
             Layout.section("Details", detailList(work)),
-            stored.map(WorkPage::content));
+            stored.map(each -> decryptionError(each).orElseGet(() -> content(each))));
     return context.page(status, "/work", work.contractName() + " " + work.key(), content);
   }
 
@@ -411,6 +416,18 @@ final class WorkPage {
 
   private static void add(List<Html> entries, String name, Object value) {
     entries.add(Layout.detail(name, value));
+  }
+
+  /** Explains why the payload or result cannot be shown. The rest of the page needs no key. */
+  private static Optional<Html> decryptionError(WorkContent content) {
+    try {
+      content.payload();
+      content.result();
+      return Optional.empty();
+    } catch (FenceException e) {
+      return Optional.of(
+          Layout.section("Payload", Html.of("<p>{}</p>", String.valueOf(e.getMessage()))));
+    }
   }
 
   private static Html content(WorkContent content) {

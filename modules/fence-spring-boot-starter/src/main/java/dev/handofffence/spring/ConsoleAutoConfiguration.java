@@ -1,5 +1,6 @@
 package dev.handofffence.spring;
 
+import dev.handofffence.Encryption;
 import dev.handofffence.console.ConsoleUser;
 import dev.handofffence.console.ConsoleUser.Permission;
 import dev.handofffence.console.FenceConsole;
@@ -14,6 +15,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -66,6 +68,7 @@ class ConsoleAutoConfiguration {
       FenceProperties properties,
       Database fenceDatabase,
       ConsoleUsers users,
+      ObjectProvider<Encryption> keys,
       @Value("${spring.mvc.servlet.path:/}") String mvcPath) {
     // The console adds a second servlet. If Spring MVC's servlet is not mapped to "/", Spring
     // Security 6 then cannot tell which servlet a path matcher refers to, and rejects the matcher.
@@ -82,7 +85,9 @@ class ConsoleAutoConfiguration {
           "fence.console.path is '" + settings.path() + "'.",
           "Set it to a dedicated path within the application, such as /admin/fence.");
     }
-    FenceConsole console = console(properties, fenceDatabase);
+    FenceConsole plain = console(properties, fenceDatabase);
+    FenceConsole console =
+        Optional.ofNullable(keys.getIfAvailable()).map(plain::encryption).orElse(plain);
     return new ServletRegistrationBean<>(new ConsoleServlet(console, users), path + "/*");
   }
 

@@ -1,5 +1,6 @@
 package dev.handofffence.spring;
 
+import dev.handofffence.Encryption;
 import dev.handofffence.ErrorRedactor;
 import dev.handofffence.Schedule;
 import dev.handofffence.WorkExecutor;
@@ -86,6 +87,7 @@ class FenceAutoConfiguration {
       ObjectProvider<PlatformTransactionManager> managers,
       ObjectProvider<DSLContext> jooq,
       ObjectProvider<ErrorRedactor> redactor,
+      ObjectProvider<Encryption> keys,
       ObjectProvider<WorkListener> listeners) {
     WorkQueue.Builder queue =
         WorkQueue.builder(fenceDatabase.source())
@@ -102,6 +104,7 @@ class FenceAutoConfiguration {
         .ifPresent(queue::handoffStatementTimeout);
     Optional.ofNullable(properties.handoff().idleTimeout()).ifPresent(queue::handoffIdleTimeout);
     redactor.ifAvailable(queue::errorRedactor);
+    keys.ifAvailable(queue::encryption);
     listeners.orderedStream().forEach(queue::listener);
     return ExceptionTranslation.around(WorkQueue.class, queue.build());
   }
@@ -149,12 +152,17 @@ class FenceAutoConfiguration {
   @Conditional(OperatorAccessCondition.class)
   @ConditionalOnMissingBean
   WorkOperator workOperator(
-      FenceProperties properties, Database fenceDatabase, SchemaDeployment fenceSchemaDeployment) {
+      FenceProperties properties,
+      Database fenceDatabase,
+      SchemaDeployment fenceSchemaDeployment,
+      ObjectProvider<Encryption> keys) {
     Credentials credentials = properties.operator();
+    WorkOperator operator =
+        WorkOperator.of(
+            credentials == null ? fenceDatabase.source() : fenceDatabase.as(credentials));
     return ExceptionTranslation.around(
         WorkOperator.class,
-        WorkOperator.of(
-            credentials == null ? fenceDatabase.source() : fenceDatabase.as(credentials)));
+        Optional.ofNullable(keys.getIfAvailable()).map(operator::encryption).orElse(operator));
   }
 
   /**

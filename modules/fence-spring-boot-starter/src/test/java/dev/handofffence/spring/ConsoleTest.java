@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.springframework.security.config.Customizer.withDefaults;
 
+import dev.handofffence.Encryption;
 import dev.handofffence.WorkQueue;
 import java.io.IOException;
 import java.net.CookieManager;
@@ -197,6 +198,7 @@ class ConsoleTest {
                         properties,
                         database,
                         request -> Optional.empty(),
+                        new StaticListableBeanFactory().getBeanProvider(Encryption.class),
                         all.getOrDefault("spring.mvc.servlet.path", "/")))
         .fix();
   }

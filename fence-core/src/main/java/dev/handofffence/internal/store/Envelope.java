@@ -1,0 +1,90 @@
+package dev.handofffence.internal.store;
+
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.List;
+
+/**
+ * The stored form of a value that can be encrypted. It is persisted, so it must not change.
+ *
+ * <p>An encrypted value consists of {@link #ENCRYPTED}, the key ID (4 bytes), the length of the tag
+ * (1 byte), the tag and the ciphertext. Any other value is stored as it is, unless it starts like
+ * one of the two prefixes, which UTF-8 never does. It then follows {@link #ESCAPED}.
+ *
+ * @param tag empty, or a keyed digest by which values can be compared without a key
+ */
+@SuppressWarnings("ArrayRecordComponent") // The arrays are never modified or compared.
+public record Envelope(int keyId, byte[] tag, byte[] ciphertext) {
+
+  private static final byte[] RESERVED = {(byte) 0xFF, 'H', 'F'};
+  private static final byte[] ENCRYPTED = {(byte) 0xFF, 'H', 'F', 'E'};
+  private static final byte[] ESCAPED = {(byte) 0xFF, 'H', 'F', 'P'};
+
+  /** The length of {@link #header}. */
+  public static final int HEADER_BYTES = 8;
+
+  /** Returns how every value starts that is encrypted with a key. */
+  public static byte[] header(int keyId) {
+    return ByteBuffer.allocate(HEADER_BYTES).put(ENCRYPTED).putInt(keyId).array();
+  }
+
+  /**
+   * Returns how many of the stored values are known to differ. An encrypted value can be compared
+   * only if it has a tag, and only with other encrypted values.
+   */
+  public static long countDistinct(List<byte[]> stored) {
+    long plain =
+        stored.stream()
+            .filter(value -> !isEncrypted(value))
+            .map(ByteBuffer::wrap)
+            .distinct()
+            .count();
+    long tagged =
+        stored.stream()
+            .filter(Envelope::isEncrypted)
+            .map(value -> ByteBuffer.wrap(parse(value).tag))
+            .filter(ByteBuffer::hasRemaining)
+            .distinct()
+            .count();
+    return Math.max(plain, tagged);
+  }
+
+  static boolean isEncrypted(byte[] stored) {
+    return stored.length > HEADER_BYTES && startsWith(stored, ENCRYPTED);
+  }
+
+  /** Splits an encrypted value. A truncated one yields a ciphertext that cannot be decrypted. */
+  static Envelope parse(byte[] stored) {
+    int end = Math.min(stored.length, HEADER_BYTES + 1 + Byte.toUnsignedInt(stored[HEADER_BYTES]));
+    return new Envelope(
+        ByteBuffer.wrap(stored).getInt(ENCRYPTED.length),
+        Arrays.copyOfRange(stored, HEADER_BYTES + 1, end),
+        Arrays.copyOfRange(stored, end, stored.length));
+  }
+
+  byte[] toBytes() {
+    return ByteBuffer.allocate(HEADER_BYTES + 1 + tag.length + ciphertext.length)
+        .put(header(keyId))
+        .put((byte) tag.length)
+        .put(tag)
+        .put(ciphertext)
+        .array();
+  }
+
+  static byte[] escape(byte[] value) {
+    return startsWith(value, RESERVED)
+        ? ByteBuffer.allocate(ESCAPED.length + value.length).put(ESCAPED).put(value).array()
+        : value;
+  }
+
+  static byte[] unescape(byte[] stored) {
+    return startsWith(stored, ESCAPED)
+        ? Arrays.copyOfRange(stored, ESCAPED.length, stored.length)
+        : stored;
+  }
+
+  private static boolean startsWith(byte[] value, byte[] prefix) {
+    return value.length >= prefix.length
+        && Arrays.equals(value, 0, prefix.length, prefix, 0, prefix.length);
+  }
+}

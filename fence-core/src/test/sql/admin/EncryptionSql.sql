@@ -1,0 +1,524 @@
+-- EncryptionSql.BEGIN
+select
+  (case
+    when pg_catalog.current_setting('synchronous_commit') in (
+      'on', 'remote_apply'
+    ) then pg_catalog.current_setting('synchronous_commit')
+    else pg_catalog.set_config('synchronous_commit', 'on', true)
+  end || pg_catalog.set_config('client_min_messages', 'warning', true)),
+  pg_catalog.pg_advisory_xact_lock_shared(7521414230330205697),
+  pg_catalog.set_config('plan_cache_mode', 'force_generic_plan', true),
+  pg_catalog.set_config('enable_seqscan', 'off', true),
+  pg_catalog.set_config('enable_bitmapscan', 'off', true),
+  pg_catalog.set_config('enable_hashjoin', 'off', true),
+  pg_catalog.set_config('enable_mergejoin', 'off', true),
+  pg_catalog.set_config('enable_material', 'off', true),
+  pg_catalog.set_config('enable_memoize', 'off', true),
+  pg_catalog.set_config('max_parallel_workers_per_gather', '0', true),
+  pg_catalog.set_config('jit', 'off', true);
+
+-- EncryptionSql.BEGIN_SEARCH
+select
+  pg_catalog.set_config('plan_cache_mode', 'force_generic_plan', true),
+  pg_catalog.set_config('enable_seqscan', 'off', true),
+  pg_catalog.set_config('enable_bitmapscan', 'off', true),
+  pg_catalog.set_config('enable_hashjoin', 'off', true),
+  pg_catalog.set_config('enable_mergejoin', 'off', true),
+  pg_catalog.set_config('enable_material', 'off', true),
+  pg_catalog.set_config('enable_memoize', 'off', true),
+  pg_catalog.set_config('max_parallel_workers_per_gather', '0', true),
+  pg_catalog.set_config('jit', 'off', true);
+
+-- EncryptionSql.IS_RESTRICTED
+select true
+where (pg_catalog.row_security_active('durable.work'));
+
+-- EncryptionSql.PAGES[DESCRIPTION]
+select
+  durable.work.scope_key as found_scope,
+  cast(durable.work.work_id as text) as found_id,
+  durable.work.description as found_value
+from durable.work
+where (
+  (durable.work.scope_key, durable.work.work_id) > (
+    :after_scope,
+    cast(:after_id as uuid)
+  )
+  and (substr(durable.work.description, 1, 8) <> :header)
+)
+order by durable.work.scope_key, durable.work.work_id
+fetch next 100 rows with ties;
+
+-- EncryptionSql.PAGES[ERROR_MESSAGE]
+select
+  durable.attempt_error.scope_key as found_scope,
+  cast(durable.attempt_error.work_id as text) as found_id,
+  durable.attempt_error.message as found_value
+from durable.attempt_error
+where (
+  (durable.attempt_error.scope_key, durable.attempt_error.work_id) > (
+    :after_scope,
+    cast(:after_id as uuid)
+  )
+  and (substr(durable.attempt_error.message, 1, 8) <> :header)
+)
+order by durable.attempt_error.scope_key, durable.attempt_error.work_id
+fetch next 100 rows with ties;
+
+-- EncryptionSql.PAGES[FINGERPRINT]
+select
+  durable.work.scope_key as found_scope,
+  cast(durable.work.work_id as text) as found_id,
+  durable.work.fingerprint as found_value
+from durable.work
+where (
+  (durable.work.scope_key, durable.work.work_id) > (
+    :after_scope,
+    cast(:after_id as uuid)
+  )
+  and (octet_length(durable.work.fingerprint) = 32)
+)
+order by durable.work.scope_key, durable.work.work_id
+fetch next 100 rows with ties;
+
+-- EncryptionSql.PAGES[OUTCOME_RESULT]
+select
+  durable.outcome.scope_key as found_scope,
+  cast(durable.outcome.work_id as text) as found_id,
+  durable.outcome.result as found_value
+from durable.outcome
+where (
+  (durable.outcome.scope_key, durable.outcome.work_id) > (
+    :after_scope,
+    cast(:after_id as uuid)
+  )
+  and (substr(durable.outcome.result, 1, 8) <> :header)
+)
+order by durable.outcome.scope_key, durable.outcome.work_id
+fetch next 100 rows with ties;
+
+-- EncryptionSql.PAGES[PAYLOAD]
+select
+  durable.work.scope_key as found_scope,
+  cast(durable.work.work_id as text) as found_id,
+  durable.work.payload as found_value
+from durable.work
+where (
+  (durable.work.scope_key, durable.work.work_id) > (
+    :after_scope,
+    cast(:after_id as uuid)
+  )
+  and (substr(durable.work.payload, 1, 8) <> :header)
+)
+order by durable.work.scope_key, durable.work.work_id
+fetch next 100 rows with ties;
+
+-- EncryptionSql.PAGES[PERMIT_RESULT]
+select
+  durable.permit.scope_key as found_scope,
+  cast(durable.permit.work_id as text) as found_id,
+  durable.permit.result as found_value
+from durable.permit
+where (
+  (durable.permit.scope_key, durable.permit.work_id) > (
+    :after_scope,
+    cast(:after_id as uuid)
+  )
+  and (substr(durable.permit.result, 1, 8) <> :header)
+)
+order by durable.permit.scope_key, durable.permit.work_id
+fetch next 100 rows with ties;
+
+-- EncryptionSql.PAGES[SCHEDULE_PAYLOAD]
+select
+  durable.schedule.scope_key as found_scope,
+  cast(durable.schedule.name as text) as found_id,
+  durable.schedule.payload as found_value
+from durable.schedule
+where (
+  (durable.schedule.scope_key, durable.schedule.name) > (
+    :after_scope,
+    cast(:after_id as text)
+  )
+  and (substr(durable.schedule.payload, 1, 8) <> :header)
+)
+order by durable.schedule.scope_key, durable.schedule.name
+fetch next 100 rows with ties;
+
+-- EncryptionSql.PAGES[STACK_TRACE]
+select
+  durable.attempt_error.scope_key as found_scope,
+  cast(durable.attempt_error.work_id as text) as found_id,
+  durable.attempt_error.stack_trace as found_value
+from durable.attempt_error
+where (
+  (durable.attempt_error.scope_key, durable.attempt_error.work_id) > (
+    :after_scope,
+    cast(:after_id as uuid)
+  )
+  and (substr(durable.attempt_error.stack_trace, 1, 8) <> :header)
+)
+order by durable.attempt_error.scope_key, durable.attempt_error.work_id
+fetch next 100 rows with ties;
+
+-- EncryptionSql.PAGES[UNMATCHED_RESULT]
+select
+  durable.unmatched_outcome.scope_key as found_scope,
+  cast(durable.unmatched_outcome.id as text) as found_id,
+  durable.unmatched_outcome.result as found_value
+from durable.unmatched_outcome
+where (
+  (durable.unmatched_outcome.scope_key, durable.unmatched_outcome.id) > (
+    :after_scope,
+    cast(:after_id as uuid)
+  )
+  and (substr(durable.unmatched_outcome.result, 1, 8) <> :header)
+)
+order by durable.unmatched_outcome.scope_key, durable.unmatched_outcome.id
+fetch next 100 rows with ties;
+
+-- EncryptionSql.TURN_ON[0]
+select (case
+  when pg_catalog.current_setting('synchronous_commit') in (
+    'on', 'remote_apply'
+  ) then pg_catalog.current_setting('synchronous_commit')
+  else pg_catalog.set_config('synchronous_commit', 'on', true)
+end || pg_catalog.set_config('client_min_messages', 'warning', true));
+
+-- EncryptionSql.TURN_ON[1]
+select durable.lock_exclusively(
+  7521414230330205697,
+  (:lock_timeout_micros * interval '1 microsecond')
+);
+
+-- EncryptionSql.TURN_ON[2]
+update durable.store
+set
+  digest_key_id = :digest_key_id
+where durable.store.digest_key_id = cast(E'' as bytea);
+
+-- EncryptionSql.TURN_ON[3]: StoreSql.READ
+
+-- EncryptionSql.UPDATES[DESCRIPTION]
+update durable.work
+set
+  description = replacement.new_value
+from
+  unnest(cast(
+    :replacement_scope
+    as bigint[]
+  ), cast(
+    :replacement_id
+    as text[]
+  ), cast(
+    :replacement_old_value
+    as bytea[]
+  ), cast(
+    :replacement_new_value
+    as bytea[]
+  )) with ordinality as replacement (
+    scope,
+    id,
+    old_value,
+    new_value,
+    ordinality
+  ),
+  lateral (
+    select candidate.ctid as row_id
+    from durable.work as candidate
+    where (
+      candidate.scope_key = replacement.scope
+      and candidate.work_id = cast(replacement.id as uuid)
+      and candidate.description = replacement.old_value
+    )
+    for no key update skip locked
+  ) as locked
+where (durable.work.ctid = locked.row_id);
+
+-- EncryptionSql.UPDATES[ERROR_MESSAGE]
+update durable.attempt_error
+set
+  message = replacement.new_value
+from
+  unnest(cast(
+    :replacement_scope
+    as bigint[]
+  ), cast(
+    :replacement_id
+    as text[]
+  ), cast(
+    :replacement_old_value
+    as bytea[]
+  ), cast(
+    :replacement_new_value
+    as bytea[]
+  )) with ordinality as replacement (
+    scope,
+    id,
+    old_value,
+    new_value,
+    ordinality
+  ),
+  lateral (
+    select candidate.ctid as row_id
+    from durable.attempt_error as candidate
+    where (
+      candidate.scope_key = replacement.scope
+      and candidate.work_id = cast(replacement.id as uuid)
+      and candidate.message = replacement.old_value
+    )
+    for no key update skip locked
+  ) as locked
+where (durable.attempt_error.ctid = locked.row_id);
+
+-- EncryptionSql.UPDATES[FINGERPRINT]
+update durable.work
+set
+  fingerprint = replacement.new_value
+from
+  unnest(cast(
+    :replacement_scope
+    as bigint[]
+  ), cast(
+    :replacement_id
+    as text[]
+  ), cast(
+    :replacement_old_value
+    as bytea[]
+  ), cast(
+    :replacement_new_value
+    as bytea[]
+  )) with ordinality as replacement (
+    scope,
+    id,
+    old_value,
+    new_value,
+    ordinality
+  ),
+  lateral (
+    select candidate.ctid as row_id
+    from durable.work as candidate
+    where (
+      candidate.scope_key = replacement.scope
+      and candidate.work_id = cast(replacement.id as uuid)
+      and candidate.fingerprint = replacement.old_value
+    )
+    for no key update skip locked
+  ) as locked
+where (durable.work.ctid = locked.row_id);
+
+-- EncryptionSql.UPDATES[OUTCOME_RESULT]
+update durable.outcome
+set
+  result = replacement.new_value
+from
+  unnest(cast(
+    :replacement_scope
+    as bigint[]
+  ), cast(
+    :replacement_id
+    as text[]
+  ), cast(
+    :replacement_old_value
+    as bytea[]
+  ), cast(
+    :replacement_new_value
+    as bytea[]
+  )) with ordinality as replacement (
+    scope,
+    id,
+    old_value,
+    new_value,
+    ordinality
+  ),
+  lateral (
+    select candidate.ctid as row_id
+    from durable.outcome as candidate
+    where (
+      candidate.scope_key = replacement.scope
+      and candidate.work_id = cast(replacement.id as uuid)
+      and candidate.result = replacement.old_value
+    )
+    for no key update skip locked
+  ) as locked
+where (durable.outcome.ctid = locked.row_id);
+
+-- EncryptionSql.UPDATES[PAYLOAD]
+update durable.work
+set
+  payload = replacement.new_value
+from
+  unnest(cast(
+    :replacement_scope
+    as bigint[]
+  ), cast(
+    :replacement_id
+    as text[]
+  ), cast(
+    :replacement_old_value
+    as bytea[]
+  ), cast(
+    :replacement_new_value
+    as bytea[]
+  )) with ordinality as replacement (
+    scope,
+    id,
+    old_value,
+    new_value,
+    ordinality
+  ),
+  lateral (
+    select candidate.ctid as row_id
+    from durable.work as candidate
+    where (
+      candidate.scope_key = replacement.scope
+      and candidate.work_id = cast(replacement.id as uuid)
+      and candidate.payload = replacement.old_value
+    )
+    for no key update skip locked
+  ) as locked
+where (durable.work.ctid = locked.row_id);
+
+-- EncryptionSql.UPDATES[PERMIT_RESULT]
+update durable.permit
+set
+  result = replacement.new_value
+from
+  unnest(cast(
+    :replacement_scope
+    as bigint[]
+  ), cast(
+    :replacement_id
+    as text[]
+  ), cast(
+    :replacement_old_value
+    as bytea[]
+  ), cast(
+    :replacement_new_value
+    as bytea[]
+  )) with ordinality as replacement (
+    scope,
+    id,
+    old_value,
+    new_value,
+    ordinality
+  ),
+  lateral (
+    select candidate.ctid as row_id
+    from durable.permit as candidate
+    where (
+      candidate.scope_key = replacement.scope
+      and candidate.work_id = cast(replacement.id as uuid)
+      and candidate.result = replacement.old_value
+    )
+    for no key update skip locked
+  ) as locked
+where (durable.permit.ctid = locked.row_id);
+
+-- EncryptionSql.UPDATES[SCHEDULE_PAYLOAD]
+update durable.schedule
+set
+  payload = replacement.new_value
+from
+  unnest(cast(
+    :replacement_scope
+    as bigint[]
+  ), cast(
+    :replacement_id
+    as text[]
+  ), cast(
+    :replacement_old_value
+    as bytea[]
+  ), cast(
+    :replacement_new_value
+    as bytea[]
+  )) with ordinality as replacement (
+    scope,
+    id,
+    old_value,
+    new_value,
+    ordinality
+  ),
+  lateral (
+    select candidate.ctid as row_id
+    from durable.schedule as candidate
+    where (
+      candidate.scope_key = replacement.scope
+      and candidate.name = cast(replacement.id as text)
+      and candidate.payload = replacement.old_value
+    )
+    for no key update skip locked
+  ) as locked
+where (durable.schedule.ctid = locked.row_id);
+
+-- EncryptionSql.UPDATES[STACK_TRACE]
+update durable.attempt_error
+set
+  stack_trace = replacement.new_value
+from
+  unnest(cast(
+    :replacement_scope
+    as bigint[]
+  ), cast(
+    :replacement_id
+    as text[]
+  ), cast(
+    :replacement_old_value
+    as bytea[]
+  ), cast(
+    :replacement_new_value
+    as bytea[]
+  )) with ordinality as replacement (
+    scope,
+    id,
+    old_value,
+    new_value,
+    ordinality
+  ),
+  lateral (
+    select candidate.ctid as row_id
+    from durable.attempt_error as candidate
+    where (
+      candidate.scope_key = replacement.scope
+      and candidate.work_id = cast(replacement.id as uuid)
+      and candidate.stack_trace = replacement.old_value
+    )
+    for no key update skip locked
+  ) as locked
+where (durable.attempt_error.ctid = locked.row_id);
+
+-- EncryptionSql.UPDATES[UNMATCHED_RESULT]
+update durable.unmatched_outcome
+set
+  result = replacement.new_value
+from
+  unnest(cast(
+    :replacement_scope
+    as bigint[]
+  ), cast(
+    :replacement_id
+    as text[]
+  ), cast(
+    :replacement_old_value
+    as bytea[]
+  ), cast(
+    :replacement_new_value
+    as bytea[]
+  )) with ordinality as replacement (
+    scope,
+    id,
+    old_value,
+    new_value,
+    ordinality
+  ),
+  lateral (
+    select candidate.ctid as row_id
+    from durable.unmatched_outcome as candidate
+    where (
+      candidate.scope_key = replacement.scope
+      and candidate.id = cast(replacement.id as uuid)
+      and candidate.result = replacement.old_value
+    )
+    for no key update skip locked
+  ) as locked
+where (durable.unmatched_outcome.ctid = locked.row_id);

@@ -1,0 +1,113 @@
+package dev.handofffence.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.crypto.tink.InsecureSecretKeyAccess;
+import com.google.crypto.tink.KeysetHandle;
+import com.google.crypto.tink.Parameters;
+import com.google.crypto.tink.RegistryConfiguration;
+import com.google.crypto.tink.TinkJsonProtoKeysetFormat;
+import com.google.crypto.tink.aead.AeadConfig;
+import com.google.crypto.tink.aead.PredefinedAeadParameters;
+import com.google.crypto.tink.prf.PredefinedPrfParameters;
+import com.google.crypto.tink.prf.PrfConfig;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.TinkEncryption;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
+import dev.handofffence.WorkQueue;
+import dev.handofffence.console.ConsoleServer;
+import dev.handofffence.console.ConsoleUser;
+import dev.handofffence.console.FenceConsole;
+import dev.handofffence.testing.PostgresServer;
+import dev.handofffence.worker.Worker;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests the CLI and the console on an encrypted store, with and without its keys. */
+class EncryptCommandTest {
+
+  private static final WorkContract<String, String> CHARGE =
+      WorkContract.of("charge-card", String.class, String.class, ProviderSafety.MANUAL_RESOLUTION);
+
+  @AutoClose private final Shell shell = new Shell();
+
+  @Test
+  void encryptedData_isShownOnlyWithTheKeys(@TempDir Path directory) throws Exception {
+    AeadConfig.register();
+    PrfConfig.register();
+    Path data = keyset(directory.resolve("data.json"), PredefinedAeadParameters.AES256_GCM);
+    Path digest = keyset(directory.resolve("digest.json"), PredefinedPrfParameters.HMAC_SHA256_PRF);
+    Map<String, String> withKeys = shell.environment();
+    withKeys.putAll(
+        Map.of("FENCE_DATA_KEYS", data.toString(), "FENCE_DIGEST_KEY", digest.toString()));
+    shell.fence("init", "--single-role");
+    DataSource database = PostgresServer.shared().superuser(shell.database);
+    WorkQueue queue = WorkQueue.of(database);
+    UUID id = queue.enqueueAndCommit(CHARGE.request("order-1", "secret-payload")).workId();
+    Worker.builder(queue)
+        .register(
+            WorkDefinition.of(CHARGE).authorize((tx, work) -> true).send(work -> "secret-result"))
+        .runOnce(1, Duration.ofMinutes(5));
+
+    assertThat(shell.fence("encrypt").exit()).isEqualTo(2);
+    assertThat(Shell.run(withKeys, "encrypt").out()).containsPattern("found +3");
+    assertThat(Shell.run(withKeys, "encrypt").out()).containsPattern("found +0");
+
+    assertThat(Shell.run(withKeys, "work", "show", "order-1", "--result").out())
+        .contains("secret-result");
+    assertThat(shell.fence("work", "show", "order-1").exit()).isZero();
+    assertThat(shell.fence("work", "show", "order-1", "--result").err()).contains("DUR435");
+    FenceConsole console = FenceConsole.of(database);
+    assertThat(page(console, id))
+        .contains("Did the effect happen?", "DUR435")
+        .doesNotContain("secret-");
+    assertThat(
+            page(
+                console.encryption(
+                    TinkEncryption.parse(Files.readString(data), Files.readString(digest))),
+                id))
+        .contains("secret-payload", "secret-result");
+
+    withKeys.put("FENCE_DIGEST_KEY", Files.readString(digest));
+    assertThat(Shell.run(withKeys, "encrypt").err())
+        .contains("FENCE_DIGEST_KEY must name")
+        .doesNotContain("keyData");
+  }
+
+  private static Path keyset(Path file, Parameters type) throws Exception {
+    return Files.writeString(
+        file,
+        TinkJsonProtoKeysetFormat.serializeKeyset(
+            KeysetHandle.generateNew(type, RegistryConfiguration.get()),
+            RegistryConfiguration.get(),
+            InsecureSecretKeyAccess.get()));
+  }
+
+  private static String page(FenceConsole console, UUID job) throws Exception {
+    ConsoleUser user = new ConsoleUser("olga", Set.of(ConsoleUser.Permission.READ_PAYLOADS));
+    InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+    try (ConsoleServer server =
+            ConsoleServer.start(console, address, "/fence", headers -> Optional.of(user));
+        InputStream page =
+            URI.create("http://localhost:" + server.address().getPort() + "/fence/work/" + job)
+                .toURL()
+                .openStream()) {
+      return new String(page.readAllBytes(), StandardCharsets.UTF_8);
+    }
+  }
+}
