@@ -45,6 +45,8 @@
     <module>modules/fence-telemetry</module>
     <module>modules/fence-jta</module>
     <module>modules/fence-spring-boot-starter</module>
+    <module>modules/fence-stripe</module>
+    <module>modules/fence-mail</module>
     <module>examples/spring-shop</module>
     <module>modules/fence-console</module>
     <module>modules/fence-cli</module>
@@ -66,7 +68,7 @@
     <flatten.mode>resolveCiFriendliesOnly</flatten.mode>
     <javadoc.doclint>all</javadoc.doclint>
     <!-- The compiler requires complete Javadoc in these packages. -->
-    <javadoc.packages>dev.handofffence,dev.handofffence.worker,dev.handofffence.operator,dev.handofffence.store,dev.handofffence.test,dev.handofffence.okhttp,dev.handofffence.telemetry,dev.handofffence.jta,dev.handofffence.console,dev.handofffence.codegen,dev.handofffence.cli,dev.handofffence.spring</javadoc.packages>
+    <javadoc.packages>dev.handofffence,dev.handofffence.worker,dev.handofffence.operator,dev.handofffence.store,dev.handofffence.stripe,dev.handofffence.mail,dev.handofffence.test,dev.handofffence.okhttp,dev.handofffence.telemetry,dev.handofffence.jta,dev.handofffence.console,dev.handofffence.codegen,dev.handofffence.cli,dev.handofffence.spring</javadoc.packages>
 
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
@@ -145,6 +147,16 @@
       <dependency>
         <groupId>dev.handofffence</groupId>
         <artifactId>fence-core</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.handofffence</groupId>
+        <artifactId>fence-stripe</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.handofffence</groupId>
+        <artifactId>fence-mail</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -50,13 +50,12 @@
       <artifactId>spring-boot-starter-mail</artifactId>
     </dependency>
     <dependency>
-      <groupId>com.stripe</groupId>
-      <artifactId>stripe-java</artifactId>
-      <version>31.1.0</version>
+      <groupId>dev.handofffence</groupId>
+      <artifactId>fence-stripe</artifactId>
     </dependency>
     <dependency>
-      <groupId>com.google.code.gson</groupId>
-      <artifactId>gson</artifactId>
+      <groupId>dev.handofffence</groupId>
+      <artifactId>fence-mail</artifactId>
     </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>

@@ -35,6 +35,16 @@
       </dependency>
       <dependency>
         <groupId>dev.handofffence</groupId>
+        <artifactId>fence-stripe</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.handofffence</groupId>
+        <artifactId>fence-mail</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.handofffence</groupId>
         <artifactId>fence-test</artifactId>
         <version>${project.version}</version>
       </dependency>

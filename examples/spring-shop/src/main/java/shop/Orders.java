@@ -34,8 +34,8 @@ class Orders {
     ShopOrder order = new ShopOrder();
     order.customerId = customerId;
     order.amountCents = cents;
-    Charge charge = new Charge(order.id, customerId, customer.stripeId, method, cents);
-    queue.enqueue(ChargeCard.CONTRACT.request(order.id.toString(), charge));
+    var charge = new Payments.Charge(customerId, customer.stripeId, method, cents);
+    queue.enqueue(Payments.CHARGE.request(order.id.toString(), charge));
     entities.persist(order);
     return order.id;
   }
@@ -56,12 +56,8 @@ class Orders {
     return load(Customer.class, customerId, LockModeType.PESSIMISTIC_READ).mayCharge;
   }
 
-  boolean isCanceled(UUID id) {
-    return load(ShopOrder.class, id, LockModeType.PESSIMISTIC_READ).canceled;
-  }
-
   void cancel(UUID id) {
-    queue.cancel(ChargeCard.CONTRACT, id.toString());
+    queue.cancel(Payments.CHARGE, id.toString());
     ShopOrder order = lock(id);
     order.canceled = true;
     if (order.payment.equals("paid")) {
@@ -69,28 +65,26 @@ class Orders {
     }
   }
 
-  void recordPayment(Work<Charge, String> work) {
-    ShopOrder order = lock(work.payload().orderId());
-    if (work.effect() == Effect.UNKNOWN) {
-      return; // The order keeps its status until an operator or new evidence resolves the job.
-    } else if (work.effect() == Effect.NO) {
+  void recordPayment(UUID id, Work<?, String> work) {
+    ShopOrder order = lock(id);
+    if (work.effect() == Effect.NO) {
       order.payment =
           work.state() == WorkState.CANCELED ? "canceled" : work.code().orElse("failed");
-      return;
-    }
-    order.payment = "paid";
-    order.reference = work.reference().or(work::result).orElse(null);
-    if (order.canceled) {
-      refund(order);
-    } else {
-      Customer customer = load(Customer.class, order.customerId, LockModeType.NONE);
-      queue.enqueue(SendReceipt.CONTRACT.request(work.key(), customer.email));
+    } else if (work.effect() == Effect.YES) {
+      order.payment = "paid";
+      order.reference = work.reference().or(work::result).orElse(null);
+      if (order.canceled) {
+        refund(order);
+      } else {
+        Customer customer = load(Customer.class, order.customerId, LockModeType.NONE);
+        queue.enqueue(Receipts.RECEIPT.request(work.key(), customer.email));
+      }
     }
   }
 
-  void recordRefund(UUID id, Effect effect) {
-    if (effect != Effect.UNKNOWN) {
-      lock(id).payment = effect == Effect.YES ? "refunded" : "refund_failed";
+  void recordRefund(UUID id, Work<?, String> work) {
+    if (work.effect() != Effect.UNKNOWN) {
+      lock(id).payment = work.effect() == Effect.YES ? "refunded" : "refund_failed";
     }
   }
 
@@ -100,7 +94,7 @@ class Orders {
       order.payment = "refund_failed";
     } else {
       order.payment = "refunding";
-      queue.enqueue(RefundPayment.CONTRACT.request(order.id.toString(), order.reference));
+      queue.enqueue(Payments.REFUND.request(order.id.toString(), order.reference));
     }
   }
 

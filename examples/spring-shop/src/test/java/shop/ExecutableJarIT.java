@@ -33,10 +33,10 @@ class ExecutableJarIT {
   @Test
   void everyHandoffBlocked_pagesAreStillServed() throws Exception {
     try (EmbeddedPostgres postgres = EmbeddedPostgres.builder().start();
-        FakeStripe stripe = new FakeStripe(0);
+        Providers providers = Providers.start();
         ShopProcess shop =
             ShopProcess.start(
-                ShopProcess.freePort(), ShopProcess.createDatabase(postgres), stripe, OPTIONS);
+                ShopProcess.freePort(), ShopProcess.createDatabase(postgres), providers, OPTIONS);
         Connection blocker = postgres.getDatabase("shop", "shop").getConnection()) {
       shop.awaitStart();
       ShopClient client = shop.client();
@@ -63,13 +63,13 @@ class ExecutableJarIT {
       for (int i = 0; i < ORDERS; i++) {
         assertThat(client.get("/orders").body()).contains("\"open\"");
       }
-      assertThat(stripe.calls()).isZero();
+      assertThat(providers.stripe().requests()).isZero();
 
       blocker.commit();
       await()
           .atMost(TIMEOUT)
           .until(() -> db.fetch("select id from orders where payment = 'paid'").size() == ORDERS);
-      assertThat(stripe.charges()).isEqualTo(ORDERS);
+      assertThat(providers.charges()).isEqualTo(ORDERS);
     }
   }
 }

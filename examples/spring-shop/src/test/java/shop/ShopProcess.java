@@ -36,7 +36,7 @@ record ShopProcess(ShopClient client, Process process) implements AutoCloseable 
     }
   }
 
-  static ShopProcess start(int port, String database, FakeStripe stripe, String... jvmOptions)
+  static ShopProcess start(int port, String database, Providers providers, String... jvmOptions)
       throws IOException {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
@@ -52,9 +52,7 @@ record ShopProcess(ShopClient client, Process process) implements AutoCloseable 
             "--spring.datasource.url=" + database,
             "--management.endpoints.web.exposure.include=*",
             "--management.endpoint.health.show-details=always"));
-    for (String property : stripe.properties()) {
-      command.add("--" + property);
-    }
+    command.addAll(providers.arguments());
     Process process =
         new ProcessBuilder(command)
             .redirectErrorStream(true)

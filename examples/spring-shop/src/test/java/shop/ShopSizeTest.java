@@ -32,13 +32,8 @@ class ShopSizeTest {
         .isBetween(5L, 10L);
   }
 
-  /**
-   * The count excludes {@link StripeGateway} and {@link StripeOutcomes}, which all Stripe jobs
-   * share.
-   */
   @Test
-  void executorAndWebhook_haveAtMostSixtyLines() throws IOException {
-    assertThat(lines("java/shop/ChargeCard.java", "java/shop/StripeWebhook.java"))
-        .isBetween(20L, 60L);
+  void chargeRefundAndReceipt_haveAtMostFiftyLines() throws IOException {
+    assertThat(lines("java/shop/Payments.java", "java/shop/Receipts.java")).isBetween(20L, 50L);
   }
 }

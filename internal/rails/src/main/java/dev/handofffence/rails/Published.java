@@ -15,6 +15,8 @@ final class Published {
           "fence-codegen",
           "fence-generated",
           "fence-core",
+          "fence-stripe",
+          "fence-mail",
           "fence-test",
           "fence-okhttp",
           "fence-telemetry",

@@ -32,6 +32,7 @@ record FenceProperties(
     @DefaultValue HandoffSettings handoff,
     @DefaultValue Map<String, ProviderSettings> providers,
     @DefaultValue Tracing tracing,
+    @DefaultValue StripeSettings stripe,
     @Nullable Credentials owner,
     @Nullable Credentials dispatcher,
     @Nullable Credentials operator,

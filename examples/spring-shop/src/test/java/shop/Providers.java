@@ -1,0 +1,32 @@
+package shop;
+
+import dev.handofffence.mail.FakeMailServer;
+import dev.handofffence.stripe.FakeStripe;
+import java.util.List;
+
+/** The fake Stripe and mail servers that a shop talks to. */
+record Providers(FakeStripe stripe, FakeMailServer mail) implements AutoCloseable {
+
+  static Providers start() {
+    return new Providers(FakeStripe.start(), FakeMailServer.start());
+  }
+
+  /** Returns the arguments that connect a shop to these servers. */
+  List<String> arguments() {
+    return List.of(
+        "--fence.stripe.url=" + stripe.url(),
+        "--fence.stripe.api-key=sk_test_example",
+        "--fence.stripe.webhook-secret=" + FakeStripe.WEBHOOK_SECRET,
+        "--spring.mail.port=" + mail.port());
+  }
+
+  long charges() {
+    return stripe.payments().stream().filter(each -> each.status().equals("succeeded")).count();
+  }
+
+  @Override
+  public void close() {
+    stripe.close();
+    mail.close();
+  }
+}

@@ -1,0 +1,216 @@
+package dev.handofffence.mail;
+
+import static java.util.Objects.requireNonNull;
+import static java.util.Objects.requireNonNullElse;
+
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
+import dev.handofffence.Provider;
+import dev.handofffence.ProviderAdapter;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.Work;
+import dev.handofffence.WorkContract;
+import jakarta.mail.Authenticator;
+import jakarta.mail.MessagingException;
+import jakarta.mail.PasswordAuthentication;
+import jakarta.mail.Session;
+import jakarta.mail.internet.MimeMessage;
+import java.time.Duration;
+import java.util.Properties;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Creates the adapters that send email through one SMTP server. Immutable and thread-safe.
+ *
+ * <pre>{@code
+ * static final WorkContract<String, Void> RECEIPT =
+ *     MailServer.contract("send-receipt", String.class, ProviderSafety.MANUAL_RESOLUTION);
+ *
+ * WorkDefinition.of(RECEIPT).alwaysAuthorized().sendWith(mail.message((message, work) -> {
+ *   message.setFrom("shop@example.com");
+ *   message.setRecipients(RecipientType.TO, work.payload());
+ *   message.setText("Thank you for your order.", "UTF-8");
+ * }));
+ * }</pre>
+ *
+ * <p>A server takes a message only at the dot that ends its data (RFC 5321 section 4.2.5). The
+ * adapter runs the send check before it writes that dot. An attempt is ambiguous only if the dot
+ * was written and no valid reply arrived. The effect is that the server took the message; a later
+ * bounce is not detected.
+ *
+ * <p>Each attempt opens its own connection. A message goes to all of its recipients or to none.
+ * Unless the session sets other timeouts, connecting may take 10 seconds, and each read or write 2
+ * minutes.
+ */
+public final class MailServer {
+
+  private final Session session;
+  private final String protocol;
+  private final @Nullable String host;
+  private final int port;
+  private final @Nullable String username;
+  private final @Nullable String password;
+
+  private MailServer(
+      Session session,
+      String protocol,
+      @Nullable String host,
+      int port,
+      @Nullable String username,
+      @Nullable String password) {
+    this.session = session;
+    this.protocol = protocol;
+    this.host = host;
+    this.port = port;
+    this.username = username;
+    this.password = password;
+  }
+
+  /**
+   * Uses the server, credentials and TLS settings of a session. Opens no connection.
+   *
+   * @param session its properties are copied
+   * @return the server
+   * @throws FenceException DUR100 if {@code mail.transport.protocol} is not {@code smtp} or {@code
+   *     smtps}
+   */
+  public static MailServer of(Session session) {
+    return of(session, null, null, -1);
+  }
+
+  /**
+   * Like {@link #of(Session)}, for an address that is not in the session, as with Spring's {@code
+   * JavaMailSenderImpl}.
+   *
+   * @param session its properties are copied
+   * @param protocol {@code smtp}, {@code smtps}, or null for the session's
+   * @param host the host, or null for the session's
+   * @param port the port, or -1 for the session's
+   * @return the server
+   * @throws FenceException DUR100 if the protocol or port is invalid
+   */
+  public static MailServer of(
+      Session session, @Nullable String protocol, @Nullable String host, int port) {
+    String name =
+        requireNonNullElse(
+            protocol, requireNonNullElse(session.getProperty("mail.transport.protocol"), "smtp"));
+    if (!name.equals("smtp") && !name.equals("smtps")) {
+      throw invalid("protocol must be smtp or smtps, but was " + name);
+    } else if (port != -1 && (port < 1 || port > 65_535)) {
+      throw invalid("port must be -1 or between 1 and 65,535, but was " + port);
+    }
+    return new MailServer(copy(session, "mail." + name + "."), name, host, port, null, null);
+  }
+
+  /**
+   * Creates the contract of an email job. It belongs to the provider {@code mail}, and a handoff
+   * allows one minute for the upload of the message.
+   *
+   * @param <P> the payload type
+   * @param name the contract name, as for {@link WorkContract#of(String, Class, Class,
+   *     ProviderSafety)}
+   * @param payload the payload class
+   * @param safety {@code MANUAL_RESOLUTION} never to send a message twice, or {@code IDEMPOTENT} if
+   *     a rare duplicate is better than waiting for an operator
+   * @return the contract
+   * @throws FenceException DUR100 if the name is invalid
+   */
+  public static <P> WorkContract<P, Void> contract(
+      String name, Class<P> payload, ProviderSafety safety) {
+    return WorkContract.of(name, payload, Void.class, safety)
+        .provider(Provider.named("mail"))
+        .sendTimeLimit(Duration.ofMinutes(1));
+  }
+
+  /**
+   * Sets the credentials. Default: those of the session's authenticator, if any.
+   *
+   * @param username the username; null or empty for the default
+   * @param password the password; null or empty for the default
+   * @return a copy with this setting
+   */
+  public MailServer login(@Nullable String username, @Nullable String password) {
+    return new MailServer(
+        session, protocol, host, port, emptyToNull(username), emptyToNull(password));
+  }
+
+  /**
+   * Returns an adapter that sends one message per job. The message's {@code Message-ID} starts with
+   * the job's provider key, so that an operator can find it in the server's log.
+   *
+   * @param <P> the payload type
+   * @param composer fills in the message
+   * @return the adapter; it does not accept a {@code PROVIDER_KEYED} contract
+   */
+  public <P> ProviderAdapter<P, Void> message(Composer<P> composer) {
+    return new MailAdapter<>(this, requireNonNull(composer, "composer"));
+  }
+
+  Session session() {
+    return session;
+  }
+
+  Delivery newDelivery() {
+    return new Delivery(session, protocol);
+  }
+
+  void connect(Delivery delivery) throws MessagingException {
+    delivery.connect(host, port, username, password);
+  }
+
+  static FenceException invalid(String message) {
+    return new FenceException(Problem.INVALID_REQUEST, message);
+  }
+
+  private static @Nullable String emptyToNull(@Nullable String value) {
+    return value == null || value.isEmpty() ? null : value;
+  }
+
+  private static Session copy(Session original, String prefix) {
+    Properties source = original.getProperties();
+    Properties properties = new Properties();
+    source.stringPropertyNames().forEach(name -> properties.put(name, source.getProperty(name)));
+    properties.putAll(source); // adds objects, such as a socket factory
+    properties.putIfAbsent(prefix + "connectiontimeout", "10000");
+    properties.putIfAbsent(prefix + "timeout", "120000");
+    properties.putIfAbsent(prefix + "writetimeout", "120000");
+    // The outcome must be one reply to one final dot.
+    properties.put(prefix + "sendpartial", "false");
+    properties.put(prefix + "reportsuccess", "false");
+    properties.put(prefix + "chunksize", "-1");
+    properties.put(prefix + "quitwait", "false");
+    return Session.getInstance(
+        properties,
+        new Authenticator() {
+          @Override
+          protected PasswordAuthentication getPasswordAuthentication() {
+            return original.requestPasswordAuthentication(
+                getRequestingSite(),
+                getRequestingPort(),
+                getRequestingProtocol(),
+                getRequestingPrompt(),
+                getDefaultUserName());
+          }
+        });
+  }
+
+  /**
+   * Writes a job's message.
+   *
+   * @param <P> the payload type
+   */
+  @FunctionalInterface
+  public interface Composer<P> {
+
+    /**
+     * Sets the sender, recipients, subject and content. Runs before the handoff of every attempt,
+     * outside a transaction.
+     *
+     * @param message an empty message
+     * @param work the job
+     * @throws Exception if the message cannot be written. Nothing is sent. An {@link
+     *     jakarta.mail.internet.AddressException} fails the job; after others, it is retried.
+     */
+    void compose(MimeMessage message, Work<P, Void> work) throws Exception;
+  }
+}

@@ -1,0 +1,60 @@
+package dev.handofffence.spring;
+
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExecutor;
+import dev.handofffence.WorkQueue;
+import dev.handofffence.stripe.StripeWebhook;
+import jakarta.servlet.http.HttpServletRequest;
+import java.util.List;
+import java.util.Objects;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
+import org.springframework.context.annotation.Bean;
+import org.springframework.http.MediaType;
+import org.springframework.web.servlet.function.RouterFunction;
+import org.springframework.web.servlet.function.RouterFunctions;
+import org.springframework.web.servlet.function.ServerResponse;
+
+/** Serves the endpoint for Stripe's events in Spring MVC. */
+@AutoConfiguration(after = FenceAutoConfiguration.class)
+@ConditionalOnClass({StripeWebhook.class, RouterFunction.class})
+@ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
+@ConditionalOnProperty("fence.stripe.webhook-secret")
+@ConditionalOnBean({Database.class, WorkExecutor.class})
+class StripeWebhookAutoConfiguration {
+
+  /** Anyone can call the endpoint. A longer body is cut off, so its signature does not match. */
+  private static final int MAX_BODY_BYTES = 4 << 20;
+
+  @Bean
+  RouterFunction<ServerResponse> fenceStripeWebhook(
+      FenceProperties properties, WorkQueue queue, List<WorkExecutor<?, ?>> executors) {
+    StripeWebhook webhook =
+        StripeWebhook.of(
+            queue,
+            Objects.requireNonNull(properties.stripe().webhookSecret()),
+            executors.stream().map(StripeWebhookAutoConfiguration::contract).toList());
+    return RouterFunctions.route()
+        .POST(
+            properties.stripe().webhookPath(),
+            request -> {
+              HttpServletRequest servlet = request.servletRequest();
+              StripeWebhook.Response response =
+                  webhook.receive(
+                      servlet.getInputStream().readNBytes(MAX_BODY_BYTES),
+                      servlet.getHeader("Stripe-Signature"));
+              return ServerResponse.status(response.status())
+                  .contentType(MediaType.TEXT_PLAIN)
+                  .body(response.body());
+            })
+        .build();
+  }
+
+  @SuppressWarnings("unchecked") // an event names only a contract that has a Stripe adapter
+  private static WorkContract<?, String> contract(WorkExecutor<?, ?> executor) {
+    return (WorkContract<?, String>) executor.contract();
+  }
+}

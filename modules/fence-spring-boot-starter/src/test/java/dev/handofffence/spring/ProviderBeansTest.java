@@ -1,0 +1,114 @@
+package dev.handofffence.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.stripe.param.PaymentIntentCreateParams;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
+import dev.handofffence.WorkQueue;
+import dev.handofffence.mail.FakeMailServer;
+import dev.handofffence.mail.MailServer;
+import dev.handofffence.stripe.FakeStripe;
+import dev.handofffence.stripe.StripeAccount;
+import jakarta.mail.Message.RecipientType;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.springframework.boot.SpringApplication;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.context.annotation.Bean;
+
+/** Verifies that properties alone connect an application to Stripe and to a mail server. */
+class ProviderBeansTest {
+
+  private static final WorkContract<String, String> CHARGE =
+      StripeAccount.contract("charge", String.class);
+  private static final WorkContract<String, Void> RECEIPT =
+      MailServer.contract("receipt", String.class, ProviderSafety.MANUAL_RESOLUTION);
+
+  @EnableAutoConfiguration
+  static class Jobs {
+    @Bean
+    WorkDefinition<String, String> charge(StripeAccount stripe, WorkQueue queue) {
+      var params = PaymentIntentCreateParams.builder().setAmount(1999L).setCurrency("usd");
+      return WorkDefinition.of(CHARGE)
+          .alwaysAuthorized()
+          .sendWith(stripe.payment(params::setPaymentMethod))
+          .onCompletion((tx, work) -> queue.enqueue(RECEIPT.request("1", "ada@example.com")));
+    }
+
+    @Bean
+    WorkDefinition<String, Void> receipt(MailServer mail) {
+      return WorkDefinition.of(RECEIPT)
+          .alwaysAuthorized()
+          .sendWith(
+              mail.message(
+                  (message, work) -> {
+                    message.setFrom("shop@example.com");
+                    message.setRecipients(RecipientType.TO, work.payload());
+                    message.setText("Thank you");
+                  }));
+    }
+  }
+
+  @Test
+  void webhook_finishesAPaymentWhoseCallbackSendsAReceipt() throws Exception {
+    try (FakeStripe stripe = FakeStripe.start();
+        FakeMailServer mail = FakeMailServer.start();
+        var context =
+            SpringApplication.run(
+                Jobs.class,
+                TestDatabase.create()
+                    .settings(
+                        "--fence.schema.mode=deploy",
+                        "--spring.flyway.enabled=false",
+                        "--server.port=0",
+                        "--fence.stripe.api-key=sk_test_1",
+                        "--fence.stripe.url=" + stripe.url(),
+                        "--fence.stripe.timeout=5m",
+                        "--fence.stripe.webhook-secret=" + FakeStripe.WEBHOOK_SECRET,
+                        "--fence.stripe.webhook-path=/events",
+                        "--spring.mail.host=localhost",
+                        "--spring.mail.port=" + mail.port()))) {
+      String url = "http://localhost:" + context.getEnvironment().getProperty("local.server.port");
+      context.getBean(WorkQueue.class).enqueueAndCommit(CHARGE.request("1", "pm_usBankAccount"));
+      Eventually.that(() -> assertThat(stripe.payments()).hasSize(1));
+      FakeStripe.Event event = stripe.update("pi_1", "succeeded");
+
+      assertThat(post(url + "/events", event.body(), "t=1,v1=0")).isEqualTo(400);
+      assertThat(post(url + "/events", event.body(), event.signature())).isEqualTo(200);
+
+      Eventually.that(() -> assertThat(mail.messages()).hasSize(1));
+    }
+  }
+
+  @Test
+  void disabledQueue_keepsTheProviderBeans() {
+    try (var context =
+        SmallContext.start(
+            TestDatabase.create(),
+            Map.of("fence.enabled", "false", "fence.stripe.api-key", "sk_test_1"),
+            StripeAutoConfiguration.class,
+            MailAutoConfiguration.class)) {
+      assertThat(context.getBeansOfType(StripeAccount.class)).hasSize(1);
+      assertThat(context.getBean(FenceProperties.class).toString()).doesNotContain("sk_test_1");
+      assertThatThrownBy(() -> context.getBean(MailServer.class))
+          .hasRootCauseInstanceOf(SetupException.class);
+    }
+  }
+
+  private static int post(String url, String body, String signature) throws Exception {
+    HttpRequest request =
+        HttpRequest.newBuilder(URI.create(url))
+            .headers("Content-Type", "application/json", "Stripe-Signature", signature)
+            .POST(BodyPublishers.ofString(body))
+            .build();
+    return HttpClient.newHttpClient().send(request, BodyHandlers.discarding()).statusCode();
+  }
+}

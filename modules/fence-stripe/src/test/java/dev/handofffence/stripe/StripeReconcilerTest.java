@@ -1,0 +1,151 @@
+package dev.handofffence.stripe;
+
+import static dev.handofffence.Effect.NO;
+import static dev.handofffence.Effect.UNKNOWN;
+import static dev.handofffence.Effect.YES;
+import static dev.handofffence.WorkState.CANCELED;
+import static dev.handofffence.WorkState.SUCCEEDED;
+import static dev.handofffence.WorkState.SUSPENDED;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.stripe.exception.StripeException;
+import dev.handofffence.Effect;
+import dev.handofffence.WorkDefinition;
+import dev.handofffence.WorkState;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkOperator;
+import java.time.Duration;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Tests that lookups resolve ambiguous jobs without an operator, and never say more than they know.
+ */
+class StripeReconcilerTest extends StripeFixture {
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void chargeBehindAServerError_isFound(boolean isSearchBehind) {
+    stripe.setSearchBehind(isSearchBehind);
+    stripe.failNextAfterProcessing();
+    pay("pm_card_visa");
+    waitHours(1);
+    assertJob(CHARGE, SUCCEEDED, YES);
+    assertThat(job(CHARGE).reference()).contains("pi_1");
+    assertLedger(2, 1);
+  }
+
+  @Test
+  void chargeOnALaterPage_isFound() throws StripeException {
+    stripe.setSearchBehind(true);
+    stripe.dropNextResponse();
+    pay("pm_card_visa");
+    var payments = account.transport().client().v1().paymentIntents();
+    for (int i = 0; i < Request.PAGE_SIZE; i++) {
+      payments.create(
+          params("pm_card_visa").setCustomer("cus_1").build(), account.options().build());
+    }
+    queue.cancel(CHARGE, KEY);
+    waitHours(1);
+    assertThat(job(CHARGE).reference()).contains("pi_1");
+    assertJob(CHARGE, SUCCEEDED, YES);
+  }
+
+  @Test
+  void refundBehindAServerError_isFound() {
+    refund(stripe::failNextAfterProcessing);
+    waitHours(1);
+    assertJob(REFUND, SUCCEEDED, YES);
+    assertThat(stripe.refunds()).hasSize(1);
+  }
+
+  @Test
+  void cancellationDuringAnOutage_endsWithoutAnOperator() {
+    worker.run(CHARGE.request("of-the-same-customer", "pm_card_visa"));
+    stripe.setDown(true);
+    pay("pm_card_visa");
+    queue.cancel(CHARGE, KEY);
+    worker.advance(Duration.ofMinutes(25));
+    stripe.setDown(false);
+    worker.advance(Duration.ofMinutes(15));
+    assertJob(CHARGE, SUSPENDED, UNKNOWN);
+
+    waitHours(3);
+    assertJob(CHARGE, CANCELED, NO);
+    assertLedger(2, 1);
+  }
+
+  @Test
+  void refundThatNeverArrived_isSentAgain() {
+    refund(() -> stripe.failNext(400, "idempotency_error", null));
+    assertJob(REFUND, SUSPENDED, UNKNOWN);
+    waitHours(3);
+    assertJob(REFUND, SUCCEEDED, YES);
+    assertThat(stripe.refunds()).hasSize(1);
+  }
+
+  @Test
+  void paymentWithoutACustomer_isNeverRuledOut() {
+    worker.register(
+        WorkDefinition.of(CHARGE).alwaysAuthorized().sendWith(account.payment(m -> params(m))));
+    stripe.setSearchBehind(true);
+    stripe.failNextAfterProcessing();
+    pay("pm_card_visa");
+    waitHours(3);
+    assertJob(CHARGE, SUSPENDED, UNKNOWN);
+
+    stripe.setSearchBehind(false);
+    waitHours(3);
+    assertJob(CHARGE, SUCCEEDED, YES);
+  }
+
+  @Test
+  void paymentThatIsStillProcessing_isNotRuledOut() {
+    stripe.dropNextResponse();
+    pay("pm_usBankAccount_success");
+    queue.cancel(CHARGE, KEY);
+    waitHours(3);
+    assertJob(CHARGE, SUSPENDED, UNKNOWN);
+
+    stripe.update("pi_1", "succeeded");
+    waitHours(3);
+    assertJob(CHARGE, SUCCEEDED, YES);
+  }
+
+  @Test
+  void earlierDecline_doesNotHideACharge(DataSource database) {
+    stripe.nextStatus("requires_payment_method");
+    pay("pm_card_visa");
+    stripe.forgetKeys();
+    stripe.setSearchBehind(true);
+    stripe.failNextAfterProcessing();
+    WorkOperator.of(database)
+        .retry(WorkFilter.byKey(KEY).includingRejected(), AuditInfo.reason("has funds now"));
+    waitHours(2);
+    assertJob(CHARGE, SUCCEEDED, YES);
+    assertThat(job(CHARGE).reference()).contains("pi_2");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"succeeded, SUCCEEDED, YES", "requires_payment_method, FAILED, NO"})
+  void missingPaymentEvent_isMadeUpFor(String status, WorkState state, Effect effect) {
+    pay("pm_usBankAccount_success");
+    stripe.update("pi_1", status);
+    waitHours(15 * 24);
+    assertJob(CHARGE, state, effect);
+    assertThat(stripe.requests()).isOne();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"succeeded, SUCCEEDED, YES", "failed, FAILED, NO"})
+  void missingRefundEvent_isMadeUpFor(String status, WorkState state, Effect effect) {
+    refund(() -> stripe.nextStatus("pending"));
+    stripe.update("re_1", status);
+    waitHours(25);
+    assertJob(REFUND, state, effect);
+  }
+}

@@ -1,0 +1,288 @@
+package dev.handofffence.stripe;
+
+import static dev.handofffence.Effect.NO;
+import static dev.handofffence.Effect.UNKNOWN;
+import static dev.handofffence.Effect.YES;
+import static dev.handofffence.WorkState.FAILED;
+import static dev.handofffence.WorkState.READY;
+import static dev.handofffence.WorkState.SUCCEEDED;
+import static dev.handofffence.WorkState.SUSPENDED;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.handofffence.Effect;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
+import dev.handofffence.WorkState;
+import dev.handofffence.worker.Worker;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Proxy;
+import java.net.ProxySelector;
+import java.net.ServerSocket;
+import java.net.SocketAddress;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.locks.LockSupport;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Tests each status and error in Stripe's API reference, and each way to get no response. */
+class StripeResponsesTest extends StripeFixture {
+
+  @ParameterizedTest
+  @CsvSource({
+    "succeeded, SUCCEEDED, YES",
+    "processing, PENDING, UNKNOWN",
+    "requires_action, PENDING, UNKNOWN",
+    "requires_capture, PENDING, UNKNOWN",
+    "requires_confirmation, PENDING, UNKNOWN",
+    "a_future_status, PENDING, UNKNOWN",
+    "requires_payment_method, FAILED, NO",
+    "canceled, FAILED, NO"
+  })
+  void paymentStatus(String status, WorkState state, Effect effect) {
+    stripe.nextStatus(status);
+    pay("pm_card_visa");
+    assertJob(CHARGE, state, effect);
+    assertThat(job(CHARGE).reference()).contains("pi_1");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "succeeded, SUCCEEDED, YES",
+    "pending, PENDING, UNKNOWN",
+    "requires_action, PENDING, UNKNOWN",
+    "failed, FAILED, NO",
+    "canceled, FAILED, NO"
+  })
+  void refundStatus(String status, WorkState state, Effect effect) {
+    refund(() -> stripe.nextStatus(status));
+    assertJob(REFUND, state, effect);
+    assertThat(job(REFUND).reference()).contains("re_1");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "400, invalid_request_error, parameter_missing, FAILED, NO",
+    "400, invalid_request_error, rate_limit, READY, NO",
+    "400, idempotency_error, , SUSPENDED, UNKNOWN",
+    "401, invalid_request_error, api_key_expired, READY, NO",
+    "402, card_error, card_declined, FAILED, NO",
+    "402, card_error, authentication_required, FAILED, NO",
+    "403, invalid_request_error, , READY, NO",
+    "404, invalid_request_error, resource_missing, FAILED, NO",
+    "409, idempotency_error, idempotency_key_in_use, READY, UNKNOWN",
+    "424, api_error, , READY, UNKNOWN",
+    "429, invalid_request_error, rate_limit, READY, NO",
+    "429, invalid_request_error, lock_timeout, READY, NO",
+    "500, api_error, , READY, UNKNOWN",
+    "502, api_error, , READY, UNKNOWN",
+    "503, api_error, , READY, UNKNOWN",
+    "504, api_error, , READY, UNKNOWN"
+  })
+  void error(int status, String type, String code, WorkState state, Effect effect) {
+    respondNext(status, type, code, Map.of("Retry-After", "1800"));
+    pay("pm_card_visa");
+    assertJob(CHARGE, state, effect);
+    assertLedger(1, 0);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"Idempotent-Replayed, true", "Stripe-Should-Retry, false"})
+  void storedServerError_isNotRetried(String header, String value) {
+    respondNext(500, "api_error", null, Map.of(header, value));
+    pay("pm_card_visa");
+    assertJob(CHARGE, SUSPENDED, UNKNOWN);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"200, <html>", "200, {}", "400, <html>", "402, {}", "403, <html>", "302, ''"})
+  void responseInAnotherFormat_provesNothing(int status, String body) {
+    stripe.respondNext(status, body, Map.of());
+    pay("pm_card_visa");
+    assertJob(CHARGE, READY, UNKNOWN);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "400, requires_payment_method, FAILED, NO",
+    "402, requires_action, PENDING, UNKNOWN",
+    "400, succeeded, SUCCEEDED, YES"
+  })
+  void errorThatNamesAPayment_followsItsStatus(
+      int code, String status, WorkState state, Effect effect) {
+    String body =
+        """
+        {"error": {"type": "card_error", "payment_intent": {"id": "pi_7", "status": "%s"}}}""";
+    stripe.respondNext(code, body.formatted(status), Map.of());
+    pay("pm_card_visa");
+    assertJob(CHARGE, state, effect);
+    assertThat(job(CHARGE).reference()).contains("pi_7");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"rate_limit, 1", "lock_timeout, 2"})
+  void onlyARateLimit_holdsOtherJobs(String code, int requests) {
+    respondNext(429, "invalid_request_error", code, Map.of("Retry-After", "1800"));
+    pay("pm_card_visa");
+    worker.run(CHARGE.request("order-2", "pm_card_visa"));
+    assertThat(stripe.requests()).isEqualTo(requests);
+    waitHours(1);
+    assertLedger(3, 2);
+  }
+
+  @Test
+  void request_isConfirmedAndIdentifiesItsJob() {
+    pay("pm_card_visa");
+    assertThat(job(CHARGE).result()).contains("pi_1");
+    assertThat(stripe.payments().get(0).params())
+        .containsEntry("confirm", "true")
+        .containsEntry("off_session", "true")
+        .containsEntry("metadata[fence_provider_key]", job(CHARGE).providerKey().toString());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"pm_card_visa, SUCCEEDED, YES, 1", "pm_card_chargeDeclined, FAILED, NO, 0"})
+  void lostResponse_isReplayedInANewAttempt(
+      String method, WorkState state, Effect effect, int charges) {
+    stripe.dropNextResponse();
+    pay(method);
+    assertJob(CHARGE, READY, UNKNOWN);
+    assertThat(stripe.requests()).as("neither the SDK nor the JDK retries").isOne();
+    waitHours(1);
+    assertJob(CHARGE, state, effect);
+    assertLedger(2, charges);
+  }
+
+  @Test
+  void secondRefundOfAPayment_failsWithoutAnEffect() {
+    refund(() -> stripe.dropNextResponse());
+    waitHours(1);
+    assertJob(REFUND, SUCCEEDED, YES);
+    assertThat(worker.run(REFUND.request("again", "pi_1")).code())
+        .contains("charge_already_refunded");
+    assertThat(stripe.refunds()).hasSize(1);
+  }
+
+  @Test
+  void refusedConnection_isNotAmbiguous() {
+    stripe.close();
+    pay("pm_card_visa");
+    assertJob(CHARGE, READY, NO);
+    assertThat(job(CHARGE).code()).contains("stripe_unreachable");
+  }
+
+  @Test
+  void silentServer_timesOut() throws IOException {
+    try (var silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      String url = "http://localhost:" + silent.getLocalPort();
+      worker.register(charges(CHARGE, account.url(url).timeout(Duration.ofMillis(500))));
+      pay("pm_card_visa");
+      assertThat(job(CHARGE).state()).isEqualTo(READY);
+      // On a slow machine, the time can pass before the body is written.
+      assertThat(job(CHARGE).code().orElseThrow()).isIn("no_response", "stripe_unreachable");
+    }
+  }
+
+  @Test
+  void stallWhileConnecting_sendsNothingAfterTheTimeLimit() {
+    Duration limit = Duration.ofMillis(500);
+    HttpClient slow = HttpClient.newBuilder().proxy(new StallingSelector(limit)).build();
+    queue.enqueueAndCommit(CHARGE.request(KEY, "pm_card_visa"));
+    Worker.builder(queue)
+        .register(charges(CHARGE.sendTimeLimit(limit), account.httpClient(slow)))
+        .runOnce(1, Duration.ofMinutes(5));
+    assertJob(CHARGE, READY, NO);
+    assertLedger(0, 0);
+
+    waitHours(1);
+    assertLedger(1, 1);
+  }
+
+  @Test
+  void failureToBuildTheRequest_isNotAmbiguous() {
+    worker.register(
+        WorkDefinition.of(CHARGE)
+            .alwaysAuthorized()
+            .sendWith(account.payment(method -> params(method.substring(99)))));
+    pay("pm_card_visa");
+    assertJob(CHARGE, READY, NO);
+  }
+
+  @Test
+  void invalidRequest_doesNotClearAnEarlierAmbiguousAttempt() {
+    stripe.dropNextResponse();
+    pay("pm_card_visa");
+    stripe.failNext(400, "invalid_request_error", "parameter_unknown");
+    waitHours(1);
+    assertJob(CHARGE, SUCCEEDED, YES);
+    assertLedger(2, 1);
+  }
+
+  @Test
+  void paymentWithoutAnAmount_fails() {
+    worker.register(
+        WorkDefinition.of(CHARGE)
+            .alwaysAuthorized()
+            .sendWith(account.payment(method -> params(method).setAmount(null))));
+    pay("pm_card_visa");
+    assertJob(CHARGE, FAILED, NO);
+  }
+
+  @Test
+  void unsafeSettings_areRefused() {
+    var idempotent = WorkContract.of("c", String.class, String.class, ProviderSafety.IDEMPOTENT);
+    var redirecting = HttpClient.newBuilder().followRedirects(HttpClient.Redirect.NORMAL).build();
+    List<ThrowingCallable> mistakes =
+        List.of(
+            () -> charges(idempotent.notFoundDelay(Duration.ofHours(1)), account),
+            () -> charges(CHARGE.idempotencyWindow(Duration.ofHours(25)), account),
+            () -> charges(CHARGE.notFoundDelay(Duration.ofMinutes(5)), account),
+            () -> StripeAccount.of("sk_test_1\n"),
+            () -> account.url("api.stripe.com"),
+            () -> account.timeout(Duration.ZERO),
+            () -> account.httpClient(redirecting),
+            () -> StripeWebhook.of(queue, " ", List.of(CHARGE)),
+            () -> StripeWebhook.of(queue, "whsec_1", List.of()));
+    mistakes.forEach(
+        each ->
+            assertThatThrownBy(each)
+                .hasMessageContaining("DUR100")
+                .hasMessageNotContaining("sk_test"));
+  }
+
+  private void respondNext(
+      int status, String type, @Nullable String code, Map<String, String> headers) {
+    String error = "\"type\": \"" + type + (code == null ? "" : "\", \"code\": \"" + code) + "\"";
+    stripe.respondNext(status, "{\"error\": {" + error + "}}", headers);
+  }
+
+  /** Stands for a slow DNS lookup or TLS handshake. */
+  private static final class StallingSelector extends ProxySelector {
+    private final Duration stall;
+
+    StallingSelector(Duration stall) {
+      this.stall = stall;
+    }
+
+    @Override
+    public List<Proxy> select(URI uri) {
+      long end = System.nanoTime() + stall.toNanos();
+      while (System.nanoTime() - end <= 0) {
+        LockSupport.parkNanos(end - System.nanoTime());
+      }
+      return List.of(Proxy.NO_PROXY);
+    }
+
+    @Override
+    public void connectFailed(URI uri, SocketAddress address, IOException e) {}
+  }
+}
