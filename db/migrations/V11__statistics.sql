@@ -97,10 +97,12 @@ END
 $$;
 
 -- Stores the current backlog of each contract. Every worker calls this function, but only the first call in each minute counts
--- the jobs.
+-- the jobs. It reads no jobs that are scheduled for later.
 CREATE FUNCTION durable.sample_backlog() RETURNS void
     LANGUAGE plpgsql SECURITY DEFINER
     SET search_path = pg_catalog, pg_temp
+    SET enable_seqscan = off
+    SET jit = off
 AS
 $$
 BEGIN
@@ -112,16 +114,132 @@ BEGIN
     SELECT b.minutes, b.bucket, backlog.name, backlog.jobs
     FROM (SELECT coalesce(c.name, '') AS name, coalesce(sum(d.jobs), 0) AS jobs
           FROM (SELECT contract_key, count(*) AS jobs
-                FROM durable.dispatch
-                WHERE state = 'ready' AND NOT blocked
-                  AND epoch_no = (SELECT epoch_no FROM durable.store)
-                  AND (not_before > now()) IS NOT TRUE
+                FROM (SELECT x.contract_key, x.not_before
+                      FROM durable.dispatch x
+                      WHERE x.state = 'ready' AND NOT x.blocked
+                        AND x.epoch_no = (SELECT epoch_no FROM durable.store)
+                        AND x.failover_no = (SELECT failover_no FROM durable.server)
+                        AND CASE WHEN x.due_at > x.horizon THEN x.due_at ELSE '-infinity' END <= now()
+                      UNION ALL
+                      SELECT x.contract_key, x.not_before
+                      FROM durable.dispatch x
+                      WHERE (x.state = 'ready' AND (x.lease_generation > 0 OR x.due_at > coalesce(x.not_before, x.horizon))) IS TRUE
+                        AND (x.epoch_no = (SELECT epoch_no FROM durable.store) AND NOT x.blocked
+                            AND x.due_at > greatest(x.horizon, now())) IS TRUE) ready
+                WHERE (not_before > now()) IS NOT TRUE
                 GROUP BY contract_key) d
                    JOIN durable.contract c USING (contract_key)
           GROUP BY ROLLUP (c.name)) backlog,
          durable.current_bucket b
     ON CONFLICT ON CONSTRAINT backlog_sample_pk DO UPDATE SET jobs = greatest(s.jobs, excluded.jobs);
     DELETE FROM durable.backlog_sample s USING durable.current_bucket b WHERE s.minutes = b.minutes AND s.bucket < b.expired_before;
+END
+$$;
+
+-- Counts the unfinished jobs of all scopes and, on request, the failed and canceled jobs and the disputed successes.
+CREATE FUNCTION durable.count_jobs(with_finished boolean)
+    RETURNS TABLE (contract_name text, status text, code text, effect text, jobs bigint, age interval, unpaused_age interval,
+                   failing_for interval)
+    LANGUAGE sql SECURITY DEFINER
+    SET search_path = pg_catalog, pg_temp
+    SET enable_seqscan = off
+    SET max_parallel_workers_per_gather = 0
+    SET jit = off
+AS
+$$
+    SELECT c.name, g.status, g.code, g.effect, sum(g.jobs)::bigint,
+           greatest(clock_timestamp() - min(g.since), '0'),
+           greatest(clock_timestamp() - min(g.since) FILTER (WHERE NOT EXISTS (
+               SELECT
+               FROM durable.matching_pauses((SELECT m.provider FROM durable.provider_contract m WHERE m.contract_name = c.name), c.name, g.scope)
+               WHERE g.scope <> 0 AND EXISTS (SELECT FROM durable.pause))), '0'),
+           greatest(clock_timestamp() - min(g.first_failure), '0')
+    FROM (SELECT j.contract_key, CASE WHEN j.status IN ('queued', 'retrying') THEN j.scope_key ELSE 0 END AS scope, j.status, j.code, j.effect,
+                 count(*) AS jobs, min(j.since) AS since, min(j.first_failure) AS first_failure
+          FROM (SELECT d.contract_key, d.scope_key, d.status, d.effect, coalesce(d.leased_at, d.due_at) AS since,
+                       coalesce(d.reason, CASE WHEN d.lease_generation > 0 THEN
+                           (SELECT p.code FROM durable.permit p WHERE p.scope_key = d.scope_key AND p.work_id = d.work_id AND p.code IS NOT NULL
+                            ORDER BY p.lease_generation DESC LIMIT 1) END) AS code,
+                       CASE WHEN d.status = 'retrying' AND d.lease_generation > 0 THEN
+                           (SELECT p.settled_at FROM durable.permit p WHERE p.scope_key = d.scope_key AND p.work_id = d.work_id AND p.code IS NOT NULL
+                            ORDER BY p.lease_generation LIMIT 1) END AS first_failure
+                FROM durable.unfinished_work d
+                UNION ALL
+                SELECT w.contract_key, w.scope_key, coalesce(w.final_state::text, 'succeeded'), w.effect, coalesce(w.finished_at, w.enqueued_at),
+                       w.code, NULL
+                FROM durable.finished_work w
+                WHERE with_finished AND w.unsuccessful) j
+          GROUP BY 1, 2, 3, 4, 5) g,
+         LATERAL (SELECT x.name FROM durable.contract x WHERE x.contract_key = g.contract_key OFFSET 0) c
+    GROUP BY c.name, g.status, g.code, g.effect
+$$;
+
+CREATE FUNCTION durable.count_failing_calls() RETURNS TABLE (contract_name text, source text, calls bigint, scope_keys bigint[])
+    LANGUAGE sql SECURITY DEFINER
+    SET search_path = pg_catalog, pg_temp
+    SET enable_seqscan = off
+    SET max_parallel_workers_per_gather = 0
+    SET jit = off
+AS
+$$
+    SELECT (SELECT c.name FROM durable.contract c WHERE c.contract_key = f.contract_key), f.source, count(*), array_agg(DISTINCT f.scope_key)
+    FROM durable.failing_call f
+    GROUP BY 1, 2
+$$;
+
+CREATE TABLE durable.shared_count
+(
+    singleton  boolean     NOT NULL DEFAULT true,
+    counted_at timestamptz NOT NULL,
+    expires_at timestamptz NOT NULL,
+    counts     jsonb       NOT NULL,
+    CONSTRAINT shared_count_pk PRIMARY KEY (singleton),
+    CONSTRAINT shared_count_singleton_check CHECK (singleton)
+);
+
+COMMENT ON TABLE durable.shared_count IS 'The latest result of recent_counts(), if the store is too large for every reader to count.';
+
+-- Returns the rows of count_jobs(false), the rows of count_failing_calls(), and one more row that only has counted_at.
+--
+-- If there are more than 500 jobs or callbacks to count, one caller counts them and the others reuse its result: for 15 seconds, or
+-- for 20 times as long as the counting took, but at most two minutes. While it counts, they get the previous result.
+CREATE FUNCTION durable.recent_counts()
+    RETURNS TABLE (counted_at timestamptz, contract_name text, status text, code text, effect text, jobs bigint, age interval,
+                   unpaused_age interval, failing_for interval, source text, calls bigint)
+    LANGUAGE plpgsql SECURITY DEFINER
+    SET search_path = pg_catalog, pg_temp
+    SET intervalstyle = iso_8601
+AS
+$$
+DECLARE
+    max_unshared constant integer := 500;
+    is_counter constant   boolean := pg_try_advisory_xact_lock('durable.shared_count'::regclass::integer, 0);
+    shared                durable.shared_count;
+BEGIN
+    SELECT * INTO shared FROM durable.shared_count;
+    IF NOT FOUND OR shared.expires_at + (CASE WHEN is_counter THEN interval '0' ELSE interval '2 minutes' END) <= clock_timestamp() THEN
+        shared.counted_at := clock_timestamp();
+        shared.counts := to_jsonb(ARRAY(SELECT to_jsonb(j) FROM durable.count_jobs(false) j
+                                        UNION ALL
+                                        SELECT to_jsonb(f) - 'scope_keys' FROM durable.count_failing_calls() f));
+        IF is_counter AND current_setting('transaction_read_only') = 'off' THEN
+            BEGIN
+                DELETE FROM durable.shared_count WHERE shared.expires_at IS NOT NULL;
+                INSERT INTO durable.shared_count (counted_at, expires_at, counts)
+                SELECT shared.counted_at,
+                       clock_timestamp() + least(greatest(20 * (clock_timestamp() - shared.counted_at), '15 seconds'), '2 minutes'),
+                       shared.counts
+                WHERE (SELECT coalesce(sum((e ->> 'jobs')::bigint), 0) FROM jsonb_array_elements(shared.counts) e)
+                          + (SELECT count(*) FROM (SELECT FROM durable.completion_event LIMIT max_unshared + 1) e) > max_unshared;
+            EXCEPTION
+                WHEN serialization_failure OR unique_violation THEN NULL; -- above READ COMMITTED, another caller was faster
+            END;
+        END IF;
+    END IF;
+    RETURN QUERY
+    SELECT shared.counted_at, r.*
+    FROM jsonb_to_recordset(shared.counts || '{}') AS r (contract_name text, status text, code text, effect text, jobs bigint, age interval,
+                                                         unpaused_age interval, failing_for interval, source text, calls bigint);
 END
 $$;
 

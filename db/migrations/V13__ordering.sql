@@ -156,6 +156,7 @@ BEGIN
                     UPDATE durable.dispatch d
                     SET blocked  = false,
                         revision = d.revision + 1,
+                        horizon  = DEFAULT,
                         due_at   = CASE
                                        WHEN d.state = 'ready' AND d.failover_no = (SELECT s.failover_no FROM durable.server s WHERE s.singleton)
                                            THEN greatest(d.due_at, clock_timestamp())

@@ -1,4 +1,4 @@
--- The retention and erasure functions. Jobs are purged one batch and one scope at a time, using a cursor. Job ids are
+-- The retention and erasure functions. Jobs are purged one batch and one contract at a time, using a cursor. Job ids are
 -- time-ordered, so a range scan skips jobs that are too recent.
 SELECT durable.lock_exclusively(durable.epoch_lock_key(), interval '60 seconds');
 SET LOCAL citus.enable_ddl_propagation = off;
@@ -9,6 +9,29 @@ CREATE FUNCTION durable.first_id_at(instant timestamptz) RETURNS uuid
                            32, '0')::uuid;
 
 COMMENT ON FUNCTION durable.first_id_at(timestamptz) IS 'The smallest possible id of a job enqueued at the given time.';
+
+CREATE TABLE durable.last_purge
+(
+    singleton    boolean     NOT NULL DEFAULT true,
+    completed_at timestamptz NOT NULL DEFAULT pg_catalog.clock_timestamp(),
+    CONSTRAINT last_purge_pk PRIMARY KEY (singleton),
+    CONSTRAINT last_purge_singleton_check CHECK (singleton)
+);
+
+COMMENT ON TABLE durable.last_purge IS 'When a purge last ran to its end. Empty if none has.';
+
+CREATE TABLE durable.clock_advance
+(
+    advanced_at timestamptz NOT NULL,
+    amount      interval    NOT NULL,
+    CONSTRAINT clock_advance_pk PRIMARY KEY (advanced_at)
+);
+
+COMMENT ON TABLE durable.clock_advance IS 'The time that the test kit has simulated, which job IDs and history do not reflect. Empty in production.';
+
+CREATE FUNCTION durable.simulated_since(instant timestamptz) RETURNS interval
+    LANGUAGE sql STABLE
+    RETURN (SELECT coalesce(sum(a.amount), '0') FROM durable.clock_advance a WHERE a.advanced_at >= instant);
 
 -- Validates the arguments of the retention functions.
 CREATE FUNCTION durable.check_retention(ttl_seconds bigint, min_seconds bigint, max_rows integer) RETURNS void
@@ -64,7 +87,7 @@ BEGIN
                                                FROM durable.permit p
                                                WHERE p.scope_key = scope AND p.work_id = w.work_id AND p.state = 'applied'
                                                LIMIT 1)),
-        finished_at = coalesce(w.finished_at, (SELECT max(h.recorded_at)
+        finished_at = coalesce(w.finished_at, (SELECT max(h.recorded_at) - durable.simulated_since(max(h.recorded_at))
                                                FROM durable.work_history h
                                                WHERE h.scope_key = scope AND h.work_id = w.work_id))
     FROM (SELECT scope, unnest(jobs)) k (s, id)
@@ -79,81 +102,99 @@ BEGIN
 END
 $$;
 
--- Purges one batch of jobs that finished more than ttl_seconds ago (at least one hour). Their keys are kept.
---
--- The arguments from_scope and after_work are a cursor. The function selects the first scope whose key is at least from_scope,
--- and examines its jobs with an ID greater than after_work. In the result, last_work is null when that scope is done, and scope
--- is null when no scopes remain.
-CREATE FUNCTION durable.remove_finished_work(ttl_seconds bigint, states text[], from_scope bigint, after_work uuid,
-                                             max_rows integer)
-    RETURNS TABLE (scope bigint, last_work uuid, examined integer, removed integer)
+-- Returns the next finished jobs or tombstones of a contract that were enqueued before the cutoff and have an ID greater than
+-- after_work. Each scope costs several statements, so a batch ends after 100 scopes. last_work is the next value of after_work,
+-- or null if no jobs remain.
+CREATE FUNCTION durable.retention_batch(contract text, tombstones boolean, cutoff timestamptz, after_work uuid, max_rows integer,
+                                        OUT scopes bigint[], OUT jobs uuid[], OUT last_work uuid)
+    LANGUAGE plpgsql
+    SET search_path = pg_catalog, pg_temp
+AS
+$$
+DECLARE
+    cutoff_id constant uuid := durable.first_id_at(cutoff + durable.simulated_since('-infinity'));
+    excess             integer;
+BEGIN
+    SELECT array_agg(b.scope_key ORDER BY b.work_id) FILTER (WHERE b.finished), array_agg(b.work_id ORDER BY b.work_id) FILTER (WHERE b.finished),
+           (array_agg(b.work_id ORDER BY b.work_id))[max_rows]
+    INTO scopes, jobs, last_work
+    FROM (SELECT w.scope_key, w.work_id,
+                 tombstones OR NOT EXISTS (SELECT FROM durable.dispatch d WHERE d.scope_key = w.scope_key AND d.work_id = w.work_id OFFSET 0) AS finished
+          FROM durable.all_work w
+          WHERE w.contract_name = contract AND w.tombstone = tombstones::integer AND w.work_id > after_work AND w.work_id < cutoff_id
+          ORDER BY w.work_id
+          LIMIT max_rows) b;
+    excess := (SELECT min(k.n) FROM unnest(scopes) WITH ORDINALITY k (s, n) GROUP BY k.s ORDER BY 1 OFFSET 100 LIMIT 1);
+    IF excess IS NOT NULL THEN
+        scopes := scopes[:excess - 1];
+        jobs := jobs[:excess - 1];
+        last_work := jobs[excess - 1];
+    END IF;
+END
+$$;
+
+-- Purges one batch of a contract's jobs that finished more than ttl_seconds ago (at least one hour). Their keys are kept. The
+-- cursor works as in retention_batch().
+CREATE FUNCTION durable.remove_finished_work(ttl_seconds bigint, states text[], contract text, after_work uuid, max_rows integer)
+    RETURNS TABLE (last_work uuid, examined integer, removed integer)
     LANGUAGE plpgsql SECURITY DEFINER
     SET search_path = pg_catalog, pg_temp
     SET enable_seqscan = off
     SET enable_bitmapscan = off
+    SET jit = off
 AS
 $$
 DECLARE
-    cutoff constant       timestamptz := pg_catalog.clock_timestamp() - pg_catalog.make_interval(secs => ttl_seconds);
-    cutoff_id constant    uuid        := durable.first_id_at(cutoff);
-    batch                 uuid[];
-    locked                uuid[];
-    expired               uuid[];
+    cutoff constant timestamptz := pg_catalog.clock_timestamp() - pg_catalog.make_interval(secs => ttl_seconds);
+    candidates      record;
+    scope           bigint;
+    batch           uuid[];
+    locked          uuid[];
+    expired         uuid[];
 BEGIN
     PERFORM durable.check_retention(ttl_seconds, 3600, max_rows);
     IF states IS NULL OR NOT states <@ ARRAY ['succeeded', 'failed', 'canceled'] THEN
         RAISE EXCEPTION 'states may contain only succeeded, failed and canceled' USING ERRCODE = 'invalid_parameter_value';
     END IF;
     PERFORM pg_catalog.pg_advisory_xact_lock_shared(durable.epoch_lock_key());
-    scope := (SELECT pg_catalog.min(s.scope_key) FROM durable.scope s WHERE s.scope_key >= from_scope);
-    -- Succeeded jobs have an applied permit; failed and canceled jobs have a final_state. Each branch has its own ORDER BY
-    -- and LIMIT to bound the scan.
-    batch := ARRAY((SELECT p.work_id
-                   FROM durable.permit p
-                   WHERE p.scope_key = scope AND p.work_id > after_work AND p.work_id < cutoff_id AND p.state = 'applied'
-                   ORDER BY p.work_id
-                   LIMIT max_rows)
-                  UNION ALL
-                  (SELECT w.work_id
-                   FROM durable.work w
-                   WHERE w.scope_key = scope AND w.work_id > after_work AND w.work_id < cutoff_id
-                     AND w.final_state IS NOT NULL AND w.payload IS NOT NULL
-                   ORDER BY w.work_id
-                   LIMIT max_rows)
-                  ORDER BY work_id
-                  LIMIT max_rows);
-    -- Lock before evaluating the state, because an operator may retry a job concurrently.
-    locked := ARRAY(SELECT w.work_id
-                    FROM pg_catalog.unnest(batch) AS s (work_id),
-                         LATERAL (SELECT x.work_id
-                                  FROM durable.work x
-                                  WHERE x.scope_key = scope AND x.work_id = s.work_id
-                                      FOR NO KEY UPDATE SKIP LOCKED) AS w);
-    -- OFFSET 0 forces one lookup per job, whatever the statistics are.
-    expired := ARRAY(SELECT w.work_id
-                 FROM (SELECT scope, unnest(locked)) k (s, id), durable.work w
-                 WHERE w.scope_key = ANY (ARRAY [k.s]) AND w.work_id = k.id
-                   AND coalesce(w.final_state::text, 'succeeded') = ANY (states)
-                   AND NOT EXISTS (SELECT FROM durable.dispatch d WHERE d.scope_key = scope AND d.work_id = w.work_id OFFSET 0)
-                   AND NOT EXISTS (SELECT FROM durable.pending_callback n WHERE n.scope_key = scope AND n.work_id = w.work_id OFFSET 0)
-                   AND NOT EXISTS (SELECT FROM durable.conflict c WHERE c.scope_key = scope AND c.work_id = w.work_id OFFSET 0)
-                   AND cutoff > (SELECT pg_catalog.max(h.recorded_at)
-                                       FROM durable.work_history h
-                                       WHERE h.scope_key = scope AND h.work_id = w.work_id));
-    PERFORM durable.purge_jobs(scope, expired);
-    examined := pg_catalog.cardinality(batch);
-    removed := pg_catalog.cardinality(expired);
-    last_work := CASE WHEN examined = max_rows THEN batch[max_rows] END;
+    candidates := durable.retention_batch(contract, false, cutoff, after_work, max_rows);
+    removed := 0;
+    FOR scope, batch IN SELECT k.s, array_agg(k.id) FROM unnest(candidates.scopes, candidates.jobs) k (s, id) GROUP BY k.s
+        LOOP
+            -- Lock before evaluating the state, because an operator may retry a job concurrently.
+            locked := ARRAY(SELECT w.work_id
+                            FROM pg_catalog.unnest(batch) AS s (work_id),
+                                 LATERAL (SELECT x.work_id
+                                          FROM durable.work x
+                                          WHERE x.scope_key = scope AND x.work_id = s.work_id
+                                              FOR NO KEY UPDATE SKIP LOCKED) AS w);
+            -- OFFSET 0 forces one lookup per job, whatever the statistics are.
+            expired := ARRAY(SELECT w.work_id
+                             FROM (SELECT scope, unnest(locked)) k (s, id), durable.work w
+                             WHERE w.scope_key = ANY (ARRAY [k.s]) AND w.work_id = k.id
+                               AND coalesce(w.final_state::text, 'succeeded') = ANY (states)
+                               AND NOT EXISTS (SELECT FROM durable.dispatch d WHERE d.scope_key = scope AND d.work_id = w.work_id OFFSET 0)
+                               AND NOT EXISTS (SELECT FROM durable.pending_callback n WHERE n.scope_key = scope AND n.work_id = w.work_id OFFSET 0)
+                               AND NOT EXISTS (SELECT FROM durable.conflict c WHERE c.scope_key = scope AND c.work_id = w.work_id OFFSET 0)
+                               AND (w.final_state IS NOT NULL OR EXISTS (SELECT FROM durable.permit p
+                                                                         WHERE p.scope_key = scope AND p.work_id = w.work_id AND p.state = 'applied' OFFSET 0))
+                               AND (w.finished_at >= cutoff) IS NOT TRUE
+                               AND cutoff > (SELECT max(h.recorded_at) - durable.simulated_since(max(h.recorded_at))
+                                             FROM durable.work_history h
+                                             WHERE h.scope_key = scope AND h.work_id = w.work_id));
+            PERFORM durable.purge_jobs(scope, expired);
+            removed := removed + pg_catalog.cardinality(expired);
+        END LOOP;
+    examined := coalesce(pg_catalog.cardinality(candidates.jobs), 0);
+    last_work := candidates.last_work;
     RETURN NEXT;
 END
 $$;
 
--- Deletes one batch of tombstones of jobs that finished more than ttl_seconds ago (at least seven days). Enqueueing with such a
--- job's key then creates a new job. Also deletes operator commands and acknowledged foreign operations of the same age.
--- The cursor works as in
--- remove_finished_work().
-CREATE FUNCTION durable.remove_expired_keys(ttl_seconds bigint, from_scope bigint, after_work uuid, max_rows integer)
-    RETURNS TABLE (scope bigint, last_work uuid, examined integer, removed integer, removed_commands integer)
+-- Deletes one batch of tombstones of a contract's jobs that finished more than ttl_seconds ago (at least seven days). Enqueueing
+-- with such a job's key then creates a new job. The cursor works as in retention_batch().
+CREATE FUNCTION durable.remove_expired_keys(ttl_seconds bigint, contract text, after_work uuid, max_rows integer)
+    RETURNS TABLE (last_work uuid, examined integer, removed integer)
     LANGUAGE plpgsql SECURITY DEFINER
     SET search_path = pg_catalog, pg_temp
     SET enable_sort = off
@@ -163,49 +204,63 @@ CREATE FUNCTION durable.remove_expired_keys(ttl_seconds bigint, from_scope bigin
 AS
 $$
 DECLARE
-    cutoff constant       timestamptz := pg_catalog.clock_timestamp() - pg_catalog.make_interval(secs => ttl_seconds);
-    cutoff_id constant    uuid        := durable.first_id_at(cutoff);
-    batch                 uuid[];
-    expired               uuid[];
+    cutoff constant timestamptz := pg_catalog.clock_timestamp() - pg_catalog.make_interval(secs => ttl_seconds);
+    candidates      record;
+    scope           bigint;
+    batch           uuid[];
+    expired         uuid[];
 BEGIN
     PERFORM durable.check_retention(ttl_seconds, 604800, max_rows);
     PERFORM pg_catalog.pg_advisory_xact_lock_shared(durable.epoch_lock_key());
-    scope := (SELECT pg_catalog.min(s.scope_key) FROM durable.scope s WHERE s.scope_key >= from_scope);
-    batch := ARRAY(SELECT w.work_id
-                  FROM durable.work w
-                  WHERE w.scope_key = scope AND w.work_id > after_work AND w.work_id < cutoff_id
-                  ORDER BY w.work_id
-                  LIMIT max_rows);
-    -- Lock before looking for conflicts, because a webhook may add one concurrently.
-    expired := ARRAY(SELECT w.work_id
-                     FROM (SELECT scope, unnest(batch)) k (s, id), durable.work w
-                     WHERE w.scope_key = ANY (ARRAY [k.s]) AND w.work_id = k.id AND w.payload IS NULL AND w.finished_at < cutoff
-                       -- The key of a schedule's week or month outlives that period.
-                       AND (w.finished_at < now() - interval '35 days' OR w.idempotency_key !~ '@\d{4}-W?\d\d$')
-                         FOR NO KEY UPDATE OF w SKIP LOCKED);
-    expired := ARRAY(SELECT pg_catalog.unnest(expired)
-                     EXCEPT
-                     SELECT c.work_id FROM durable.conflict c WHERE c.scope_key = scope AND c.work_id = ANY (expired));
-    DELETE FROM durable.outcome o USING (SELECT scope, unnest(expired)) k (s, id) WHERE o.scope_key = ANY (ARRAY [k.s]) AND o.work_id = k.id;
-    DELETE FROM durable.work_event e USING (SELECT scope, unnest(expired)) k (s, id) WHERE e.scope_key = ANY (ARRAY [k.s]) AND e.work_id = k.id;
-    DELETE FROM durable.work w USING (SELECT scope, unnest(expired)) k (s, id) WHERE w.scope_key = ANY (ARRAY [k.s]) AND w.work_id = k.id;
-    GET DIAGNOSTICS removed = ROW_COUNT;
+    candidates := durable.retention_batch(contract, true, cutoff, after_work, max_rows);
+    removed := 0;
+    FOR scope, batch IN SELECT k.s, array_agg(k.id) FROM unnest(candidates.scopes, candidates.jobs) k (s, id) GROUP BY k.s
+        LOOP
+            -- Lock before looking for conflicts, because a webhook may add one concurrently.
+            expired := ARRAY(SELECT w.work_id
+                             FROM (SELECT scope, unnest(batch)) k (s, id), durable.work w
+                             WHERE w.scope_key = ANY (ARRAY [k.s]) AND w.work_id = k.id AND w.payload IS NULL AND w.finished_at < cutoff
+                               -- The key of a schedule's week or month outlives that period.
+                               AND (w.finished_at < now() - interval '35 days' OR w.idempotency_key !~ '@\d{4}-W?\d\d$')
+                                 FOR NO KEY UPDATE OF w SKIP LOCKED);
+            expired := ARRAY(SELECT pg_catalog.unnest(expired)
+                             EXCEPT
+                             SELECT c.work_id FROM durable.conflict c WHERE c.scope_key = scope AND c.work_id = ANY (expired));
+            DELETE FROM durable.outcome o USING (SELECT scope, unnest(expired)) k (s, id) WHERE o.scope_key = ANY (ARRAY [k.s]) AND o.work_id = k.id;
+            DELETE FROM durable.work_event e USING (SELECT scope, unnest(expired)) k (s, id) WHERE e.scope_key = ANY (ARRAY [k.s]) AND e.work_id = k.id;
+            DELETE FROM durable.work w USING (SELECT scope, unnest(expired)) k (s, id) WHERE w.scope_key = ANY (ARRAY [k.s]) AND w.work_id = k.id;
+            removed := removed + pg_catalog.cardinality(expired);
+        END LOOP;
+    examined := coalesce(pg_catalog.cardinality(candidates.jobs), 0);
+    last_work := candidates.last_work;
+    RETURN NEXT;
+END
+$$;
+
+-- Deletes one batch of operator commands that are older than ttl_seconds (at least seven days). This is the last phase of a purge,
+-- so the last batch also deletes acknowledged foreign operations of the same age, and records that the purge is complete.
+CREATE FUNCTION durable.remove_commands(ttl_seconds bigint, max_rows integer) RETURNS integer
+    LANGUAGE plpgsql SECURITY DEFINER
+    SET search_path = pg_catalog, pg_temp
+    SET enable_seqscan = off
+    SET enable_bitmapscan = off
+AS
+$$
+DECLARE
+    cutoff constant timestamptz := pg_catalog.clock_timestamp() - pg_catalog.make_interval(secs => ttl_seconds);
+    removed         integer;
+BEGIN
+    PERFORM durable.check_retention(ttl_seconds, 604800, max_rows);
+    PERFORM pg_catalog.pg_advisory_xact_lock_shared(durable.epoch_lock_key());
     DELETE
     FROM durable.operator_command c
-    WHERE c.ctid = ANY (ARRAY(SELECT x.ctid
-                              FROM durable.operator_command x
-                              WHERE x.scope_key = scope AND x.performed_at < cutoff
-                              ORDER BY x.performed_at
-                              LIMIT max_rows));
-    GET DIAGNOSTICS removed_commands = ROW_COUNT;
-    DELETE
-    FROM durable.foreign_operation f
-    WHERE f.ctid = ANY (ARRAY(SELECT x.ctid FROM durable.foreign_operation x WHERE x.acknowledged_at < cutoff ORDER BY x.acknowledged_at LIMIT max_rows));
-    examined := pg_catalog.cardinality(batch);
-    last_work := CASE
-                     WHEN examined = max_rows THEN batch[max_rows]
-                     WHEN removed_commands = max_rows THEN after_work END;
-    RETURN NEXT;
+    WHERE c.ctid = ANY (ARRAY(SELECT x.ctid FROM durable.operator_command x WHERE x.performed_at < cutoff ORDER BY x.performed_at LIMIT max_rows));
+    GET DIAGNOSTICS removed = ROW_COUNT;
+    IF removed < max_rows THEN
+        DELETE FROM durable.foreign_operation f WHERE f.acknowledged_at < cutoff;
+        INSERT INTO durable.last_purge DEFAULT VALUES ON CONFLICT (singleton) DO UPDATE SET completed_at = excluded.completed_at;
+    END IF;
+    RETURN removed;
 END
 $$;
 
@@ -347,3 +402,4 @@ END
 $$;
 
 REVOKE ALL ON ALL FUNCTIONS IN SCHEMA durable FROM PUBLIC;
+REVOKE ALL ON ALL TABLES IN SCHEMA durable FROM PUBLIC;

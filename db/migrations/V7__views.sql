@@ -6,10 +6,38 @@ SET LOCAL citus.enable_ddl_propagation = off;
 -- scopes. For that reason, it exposes no application data.
 CREATE VIEW durable.dispatch_queue AS
 SELECT state, epoch_no, failover_no, contract_key, scope_key, rank, due_at, lease_generation, lease_expires_at, reconcile_at, work_id, blocked,
-       least(deadline_at, repeat_until) AS expires_at
+       least(deadline_at, repeat_until) AS expires_at,
+       CASE WHEN due_at > horizon THEN due_at ELSE '-infinity' END AS deferred_until,
+       (state = 'ready' AND (lease_generation > 0 OR due_at > coalesce(not_before, horizon))) IS TRUE AS may_be_retrying
 FROM durable.dispatch;
 
-COMMENT ON VIEW durable.dispatch_queue IS 'Scheduling data of unfinished jobs in all scopes, for the dispatcher role.';
+COMMENT ON VIEW durable.dispatch_queue IS 'Scheduling data of unfinished jobs in all scopes, for polls and searches.';
+
+-- Makes the deferred jobs that are due within ten seconds visible to polls and claims, and returns their number. Skips locked jobs.
+CREATE FUNCTION durable.promote_jobs(max_jobs integer) RETURNS integer
+    LANGUAGE plpgsql SECURITY DEFINER
+    SET search_path = pg_catalog, pg_temp
+AS
+$$
+DECLARE
+    until constant timestamptz := now() + interval '10 seconds';
+    promoted       integer;
+BEGIN
+    UPDATE durable.dispatch d
+    SET horizon = until
+    WHERE d.ctid = ANY (ARRAY(SELECT x.ctid
+                              FROM durable.dispatch x,
+                                   LATERAL (SELECT CASE WHEN x.due_at > x.horizon THEN x.due_at ELSE '-infinity' END) AS j (deferred_until)
+                              WHERE x.state = 'ready' AND NOT x.blocked
+                                AND x.epoch_no = (SELECT s.epoch_no FROM durable.store s)
+                                AND x.failover_no = (SELECT s.failover_no FROM durable.server s)
+                                AND j.deferred_until > '-infinity' AND j.deferred_until <= until
+                              ORDER BY j.deferred_until
+                              LIMIT max_jobs FOR NO KEY UPDATE OF x SKIP LOCKED));
+    GET DIAGNOSTICS promoted = ROW_COUNT;
+    RETURN promoted;
+END
+$$;
 
 CREATE VIEW durable.due_completion_event AS
 SELECT scope_key, work_id, revision, contract_key, due_at, attempts
@@ -23,6 +51,21 @@ FROM durable.scope;
 
 COMMENT ON VIEW durable.all_scopes IS 'Names and states of all scopes. For operators.';
 
+CREATE VIEW durable.all_work AS
+SELECT scope_key, work_id, provider_key, contract_name, idempotency_key, pg_catalog.num_nulls(payload) AS tombstone,
+       (final_state IS NOT NULL OR effect <> 'yes') AND payload IS NOT NULL AS unsuccessful
+FROM durable.work
+WHERE enqueued_at > '-infinity';
+
+COMMENT ON VIEW durable.all_work IS 'The identities of the jobs of all scopes. For operators and retention.';
+COMMENT ON COLUMN durable.all_work.tombstone IS '1 if the job is purged, and otherwise 0. PostgreSQL would not match a boolean to the index.';
+
+CREATE VIEW durable.all_labels AS
+SELECT value, scope_key, work_id
+FROM durable.label;
+
+COMMENT ON VIEW durable.all_labels IS 'The label values of the jobs of all scopes. For operators.';
+
 CREATE VIEW durable.timeline WITH (security_invoker = true) AS
 SELECT (SELECT s.epoch_no FROM durable.store s WHERE s.singleton) AS epoch_no,
        (SELECT s.failover_no FROM durable.server s WHERE s.singleton) AS failover_no,
@@ -34,10 +77,15 @@ COMMENT ON VIEW durable.timeline IS 'The active epoch and the latest failovers. 
 -- them. Each failover advances the revision by 1000, so that the values of lost transactions are not used again.
 CREATE VIEW durable.unfinished_work WITH (security_invoker = true) AS
 SELECT d.scope_key, d.work_id, d.contract_key,
+       s.state,
        CASE
-           WHEN d.epoch_no <> t.epoch_no THEN 'suspended'
-           WHEN d.reason = 'awaiting_outcome' AND d.due_at > pg_catalog.statement_timestamp() THEN 'pending'
-           ELSE d.state::text END AS state,
+           WHEN s.state = 'leased' THEN 'running'
+           WHEN s.state = 'suspended' THEN 'needs_attention'
+           WHEN s.state <> 'ready' THEN s.state
+           WHEN d.not_before > pg_catalog.statement_timestamp() THEN 'scheduled'
+           WHEN d.blocked THEN 'blocked'
+           WHEN d.attempt > 0 OR d.due_at > pg_catalog.statement_timestamp() THEN 'retrying'
+           ELSE 'queued' END AS status,
        CASE WHEN d.epoch_no <> t.epoch_no AND d.state <> 'suspended' THEN 'epoch_changed' ELSE d.reason::text END AS reason,
        CASE WHEN d.effect = 'no' AND (d.state = 'leased' OR l.may_have_loss) THEN 'unknown' ELSE d.effect::text END AS effect,
        d.effect = 'unknown' OR d.effect = 'no' AND l.may_have_loss AS ambiguous,
@@ -49,6 +97,10 @@ SELECT d.scope_key, d.work_id, d.contract_key,
        d.not_before, d.repeat_until, d.cancel_requested_at, d.epoch_no, d.blocked
 FROM durable.dispatch d,
      durable.timeline t,
+     LATERAL (SELECT CASE
+                         WHEN d.epoch_no <> t.epoch_no THEN 'suspended'
+                         WHEN d.reason = 'awaiting_outcome' AND d.due_at > pg_catalog.statement_timestamp() THEN 'pending'
+                         ELSE d.state::text END AS state) s,
      LATERAL (SELECT (d.epoch_no <> t.epoch_no OR d.failover_no < t.lossy_failover_no) IS TRUE AS may_have_loss) l;
 
 COMMENT ON VIEW durable.unfinished_work IS 'The current state of each unfinished job.';
@@ -71,6 +123,7 @@ COMMENT ON VIEW durable.finished_work IS 'The work table with the current effect
 CREATE VIEW durable.work_state WITH (security_invoker = true) AS
 SELECT w.scope_key, w.work_id, w.contract_key, w.contract_name, w.idempotency_key, w.provider_key, w.enqueued_at, w.purged, w.description,
        coalesce(d.state, w.final_state::text, applied.state) AS state,
+       coalesce(d.status, w.final_state::text, applied.state) AS status,
        d.reason,
        coalesce(d.effect, w.effect, CASE WHEN w.final_state = 'succeeded' OR applied.state IS NOT NULL THEN 'yes' END) AS effect,
        CASE WHEN w.effect IS NULL THEN coalesce(d.reference, applied.reference) ELSE w.reference END AS reference,

@@ -51,12 +51,15 @@ CREATE TABLE durable.provider_state
     probes      integer NOT NULL DEFAULT 0,
     open_until  timestamptz,
     switched_at timestamptz,
+    failed_jobs uuid[]  NOT NULL DEFAULT '{}',
     CONSTRAINT provider_state_pk PRIMARY KEY (scope_key, provider)
 ) WITH (fillfactor = 50);
 
 COMMENT ON TABLE durable.provider_state IS 'The token bucket, hold and circuit of a provider, or of one scope within it.';
 COMMENT ON COLUMN durable.provider_state.concurrency IS 'With rate and period, an operator''s override of the declared limit.';
 COMMENT ON COLUMN durable.provider_state.tokens_used IS 'The tokens consumed and not yet refilled as of charged_at.';
+COMMENT ON COLUMN durable.provider_state.failed_jobs IS
+    'The last 50 jobs whose send failed. If such a job fails again, the cause may be the job, so the circuit ignores the failure.';
 COMMENT ON COLUMN durable.provider_state.open_until IS 'Null if the circuit is closed, and in the past if it is half-open.';
 COMMENT ON COLUMN durable.provider_state.switched_at IS 'When the circuit last opened or closed. Older attempts do not affect it.';
 
@@ -207,13 +210,64 @@ BEGIN
 END
 $$;
 
+-- Chooses the probe of a half-open circuit in one partition, and returns the due time at which the claim starts to look for it.
+-- Returns null for any other circuit.
+--
+-- The best probe is the newest job that has not failed. Without one, the result is '-infinity', which selects the job that has
+-- been due longest. If the provider has a better probe elsewhere, the result is 'infinity' instead, so that the worker moves on.
+-- That preference ends after another cooldown, because the better job may be paused or have no worker.
+CREATE FUNCTION durable.probe_start(of_provider text, of_contract bigint, of_scope bigint, of_rank smallint) RETURNS timestamptz
+    LANGUAGE plpgsql STRICT
+    SET search_path = pg_catalog, pg_temp
+    SET enable_seqscan = off
+    SET jit = off
+AS
+$$
+DECLARE
+    circuit record;
+    newest  timestamptz;
+BEGIN
+    SELECT s.scope_key, s.failed_jobs, s.open_until + p.cooldown AS prefer_until, t.epoch_no, t.failover_no INTO circuit
+    FROM durable.provider p, durable.provider_state s, durable.timeline t
+    WHERE p.provider = of_provider AND p.failure_threshold > 0
+      AND s.provider = of_provider AND s.scope_key = CASE WHEN p.account_per_scope THEN of_scope ELSE 0 END AND s.open_until IS NOT NULL;
+    IF NOT FOUND THEN
+        RETURN NULL;
+    END IF;
+    SELECT d.due_at INTO newest
+    FROM durable.dispatch_queue d
+    WHERE d.state = 'ready' AND NOT d.blocked AND d.epoch_no = circuit.epoch_no AND d.failover_no = circuit.failover_no AND d.deferred_until = '-infinity'
+      AND d.contract_key = of_contract AND d.scope_key = of_scope AND d.rank = of_rank AND d.due_at <= now()
+      AND d.work_id <> ALL (circuit.failed_jobs)
+    ORDER BY d.due_at DESC
+    LIMIT 1;
+    IF FOUND OR circuit.prefer_until <= clock_timestamp() THEN
+        RETURN coalesce(newest, '-infinity');
+    END IF;
+    PERFORM
+    FROM durable.provider_contract m
+             JOIN durable.contract c ON c.name = m.contract_name,
+         LATERAL (SELECT
+                  FROM durable.dispatch_queue d
+                  WHERE d.state = 'ready' AND NOT d.blocked AND d.epoch_no = circuit.epoch_no AND d.failover_no = circuit.failover_no
+                    AND d.deferred_until = '-infinity' AND d.contract_key = c.contract_key
+                    AND circuit.scope_key IN (0, d.scope_key) AND d.due_at <= now() AND d.work_id <> ALL (circuit.failed_jobs)
+                  LIMIT 1) better
+    WHERE m.provider = of_provider
+    LIMIT 1;
+    RETURN CASE WHEN FOUND THEN 'infinity' ELSE '-infinity' END;
+END
+$$;
+
 -- Decides how many jobs a worker may claim from each partition (the partition's quota). It distributes max_jobs round-robin,
 -- within all limits. Returns a row per partition, and stores the quotas in the setting durable.quotas for the claim statement.
 -- Returns no rows if flow control applies to none of the partitions. A partition is restricted if a limit or a hold applies
--- to it, or if its circuit is not closed.
+-- to it, or if its circuit is not closed. If a circuit is half-open, the results of probe_start() are stored in the setting
+-- durable.probe_starts.
 --
 -- Sequential scans are enabled because the tables are often empty, and scanning an empty table reads no page.
-CREATE FUNCTION durable.allot_claims(contracts text[], scopes bigint[], max_jobs integer, max_per_partition integer)
+CREATE FUNCTION durable.allot_claims(contracts text[], contract_keys bigint[], scopes bigint[], ranks smallint[], max_jobs integer,
+                                     max_per_partition integer)
     RETURNS TABLE (provider text, quota integer, reason text, all_scopes boolean, wait_seconds float8, restricted boolean)
     LANGUAGE plpgsql SECURITY DEFINER
     SET search_path = pg_catalog, pg_temp
@@ -224,6 +278,8 @@ DECLARE
     providers text[];
     paused    boolean[]; -- true for all scopes, false for one scope, null if not paused
     quotas    integer[];
+    probe_at  timestamptz;
+    probes_at timestamptz[];
     max_read constant integer := 50; -- with this many pauses or more, read only those of the given scopes
     pauses    durable.pause[];
     members   jsonb;     -- contract name to provider; read once regardless of the number of partitions
@@ -256,37 +312,44 @@ BEGIN
     END IF;
     -- The CTEs whole and part compute the allowance of each provider and of each scope. by_scope generates a row for each job
     -- that could be claimed. by_provider drops the rows above a scope's allowance, and allotted drops those above a provider's.
-    FOR provider, quota, reason, all_scopes, wait_seconds, restricted IN
+    FOR provider, quota, reason, all_scopes, wait_seconds, restricted, probe_at IN
         WITH given AS (SELECT * FROM unnest(providers, scopes, paused) WITH ORDINALITY AS g (name, scope, pause, n)),
              whole AS MATERIALIZED (
                  SELECT g.name, a.*
                  FROM (SELECT DISTINCT name FROM given WHERE pause IS NULL) g, durable.provider_allowance(g.name, 0, true) a),
              part AS MATERIALIZED (
                  SELECT g.*, w.allowed AS for_provider, a.allowed AS for_scope, coalesce(w.reason, a.reason) AS cause,
-                        coalesce(w.until, a.until) AS until
+                        coalesce(w.until, a.until) AS until,
+                        CASE WHEN least(w.allowed, a.allowed) = 1
+                                 THEN durable.probe_start(g.name, contract_keys[g.n], g.scope, ranks[g.n]) END AS start
                  FROM given g
                           LEFT JOIN whole w ON w.name = g.name AND g.pause IS NULL,
                       durable.provider_allowance(CASE WHEN w.reason IS NULL THEN w.name END, g.scope, true) a),
              by_scope AS (
-                 SELECT p.*, turn, row_number() OVER (PARTITION BY name, scope ORDER BY turn, n) AS in_scope
+                 SELECT p.*, turn, row_number() OVER (PARTITION BY name, scope ORDER BY turn, start DESC NULLS LAST, n) AS in_scope
                  FROM part p, generate_series(1, max_per_partition) AS turn
-                 WHERE pause IS NULL AND cause IS NULL),
+                 WHERE pause IS NULL AND cause IS NULL AND start IS DISTINCT FROM 'infinity'),
              by_provider AS (
-                 SELECT *, row_number() OVER (PARTITION BY name ORDER BY turn, n) AS in_provider
+                 SELECT *, row_number() OVER (PARTITION BY name ORDER BY turn, start DESC NULLS LAST, n) AS in_provider
                  FROM by_scope
                  WHERE (in_scope > for_scope) IS NOT TRUE),
              allotted AS MATERIALIZED (
                  SELECT n FROM by_provider WHERE (in_provider > for_provider) IS NOT TRUE ORDER BY turn, n LIMIT max_jobs)
-        SELECT p.name, (SELECT count(*) FROM allotted a WHERE a.n = p.n), CASE WHEN p.pause IS NULL THEN p.cause ELSE 'paused' END,
+        SELECT p.name, CASE WHEN p.start = 'infinity' THEN 1 ELSE (SELECT count(*) FROM allotted a WHERE a.n = p.n) END,
+               CASE WHEN p.pause IS NULL THEN p.cause ELSE 'paused' END,
                coalesce(p.pause, p.for_provider = 0, false), date_part('epoch', p.until - clock_timestamp()),
-               num_nonnulls(p.for_provider, p.for_scope) > 0
+               num_nonnulls(p.for_provider, p.for_scope) > 0, p.start
         FROM part p
         ORDER BY p.n
         LOOP
             quotas := quotas || quota;
+            probes_at := array_append(probes_at, probe_at);
             RETURN NEXT;
         END LOOP;
     PERFORM set_config('durable.quotas', quotas::text, true);
+    IF num_nonnulls(VARIADIC probes_at) > 0 THEN
+        PERFORM set_config('durable.probe_starts', probes_at::text, true);
+    END IF;
 END
 $$;
 
@@ -294,7 +357,8 @@ $$;
 -- tokens are consumed after it, so a slow claim cannot cause the rate to be exceeded.
 --
 -- If the circuit is half-open, the claimed job becomes the probe and the circuit opens again immediately. A successful probe
--- closes it. If the probe's worker crashes, another probe follows after the cooldown.
+-- closes it. If the probe's worker crashes, another probe follows after the cooldown. The cooldown doubles unless the job has
+-- failed before.
 CREATE FUNCTION durable.charge_claims(contracts text[]) RETURNS void
     LANGUAGE plpgsql SECURITY DEFINER
     SET search_path = pg_catalog, pg_temp
@@ -324,8 +388,11 @@ BEGIN
             VALUES (b.scope, b.provider, b.tokens_used + b.jobs, moment)
             ON CONFLICT (scope_key, provider) DO UPDATE SET tokens_used = excluded.tokens_used, charged_at = moment;
             IF b.open_until <= moment THEN
-                UPDATE durable.provider_state SET open_until = moment + b.next_cooldown, probes = probes + 1
-                WHERE scope_key = b.scope AND provider = b.provider AND open_until IS NOT NULL;
+                UPDATE durable.provider_state s
+                SET open_until = moment + CASE WHEN b.probe_id = ANY (s.failed_jobs) THEN p.cooldown ELSE b.next_cooldown END,
+                    probes     = s.probes + (b.probe_id <> ALL (s.failed_jobs))::integer
+                FROM durable.provider p
+                WHERE s.scope_key = b.scope AND s.provider = b.provider AND s.open_until IS NOT NULL AND p.provider = b.provider;
                 UPDATE durable.dispatch SET probe = true
                 WHERE scope_key = b.probe_scope AND work_id = b.probe_id;
             END IF;
@@ -496,7 +563,7 @@ DECLARE
     r record;
 BEGIN
     FOR r IN
-        SELECT g.failure, g.micros, j.*
+        SELECT g.id, g.failure, g.micros, j.*
         FROM unnest(scopes, ids, generations, failed, retry_after_micros) WITH ORDINALITY AS g (scope, id, generation, failure, micros, n),
              LATERAL (SELECT d.leased_at, coalesce(p.provider, c.name) AS provider, p.failure_threshold, p.cooldown,
                              CASE WHEN p.account_per_scope THEN d.scope_key ELSE 0 END AS account
@@ -522,6 +589,10 @@ BEGIN
                 SET held_until = greatest(held_until, clock_timestamp() + least(r.micros * interval '1 microsecond', interval '1 hour'))
                 WHERE scope_key = r.account AND provider = r.provider;
             ELSIF r.failure THEN
+                UPDATE durable.provider_state
+                SET failed_jobs = (r.id || failed_jobs)[:50]
+                WHERE scope_key = r.account AND provider = r.provider AND r.id <> ALL (failed_jobs);
+                CONTINUE WHEN NOT FOUND;
                 UPDATE durable.provider_state
                 SET failures    = failures + 1,
                     open_until  = CASE WHEN failures + 1 >= r.failure_threshold THEN clock_timestamp() + r.cooldown END,

@@ -18,3 +18,5 @@ runs:
         create-args: -c conda-forge postgresql=17
     - shell: bash
       run: echo "FENCE_PG_BIN=$MAMBA_ROOT_PREFIX/envs/tools/bin" >> "$GITHUB_ENV"
+    - shell: bash
+      run: sudo apt-get -q update && sudo apt-get -q install -y --no-install-recommends prometheus

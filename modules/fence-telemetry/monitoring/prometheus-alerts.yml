@@ -1,9 +1,26 @@
 # Prometheus alert rules. Load this file with rule_files and adjust the thresholds to your service level objectives.
 # Every instance reports the same store-wide gauges, so aggregate them with max, not sum.
+# prometheus-alerts-test.yml has a firing and a silent case for each rule; run it with promtool test rules.
 # increase() misses a counter that first appears at 1, so rules for rare events also match new series.
 groups:
   - name: handoff-fence
     rules:
+      - alert: FenceNoHealthyWorker
+        expr: absent(fence_worker_healthy == 1)
+        for: 5m
+        labels:
+          severity: page
+        annotations:
+          summary: "No healthy worker is reporting"
+          description: "No job is running. Check that the application is up and that Prometheus scrapes it."
+      - alert: FenceGaugesStale
+        expr: fence_gauges_age_seconds > 300 or absent(fence_gauges_age_seconds)
+        for: 5m
+        labels:
+          severity: page
+        annotations:
+          summary: "The store-wide gauges are stale or missing"
+          description: "The alerts on lag, conflicts and failovers cannot be trusted. Check the log of dev.handofffence.metrics."
       - alert: FenceProviderErrors
         expr: sum by (contract, code) (max by (contract, code, effect) (fence_work_retrying)) > 5
         for: 30s
@@ -11,7 +28,7 @@ groups:
           severity: page
         annotations:
           summary: "{{ $value }} {{ $labels.contract }} jobs are retrying after {{ $labels.code }}"
-          description: "The provider is failing or unreachable. Jobs retry automatically; after recovery, run fence retry to skip the backoff."
+          description: "The provider is failing or unreachable. Jobs retry automatically; after recovery, run fence work retry to skip the backoff."
       - alert: FenceCircuitOpen
         expr: max by (provider) (fence_provider_blocked{reason="circuit_open"}) > 0
         for: 1m
@@ -29,13 +46,16 @@ groups:
           summary: "Paused for four hours: {{ $labels.target }}"
           description: "Run fence flow status for the reason, and fence flow resume to end the pause."
       - alert: FenceWorkOverdue
-        expr: max by (contract) (fence_queue_lag_seconds) > 300
+        # While anything is paused, only the jobs that are not paused count.
+        expr: |
+          max by (contract) (fence_queue_lag_seconds unless on () fence_pauses > 0) > 300
+            or max by (contract) (fence_queue_unpaused_lag_seconds) > 300
         for: 1m
         labels:
           severity: page
         annotations:
           summary: "The oldest {{ $labels.contract }} job has been due for {{ $value | humanizeDuration }}"
-          description: "Workers are too few or lack an executor for this contract, or a pause or limit applies (fence flow status)."
+          description: "Workers are too few or lack an executor for this contract, or a limit applies (fence flow status)."
       - alert: FenceWorkBlocked
         expr: max by (contract) (fence_work_blocked_age_seconds) > 3600
         for: 1m
@@ -85,7 +105,7 @@ groups:
           description: "Add instances, or increase fence.worker.concurrency and the connection pool size."
       - alert: FenceHighFailureRate
         expr: |
-          sum by (contract) (rate(fence_attempts_total{outcome!="succeeded"}[5m]))
+          sum by (contract) (rate(fence_attempts_total{outcome=~"retried|suspended|unknown"}[5m]))
             / sum by (contract) (rate(fence_attempts_total[5m])) > 0.5
         for: 5m
         labels:
@@ -93,6 +113,25 @@ groups:
         annotations:
           summary: "More than half of {{ $labels.contract }} attempts are failing"
           description: "Group fence_attempts_total by code to find the cause."
+      - alert: FenceJobsFailing
+        # Declined payments also fail, so only a very high share suggests a defect.
+        expr: |
+          sum by (contract) (rate(fence_attempts_total{outcome="failed"}[15m]))
+            / sum by (contract) (rate(fence_attempts_total[15m])) > 0.9
+        for: 15m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "Nearly all {{ $labels.contract }} jobs fail permanently"
+          description: "Run fence stats to find the cause."
+      - alert: FenceRetentionNotRunning
+        expr: min(fence_retention_age_seconds) > 3 * 86400
+        for: 1d
+        labels:
+          severity: ticket
+        annotations:
+          summary: "Retention is not running, so payloads and stack traces stay forever"
+          description: "Run fence retention daily, or set fence.retention.work-ttl."
       - alert: FenceCommitUnproven
         expr: |
           max by (contract) (

@@ -63,6 +63,14 @@ where (
 order by durable.worker.display_name
 fetch next 10 rows only;
 
+-- DoctorSql.RETENTION_OFF
+select durable.store.epoch_no
+from durable.store
+where (greatest(durable.store.created_at, (
+  select durable.last_purge.completed_at
+  from durable.last_purge
+)) < clock_timestamp() - interval '7 days');
+
 -- DoctorSql.SETTINGS
 select current_database()::text as database, s.name, coalesce(own.value,
     case when s.source in ('default', 'configuration file', 'command line', 'override',
@@ -82,6 +90,9 @@ where s.name in ('lock_timeout', 'statement_timeout',
   'idle_in_transaction_session_timeout', 'synchronous_commit',
   'default_transaction_isolation', 'default_transaction_read_only')
 ;
+
+-- DoctorSql.SLOTS_BLOCKING_VACUUM
+select slot_name::text from pg_catalog.pg_replication_slots where age(xmin) > 100000 order by 1;
 
 -- DoctorSql.UNEXPECTED_LOCKS
 select distinct a.pid::bigint as pid, a.usename::text as role_name,

@@ -6,13 +6,26 @@ select
   allot_claims.all_scopes,
   allot_claims.wait_seconds,
   allot_claims.restricted
-from durable.allot_claims(cast(
-  :contract_names
-  as text[]
-), cast(
-  :part_scope_key
-  as bigint[]
-), :limit, :partition_limit);
+from durable.allot_claims(
+  cast(
+    :contract_names
+    as text[]
+  ),
+  cast(
+    :part_contract_key
+    as bigint[]
+  ),
+  cast(
+    :part_scope_key
+    as bigint[]
+  ),
+  cast(
+    :part_rank
+    as smallint[]
+  ),
+  :limit,
+  :partition_limit
+);
 
 -- ClaimSql.CHARGE
 select durable.charge_claims(cast(
@@ -89,10 +102,23 @@ with
               from durable.server
               where durable.server.singleton
             )
+            and case
+              when r.due_at > r.horizon then r.due_at
+              else '-infinity'::timestamptz
+            end = '-infinity'::timestamptz
             and r.contract_key = part.contract_key
             and r.scope_key = part.scope_key
             and r.rank = part.rank
-            and r.due_at >= pg_catalog.to_timestamp(part.start)
+            and r.due_at >= coalesce(
+              (nullif(
+                coalesce(
+                  pg_catalog.current_setting('durable.probe_starts', true),
+                  ''
+                ),
+                ''
+              )::timestamptz[])[part.ordinality],
+              pg_catalog.to_timestamp(part.start)
+            )
             and r.due_at <= pg_catalog.now()
             and ((least(r.deadline_at, r.repeat_until) <= pg_catalog.clock_timestamp()) is not true)
             and (not exists (select 1 as one
@@ -236,6 +262,21 @@ from
     )
     offset 0 rows
   ) as job;
+
+-- ClaimSql.PROMOTE
+select durable.promote_jobs(max_jobs := :limit) as promoted
+where (
+  select durable.store.epoch_no
+  from durable.store
+  where (
+    durable.store.store_id = cast(:store_id as uuid)
+    and durable.store.active_epoch = cast(:epoch as uuid)
+    and durable.store.schema_version >= 1
+    and durable.store.min_writer_version <= 1
+    and durable.store.min_reader_version <= durable.store.min_writer_version
+    and durable.store.min_writer_version <= durable.store.schema_version
+  )
+) is not null;
 
 -- ClaimSql.SCOPE_IDS
 select durable.scope.scope_key, durable.scope.scope_id

@@ -4,6 +4,41 @@ from durable.schedule_queue
 order by durable.schedule_queue.due_at desc
 fetch next 1 rows only;
 
+-- PollSql.DEFERRED
+select
+  pg_catalog.date_part(
+    'epoch',
+    ((
+      select p.deferred_until
+      from durable.dispatch_queue as p
+      where (
+        p.state = cast('ready' as durable.dispatch_state)
+        and not (p.blocked)
+        and p.epoch_no = (
+          select durable.store.epoch_no
+          from durable.store
+          where (
+            durable.store.store_id = cast(:store_id as uuid)
+            and durable.store.active_epoch = cast(:epoch as uuid)
+            and durable.store.schema_version >= 1
+            and durable.store.min_writer_version <= 1
+            and durable.store.min_reader_version <= durable.store.min_writer_version
+            and durable.store.min_writer_version <= durable.store.schema_version
+          )
+        )
+        and p.failover_no = (
+          select durable.server.failover_no
+          from durable.server
+          where durable.server.singleton
+        )
+        and p.deferred_until > '-infinity'::timestamptz
+      )
+      order by p.deferred_until
+      fetch next 1 rows only
+    ) - pg_catalog.now())
+  ) as deferred_for,
+  pg_catalog.pg_is_in_recovery() as is_standby;
+
 -- PollSql.ENTER
 select
   pg_catalog.set_config('plan_cache_mode', 'force_generic_plan', true),
@@ -191,6 +226,7 @@ with recursive
             from durable.server
             where durable.server.singleton
           )
+          and p.deferred_until = '-infinity'::timestamptz
           and (p.contract_key, p.scope_key, p.rank) < (
             part.contract_key,
             case
@@ -236,6 +272,7 @@ select
             from durable.server
             where durable.server.singleton
           )
+          and p.deferred_until = '-infinity'::timestamptz
           and p.contract_key = part.contract_key
           and p.scope_key = part.scope_key
           and p.rank = part.rank

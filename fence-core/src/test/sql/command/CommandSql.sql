@@ -62,23 +62,7 @@ from
   lateral (
     select
       durable.work_state.work_id,
-      pg_catalog.concat_ws(
-        ' ',
-        durable.work_state.contract_name,
-        case
-          when durable.work_state.state = 'leased' then 'running'
-          when durable.work_state.state = 'suspended' then 'needs_attention'
-          when durable.work_state.state <> 'ready' then durable.work_state.state
-          when durable.work_state.not_before > pg_catalog.statement_timestamp() then 'scheduled'
-          when durable.work_state.blocked then 'blocked'
-          when (
-            durable.work_state.attempt > 0
-            or durable.work_state.due_at > pg_catalog.statement_timestamp()
-          ) then 'retrying'
-          else 'queued'
-        end,
-        durable.work_state.code
-      ) as label
+      pg_catalog.concat_ws(' ', durable.work_state.contract_name, durable.work_state.status, durable.work_state.code) as label
     from durable.work_state
     where (
       durable.work_state.scope_key = :scope_key

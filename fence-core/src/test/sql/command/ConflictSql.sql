@@ -102,18 +102,7 @@ from
       durable.contract.result_format,
       durable.contract.max_attempts,
       durable.work_state.state,
-      case
-        when durable.work_state.state = 'leased' then 'running'
-        when durable.work_state.state = 'suspended' then 'needs_attention'
-        when durable.work_state.state <> 'ready' then durable.work_state.state
-        when durable.work_state.not_before > pg_catalog.statement_timestamp() then 'scheduled'
-        when durable.work_state.blocked then 'blocked'
-        when (
-          durable.work_state.attempt > 0
-          or durable.work_state.due_at > pg_catalog.statement_timestamp()
-        ) then 'retrying'
-        else 'queued'
-      end as status,
+      durable.work_state.status,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
       durable.work_state.ordering_key,
       case

@@ -33,29 +33,6 @@ from
     fetch next 1 rows only
   ) as failing;
 
--- FailingCallSql.COUNTS
-select
-  durable.contract.name,
-  failing.source,
-  cast(
-    count(*)
-    as bigint
-  ) as row_count
-from
-  unnest(cast(
-    :scope_keys
-    as bigint[]
-  )) as batch (scope_key),
-  lateral (
-    select durable.failing_call.work_id, durable.failing_call.contract_key, durable.failing_call.source
-    from durable.failing_call
-    where durable.failing_call.scope_key = batch.scope_key
-    offset 0 rows
-  ) as failing,
-  durable.contract
-where durable.contract.contract_key = failing.contract_key
-group by durable.contract.name, failing.source;
-
 -- FailingCallSql.RETRY
 with
   callbacks as (

@@ -193,18 +193,7 @@ from (
       durable.contract.result_format,
       durable.contract.max_attempts,
       durable.work_state.state,
-      case
-        when durable.work_state.state = 'leased' then 'running'
-        when durable.work_state.state = 'suspended' then 'needs_attention'
-        when durable.work_state.state <> 'ready' then durable.work_state.state
-        when durable.work_state.not_before > pg_catalog.statement_timestamp() then 'scheduled'
-        when durable.work_state.blocked then 'blocked'
-        when (
-          durable.work_state.attempt > 0
-          or durable.work_state.due_at > pg_catalog.statement_timestamp()
-        ) then 'retrying'
-        else 'queued'
-      end as status,
+      durable.work_state.status,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
       durable.work_state.ordering_key,
       case
@@ -575,18 +564,7 @@ from (
       durable.contract.result_format,
       durable.contract.max_attempts,
       durable.work_state.state,
-      case
-        when durable.work_state.state = 'leased' then 'running'
-        when durable.work_state.state = 'suspended' then 'needs_attention'
-        when durable.work_state.state <> 'ready' then durable.work_state.state
-        when durable.work_state.not_before > pg_catalog.statement_timestamp() then 'scheduled'
-        when durable.work_state.blocked then 'blocked'
-        when (
-          durable.work_state.attempt > 0
-          or durable.work_state.due_at > pg_catalog.statement_timestamp()
-        ) then 'retrying'
-        else 'queued'
-      end as status,
+      durable.work_state.status,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
       durable.work_state.ordering_key,
       case
@@ -944,387 +922,7 @@ from (
       durable.contract.result_format,
       durable.contract.max_attempts,
       durable.work_state.state,
-      case
-        when durable.work_state.state = 'leased' then 'running'
-        when durable.work_state.state = 'suspended' then 'needs_attention'
-        when durable.work_state.state <> 'ready' then durable.work_state.state
-        when durable.work_state.not_before > pg_catalog.statement_timestamp() then 'scheduled'
-        when durable.work_state.blocked then 'blocked'
-        when (
-          durable.work_state.attempt > 0
-          or durable.work_state.due_at > pg_catalog.statement_timestamp()
-        ) then 'retrying'
-        else 'queued'
-      end as status,
-      (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
-      durable.work_state.ordering_key,
-      case
-        when durable.work_state.blocked then (
-          select durable.work.idempotency_key
-          from durable.work
-          where (
-            durable.work.scope_key = durable.work_state.scope_key
-            and durable.work.work_id = nullif(
-              (
-                select durable.dispatch.work_id
-                from durable.dispatch
-                where (
-                  durable.dispatch.scope_key = durable.work_state.scope_key
-                  and durable.dispatch.ordering_key = durable.work_state.ordering_key
-                )
-                order by durable.dispatch.ordering_position
-                fetch next 1 rows only
-              ),
-              durable.work_state.work_id
-            )
-          )
-        )
-      end as blocked_by,
-      durable.work_state.reason,
-      case
-        when durable.work_state.state = 'suspended' then (
-          select coalesce(
-            (
-              select durable.worker.display_name
-              from durable.worker
-              where durable.worker.worker_id = durable.dispatch.awaited_worker
-            ),
-            cast(durable.dispatch.awaited_worker as text)
-          )
-          from durable.dispatch
-          where (
-            durable.dispatch.scope_key = durable.work_state.scope_key
-            and durable.dispatch.work_id = durable.work_state.work_id
-          )
-        )
-      end as awaited_worker,
-      durable.work_state.effect,
-      durable.work_state.code,
-      durable.work_state.attempt_code,
-      durable.work_state.revision,
-      durable.work_state.attempt,
-      durable.work_state.ambiguous,
-      durable.work_state.rejected,
-      durable.work_state.enqueued_at,
-      coalesce(
-        durable.work_state.finished_at,
-        case
-          when durable.work_state.state = 'suspended' then durable.work_state.due_at
-        end,
-        (
-          select coalesce(durable.permit.resolved_at, durable.permit.settled_at, durable.permit.granted_at)
-          from durable.permit
-          where (
-            durable.permit.scope_key = durable.work_state.scope_key
-            and durable.permit.work_id = durable.work_state.work_id
-          )
-          order by durable.permit.lease_generation desc
-          fetch next 1 rows only
-        ),
-        durable.work_state.enqueued_at
-      ) as changed_at,
-      durable.work_state.due_at,
-      durable.work_state.not_before,
-      coalesce(
-        durable.work_state.repeat_until,
-        case
-          when durable.work_state.ambiguous then (durable.work_state.enqueued_at + durable.contract.idempotency_window - durable.contract.attempt_timeout)
-        end
-      ) as repeat_until,
-      durable.work_state.lease_expires_at,
-      durable.work_state.deadline_at,
-      durable.work_state.cancel_requested_at,
-      (
-        (
-          select 1 as one
-          from durable.failing_call
-          where (
-            durable.failing_call.scope_key = durable.work_state.scope_key
-            and durable.failing_call.work_id = durable.work_state.work_id
-            and durable.failing_call.source = 'callback'
-          )
-          fetch next 1 rows only
-        ) is not null
-        or (
-          durable.work_state.reason is not null
-          and (
-            select 1 as one
-            from durable.failing_call
-            where (
-              durable.failing_call.scope_key = durable.work_state.scope_key
-              and durable.failing_call.work_id = durable.work_state.work_id
-              and durable.failing_call.source = 'reconciler'
-            )
-            fetch next 1 rows only
-          ) is not null
-        )
-      ) as has_failing_call
-    from durable.work_state
-      join durable.contract
-        on durable.contract.contract_key = durable.work_state.contract_key
-      join durable.scope
-        on durable.scope.scope_key = durable.work_state.scope_key
-    where (
-      durable.work_state.scope_key = examined.scope_key
-      and durable.work_state.work_id = examined.id
-    )
-    offset 0 rows
-  ) as job
-    on true
-where (
-  (
-    (
-      :state = ''
-      or job.state = :state
-    )
-    and (
-      :status = ''
-      or job.status = :status
-    )
-    and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
-    and (
-      :scope_id = ''
-      or job.scope_id = :scope_id
-    )
-    and (
-      :contract = ''
-      or job.name = :contract
-    )
-    and (
-      :code = ''
-      or job.code = :code
-      or (
-        job.reason is not null
-        and job.attempt_code = :code
-      )
-    )
-    and (
-      :effect = ''
-      or job.effect = :effect
-    )
-    and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
-    and (
-      select 1 as one
-      from unnest(cast(
-        :wanted_name
-        as varchar[]
-      ), cast(
-        :wanted_value
-        as varchar[]
-      )) with ordinality as wanted (name, value, ordinality)
-      where not ((
-        select 1 as one
-        from durable.label
-        where (
-          durable.label.scope_key = examined.scope_key
-          and durable.label.work_id = examined.id
-          and durable.label.value = wanted.value
-          and ((wanted.name in (
-            '', durable.label.name
-          )) is true)
-        )
-        fetch next 1 rows only
-      ) is not null)
-      fetch next 1 rows only
-    ) is null
-    and (
-      :reference = ''
-      or (
-        select 1 as one
-        from durable.permit
-        where (
-          durable.permit.scope_key = examined.scope_key
-          and durable.permit.work_id = examined.id
-          and ((durable.permit.reference = :reference) is true)
-        )
-        fetch next 1 rows only
-      ) is not null
-      or (
-        select 1 as one
-        from durable.outcome
-        where (
-          durable.outcome.scope_key = examined.scope_key
-          and durable.outcome.work_id = examined.id
-          and ((durable.outcome.reference = :reference) is true)
-        )
-        fetch next 1 rows only
-      ) is not null
-    )
-  )
-  or examined.number = :page_size
-)
-order by examined.id desc;
-
--- SearchSql.QUERIES[BY_KEY_PREFIX]
-select
-  examined.id,
-  examined.number,
-  (
-    (
-      :state = ''
-      or job.state = :state
-    )
-    and (
-      :status = ''
-      or job.status = :status
-    )
-    and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
-    and (
-      :scope_id = ''
-      or job.scope_id = :scope_id
-    )
-    and (
-      :contract = ''
-      or job.name = :contract
-    )
-    and (
-      :code = ''
-      or job.code = :code
-      or (
-        job.reason is not null
-        and job.attempt_code = :code
-      )
-    )
-    and (
-      :effect = ''
-      or job.effect = :effect
-    )
-    and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
-    and (
-      select 1 as one
-      from unnest(cast(
-        :wanted_name
-        as varchar[]
-      ), cast(
-        :wanted_value
-        as varchar[]
-      )) with ordinality as wanted (name, value, ordinality)
-      where not ((
-        select 1 as one
-        from durable.label
-        where (
-          durable.label.scope_key = examined.scope_key
-          and durable.label.work_id = examined.id
-          and durable.label.value = wanted.value
-          and ((wanted.name in (
-            '', durable.label.name
-          )) is true)
-        )
-        fetch next 1 rows only
-      ) is not null)
-      fetch next 1 rows only
-    ) is null
-    and (
-      :reference = ''
-      or (
-        select 1 as one
-        from durable.permit
-        where (
-          durable.permit.scope_key = examined.scope_key
-          and durable.permit.work_id = examined.id
-          and ((durable.permit.reference = :reference) is true)
-        )
-        fetch next 1 rows only
-      ) is not null
-      or (
-        select 1 as one
-        from durable.outcome
-        where (
-          durable.outcome.scope_key = examined.scope_key
-          and durable.outcome.work_id = examined.id
-          and ((durable.outcome.reference = :reference) is true)
-        )
-        fetch next 1 rows only
-      ) is not null
-    )
-  ) as matches,
-  job.work_id,
-  job.provider_key,
-  job.scope_id,
-  job.idempotency_key,
-  job.purged,
-  job.description,
-  job.name,
-  job.version,
-  job.provider_safety,
-  job.result_format,
-  job.max_attempts,
-  job.state,
-  job.status,
-  job.is_due,
-  job.ordering_key,
-  job.blocked_by,
-  job.reason,
-  job.awaited_worker,
-  job.effect,
-  job.code,
-  job.attempt_code,
-  job.revision,
-  job.attempt,
-  job.ambiguous,
-  job.rejected,
-  job.enqueued_at,
-  job.changed_at,
-  job.due_at,
-  job.not_before,
-  job.repeat_until,
-  job.lease_expires_at,
-  job.deadline_at,
-  job.cancel_requested_at,
-  job.has_failing_call
-from (
-  select
-    source.scope_key,
-    source.id,
-    row_number() over (order by source.id desc) as number
-  from (
-    select batch.scope_key, keys.work_id
-    from
-      unnest(cast(
-        :scope_keys
-        as bigint[]
-      )) as batch (scope_key),
-      lateral (
-        select durable.work.work_id
-        from durable.work
-        where (
-          durable.work.scope_key = batch.scope_key
-          and durable.work.idempotency_key between :key_prefix and (:key_prefix || pg_catalog.chr(1114111))
-        )
-        order by durable.work.idempotency_key desc
-        fetch next 1000 rows only
-      ) as keys
-    where keys.work_id < cast(:before as uuid)
-  ) as source (scope_key, id)
-  order by source.id desc
-  fetch next :page_size rows only
-) as examined
-  left outer join lateral (
-    select
-      durable.work_state.work_id,
-      durable.work_state.provider_key,
-      durable.scope.scope_id,
-      durable.work_state.idempotency_key,
-      durable.work_state.purged,
-      durable.work_state.description,
-      durable.contract.name,
-      durable.contract.version,
-      coalesce(durable.work_state.declared_safety, durable.contract.provider_safety) as provider_safety,
-      durable.contract.result_format,
-      durable.contract.max_attempts,
-      durable.work_state.state,
-      case
-        when durable.work_state.state = 'leased' then 'running'
-        when durable.work_state.state = 'suspended' then 'needs_attention'
-        when durable.work_state.state <> 'ready' then durable.work_state.state
-        when durable.work_state.not_before > pg_catalog.statement_timestamp() then 'scheduled'
-        when durable.work_state.blocked then 'blocked'
-        when (
-          durable.work_state.attempt > 0
-          or durable.work_state.due_at > pg_catalog.statement_timestamp()
-        ) then 'retrying'
-        else 'queued'
-      end as status,
+      durable.work_state.status,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
       durable.work_state.ordering_key,
       case
@@ -1682,18 +1280,7 @@ from (
       durable.contract.result_format,
       durable.contract.max_attempts,
       durable.work_state.state,
-      case
-        when durable.work_state.state = 'leased' then 'running'
-        when durable.work_state.state = 'suspended' then 'needs_attention'
-        when durable.work_state.state <> 'ready' then durable.work_state.state
-        when durable.work_state.not_before > pg_catalog.statement_timestamp() then 'scheduled'
-        when durable.work_state.blocked then 'blocked'
-        when (
-          durable.work_state.attempt > 0
-          or durable.work_state.due_at > pg_catalog.statement_timestamp()
-        ) then 'retrying'
-        else 'queued'
-      end as status,
+      durable.work_state.status,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
       durable.work_state.ordering_key,
       case
@@ -2059,18 +1646,7 @@ from (
       durable.contract.result_format,
       durable.contract.max_attempts,
       durable.work_state.state,
-      case
-        when durable.work_state.state = 'leased' then 'running'
-        when durable.work_state.state = 'suspended' then 'needs_attention'
-        when durable.work_state.state <> 'ready' then durable.work_state.state
-        when durable.work_state.not_before > pg_catalog.statement_timestamp() then 'scheduled'
-        when durable.work_state.blocked then 'blocked'
-        when (
-          durable.work_state.attempt > 0
-          or durable.work_state.due_at > pg_catalog.statement_timestamp()
-        ) then 'retrying'
-        else 'queued'
-      end as status,
+      durable.work_state.status,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
       durable.work_state.ordering_key,
       case
@@ -2429,18 +2005,7 @@ from (
       durable.contract.result_format,
       durable.contract.max_attempts,
       durable.work_state.state,
-      case
-        when durable.work_state.state = 'leased' then 'running'
-        when durable.work_state.state = 'suspended' then 'needs_attention'
-        when durable.work_state.state <> 'ready' then durable.work_state.state
-        when durable.work_state.not_before > pg_catalog.statement_timestamp() then 'scheduled'
-        when durable.work_state.blocked then 'blocked'
-        when (
-          durable.work_state.attempt > 0
-          or durable.work_state.due_at > pg_catalog.statement_timestamp()
-        ) then 'retrying'
-        else 'queued'
-      end as status,
+      durable.work_state.status,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
       durable.work_state.ordering_key,
       case
@@ -2798,18 +2363,7 @@ from (
       durable.contract.result_format,
       durable.contract.max_attempts,
       durable.work_state.state,
-      case
-        when durable.work_state.state = 'leased' then 'running'
-        when durable.work_state.state = 'suspended' then 'needs_attention'
-        when durable.work_state.state <> 'ready' then durable.work_state.state
-        when durable.work_state.not_before > pg_catalog.statement_timestamp() then 'scheduled'
-        when durable.work_state.blocked then 'blocked'
-        when (
-          durable.work_state.attempt > 0
-          or durable.work_state.due_at > pg_catalog.statement_timestamp()
-        ) then 'retrying'
-        else 'queued'
-      end as status,
+      durable.work_state.status,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
       durable.work_state.ordering_key,
       case
@@ -3164,18 +2718,356 @@ from (
       durable.contract.result_format,
       durable.contract.max_attempts,
       durable.work_state.state,
+      durable.work_state.status,
+      (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
+      durable.work_state.ordering_key,
       case
-        when durable.work_state.state = 'leased' then 'running'
-        when durable.work_state.state = 'suspended' then 'needs_attention'
-        when durable.work_state.state <> 'ready' then durable.work_state.state
-        when durable.work_state.not_before > pg_catalog.statement_timestamp() then 'scheduled'
-        when durable.work_state.blocked then 'blocked'
-        when (
-          durable.work_state.attempt > 0
-          or durable.work_state.due_at > pg_catalog.statement_timestamp()
-        ) then 'retrying'
-        else 'queued'
-      end as status,
+        when durable.work_state.blocked then (
+          select durable.work.idempotency_key
+          from durable.work
+          where (
+            durable.work.scope_key = durable.work_state.scope_key
+            and durable.work.work_id = nullif(
+              (
+                select durable.dispatch.work_id
+                from durable.dispatch
+                where (
+                  durable.dispatch.scope_key = durable.work_state.scope_key
+                  and durable.dispatch.ordering_key = durable.work_state.ordering_key
+                )
+                order by durable.dispatch.ordering_position
+                fetch next 1 rows only
+              ),
+              durable.work_state.work_id
+            )
+          )
+        )
+      end as blocked_by,
+      durable.work_state.reason,
+      case
+        when durable.work_state.state = 'suspended' then (
+          select coalesce(
+            (
+              select durable.worker.display_name
+              from durable.worker
+              where durable.worker.worker_id = durable.dispatch.awaited_worker
+            ),
+            cast(durable.dispatch.awaited_worker as text)
+          )
+          from durable.dispatch
+          where (
+            durable.dispatch.scope_key = durable.work_state.scope_key
+            and durable.dispatch.work_id = durable.work_state.work_id
+          )
+        )
+      end as awaited_worker,
+      durable.work_state.effect,
+      durable.work_state.code,
+      durable.work_state.attempt_code,
+      durable.work_state.revision,
+      durable.work_state.attempt,
+      durable.work_state.ambiguous,
+      durable.work_state.rejected,
+      durable.work_state.enqueued_at,
+      coalesce(
+        durable.work_state.finished_at,
+        case
+          when durable.work_state.state = 'suspended' then durable.work_state.due_at
+        end,
+        (
+          select coalesce(durable.permit.resolved_at, durable.permit.settled_at, durable.permit.granted_at)
+          from durable.permit
+          where (
+            durable.permit.scope_key = durable.work_state.scope_key
+            and durable.permit.work_id = durable.work_state.work_id
+          )
+          order by durable.permit.lease_generation desc
+          fetch next 1 rows only
+        ),
+        durable.work_state.enqueued_at
+      ) as changed_at,
+      durable.work_state.due_at,
+      durable.work_state.not_before,
+      coalesce(
+        durable.work_state.repeat_until,
+        case
+          when durable.work_state.ambiguous then (durable.work_state.enqueued_at + durable.contract.idempotency_window - durable.contract.attempt_timeout)
+        end
+      ) as repeat_until,
+      durable.work_state.lease_expires_at,
+      durable.work_state.deadline_at,
+      durable.work_state.cancel_requested_at,
+      (
+        (
+          select 1 as one
+          from durable.failing_call
+          where (
+            durable.failing_call.scope_key = durable.work_state.scope_key
+            and durable.failing_call.work_id = durable.work_state.work_id
+            and durable.failing_call.source = 'callback'
+          )
+          fetch next 1 rows only
+        ) is not null
+        or (
+          durable.work_state.reason is not null
+          and (
+            select 1 as one
+            from durable.failing_call
+            where (
+              durable.failing_call.scope_key = durable.work_state.scope_key
+              and durable.failing_call.work_id = durable.work_state.work_id
+              and durable.failing_call.source = 'reconciler'
+            )
+            fetch next 1 rows only
+          ) is not null
+        )
+      ) as has_failing_call
+    from durable.work_state
+      join durable.contract
+        on durable.contract.contract_key = durable.work_state.contract_key
+      join durable.scope
+        on durable.scope.scope_key = durable.work_state.scope_key
+    where (
+      durable.work_state.scope_key = examined.scope_key
+      and durable.work_state.work_id = examined.id
+    )
+    offset 0 rows
+  ) as job
+    on true
+where (
+  (
+    (
+      :state = ''
+      or job.state = :state
+    )
+    and (
+      :status = ''
+      or job.status = :status
+    )
+    and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
+    and (
+      :scope_id = ''
+      or job.scope_id = :scope_id
+    )
+    and (
+      :contract = ''
+      or job.name = :contract
+    )
+    and (
+      :code = ''
+      or job.code = :code
+      or (
+        job.reason is not null
+        and job.attempt_code = :code
+      )
+    )
+    and (
+      :effect = ''
+      or job.effect = :effect
+    )
+    and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
+    and (
+      select 1 as one
+      from unnest(cast(
+        :wanted_name
+        as varchar[]
+      ), cast(
+        :wanted_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, ordinality)
+      where not ((
+        select 1 as one
+        from durable.label
+        where (
+          durable.label.scope_key = examined.scope_key
+          and durable.label.work_id = examined.id
+          and durable.label.value = wanted.value
+          and ((wanted.name in (
+            '', durable.label.name
+          )) is true)
+        )
+        fetch next 1 rows only
+      ) is not null)
+      fetch next 1 rows only
+    ) is null
+    and (
+      :reference = ''
+      or (
+        select 1 as one
+        from durable.permit
+        where (
+          durable.permit.scope_key = examined.scope_key
+          and durable.permit.work_id = examined.id
+          and ((durable.permit.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+      or (
+        select 1 as one
+        from durable.outcome
+        where (
+          durable.outcome.scope_key = examined.scope_key
+          and durable.outcome.work_id = examined.id
+          and ((durable.outcome.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+    )
+  )
+  or examined.number = :page_size
+)
+order by examined.id desc;
+
+-- SearchSql.QUERIES[LOCATED]
+select
+  examined.id,
+  examined.number,
+  (
+    (
+      :state = ''
+      or job.state = :state
+    )
+    and (
+      :status = ''
+      or job.status = :status
+    )
+    and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
+    and (
+      :scope_id = ''
+      or job.scope_id = :scope_id
+    )
+    and (
+      :contract = ''
+      or job.name = :contract
+    )
+    and (
+      :code = ''
+      or job.code = :code
+      or (
+        job.reason is not null
+        and job.attempt_code = :code
+      )
+    )
+    and (
+      :effect = ''
+      or job.effect = :effect
+    )
+    and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
+    and (
+      select 1 as one
+      from unnest(cast(
+        :wanted_name
+        as varchar[]
+      ), cast(
+        :wanted_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, ordinality)
+      where not ((
+        select 1 as one
+        from durable.label
+        where (
+          durable.label.scope_key = examined.scope_key
+          and durable.label.work_id = examined.id
+          and durable.label.value = wanted.value
+          and ((wanted.name in (
+            '', durable.label.name
+          )) is true)
+        )
+        fetch next 1 rows only
+      ) is not null)
+      fetch next 1 rows only
+    ) is null
+    and (
+      :reference = ''
+      or (
+        select 1 as one
+        from durable.permit
+        where (
+          durable.permit.scope_key = examined.scope_key
+          and durable.permit.work_id = examined.id
+          and ((durable.permit.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+      or (
+        select 1 as one
+        from durable.outcome
+        where (
+          durable.outcome.scope_key = examined.scope_key
+          and durable.outcome.work_id = examined.id
+          and ((durable.outcome.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+    )
+  ) as matches,
+  job.work_id,
+  job.provider_key,
+  job.scope_id,
+  job.idempotency_key,
+  job.purged,
+  job.description,
+  job.name,
+  job.version,
+  job.provider_safety,
+  job.result_format,
+  job.max_attempts,
+  job.state,
+  job.status,
+  job.is_due,
+  job.ordering_key,
+  job.blocked_by,
+  job.reason,
+  job.awaited_worker,
+  job.effect,
+  job.code,
+  job.attempt_code,
+  job.revision,
+  job.attempt,
+  job.ambiguous,
+  job.rejected,
+  job.enqueued_at,
+  job.changed_at,
+  job.due_at,
+  job.not_before,
+  job.repeat_until,
+  job.lease_expires_at,
+  job.deadline_at,
+  job.cancel_requested_at,
+  job.has_failing_call
+from (
+  select
+    source.scope_key,
+    source.id,
+    row_number() over (order by source.id desc) as number
+  from (
+    select located.scope_key, located.work_id
+    from unnest(cast(
+      :located_scope_key
+      as bigint[]
+    ), cast(
+      :located_work_id
+      as uuid[]
+    )) with ordinality as located (scope_key, work_id, ordinality)
+  ) as source (scope_key, id)
+  order by source.id desc
+  fetch next :page_size rows only
+) as examined
+  left outer join lateral (
+    select
+      durable.work_state.work_id,
+      durable.work_state.provider_key,
+      durable.scope.scope_id,
+      durable.work_state.idempotency_key,
+      durable.work_state.purged,
+      durable.work_state.description,
+      durable.contract.name,
+      durable.contract.version,
+      coalesce(durable.work_state.declared_safety, durable.contract.provider_safety) as provider_safety,
+      durable.contract.result_format,
+      durable.contract.max_attempts,
+      durable.work_state.state,
+      durable.work_state.status,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
       durable.work_state.ordering_key,
       case
@@ -3552,18 +3444,7 @@ from (
       durable.contract.result_format,
       durable.contract.max_attempts,
       durable.work_state.state,
-      case
-        when durable.work_state.state = 'leased' then 'running'
-        when durable.work_state.state = 'suspended' then 'needs_attention'
-        when durable.work_state.state <> 'ready' then durable.work_state.state
-        when durable.work_state.not_before > pg_catalog.statement_timestamp() then 'scheduled'
-        when durable.work_state.blocked then 'blocked'
-        when (
-          durable.work_state.attempt > 0
-          or durable.work_state.due_at > pg_catalog.statement_timestamp()
-        ) then 'retrying'
-        else 'queued'
-      end as status,
+      durable.work_state.status,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
       durable.work_state.ordering_key,
       case
@@ -3924,18 +3805,365 @@ from (
       durable.contract.result_format,
       durable.contract.max_attempts,
       durable.work_state.state,
+      durable.work_state.status,
+      (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
+      durable.work_state.ordering_key,
       case
-        when durable.work_state.state = 'leased' then 'running'
-        when durable.work_state.state = 'suspended' then 'needs_attention'
-        when durable.work_state.state <> 'ready' then durable.work_state.state
-        when durable.work_state.not_before > pg_catalog.statement_timestamp() then 'scheduled'
-        when durable.work_state.blocked then 'blocked'
-        when (
-          durable.work_state.attempt > 0
-          or durable.work_state.due_at > pg_catalog.statement_timestamp()
-        ) then 'retrying'
-        else 'queued'
-      end as status,
+        when durable.work_state.blocked then (
+          select durable.work.idempotency_key
+          from durable.work
+          where (
+            durable.work.scope_key = durable.work_state.scope_key
+            and durable.work.work_id = nullif(
+              (
+                select durable.dispatch.work_id
+                from durable.dispatch
+                where (
+                  durable.dispatch.scope_key = durable.work_state.scope_key
+                  and durable.dispatch.ordering_key = durable.work_state.ordering_key
+                )
+                order by durable.dispatch.ordering_position
+                fetch next 1 rows only
+              ),
+              durable.work_state.work_id
+            )
+          )
+        )
+      end as blocked_by,
+      durable.work_state.reason,
+      case
+        when durable.work_state.state = 'suspended' then (
+          select coalesce(
+            (
+              select durable.worker.display_name
+              from durable.worker
+              where durable.worker.worker_id = durable.dispatch.awaited_worker
+            ),
+            cast(durable.dispatch.awaited_worker as text)
+          )
+          from durable.dispatch
+          where (
+            durable.dispatch.scope_key = durable.work_state.scope_key
+            and durable.dispatch.work_id = durable.work_state.work_id
+          )
+        )
+      end as awaited_worker,
+      durable.work_state.effect,
+      durable.work_state.code,
+      durable.work_state.attempt_code,
+      durable.work_state.revision,
+      durable.work_state.attempt,
+      durable.work_state.ambiguous,
+      durable.work_state.rejected,
+      durable.work_state.enqueued_at,
+      coalesce(
+        durable.work_state.finished_at,
+        case
+          when durable.work_state.state = 'suspended' then durable.work_state.due_at
+        end,
+        (
+          select coalesce(durable.permit.resolved_at, durable.permit.settled_at, durable.permit.granted_at)
+          from durable.permit
+          where (
+            durable.permit.scope_key = durable.work_state.scope_key
+            and durable.permit.work_id = durable.work_state.work_id
+          )
+          order by durable.permit.lease_generation desc
+          fetch next 1 rows only
+        ),
+        durable.work_state.enqueued_at
+      ) as changed_at,
+      durable.work_state.due_at,
+      durable.work_state.not_before,
+      coalesce(
+        durable.work_state.repeat_until,
+        case
+          when durable.work_state.ambiguous then (durable.work_state.enqueued_at + durable.contract.idempotency_window - durable.contract.attempt_timeout)
+        end
+      ) as repeat_until,
+      durable.work_state.lease_expires_at,
+      durable.work_state.deadline_at,
+      durable.work_state.cancel_requested_at,
+      (
+        (
+          select 1 as one
+          from durable.failing_call
+          where (
+            durable.failing_call.scope_key = durable.work_state.scope_key
+            and durable.failing_call.work_id = durable.work_state.work_id
+            and durable.failing_call.source = 'callback'
+          )
+          fetch next 1 rows only
+        ) is not null
+        or (
+          durable.work_state.reason is not null
+          and (
+            select 1 as one
+            from durable.failing_call
+            where (
+              durable.failing_call.scope_key = durable.work_state.scope_key
+              and durable.failing_call.work_id = durable.work_state.work_id
+              and durable.failing_call.source = 'reconciler'
+            )
+            fetch next 1 rows only
+          ) is not null
+        )
+      ) as has_failing_call
+    from durable.work_state
+      join durable.contract
+        on durable.contract.contract_key = durable.work_state.contract_key
+      join durable.scope
+        on durable.scope.scope_key = durable.work_state.scope_key
+    where (
+      durable.work_state.scope_key = examined.scope_key
+      and durable.work_state.work_id = examined.id
+    )
+    offset 0 rows
+  ) as job
+    on true
+where (
+  (
+    (
+      :state = ''
+      or job.state = :state
+    )
+    and (
+      :status = ''
+      or job.status = :status
+    )
+    and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
+    and (
+      :scope_id = ''
+      or job.scope_id = :scope_id
+    )
+    and (
+      :contract = ''
+      or job.name = :contract
+    )
+    and (
+      :code = ''
+      or job.code = :code
+      or (
+        job.reason is not null
+        and job.attempt_code = :code
+      )
+    )
+    and (
+      :effect = ''
+      or job.effect = :effect
+    )
+    and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
+    and (
+      select 1 as one
+      from unnest(cast(
+        :wanted_name
+        as varchar[]
+      ), cast(
+        :wanted_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, ordinality)
+      where not ((
+        select 1 as one
+        from durable.label
+        where (
+          durable.label.scope_key = examined.scope_key
+          and durable.label.work_id = examined.id
+          and durable.label.value = wanted.value
+          and ((wanted.name in (
+            '', durable.label.name
+          )) is true)
+        )
+        fetch next 1 rows only
+      ) is not null)
+      fetch next 1 rows only
+    ) is null
+    and (
+      :reference = ''
+      or (
+        select 1 as one
+        from durable.permit
+        where (
+          durable.permit.scope_key = examined.scope_key
+          and durable.permit.work_id = examined.id
+          and ((durable.permit.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+      or (
+        select 1 as one
+        from durable.outcome
+        where (
+          durable.outcome.scope_key = examined.scope_key
+          and durable.outcome.work_id = examined.id
+          and ((durable.outcome.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+    )
+  )
+  or examined.number = :page_size
+)
+order by examined.id desc;
+
+-- SearchSql.QUERIES[RETRYING]
+select
+  examined.id,
+  examined.number,
+  (
+    (
+      :state = ''
+      or job.state = :state
+    )
+    and (
+      :status = ''
+      or job.status = :status
+    )
+    and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
+    and (
+      :scope_id = ''
+      or job.scope_id = :scope_id
+    )
+    and (
+      :contract = ''
+      or job.name = :contract
+    )
+    and (
+      :code = ''
+      or job.code = :code
+      or (
+        job.reason is not null
+        and job.attempt_code = :code
+      )
+    )
+    and (
+      :effect = ''
+      or job.effect = :effect
+    )
+    and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
+    and (
+      select 1 as one
+      from unnest(cast(
+        :wanted_name
+        as varchar[]
+      ), cast(
+        :wanted_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, ordinality)
+      where not ((
+        select 1 as one
+        from durable.label
+        where (
+          durable.label.scope_key = examined.scope_key
+          and durable.label.work_id = examined.id
+          and durable.label.value = wanted.value
+          and ((wanted.name in (
+            '', durable.label.name
+          )) is true)
+        )
+        fetch next 1 rows only
+      ) is not null)
+      fetch next 1 rows only
+    ) is null
+    and (
+      :reference = ''
+      or (
+        select 1 as one
+        from durable.permit
+        where (
+          durable.permit.scope_key = examined.scope_key
+          and durable.permit.work_id = examined.id
+          and ((durable.permit.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+      or (
+        select 1 as one
+        from durable.outcome
+        where (
+          durable.outcome.scope_key = examined.scope_key
+          and durable.outcome.work_id = examined.id
+          and ((durable.outcome.reference = :reference) is true)
+        )
+        fetch next 1 rows only
+      ) is not null
+    )
+  ) as matches,
+  job.work_id,
+  job.provider_key,
+  job.scope_id,
+  job.idempotency_key,
+  job.purged,
+  job.description,
+  job.name,
+  job.version,
+  job.provider_safety,
+  job.result_format,
+  job.max_attempts,
+  job.state,
+  job.status,
+  job.is_due,
+  job.ordering_key,
+  job.blocked_by,
+  job.reason,
+  job.awaited_worker,
+  job.effect,
+  job.code,
+  job.attempt_code,
+  job.revision,
+  job.attempt,
+  job.ambiguous,
+  job.rejected,
+  job.enqueued_at,
+  job.changed_at,
+  job.due_at,
+  job.not_before,
+  job.repeat_until,
+  job.lease_expires_at,
+  job.deadline_at,
+  job.cancel_requested_at,
+  job.has_failing_call
+from (
+  select
+    source.scope_key,
+    source.id,
+    row_number() over (order by source.id desc) as number
+  from (
+    select batch.scope_key, newest.work_id
+    from
+      unnest(cast(
+        :scope_keys
+        as bigint[]
+      )) as batch (scope_key),
+      lateral (
+        select durable.dispatch_queue.work_id
+        from durable.dispatch_queue
+        where (
+          durable.dispatch_queue.scope_key = batch.scope_key
+          and durable.dispatch_queue.work_id < cast(:before as uuid)
+          and durable.dispatch_queue.may_be_retrying
+        )
+        order by durable.dispatch_queue.work_id desc
+        fetch next :page_size rows only
+      ) as newest
+  ) as source (scope_key, id)
+  order by source.id desc
+  fetch next :page_size rows only
+) as examined
+  left outer join lateral (
+    select
+      durable.work_state.work_id,
+      durable.work_state.provider_key,
+      durable.scope.scope_id,
+      durable.work_state.idempotency_key,
+      durable.work_state.purged,
+      durable.work_state.description,
+      durable.contract.name,
+      durable.contract.version,
+      coalesce(durable.work_state.declared_safety, durable.contract.provider_safety) as provider_safety,
+      durable.contract.result_format,
+      durable.contract.max_attempts,
+      durable.work_state.state,
+      durable.work_state.status,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
       durable.work_state.ordering_key,
       case
@@ -4293,18 +4521,7 @@ from (
       durable.contract.result_format,
       durable.contract.max_attempts,
       durable.work_state.state,
-      case
-        when durable.work_state.state = 'leased' then 'running'
-        when durable.work_state.state = 'suspended' then 'needs_attention'
-        when durable.work_state.state <> 'ready' then durable.work_state.state
-        when durable.work_state.not_before > pg_catalog.statement_timestamp() then 'scheduled'
-        when durable.work_state.blocked then 'blocked'
-        when (
-          durable.work_state.attempt > 0
-          or durable.work_state.due_at > pg_catalog.statement_timestamp()
-        ) then 'retrying'
-        else 'queued'
-      end as status,
+      durable.work_state.status,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
       durable.work_state.ordering_key,
       case
@@ -4662,58 +4879,42 @@ from (
             select durable.store.epoch_no
             from durable.store
           )
-          and (exists (select 1
-          from
-            durable.epoch,
-            pg_catalog.generate_series(-(
-              select durable.server.failover_no
-              from durable.server
-              where durable.server.singleton
-            ), (
-              select durable.server.failover_no
-              from durable.server
-              where durable.server.singleton
-            )) as failovers (failover_number),
-            durable.contract,
-            lateral (
-              select 1 as found
-              from durable.dispatch
-              where (
-                durable.dispatch.state = cast('ready' as durable.dispatch_state)
-                and not (durable.dispatch.blocked)
-                and durable.dispatch.epoch_no = durable.epoch.epoch_no
-                and durable.dispatch.failover_no = failover_number
-                and durable.dispatch.contract_key = durable.contract.contract_key
-                and durable.dispatch.scope_key = batch.scope_key
+          and (exists ((
+            select durable.dispatch_queue.epoch_no
+            from durable.dispatch_queue
+            where (
+              durable.dispatch_queue.state = cast('ready' as durable.dispatch_state)
+              and not (durable.dispatch_queue.blocked)
+              and durable.dispatch_queue.epoch_no < (
+                select durable.store.epoch_no
+                from durable.store
               )
-              fetch next 1 rows only
-            ) as ready
-          where durable.epoch.epoch_no < (
-            select durable.store.epoch_no
-            from durable.store
-          )
-          union all
-          select 1
-          from durable.dispatch
-          where (
-            durable.dispatch.state = cast('leased' as durable.dispatch_state)
-            and ((durable.dispatch.scope_key = batch.scope_key) is true)
-            and ((durable.dispatch.epoch_no < (
-              select durable.store.epoch_no
-              from durable.store
-            )) is true)
-          )
-          union all
-          select 1
-          from durable.dispatch
-          where (
-            durable.dispatch.blocked
-            and durable.dispatch.failover_no is not null
-            and durable.dispatch.epoch_no < (
-              select durable.store.epoch_no
-              from durable.store
             )
-            and ((durable.dispatch.scope_key = batch.scope_key) is true)
+            order by durable.dispatch_queue.epoch_no
+            fetch next 1 rows only
+          )
+          union all (
+            select durable.dispatch_queue.epoch_no
+            from durable.dispatch_queue
+            where (
+              durable.dispatch_queue.state = cast('leased' as durable.dispatch_state)
+              and ((durable.dispatch_queue.epoch_no < (
+                select durable.store.epoch_no
+                from durable.store
+              )) is true)
+            )
+          )
+          union all (
+            select durable.dispatch_queue.epoch_no
+            from durable.dispatch_queue
+            where (
+              durable.dispatch_queue.blocked
+              and durable.dispatch_queue.failover_no is not null
+              and durable.dispatch_queue.epoch_no < (
+                select durable.store.epoch_no
+                from durable.store
+              )
+            )
           )))
         )
         order by durable.dispatch.work_id desc
@@ -4737,18 +4938,7 @@ from (
       durable.contract.result_format,
       durable.contract.max_attempts,
       durable.work_state.state,
-      case
-        when durable.work_state.state = 'leased' then 'running'
-        when durable.work_state.state = 'suspended' then 'needs_attention'
-        when durable.work_state.state <> 'ready' then durable.work_state.state
-        when durable.work_state.not_before > pg_catalog.statement_timestamp() then 'scheduled'
-        when durable.work_state.blocked then 'blocked'
-        when (
-          durable.work_state.attempt > 0
-          or durable.work_state.due_at > pg_catalog.statement_timestamp()
-        ) then 'retrying'
-        else 'queued'
-      end as status,
+      durable.work_state.status,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
       durable.work_state.ordering_key,
       case
@@ -5124,18 +5314,7 @@ from (
       durable.contract.result_format,
       durable.contract.max_attempts,
       durable.work_state.state,
-      case
-        when durable.work_state.state = 'leased' then 'running'
-        when durable.work_state.state = 'suspended' then 'needs_attention'
-        when durable.work_state.state <> 'ready' then durable.work_state.state
-        when durable.work_state.not_before > pg_catalog.statement_timestamp() then 'scheduled'
-        when durable.work_state.blocked then 'blocked'
-        when (
-          durable.work_state.attempt > 0
-          or durable.work_state.due_at > pg_catalog.statement_timestamp()
-        ) then 'retrying'
-        else 'queued'
-      end as status,
+      durable.work_state.status,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
       durable.work_state.ordering_key,
       case
@@ -5493,18 +5672,7 @@ from (
       durable.contract.result_format,
       durable.contract.max_attempts,
       durable.work_state.state,
-      case
-        when durable.work_state.state = 'leased' then 'running'
-        when durable.work_state.state = 'suspended' then 'needs_attention'
-        when durable.work_state.state <> 'ready' then durable.work_state.state
-        when durable.work_state.not_before > pg_catalog.statement_timestamp() then 'scheduled'
-        when durable.work_state.blocked then 'blocked'
-        when (
-          durable.work_state.attempt > 0
-          or durable.work_state.due_at > pg_catalog.statement_timestamp()
-        ) then 'retrying'
-        else 'queued'
-      end as status,
+      durable.work_state.status,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
       durable.work_state.ordering_key,
       case

@@ -88,7 +88,12 @@ order by
 fetch next 100 rows only;
 
 -- StatisticsSql.CLOCK
-select pg_catalog.now() as read_at;
+select
+  pg_catalog.now() as read_at,
+  (
+    select durable.last_purge.completed_at
+    from durable.last_purge
+  ) as purged_at;
 
 -- StatisticsSql.CONTRACTS
 select distinct durable.contract.name
@@ -101,6 +106,7 @@ order by durable.contract.name;
 -- StatisticsSql.READ[3]: StatisticsSql.BACKLOG
 -- StatisticsSql.READ[4]: StatisticsSql.RECENT_BACKLOG
 -- StatisticsSql.READ[5]: StatisticsSql.CAUSES
+-- StatisticsSql.READ[6]: CountSql.RECENT
 
 -- StatisticsSql.RECENT_BACKLOG
 select

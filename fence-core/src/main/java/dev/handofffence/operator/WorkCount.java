@@ -17,6 +17,7 @@ import java.util.Optional;
  * @param count the number of jobs
  * @param age how long the oldest job has been due, leased, suspended or finished, depending on the
  *     status; zero if all jobs are due in the future
+ * @param unpausedAge like {@code age}, but ignores the queued and retrying jobs that are paused
  * @param failingFor for retrying jobs, the time since their earliest unsuccessful attempt;
  *     otherwise zero
  */
@@ -27,6 +28,7 @@ public record WorkCount(
     Effect effect,
     long count,
     Duration age,
+    Duration unpausedAge,
     Duration failingFor) {
 
   /** {@return the state of the jobs} */

@@ -133,10 +133,8 @@ public final class WorkFilter {
   }
 
   /**
-   * Matches jobs whose key starts with a prefix, which is case-sensitive and has no wildcards.
-   * Commands apply to all matches, but {@link WorkOperator#list} may miss some: unless the filter
-   * excludes succeeded jobs, that method examines at most 1,000 matching keys per scope, in
-   * descending key order.
+   * Matches jobs whose key starts with a prefix, which is case-sensitive and has no wildcards. If
+   * more than 500 keys have the prefix, a search cannot use the key index, and is slower.
    *
    * @param prefix 1 to 200 printable characters
    * @return a copy with this condition

@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
 import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Inspects, retries, resolves and cancels jobs across all scopes (protocol section 7).
@@ -65,8 +66,9 @@ public interface WorkOperator {
   List<WorkCount> counts();
 
   /**
-   * Reads the statistics of all contracts. The query scans all unfinished jobs, but no finished
-   * ones.
+   * Reads the statistics of all contracts. Unlike {@link #counts}, it is cheap to call from many
+   * processes, because they {@linkplain WorkStatistics#countedAt share} the counts of a large
+   * store.
    *
    * @param period the period to cover
    * @return the statistics
@@ -83,12 +85,8 @@ public interface WorkOperator {
   WorkStatistics statistics(WorkStatistics.Period period, String contract);
 
   /**
-   * Lists matching jobs.
-   *
-   * <p>The search can miss older matches. In a single scope, it examines the newest 20,000 jobs.
-   * Otherwise, it searches 100 scopes at a time and examines the newest 2,000 jobs of each such
-   * batch. If the filter has a key, ID, reference, label or state, an index narrows the search
-   * before these limits apply.
+   * Lists the newest matching jobs, however many jobs it has to examine. To bound that work, use
+   * {@link #search}. A purged job is found only by its ID or key.
    *
    * @param filter the jobs to list
    * @param limit the maximum number of results, 1 to 1,000
@@ -96,6 +94,18 @@ public interface WorkOperator {
    * @throws FenceException DUR100 if the limit is out of range
    */
   List<WorkView> list(WorkFilter filter, int limit);
+
+  /**
+   * Like {@link #list}, but stops after examining up to 20,000 jobs, and says where to continue.
+   *
+   * @param filter the jobs to list
+   * @param limit the maximum number of results, 1 to 1,000
+   * @param before the {@link SearchResult#next} of the previous call, or null to start with the
+   *     newest job
+   * @return the jobs, and whether older ones may match
+   * @throws FenceException DUR100 if the limit is out of range
+   */
+  SearchResult search(WorkFilter filter, int limit, @Nullable UUID before);
 
   /**
    * Loads the permits and history of a job.

@@ -18,18 +18,25 @@ import java.util.function.ToLongFunction;
  * @param errors up to 100 causes of unsuccessful attempts. They are sorted by three criteria:
  *     retryable, throttled and ambiguous outcomes before declined attempts; causes seen in the last
  *     five minutes before older ones; and frequent causes before rare ones
- * @param unfinished the current counts of unfinished jobs, largest first
+ * @param countedAt when the unfinished jobs and failing calls were counted. With more than 500 of
+ *     them, all processes share one count for 15 seconds, or up to two minutes if counting is slow
+ * @param unfinished the counts of unfinished jobs, largest first
+ * @param failingCalls the counts of failing completion callbacks and reconcilers, largest first
  * @param earlierBacklog the oldest measurement of the backlog in the last five minutes; empty if no
  *     worker has measured it
  * @param contracts the names of all stored contracts, sorted
+ * @param purgedAt when a purge last ran to its end; empty if none has
  */
 public record WorkStatistics(
     Instant readAt,
     List<Bucket> buckets,
     List<ErrorGroup> errors,
+    Instant countedAt,
     List<WorkCount> unfinished,
+    List<FailingCall.Count> failingCalls,
     Optional<Long> earlierBacklog,
-    List<String> contracts) {
+    List<String> contracts,
+    Optional<Instant> purgedAt) {
 
   /**
    * Creates statistics with immutable copies of the lists.
@@ -37,14 +44,18 @@ public record WorkStatistics(
    * @param readAt when the statistics were read
    * @param buckets the time series
    * @param errors the causes of unsuccessful attempts
+   * @param countedAt when the jobs and calls were counted
    * @param unfinished the counts of unfinished jobs
+   * @param failingCalls the counts of failing calls
    * @param earlierBacklog the oldest backlog sample of the last five minutes
    * @param contracts the names of all stored contracts, sorted
+   * @param purgedAt when a purge last ran to its end
    */
   public WorkStatistics {
     buckets = List.copyOf(buckets);
     errors = List.copyOf(errors);
     unfinished = List.copyOf(unfinished);
+    failingCalls = List.copyOf(failingCalls);
     contracts = List.copyOf(contracts);
   }
 

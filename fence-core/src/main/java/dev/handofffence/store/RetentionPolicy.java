@@ -5,6 +5,8 @@ import dev.handofffence.WorkState;
 import dev.handofffence.internal.validation.Arguments;
 import java.time.Duration;
 import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Set;
 
 /**
@@ -19,8 +21,10 @@ import java.util.Set;
  * @param keys how long a job's key is kept after the job finishes; at least seven days, and longer
  *     than {@code work}
  * @param states the final states of the jobs to remove
+ * @param contracts the policies that replace this one for individual contracts, by contract name
  */
-public record RetentionPolicy(Duration work, Duration keys, Set<WorkState> states) {
+public record RetentionPolicy(
+    Duration work, Duration keys, Set<WorkState> states, Map<String, RetentionPolicy> contracts) {
   /** The minimum retention for jobs: one hour, so that late outcomes can still be recorded. */
   public static final Duration MIN_WORK_TTL = Duration.ofHours(1);
 
@@ -36,11 +40,21 @@ public record RetentionPolicy(Duration work, Duration keys, Set<WorkState> state
    * @param work the retention for finished jobs
    * @param keys the retention period for job keys
    * @param states the final states of the jobs to remove
-   * @throws FenceException DUR100 if a duration is too short or exceeds {@link #MAX_TTL}, or if
-   *     {@code states} is empty or contains a state that is not final
+   * @param contracts the policies of individual contracts
+   * @throws FenceException DUR100 if a duration is too short or exceeds {@link #MAX_TTL}, if {@code
+   *     states} is empty or contains a state that is not final, or if a contract has an invalid
+   *     name or a policy with contracts of its own
    */
   public RetentionPolicy {
     states = Set.copyOf(states);
+    contracts = Map.copyOf(contracts);
+    for (Map.Entry<String, RetentionPolicy> each : contracts.entrySet()) {
+      Arguments.length("contract name", each.getKey(), 1, 200);
+      if (!each.getValue().contracts().isEmpty()) {
+        throw Arguments.invalid(
+            "the policy of contract " + each.getKey() + " must not have contracts of its own");
+      }
+    }
     if (work.compareTo(MIN_WORK_TTL) < 0) {
       throw Arguments.invalid(
           "work TTL must be at least 1 hour, but was " + Arguments.format(work));
@@ -71,7 +85,10 @@ public record RetentionPolicy(Duration work, Duration keys, Set<WorkState> state
    */
   public static RetentionPolicy of(Duration work, Duration keys) {
     return new RetentionPolicy(
-        work, keys, EnumSet.of(WorkState.SUCCEEDED, WorkState.FAILED, WorkState.CANCELED));
+        work,
+        keys,
+        EnumSet.of(WorkState.SUCCEEDED, WorkState.FAILED, WorkState.CANCELED),
+        Map.of());
   }
 
   /**
@@ -81,6 +98,21 @@ public record RetentionPolicy(Duration work, Duration keys, Set<WorkState> state
    * @throws FenceException DUR100 if the set is empty or contains another state
    */
   public RetentionPolicy onlyStates(Set<WorkState> states) {
-    return new RetentionPolicy(work, keys, states);
+    return new RetentionPolicy(work, keys, states, contracts);
+  }
+
+  /**
+   * Gives one contract its own durations and states. Operator commands are kept as long as the keys
+   * of any contract.
+   *
+   * @param contract the contract name; a purge logs a warning if the store does not know it
+   * @param policy the policy for all versions of that contract
+   * @return a copy of this policy
+   * @throws FenceException DUR100 if the name is invalid, or the policy has contracts of its own
+   */
+  public RetentionPolicy forContract(String contract, RetentionPolicy policy) {
+    Map<String, RetentionPolicy> all = new HashMap<>(contracts);
+    all.put(contract, policy);
+    return new RetentionPolicy(work, keys, states, all);
   }
 }

@@ -9,20 +9,28 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.Limit;
 import dev.handofffence.Provider;
+import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExit;
+import dev.handofffence.WorkQueue;
 import dev.handofffence.fixture.Application;
 import dev.handofffence.fixture.Background;
+import dev.handofffence.fixture.Body;
 import dev.handofffence.operator.FlowTarget;
 import dev.handofffence.operator.FlowWait;
 import dev.handofffence.operator.FlowWait.Reason;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkView;
+import dev.handofffence.worker.RunResult;
+import dev.handofffence.worker.Worker;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests circuit breakers, and the holds that follow a provider's {@code Retry-After} response. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -58,6 +66,99 @@ class CircuitBreakerTest {
     flow.advance(Duration.ofMinutes(15));
     flow.operator.retry(WorkFilter.all().withContract(contract.name()), AUDIT);
     assertThat(flow.run(contract, OK)).hasSize(10);
+  }
+
+  @Test
+  void retriesOfOneJob_doNotOpenTheCircuit() {
+    var contract = contract().provider(provider("one-bad-job"));
+    flow.enqueue(contract, 1, "bad");
+    for (int i = 0; i < 5; i++) {
+      assertThat(flow.run(contract, DOWN)).containsExactly("bad");
+      retryAll(contract);
+    }
+  }
+
+  /** Where the good jobs are in relation to the bad ones. */
+  enum GoodJobs {
+    SAME_PARTITION,
+    OTHER_SCOPE,
+    OTHER_CONTRACT,
+    LOWER_PRIORITY,
+    BEHIND_MANY_SCOPES,
+    ACCOUNT_PER_SCOPE
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void badJobsThatAreDue_doNotKeepTheCircuitOpen(GoodJobs where) {
+    Provider shared = Provider.named("bad-jobs-" + where).circuitBreaker(5, COOLDOWN);
+    Provider provider = where == GoodJobs.ACCOUNT_PER_SCOPE ? shared.accountPerScope() : shared;
+    var bad = contract().provider(provider);
+    var good = where == GoodJobs.OTHER_CONTRACT ? contract().provider(provider) : bad;
+    WorkQueue queue = flow.store.queue();
+    for (int i = 0; i < 10; i++) {
+      String scope = where == GoodJobs.BEHIND_MANY_SCOPES ? "scope-" + i : "a";
+      queue.scope(scope).enqueueAndCommit(bad.request("bad-" + i, "").priority(9));
+    }
+    List<String> paid = new CopyOnWriteArrayList<>();
+    Body<String, String> bank =
+        work -> work.key().startsWith("good") && paid.add(work.key()) ? OK : DOWN;
+    Worker.Builder worker = flow.worker(bad, bank).concurrency(10);
+    if (!good.name().equals(bad.name())) {
+      worker.register(FlowFixture.sending(good, bank));
+    }
+    for (int i = 0; i < 8; i++) { // each bad job fails at least once
+      flow.advance(Duration.ofMinutes(15));
+      worker.runOnce(100, TIMEOUT);
+    }
+    retryAll(bad);
+    flow.advance(Duration.ofMinutes(15));
+    assertThat(worker.runOnce(100, TIMEOUT).attempts()).as("a bad job is the probe").isOne();
+    int priority = where == GoodJobs.LOWER_PRIORITY ? 0 : 9;
+    for (int i = 0; i < 3; i++) {
+      queue
+          .scope(where == GoodJobs.OTHER_SCOPE ? "b" : "a")
+          .enqueueAndCommit(good.request("good-" + i, "").priority(priority));
+    }
+
+    flow.advance(COOLDOWN);
+    worker.runOnce(100, TIMEOUT);
+    worker.runOnce(100, TIMEOUT);
+
+    assertThat(paid).hasSize(3);
+    assertThat(flow.provider(provider.name())).allMatch(view -> view.waiting().isEmpty());
+  }
+
+  @Test
+  void probe_isTheNewestJob() {
+    var contract = contract().provider(provider("newest"));
+    flow.enqueue(contract, 10, "a");
+    assertThat(flow.run(contract, DOWN)).hasSize(2);
+    flow.store.queue().scope("a").enqueueAndCommit(contract.request("good", ""));
+
+    flow.advance(COOLDOWN);
+    RunResult result =
+        flow.worker(contract, work -> work.key().equals("good") ? OK : DOWN).runOnce(1, TIMEOUT);
+
+    assertThat(result.succeeded()).isOne();
+  }
+
+  @Test
+  void pausedJobThatHasNotFailed_delaysOtherProbesByOneCooldown() {
+    var contract = contract().provider(provider("paused-probe"));
+    flow.enqueue(contract, 2, "a");
+    flow.run(contract, DOWN);
+    retryAll(contract);
+    flow.enqueue(contract, 1, "b");
+    flow.operator.flow().pause(FlowTarget.ofProvider("paused-probe").inScope("b"), AUDIT);
+
+    flow.advance(COOLDOWN.multipliedBy(2));
+
+    assertThat(flow.run(contract, OK)).containsExactly("a", "a");
+  }
+
+  private void retryAll(WorkContract<?, ?> contract) {
+    flow.operator.retry(WorkFilter.all().withContract(contract.name()), AUDIT);
   }
 
   @Test

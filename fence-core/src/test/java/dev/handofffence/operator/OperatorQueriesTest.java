@@ -93,12 +93,12 @@ class OperatorQueriesTest {
   }
 
   /**
-   * A list query across several scopes examines only the newest 2,000 jobs, so it misses a canceled
-   * job that is older than 2,500 others. A list query for one scope has a higher limit, and an
-   * operator command has no limit.
+   * A search across several scopes stops after the newest 2,000 jobs, before a canceled job that is
+   * older than 2,500 others. A search in one scope has a higher limit. Lists and commands have
+   * none.
    */
   @Test
-  void scanLimit_appliesToListsButNotToCommands() {
+  void scanLimit_appliesToSearchesButNotToListsOrCommands() {
     fixture.jobAt(Stage.SUCCEEDED, Store.newScope(), ProviderSafety.IDEMPOTENT);
     UUID first = fixture.jobAt(Stage.CANCELED, scope, ProviderSafety.IDEMPOTENT);
     WorkContract<String, String> contract =
@@ -110,8 +110,11 @@ class OperatorQueriesTest {
             + " DELETE FROM durable.dispatch");
     WorkFilter canceled = WorkFilter.byState(WorkState.CANCELED);
 
-    assertThat(ids(canceled)).isEmpty();
-    assertThat(ids(canceled.withScope(scope))).containsExactly(first);
+    SearchResult truncated = fixture.operator().search(canceled, 10, null);
+    assertThat(truncated.jobs()).isEmpty();
+    assertThat(truncated.next()).isPresent();
+    assertThat(fixture.operator().search(canceled.withScope(scope), 10, null).jobs()).hasSize(1);
+    assertThat(ids(canceled)).containsExactly(first);
     assertChangedOne(fixture.operator().retry(canceled.includingCanceled(), TICKET));
 
     assertThat(fixture.store.state(first)).isEqualTo("ready");

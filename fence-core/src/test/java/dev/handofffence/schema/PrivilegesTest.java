@@ -67,8 +67,8 @@ class PrivilegesTest {
   @ValueSource(
       strings = {
         "remove_workers(3600, 1)",
-        "remove_finished_work(3600, '{failed}', 0, gen_random_uuid(), 1)",
-        "remove_expired_keys(604800, 0, gen_random_uuid(), 1)"
+        "remove_finished_work(3600, '{failed}', 'a', gen_random_uuid(), 1)",
+        "remove_expired_keys(604800, 'a', gen_random_uuid(), 1)"
       })
   void retentionRole_cannotEscalateThroughATemporaryType(String function) {
     String attack =
@@ -157,7 +157,7 @@ class PrivilegesTest {
     }
     assertThat(columnsForTheDispatcher("dispatch_queue"))
         .isEqualTo(
-            "blocked contract_key due_at epoch_no expires_at failover_no lease_expires_at lease_generation rank reconcile_at scope_key state work_id");
+            "blocked contract_key deferred_until due_at epoch_no expires_at failover_no lease_expires_at lease_generation may_be_retrying rank reconcile_at scope_key state work_id");
     assertThat(columnsForTheDispatcher("due_completion_event"))
         .isEqualTo("attempts contract_key due_at revision scope_key work_id");
   }

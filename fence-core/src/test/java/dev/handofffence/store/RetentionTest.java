@@ -20,10 +20,12 @@ import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.SqlProbe;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.Waits;
+import dev.handofffence.fixture.WorkRows;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.OperatorFixture;
 import dev.handofffence.operator.OperatorFixture.Stage;
 import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkStatistics;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -32,6 +34,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -204,6 +207,56 @@ class RetentionTest {
   }
 
   @Test
+  void moreScopesThanOneBatchAllows_arePurgedCompletely() {
+    WorkRows.of(fixture.store.database, CONTRACT).inScopes("'tenant-' || n").writeSucceeded(250);
+    clock.advance(Duration.ofDays(366));
+
+    RetentionResult result = purge();
+
+    assertThat(result.removedWork()).isEqualTo(250);
+    assertThat(result.removedKeys()).isEqualTo(250);
+  }
+
+  @Test
+  void contract_canHaveAShorterOrLongerPolicy() {
+    for (String name : List.of("ping", "mail", "payment")) {
+      var contract = WorkContract.of(name, String.class, String.class, ProviderSafety.IDEMPOTENT);
+      WorkRows.of(fixture.store.database, contract).writeSucceeded(1);
+    }
+    RetentionPolicy policy =
+        POLICY
+            .forContract("ping", RetentionPolicy.of(Duration.ofHours(1), Duration.ofDays(7)))
+            .forContract("payment", RetentionPolicy.of(Duration.ofDays(400), Duration.ofDays(800)));
+    List<String> remaining = new ArrayList<>();
+    for (int days : List.of(1, 7, 30, 330)) {
+      clock.advance(Duration.ofDays(days));
+      retention.purge(policy, Duration.ofHours(1));
+      remaining.add(
+          fixture.store.database.queryValue(
+              "SELECT string_agg(contract_name || CASE WHEN payload IS NULL THEN ' key' ELSE '' END, ', ' ORDER BY contract_name) FROM durable.work"));
+    }
+
+    assertThat(remaining)
+        .containsExactly(
+            "mail, payment, ping key", "mail, payment", "mail key, payment", "payment");
+    assertThatThrownBy(() -> POLICY.forContract("nested", policy)).hasMessageContaining("DUR100");
+  }
+
+  @Test
+  void doctor_saysWhenRetentionIsOff() {
+    Supplier<String> findings =
+        () -> fixture.store.workStore().diagnose(Duration.ofDays(1)).toString();
+    assertThat(findings.get()).doesNotContain("Retention has not run");
+    clock.advance(Duration.ofDays(8));
+    assertThat(findings.get()).contains("Retention has not run");
+    purge();
+    assertThat(findings.get()).doesNotContain("Retention has not run");
+    assertThat(fixture.operator().statistics(WorkStatistics.Period.HOUR).purgedAt()).isPresent();
+    clock.advance(Duration.ofDays(8));
+    assertThat(findings.get()).contains("Retention has not run");
+  }
+
+  @Test
   void negativeMaxTime_isRejected() {
     assertThatThrownBy(() -> retention.purge(POLICY, Duration.ofSeconds(-2)))
         .hasMessageContaining("maxTime must not be negative, but was -2 seconds");
@@ -286,12 +339,7 @@ class RetentionTest {
 
   @Test
   void purgeThatRunsOutOfTime_resumesOnTheNextCall() {
-    List<String> scopes = List.of("a", "b", "c");
-    for (String tenant : scopes) {
-      for (int i = 0; i < 3; i++) {
-        fixture.jobAt(Stage.FAILED, tenant, ProviderSafety.PROVIDER_KEYED);
-      }
-    }
+    WorkRows.of(fixture.store.database, CONTRACT).inScopes("'tenant-' || n").writeSucceeded(250);
     clock.advance(Duration.ofDays(31));
 
     List<Long> removed = new ArrayList<>();
@@ -305,11 +353,11 @@ class RetentionTest {
     assertThat(removed)
         .as("one batch per call")
         .filteredOn(count -> count > 0)
-        .containsExactly(3L, 3L, 3L);
+        .containsExactly(100L, 100L, 50L);
     assertThat(fixture.store.database.queryValue("SELECT count(payload) FROM durable.work"))
         .isEqualTo("0");
     assertThat(fixture.store.database.queryValue("SELECT count(*) FROM durable.work"))
-        .isEqualTo("9");
+        .isEqualTo("250");
   }
 
   @Test
@@ -352,9 +400,9 @@ class RetentionTest {
   @Test
   void otherRoles_cannotPurge() {
     String remove =
-        "SELECT * FROM durable.remove_finished_work(86400, '{failed}', 0, '00000000-0000-0000-0000-000000000000', 10)";
+        "SELECT * FROM durable.remove_finished_work(86400, '{failed}', 'a', '00000000-0000-0000-0000-000000000000', 10)";
     String removeKeys =
-        "SELECT * FROM durable.remove_expired_keys(8640000, 0, '00000000-0000-0000-0000-000000000000', 10)";
+        "SELECT * FROM durable.remove_expired_keys(8640000, 'a', '00000000-0000-0000-0000-000000000000', 10)";
     String workers = "SELECT durable.remove_workers(86400, 10)";
 
     for (String call : List.of(remove, removeKeys, workers)) {
@@ -371,11 +419,12 @@ class RetentionTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "durable.remove_finished_work(3599, '{failed}', 0, '00000000-0000-0000-0000-000000000000', 10)",
-        "durable.remove_finished_work(86400, '{failed,suspended}', 0, '00000000-0000-0000-0000-000000000000', 10)",
-        "durable.remove_finished_work(86400, '{failed}', 0, '00000000-0000-0000-0000-000000000000', 10001)",
-        "durable.remove_expired_keys(604799, 0, '00000000-0000-0000-0000-000000000000', 10)",
+        "durable.remove_finished_work(3599, '{failed}', 'a', '00000000-0000-0000-0000-000000000000', 10)",
+        "durable.remove_finished_work(86400, '{failed,suspended}', 'a', '00000000-0000-0000-0000-000000000000', 10)",
+        "durable.remove_finished_work(86400, '{failed}', 'a', '00000000-0000-0000-0000-000000000000', 10001)",
+        "durable.remove_expired_keys(604799, 'a', '00000000-0000-0000-0000-000000000000', 10)",
         "durable.remove_workers(3599, 10)",
+        "durable.remove_commands(604799, 10)",
         "durable.remove_workers(3600, 10001)",
       })
   void purgeFunctions_validateTheirArguments(String call) {

@@ -88,6 +88,7 @@ final class Doctor {
     return run(
         this::checkServer,
         this::checkPooler,
+        this::checkSlots,
         () -> checkTransactions(maxTransactionAge),
         this::checkConnections);
   }
@@ -104,6 +105,7 @@ final class Doctor {
         this::checkRoles,
         this::checkEpoch,
         this::checkDeclarations,
+        this::checkRetention,
         () -> FailoverDetection.diagnose(connection, this::add),
         this::checkConflicts);
   }
@@ -252,6 +254,24 @@ final class Doctor {
           "Role %s is limited to %d connections; a worker needs %d, plus one for each running attempt."
               .formatted(role, limit, MIN_WORKER_CONNECTIONS - 1),
           "ALTER ROLE %s CONNECTION LIMIT -1;".formatted(role));
+    }
+  }
+
+  private void checkSlots() throws SQLException {
+    for (String slot :
+        CatalogSql.values(RoundTrip.query(connection, DoctorSql.SLOTS_BLOCKING_VACUUM))) {
+      add(
+          "Replication slot %s keeps vacuum from removing dead rows, which slows the queue."
+              .formatted(slot),
+          "End long queries on its standby, or drop the slot if the standby is gone.");
+    }
+  }
+
+  private void checkRetention() throws SQLException {
+    if (!RoundTrip.query(connection, DoctorSql.RETENTION_OFF).isEmpty()) {
+      add(
+          "Retention has not run in the last 7 days: payloads, results and stack traces stay forever.",
+          "Run fence retention or WorkStore.purge() daily, or set fence.retention.work-ttl.");
     }
   }
 

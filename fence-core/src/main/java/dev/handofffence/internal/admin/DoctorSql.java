@@ -2,6 +2,7 @@ package dev.handofffence.internal.admin;
 
 import static dev.handofffence.generated.Tables.ALL_SCOPES;
 import static dev.handofffence.generated.Tables.DISPATCH_QUEUE;
+import static dev.handofffence.generated.Tables.LAST_PURGE;
 import static dev.handofffence.generated.Tables.OPEN_CONFLICT;
 import static dev.handofffence.generated.Tables.OPEN_FOREIGN_OPERATION;
 import static dev.handofffence.generated.Tables.STORE;
@@ -197,6 +198,22 @@ final class DoctorSql {
 
   static final Script FIND_CONFLICT =
       Script.of(PlannerSql.OVERRIDE, ANY_CONFLICT, PlannerSql.RESTORE);
+
+  /** Returns a row if the store is over a week old and no purge has completed in that time. */
+  static final Statement RETENTION_OFF =
+      Statement.ofRows(
+          select(STORE.EPOCH_NO)
+              .from(STORE)
+              .where(
+                  "greatest({0}, {1}) < clock_timestamp() - interval '7 days'",
+                  STORE.CREATED_AT, field(select(LAST_PURGE.COMPLETED_AT).from(LAST_PURGE))));
+
+  /**
+   * Names the replication slots that have kept vacuum from removing rows for 100,000 transactions.
+   */
+  static final Statement SLOTS_BLOCKING_VACUUM =
+      CatalogSql.textQuery(
+          "select slot_name::text from pg_catalog.pg_replication_slots where age(xmin) > 100000 order by 1");
 
   private DoctorSql() {}
 }

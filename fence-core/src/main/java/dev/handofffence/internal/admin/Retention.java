@@ -3,6 +3,7 @@ package dev.handofffence.internal.admin;
 import static dev.handofffence.internal.admin.RetentionSql.KEYS;
 import static dev.handofffence.internal.admin.RetentionSql.WORK;
 
+import dev.handofffence.generated.Tables;
 import dev.handofffence.internal.jdbc.AutocommitConnection;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.RoundTrip;
@@ -14,21 +15,29 @@ import dev.handofffence.store.RetentionResult;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Objects;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Applies a retention policy in three phases: it deletes the records of workers that no longer send
- * heartbeats, purges finished jobs, and deletes expired tombstones (the keys of purged jobs). Each
- * batch of rows is a separate transaction.
+ * Applies a retention policy in four phases: it deletes the records of workers that no longer send
+ * heartbeats, purges finished jobs, deletes expired tombstones (the keys of purged jobs), and
+ * deletes old operator commands. Each batch of rows is a separate transaction.
  */
 final class Retention {
+  private static final Logger LOG = LoggerFactory.getLogger(Retention.class);
+
   private static final int BATCH_SIZE = 1_000;
   private static final UUID MIN_ID = new UUID(0, 0);
 
@@ -36,7 +45,7 @@ final class Retention {
 
   /**
    * The position at which each incomplete purge resumes. If every call started from the beginning,
-   * a purge with a time limit might never reach the last scopes.
+   * a purge with a time limit might never reach the last jobs.
    */
   private final Map<RetentionPolicy, Cursor> cursors = new ConcurrentHashMap<>();
 
@@ -57,28 +66,15 @@ final class Retention {
     WORKERS,
     JOBS,
     EXPIRED_KEYS,
+    COMMANDS,
     DONE
   }
 
-  /** The position of a purge. Jobs and keys are visited in order of scope key and job ID. */
-  private record Cursor(Phase phase, long scopeKey, UUID workId) {
-    static Cursor startOf(Phase phase) {
-      return new Cursor(phase, Long.MIN_VALUE, MIN_ID);
-    }
+  /** The position of a purge. Jobs and keys are visited in order of contract name and job ID. */
+  private record Cursor(Phase phase, String contract, UUID workId) {
 
-    /**
-     * Returns the position after a batch.
-     *
-     * @param scope the scope of the batch, or null if no scopes remain
-     * @param lastId the last job of the batch, or null if the scope has no more jobs
-     */
-    Cursor advance(@Nullable Long scope, @Nullable UUID lastId, Phase nextPhase) {
-      if (scope != null && lastId != null) {
-        return new Cursor(phase, scope, lastId);
-      }
-      return scope == null || scope == Long.MAX_VALUE
-          ? startOf(nextPhase)
-          : new Cursor(phase, scope + 1, MIN_ID);
+    static Cursor startOf(Phase phase) {
+      return new Cursor(phase, "", MIN_ID);
     }
   }
 
@@ -86,6 +82,7 @@ final class Retention {
   private final class Purge {
     private final Connection connection;
     private final RetentionPolicy policy;
+    private final NavigableSet<String> contracts = new TreeSet<>();
     private long examined;
     private long jobs;
     private long keys;
@@ -99,6 +96,8 @@ final class Retention {
 
     RetentionResult run(Duration maxTime) throws SQLException {
       long start = System.nanoTime();
+      RoundTrip.query(connection, RetentionSql.CONTRACT_NAMES)
+          .forEach(row -> contracts.add(row.get(Tables.CONTRACT.NAME)));
       Cursor cursor =
           Objects.requireNonNullElse(cursors.remove(policy), Cursor.startOf(Phase.WORKERS));
       do {
@@ -107,6 +106,7 @@ final class Retention {
               case WORKERS -> removeWorkers(cursor);
               case JOBS -> removeJobs(cursor);
               case EXPIRED_KEYS -> removeKeys(cursor);
+              case COMMANDS -> removeCommands(cursor);
               case DONE -> cursor;
             };
       } while (cursor.phase() != Phase.DONE
@@ -115,6 +115,10 @@ final class Retention {
       boolean complete = cursor.phase() == Phase.DONE;
       if (!complete) {
         cursors.put(policy, cursor);
+      } else {
+        policy.contracts().keySet().stream()
+            .filter(name -> !contracts.contains(name))
+            .forEach(name -> LOG.warn("The retention policy names the unknown contract {}", name));
       }
       return new RetentionResult(examined, jobs, keys, commands, workers, complete);
     }
@@ -124,29 +128,62 @@ final class Retention {
           call(RetentionSql.REMOVE_WORKERS, binds(policy.work(), cursor))
               .get(RetentionSql.REMOVED_WORKERS);
       workers += removed;
-      return removed == BATCH_SIZE ? cursor : Cursor.startOf(Phase.JOBS);
+      return removed == BATCH_SIZE ? cursor : contractAfter("", Phase.JOBS);
+    }
+
+    /** Returns the start of the next contract, or of the next phase if there is none. */
+    private Cursor contractAfter(String contract, Phase phase) {
+      String next = contracts.higher(contract);
+      if (next != null) {
+        return new Cursor(phase, next, MIN_ID);
+      }
+      return phase == Phase.JOBS
+          ? contractAfter("", Phase.EXPIRED_KEYS)
+          : Cursor.startOf(Phase.COMMANDS);
+    }
+
+    /** Returns the position after a batch whose last job is given, unless it ended the contract. */
+    private Cursor advance(Cursor cursor, @Nullable UUID lastId) {
+      return lastId == null
+          ? contractAfter(cursor.contract(), cursor.phase())
+          : new Cursor(cursor.phase(), cursor.contract(), lastId);
+    }
+
+    private RetentionPolicy policyAt(Cursor cursor) {
+      return policy.contracts().getOrDefault(cursor.contract(), policy);
+    }
+
+    private Cursor removeCommands(Cursor cursor) throws SQLException {
+      Duration ttl = policy.keys();
+      for (RetentionPolicy each : policy.contracts().values()) {
+        ttl = Collections.max(List.of(ttl, each.keys()));
+      }
+      int removed =
+          call(RetentionSql.REMOVE_COMMANDS, binds(ttl, cursor)).get(RetentionSql.REMOVED_COMMANDS);
+      commands += removed;
+      return removed == BATCH_SIZE ? cursor : Cursor.startOf(Phase.DONE);
     }
 
     private Cursor removeJobs(Cursor cursor) throws SQLException {
       String[] states =
-          policy.states().stream()
+          policyAt(cursor).states().stream()
               .map(state -> state.name().toLowerCase(Locale.ROOT))
               .toArray(String[]::new);
       Row batch =
           call(
               RetentionSql.REMOVE_WORK,
-              binds(policy.work(), cursor).set(RetentionSql.STATES, states));
+              binds(policyAt(cursor).work(), cursor).set(RetentionSql.STATES, states));
       examined += batch.get(WORK.EXAMINED);
       jobs += batch.get(WORK.REMOVED);
-      return cursor.advance(batch.get(WORK.SCOPE), batch.get(WORK.LAST_WORK), Phase.EXPIRED_KEYS);
+      return advance(cursor, batch.get(WORK.LAST_WORK));
     }
 
     private Cursor removeKeys(Cursor cursor) throws SQLException {
-      Row batch = call(RetentionSql.REMOVE_KEYS, binds(policy.keys(), cursor));
+      Row batch = call(RetentionSql.REMOVE_KEYS, binds(policyAt(cursor).keys(), cursor));
       examined += batch.get(KEYS.EXAMINED);
       keys += batch.get(KEYS.REMOVED);
-      commands += batch.get(KEYS.REMOVED_COMMANDS);
-      return cursor.advance(batch.get(KEYS.SCOPE), batch.get(KEYS.LAST_WORK), Phase.DONE);
+
+      return advance(cursor, batch.get(KEYS.LAST_WORK));
     }
 
     private Row call(Statement function, Binds binds) throws SQLException {
@@ -157,7 +194,7 @@ final class Retention {
       return new Binds()
           .set(RetentionSql.TTL_SECONDS, ttl.toSeconds())
           .set(RetentionSql.MAX_ROWS, BATCH_SIZE)
-          .set(RetentionSql.FROM_SCOPE, cursor.scopeKey())
+          .set(RetentionSql.CONTRACT, cursor.contract())
           .set(RetentionSql.AFTER_WORK, cursor.workId());
     }
   }

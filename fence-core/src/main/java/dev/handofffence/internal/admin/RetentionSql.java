@@ -4,6 +4,7 @@ import static dev.handofffence.generated.Tables.REMOVE_EXPIRED_KEYS;
 import static dev.handofffence.generated.Tables.REMOVE_FINISHED_WORK;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
+import static org.jooq.impl.DSL.selectDistinct;
 
 import dev.handofffence.generated.Routines;
 import dev.handofffence.generated.Tables;
@@ -22,8 +23,7 @@ final class RetentionSql {
 
   static final Param<Long> TTL_SECONDS = param("ttl_seconds", SQLDataType.BIGINT);
 
-  /** The lowest scope key that a batch may select. */
-  static final Param<Long> FROM_SCOPE = param("from_scope", SQLDataType.BIGINT);
+  static final Param<String> CONTRACT = param("contract", SQLDataType.CLOB);
 
   /** The job ID after which a batch starts. */
   static final Param<UUID> AFTER_WORK = param("after_work", SQLDataType.UUID);
@@ -33,27 +33,32 @@ final class RetentionSql {
 
   /** The function call that purges a batch of finished jobs. */
   static final RemoveFinishedWork WORK =
-      REMOVE_FINISHED_WORK(TTL_SECONDS, STATES, FROM_SCOPE, AFTER_WORK, MAX_ROWS);
+      REMOVE_FINISHED_WORK(TTL_SECONDS, STATES, CONTRACT, AFTER_WORK, MAX_ROWS);
 
-  /** The function call that deletes a batch of tombstones and old operator commands. */
+  /** The function call that deletes a batch of tombstones . */
   static final RemoveExpiredKeys KEYS =
-      REMOVE_EXPIRED_KEYS(TTL_SECONDS, FROM_SCOPE, AFTER_WORK, MAX_ROWS);
+      REMOVE_EXPIRED_KEYS(TTL_SECONDS, CONTRACT, AFTER_WORK, MAX_ROWS);
 
   static final Field<Integer> REMOVED_WORKERS =
       Routines.removeWorkers(TTL_SECONDS, MAX_ROWS).as("removed");
 
   static final Statement REMOVE_WORK =
-      Statement.ofRows(select(WORK.SCOPE, WORK.LAST_WORK, WORK.EXAMINED, WORK.REMOVED).from(WORK));
+      Statement.ofRows(select(WORK.LAST_WORK, WORK.EXAMINED, WORK.REMOVED).from(WORK));
 
   static final Statement REMOVE_KEYS =
-      Statement.ofRows(
-          select(KEYS.SCOPE, KEYS.LAST_WORK, KEYS.EXAMINED, KEYS.REMOVED, KEYS.REMOVED_COMMANDS)
-              .from(KEYS));
+      Statement.ofRows(select(KEYS.LAST_WORK, KEYS.EXAMINED, KEYS.REMOVED).from(KEYS));
+
+  static final Field<Integer> REMOVED_COMMANDS =
+      Routines.removeCommands(TTL_SECONDS, MAX_ROWS).as("removed");
+
+  static final Statement REMOVE_COMMANDS = Statement.ofRows(select(REMOVED_COMMANDS));
+
+  static final Statement CONTRACT_NAMES =
+      Statement.ofRows(selectDistinct(Tables.CONTRACT.NAME).from(Tables.CONTRACT));
 
   static final Statement REMOVE_WORKERS = Statement.ofRows(select(REMOVED_WORKERS));
 
   static final Param<String> SCOPE = param("scope", SQLDataType.CLOB);
-  static final Param<String> CONTRACT = param("contract", SQLDataType.CLOB);
   static final Param<String> KEY = param("key", SQLDataType.CLOB);
   static final Param<String> ACTOR = param("actor", SQLDataType.CLOB);
   static final Param<String> REASON = param("reason", SQLDataType.CLOB);

@@ -26,6 +26,7 @@ import static org.jooq.impl.DSL.update;
 import static org.jooq.impl.DSL.when;
 import static org.jooq.impl.DSL.with;
 
+import dev.handofffence.generated.Routines;
 import dev.handofffence.generated.enums.DispatchState;
 import dev.handofffence.generated.routines.ChargeClaims;
 import dev.handofffence.generated.tables.Dispatch;
@@ -110,6 +111,13 @@ final class ClaimSql {
   private static final Field<String> QUOTAS =
       nullif(SessionSettings.customSetting("durable.quotas"), inline(""));
 
+  /**
+   * For each partition, the due time at which to look for a circuit breaker's probe, as an array
+   * literal that {@link #ALLOT} sets. Null unless a circuit is half-open.
+   */
+  private static final Field<String> PROBE_STARTS =
+      nullif(SessionSettings.customSetting("durable.probe_starts"), inline(""));
+
   private static final Field<Instant> NOW = SessionSettings.clock();
   private static final CommonTableExpression<?> LEASED = lease();
 
@@ -129,7 +137,12 @@ final class ClaimSql {
           select(ALLOT_CLAIMS.fields())
               .from(
                   ALLOT_CLAIMS.call(
-                      CONTRACT_NAMES, SCOPE_KEY.parameter(), LIMIT, PARTITION_LIMIT)));
+                      CONTRACT_NAMES,
+                      CONTRACT_KEY.parameter(),
+                      SCOPE_KEY.parameter(),
+                      RANK.parameter(),
+                      LIMIT,
+                      PARTITION_LIMIT)));
 
   /** Leases due jobs, inserts their permits, and returns the jobs with their payloads. */
   static final Statement CLAIM = claim();
@@ -145,6 +158,12 @@ final class ClaimSql {
                       .set(ChargeClaims.CONTRACTS, CONTRACT_NAMES)
                       .build())
               .where(QUOTAS.isNotNull()));
+
+  static final Field<Integer> PROMOTED = Routines.promoteJobs(LIMIT).as("promoted");
+
+  /** Promotes deferred jobs. Returns no row if the store ID or epoch does not match. */
+  static final Statement PROMOTE =
+      Statement.ofRows(select(PROMOTED).where(StoreSql.epochNo().isNotNull()));
 
   private ClaimSql() {}
 
@@ -163,6 +182,15 @@ final class ClaimSql {
     return coalesce(
         field("({0}::integer[])[{1}]", SQLDataType.INTEGER, QUOTAS, PARTITIONS.ordinality()),
         PARTITION_LIMIT);
+  }
+
+  /** Returns the earliest due time to claim from the current partition. */
+  private static Field<Instant> start() {
+    return coalesce(
+        field(
+            "({0}::timestamptz[])[{1}]",
+            SQLDataType.INSTANT, PROBE_STARTS, PARTITIONS.ordinality()),
+        Times.since1970(CURSOR_SECONDS.field()));
   }
 
   private static Statement claim() {
@@ -262,10 +290,11 @@ final class ClaimSql {
             .andNot(candidate.BLOCKED)
             .and(candidate.EPOCH_NO.eq(StoreSql.epochNo()))
             .and(candidate.FAILOVER_NO.eq(ServerSql.FAILOVER_NO))
+            .and(isPromoted(candidate))
             .and(candidate.CONTRACT_KEY.eq(CONTRACT_KEY.field()))
             .and(candidate.SCOPE_KEY.eq(SCOPE_KEY.field()))
             .and(candidate.RANK.eq(RANK.field()))
-            .and(candidate.DUE_AT.ge(Times.since1970(CURSOR_SECONDS.field())))
+            .and(candidate.DUE_AT.ge(start()))
             .and(candidate.DUE_AT.le(SessionSettings.function("now", SQLDataType.INSTANT)))
             .and(mayStart(candidate))
             .and(ServerSql.ALLOWS_CLAIMS)
@@ -283,6 +312,13 @@ final class ClaimSql {
    */
   private static Condition mayStart(Dispatch row) {
     return isNotTrue(least(row.DEADLINE_AT, row.REPEAT_UNTIL).le(NOW));
+  }
+
+  /** Matches unless the job is deferred. The expression is that of {@code dispatch_ready_idx}. */
+  private static Condition isPromoted(Dispatch row) {
+    return when(row.DUE_AT.gt(row.HORIZON), row.DUE_AT)
+        .otherwise(PollSql.NOT_DEFERRED)
+        .eq(PollSql.NOT_DEFERRED);
   }
 
   private static Field<Object> ctid(Dispatch row) {

@@ -34,14 +34,22 @@ public final class DispatchPoller {
 
   private static final int MAX_PARTITIONS = 1_000;
 
+  /**
+   * How long before its due time a deferred job is promoted. A promotion looks twice as far ahead,
+   * so it is needed at most once in this time.
+   */
+  private static final double PROMOTION_LEAD_SECONDS = 5;
+
   /** A position after all partitions. The scan runs in descending order, so it starts here. */
   private static final Partition END =
       new Partition(Long.MAX_VALUE, Long.MAX_VALUE, Short.MAX_VALUE);
 
   private static final Script POLL =
-      Script.of(StoreSql.READ, PollSql.ENTER, PollSql.POLL, PollSql.POSTPONED);
+      Script.of(StoreSql.READ, PollSql.ENTER, PollSql.POLL, PollSql.POSTPONED, PollSql.DEFERRED);
   private static final Script OVERDUE =
       Script.of(PollSql.ENTER, PollSql.OVERDUE, PollSql.ANY_SCHEDULE);
+
+  private static final String READ_ONLY_SQLSTATE = "25006";
 
   private final StoreIdentity store;
   private final ContractTable contracts;
@@ -84,7 +92,10 @@ public final class DispatchPoller {
     Rows partitions = results.of(PollSql.POLL);
     boolean isComplete = partitions.size() < MAX_PARTITIONS;
     cursor = isComplete ? END : resumePosition(partitions);
-    return toResult(results, isComplete);
+    Double deferredFor = results.of(PollSql.DEFERRED).single().get(PollSql.DEFERRED_FOR);
+    double promotionIn =
+        deferredFor == null ? Double.POSITIVE_INFINITY : deferredFor - PROMOTION_LEAD_SECONDS;
+    return toResult(results, promotionIn, isComplete);
   }
 
   private Results scan(Connection dispatcher) throws SQLException {
@@ -99,6 +110,10 @@ public final class DispatchPoller {
             .set(PollSql.LIMIT, MAX_PARTITIONS);
     Results results = new RoundTrip().add(POLL, binds).executePrepared(dispatcher);
     StoreCheck.require(StoreSql.store(results.of(StoreSql.READ)), store);
+    if (results.of(PollSql.DEFERRED).single().get(PollSql.IS_STANDBY)) {
+      // A standby that no longer receives changes would look like an empty queue.
+      throw new SQLException("The server is a standby", READ_ONLY_SQLSTATE);
+    }
     return results;
   }
 
@@ -139,9 +154,9 @@ public final class DispatchPoller {
         : new Partition(last.get(PollSql.CONTRACT_KEY), Long.MIN_VALUE, (short) 0);
   }
 
-  private static PollResult toResult(Results results, boolean isComplete) {
+  private static PollResult toResult(Results results, double promotionIn, boolean isComplete) {
     List<Partition> due = new ArrayList<>();
-    double nextDueIn = Double.POSITIVE_INFINITY;
+    double nextDueIn = promotionIn > 0 ? promotionIn : Double.POSITIVE_INFINITY;
     for (Row row : results.of(PollSql.POLL)) {
       double dueIn = row.get(PollSql.DUE_IN);
       if (row.get(PollSql.SUPPORTED)) {
@@ -153,7 +168,7 @@ public final class DispatchPoller {
       }
     }
     List<Long> scopes = results.of(PollSql.POSTPONED).map(row -> row.get(DUE_UNBLOCK.SCOPE_KEY));
-    return new PollResult(due, duration(nextDueIn), isComplete, scopes);
+    return new PollResult(due, duration(nextDueIn), isComplete, scopes, promotionIn <= 0);
   }
 
   private static @Nullable Duration duration(double seconds) {

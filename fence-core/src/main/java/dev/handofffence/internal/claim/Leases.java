@@ -86,6 +86,9 @@ public final class Leases {
 
   private static final Script DECLARE_PROVIDERS =
       Script.of(PreambleSql.ENTER, StoreSql.READ, ProviderSql.DECLARE);
+  private static final Script PROMOTE =
+      Script.of(PreambleSql.ENTER_WITHOUT_FLUSH, ClaimSql.PROMOTE);
+
   private static final int MAX_CACHED_SCOPES = 100_000;
 
   private final StoreIdentity store;
@@ -166,6 +169,17 @@ public final class Leases {
     Results results = RoundTrip.execute(runtime, DECLARE_PROVIDERS, binds);
     StoreCheck.require(StoreSql.store(results.of(StoreSql.READ)), store);
     return List.of(results.of(ProviderSql.DECLARE).single().get(ProviderSql.PENDING));
+  }
+
+  /**
+   * Makes deferred jobs of all contracts visible to polls and claims if they are due or nearly due.
+   * Skips locked jobs.
+   *
+   * @return the number of promoted jobs, at most {@code limit}
+   */
+  public int promote(Connection runtime, int limit) throws SQLException {
+    Results results = RoundTrip.execute(runtime, PROMOTE, binds().set(ClaimSql.LIMIT, limit));
+    return results.of(ClaimSql.PROMOTE).stream().mapToInt(row -> row.get(ClaimSql.PROMOTED)).sum();
   }
 
   /** Stores which of the worker's contracts have a completion callback. */

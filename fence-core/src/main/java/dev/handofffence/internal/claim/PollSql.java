@@ -77,12 +77,24 @@ final class PollSql {
 
   private static final Field<Integer> PARTITION_NUMBER = column(PARTITIONS, STEP);
 
+  /** Seconds until the first deferred job is due, or null if there is none. */
+  static final Field<Double> DEFERRED_FOR = named("deferred_for", SQLDataType.DOUBLE);
+
+  static final Field<Boolean> IS_STANDBY = named("is_standby", SQLDataType.BOOLEAN);
+
+  /** The value of {@code deferred_until} for a job that is not deferred. */
+  static final Field<Instant> NOT_DEFERRED = field("'-infinity'::timestamptz", SQLDataType.INSTANT);
+
+  /** Returns {@link #DEFERRED_FOR} and {@link #IS_STANDBY}. */
+  static final Statement DEFERRED = deferred();
+
   /** Begins the transaction by making the planner use indexes, regardless of table statistics. */
   static final Statement ENTER = Statement.of(select(PlannerSql.USE_INDEXES));
 
   /**
-   * Returns the partitions that have ready jobs. A recursive CTE jumps from one partition to the
-   * next (a loose index scan), so the cost does not depend on the number of jobs.
+   * Returns the partitions that have ready jobs that are not deferred. A recursive CTE jumps from
+   * one partition to the next (a loose index scan), so the cost does not depend on the number of
+   * jobs.
    *
    * <p>The scan runs backward, because claimed jobs leave dead index entries at the start of each
    * partition. For a contract that this worker does not support, the query returns one partition
@@ -131,6 +143,21 @@ final class PollSql {
         inline(null, SQLDataType.INSTANT).as(JOB.DUE_AT),
         inline(true).as(IS_SUPPORTED),
         inline(0).as(STEP));
+  }
+
+  private static Statement deferred() {
+    Field<Instant> first =
+        field(
+            select(JOB.DEFERRED_UNTIL)
+                .from(JOB)
+                .where(isReviewed(JOB))
+                .and(JOB.DEFERRED_UNTIL.gt(NOT_DEFERRED))
+                .orderBy(JOB.DEFERRED_UNTIL)
+                .limit(inline(1)));
+    return Statement.ofRows(
+        select(
+            Times.secondsBetween(NOW, first).as(DEFERRED_FOR),
+            SessionSettings.function("pg_is_in_recovery", SQLDataType.BOOLEAN).as(IS_STANDBY)));
   }
 
   private static Statement poll() {
@@ -221,6 +248,10 @@ final class PollSql {
   }
 
   private static Condition isReady(DispatchQueue row) {
+    return isReviewed(row).and(row.DEFERRED_UNTIL.eq(NOT_DEFERRED));
+  }
+
+  private static Condition isReviewed(DispatchQueue row) {
     return row.STATE
         .eq(inline(DispatchState.ready))
         .andNot(row.BLOCKED)

@@ -35,8 +35,8 @@ final class PreambleSql {
   static final Statement ENTER = enter(StoreSql.durableCommit());
 
   /**
-   * The preamble of a lease renewal, which commits asynchronously. If a database crash loses the
-   * renewal, the only consequence is that the lease expires earlier.
+   * The preamble of a lease renewal or a promotion, which commit asynchronously. If a database
+   * crash loses one, the lease only expires earlier, or the promotion is repeated.
    */
   static final Statement ENTER_WITHOUT_FLUSH = enter(StoreSql.asyncCommit());
 

@@ -24,7 +24,6 @@ import static org.jooq.impl.DSL.selectOne;
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.internal.query.OperatorSql;
-import dev.handofffence.internal.query.WorkViewSql;
 import dev.handofffence.internal.sql.ArrayColumn;
 import dev.handofffence.internal.sql.ArrayTable;
 import dev.handofffence.internal.sql.InsertSelect;
@@ -137,12 +136,7 @@ public final class CommandSql {
               SQLDataType.CLOB,
               inline(" "),
               WORK_STATE.CONTRACT_NAME,
-              WorkViewSql.status(
-                  WORK_STATE.STATE,
-                  WORK_STATE.ATTEMPT,
-                  WORK_STATE.DUE_AT,
-                  WORK_STATE.NOT_BEFORE,
-                  WORK_STATE.BLOCKED),
+              WORK_STATE.STATUS,
               WORK_STATE.CODE)
           .as("label");
 

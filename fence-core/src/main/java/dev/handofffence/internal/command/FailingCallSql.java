@@ -4,10 +4,7 @@ import static dev.handofffence.generated.Tables.COMPLETION_EVENT;
 import static dev.handofffence.generated.Tables.CONTRACT;
 import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.FAILING_CALL;
-import static dev.handofffence.internal.query.OperatorSql.BATCH_SCOPES;
-import static dev.handofffence.internal.query.OperatorSql.BATCH_SCOPE_KEY;
 import static dev.handofffence.internal.query.OperatorSql.NOW;
-import static dev.handofffence.internal.query.OperatorSql.ROW_COUNT;
 import static dev.handofffence.internal.query.OperatorSql.SCOPE_KEY;
 import static dev.handofffence.internal.sql.Columns.column;
 import static dev.handofffence.internal.sql.Columns.named;
@@ -34,7 +31,7 @@ import org.jooq.ResultQuery;
 import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
 
-/** Counts, lists and retries the completion callbacks and reconcilers that are failing. */
+/** Lists and retries the completion callbacks and reconcilers that are failing. */
 public final class FailingCallSql {
 
   private static final Field<Instant> NEXT_CALL_AT = FAILING_CALL.DUE_AT.as("next_call_at");
@@ -43,12 +40,6 @@ public final class FailingCallSql {
           .from(CONTRACT)
           .where(CONTRACT.CONTRACT_KEY.eq(FAILING_CALL.CONTRACT_KEY))
           .asField("contract_name");
-
-  /**
-   * Counts the failing calls in a batch of scopes, by contract and by source (completion callback
-   * or reconciler).
-   */
-  public static final Statement COUNTS = counts();
 
   /** Returns a row for each job in {@link CommandSql#TARGETS} that has a failing call. */
   static final Statement CALLS = calls();
@@ -60,20 +51,6 @@ public final class FailingCallSql {
   static final Statement RETRY = retry();
 
   private FailingCallSql() {}
-
-  private static Statement counts() {
-    Table<?> calls =
-        select(FAILING_CALL.WORK_ID, FAILING_CALL.CONTRACT_KEY, FAILING_CALL.SOURCE)
-            .from(FAILING_CALL)
-            .where(FAILING_CALL.SCOPE_KEY.eq(BATCH_SCOPE_KEY))
-            .offset(inline(0)) // forces one scan per scope
-            .asTable("failing");
-    return Statement.ofRows(
-        select(CONTRACT.NAME, column(calls, FAILING_CALL.SOURCE), ROW_COUNT)
-            .from(BATCH_SCOPES, lateral(calls), CONTRACT)
-            .where(CONTRACT.CONTRACT_KEY.eq(column(calls, FAILING_CALL.CONTRACT_KEY)))
-            .groupBy(CONTRACT.NAME, column(calls, FAILING_CALL.SOURCE)));
-  }
 
   private static Statement calls() {
     Table<?> call =
@@ -130,10 +107,6 @@ public final class FailingCallSql {
             "{0} = any (array({1}))",
             ctid, select(locked.fields()).from(CommandSql.TARGETS.table(), lateral(locked)))
         .returningResult(workId);
-  }
-
-  public static FailingCall.Count readCount(Row row) {
-    return new FailingCall.Count(row.get(CONTRACT.NAME), source(row), row.get(ROW_COUNT));
   }
 
   static FailingCall readCall(WorkView work, Row row) {

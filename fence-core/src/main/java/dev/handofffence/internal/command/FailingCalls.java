@@ -4,9 +4,9 @@ import static dev.handofffence.generated.Tables.DISPATCH;
 
 import dev.handofffence.Problem;
 import dev.handofffence.internal.jdbc.OwnTransaction;
+import dev.handofffence.internal.query.Listing;
 import dev.handofffence.internal.query.OperatorContext;
 import dev.handofffence.internal.query.OperatorSql;
-import dev.handofffence.internal.query.Search;
 import dev.handofffence.internal.query.SearchSql.Candidates;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Results;
@@ -35,7 +35,7 @@ import java.util.stream.Stream;
 public record FailingCalls(OperatorContext context) {
 
   public List<FailingCall> list(WorkFilter filter, int limit) {
-    return Search.list(context, filter, Candidates.FAILING_CALL, limit)
+    return Listing.of(context, filter, Candidates.FAILING_CALL, limit).all().stream()
         .collect(Collectors.groupingBy(WorkView::scope))
         .values()
         .stream()

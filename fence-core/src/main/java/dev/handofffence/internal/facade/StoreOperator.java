@@ -1,5 +1,7 @@
 package dev.handofffence.internal.facade;
 
+import static dev.handofffence.generated.Tables.COUNT_FAILING_CALLS;
+import static dev.handofffence.generated.Tables.COUNT_JOBS;
 import static dev.handofffence.internal.query.OperatorSql.WORK_ID;
 
 import dev.handofffence.Encryption;
@@ -10,7 +12,6 @@ import dev.handofffence.internal.command.CommandSpec;
 import dev.handofffence.internal.command.CommandSql;
 import dev.handofffence.internal.command.ConflictSql;
 import dev.handofffence.internal.command.EncodedResult;
-import dev.handofffence.internal.command.FailingCallSql;
 import dev.handofffence.internal.command.FailingCalls;
 import dev.handofffence.internal.command.ScopeDisabler;
 import dev.handofffence.internal.command.StoreWorkers;
@@ -21,9 +22,9 @@ import dev.handofffence.internal.lifecycle.Fact;
 import dev.handofffence.internal.query.CountSql;
 import dev.handofffence.internal.query.DescriptionSql;
 import dev.handofffence.internal.query.HistoryExport;
+import dev.handofffence.internal.query.Listing;
 import dev.handofffence.internal.query.OperatorContext;
 import dev.handofffence.internal.query.OperatorSql;
-import dev.handofffence.internal.query.Search;
 import dev.handofffence.internal.query.SearchSql.Candidates;
 import dev.handofffence.internal.query.StatisticsSql;
 import dev.handofffence.internal.query.StoredContent;
@@ -35,7 +36,6 @@ import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Enums;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Rows;
-import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.Identifiers;
 import dev.handofffence.internal.store.LookupSql;
 import dev.handofffence.internal.store.StoreCipher;
@@ -48,6 +48,7 @@ import dev.handofffence.operator.FailoverAdmin;
 import dev.handofffence.operator.FlowAdmin;
 import dev.handofffence.operator.ScheduleAdmin;
 import dev.handofffence.operator.ScopeView;
+import dev.handofffence.operator.SearchResult;
 import dev.handofffence.operator.SettlementAdmin;
 import dev.handofffence.operator.WorkConflict;
 import dev.handofffence.operator.WorkContent;
@@ -61,17 +62,12 @@ import dev.handofffence.operator.WorkView;
 import dev.handofffence.operator.WorkerAdmin;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.function.BinaryOperator;
 import java.util.function.Consumer;
-import java.util.function.Function;
-import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
@@ -125,42 +121,23 @@ public final class StoreOperator implements WorkOperator {
 
   private WorkStatistics readStatistics(WorkStatistics.Period period, String contract) {
     Binds binds = StatisticsSql.binds(Objects.requireNonNull(period, "period"), contract);
-    boolean isAll = contract.equals(StatisticsSql.ALL_CONTRACTS);
-    List<WorkCount> unfinished =
-        countJobs(CountSql.UNFINISHED)
-            .filter(count -> isAll || contract.equals(count.contract()))
-            .toList();
-    return StatisticsSql.read(context.query(StatisticsSql.READ, binds), period, unfinished);
+    context.verifyStore();
+    return StatisticsSql.read(context.query(StatisticsSql.READ, binds), period, contract);
   }
 
   @Override
   public List<WorkCount> counts() {
-    return countJobs(CountSql.COUNTS).toList();
-  }
-
-  private Stream<WorkCount> countJobs(Statement query) {
-    Stream<WorkCount> counts = context.queryAllScopes(query).map(CountSql::read);
-    return merge(
-            counts,
-            count -> List.of(count.contract(), count.status(), count.code(), count.effect()),
-            CountSql::add)
-        .sorted(Comparator.comparingLong(WorkCount::count).reversed());
-  }
-
-  /**
-   * Adds up the counts of each group. Scopes are queried in batches, so a group can have one count
-   * per batch.
-   */
-  private static <T> Stream<T> merge(
-      Stream<T> counts, Function<T, List<?>> group, BinaryOperator<T> add) {
-    Map<List<?>, T> sums = new LinkedHashMap<>();
-    counts.forEach(count -> sums.merge(group.apply(count), count, add));
-    return sums.values().stream();
+    return CountSql.jobs(context.queryStore(CountSql.COUNTS).stream(), COUNT_JOBS);
   }
 
   @Override
   public List<WorkView> list(WorkFilter filter, int limit) {
-    return Search.list(context, filter, Candidates.ALL, limit).limit(limit).toList();
+    return Listing.of(context, filter, Candidates.ALL, limit).all();
+  }
+
+  @Override
+  public SearchResult search(WorkFilter filter, int limit, @Nullable UUID before) {
+    return Listing.of(context, filter, Candidates.ALL, limit).next(before);
   }
 
   @Override
@@ -208,12 +185,7 @@ public final class StoreOperator implements WorkOperator {
 
   @Override
   public List<FailingCall.Count> failingCallCounts() {
-    return merge(
-            context.queryAllScopes(FailingCallSql.COUNTS).map(FailingCallSql::readCount),
-            count -> List.of(count.contract(), count.source()),
-            (a, b) -> new FailingCall.Count(a.contract(), a.source(), a.count() + b.count()))
-        .sorted(Comparator.comparingLong(FailingCall.Count::count).reversed())
-        .toList();
+    return CountSql.calls(context.queryStore(CountSql.FAILING_CALLS).stream(), COUNT_FAILING_CALLS);
   }
 
   @Override

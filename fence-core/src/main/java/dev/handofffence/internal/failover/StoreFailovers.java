@@ -13,9 +13,9 @@ import dev.handofffence.internal.lifecycle.Cause;
 import dev.handofffence.internal.lifecycle.Change;
 import dev.handofffence.internal.lifecycle.Job;
 import dev.handofffence.internal.lifecycle.Jobs;
+import dev.handofffence.internal.query.Listing;
 import dev.handofffence.internal.query.OperatorContext;
 import dev.handofffence.internal.query.OperatorSql;
-import dev.handofffence.internal.query.Search;
 import dev.handofffence.internal.query.SearchSql.Candidates;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Enums;
@@ -146,8 +146,8 @@ public record StoreFailovers(OperatorContext context) implements FailoverAdmin {
   }
 
   private boolean isDrained() {
-    return Search.list(context, WorkFilter.byState(WorkState.LEASED), Candidates.ALL, 1)
-        .findAny()
+    return Listing.of(context, WorkFilter.byState(WorkState.LEASED), Candidates.ALL, 1)
+        .all()
         .isEmpty();
   }
 

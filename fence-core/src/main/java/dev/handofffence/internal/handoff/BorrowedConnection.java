@@ -2,6 +2,7 @@ package dev.handofffence.internal.handoff;
 
 import dev.handofffence.HandoffCleanupException;
 import dev.handofffence.internal.jdbc.CallersTransaction;
+import dev.handofffence.internal.jdbc.StoreConnection;
 import dev.handofffence.internal.sql.SqlSession;
 import java.lang.module.ModuleDescriptor.Version;
 import java.sql.Connection;
@@ -59,6 +60,11 @@ final class BorrowedConnection implements AutoCloseable {
   /** Returns the driver's connection, without the proxies of pools and frameworks. */
   PGConnection driverConnection() throws SQLException {
     return connection.unwrap(PGConnection.class);
+  }
+
+  /** Closes the physical connection, so that its pool replaces it. */
+  void discard() {
+    StoreConnection.abort(connection);
   }
 
   /** Returns whether no transaction is open, using the driver's cached state. */

@@ -58,7 +58,11 @@ public final class AutocommitConnection {
       }
       return action.apply(connection);
     } catch (SQLException e) {
+      StoreConnection.abortIfUnavailable(connection, e);
       throw failure(connection, operation, e);
+    } catch (RuntimeException e) {
+      StoreConnection.abortIfUnavailable(connection, e);
+      throw e;
     } catch (Error e) {
       StoreConnection.abort(connection);
       throw e;

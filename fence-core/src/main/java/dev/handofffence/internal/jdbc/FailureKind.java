@@ -26,6 +26,8 @@ public enum FailureKind {
   /** The maximum number of causes to examine. A chain of causes can be cyclic. */
   private static final int MAX_CAUSE_DEPTH = 20;
 
+  private static final String TRANSACTION_ABORTED = "25P02";
+
   private final @Nullable Problem problem;
 
   FailureKind(@Nullable Problem problem) {
@@ -35,15 +37,35 @@ public enum FailureKind {
   /** Classifies the first SQLException in the cause chain. Never throws. */
   public static FailureKind of(Throwable failure) {
     try {
-      return Stream.iterate(failure, cause -> cause != null, Throwable::getCause)
-          .limit(MAX_CAUSE_DEPTH)
-          .filter(SQLException.class::isInstance)
-          .findFirst()
-          .map(sql -> ofState((SQLException) sql))
-          .orElse(OTHER);
+      SQLException sql = firstSqlException(failure);
+      return sql == null ? OTHER : ofState(sql);
     } catch (RuntimeException e) { // thrown by an overridden getCause()
       return OTHER;
     }
+  }
+
+  /**
+   * Returns whether a worker's statement may have failed because of its session: the connection
+   * leads to the wrong server, or an earlier borrower has changed its role or transaction state. A
+   * pool cannot detect this, because the connection is alive.
+   */
+  static boolean mayConcernTheSession(Exception failure) {
+    if (failure instanceof UnusableStoreException unusable) {
+      return unusable.problem() == Problem.STORE_MISMATCH
+          || unusable.problem() == Problem.TRANSACTION_REQUIRED;
+    }
+    SQLException sql = firstSqlException(failure);
+    return sql != null
+        && (ofState(sql).problem != null || TRANSACTION_ABORTED.equals(sql.getSQLState()));
+  }
+
+  private static @Nullable SQLException firstSqlException(Throwable failure) {
+    return Stream.iterate(failure, cause -> cause != null, Throwable::getCause)
+        .limit(MAX_CAUSE_DEPTH)
+        .filter(SQLException.class::isInstance)
+        .map(SQLException.class::cast)
+        .findFirst()
+        .orElse(null);
   }
 
   /**
@@ -60,10 +82,6 @@ public enum FailureKind {
    */
   public boolean mayConcernOneRow() {
     return this == NOT_GRANTED || this == OTHER;
-  }
-
-  boolean mayHaveBrokenConnection() {
-    return this == UNAVAILABLE || this == OTHER;
   }
 
   private static FailureKind ofState(SQLException failure) {

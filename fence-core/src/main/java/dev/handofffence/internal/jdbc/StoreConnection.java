@@ -16,8 +16,8 @@ import org.postgresql.core.BaseConnection;
 
 /**
  * A long-lived connection of a worker. The worker keeps the connection open between statements in
- * order to reach the database even when the pool is exhausted. A broken connection is replaced on
- * the next use.
+ * order to reach the database even when the pool is exhausted. A broken or useless connection is
+ * discarded, and replaced on the next use.
  *
  * <p>Statements run on the driver's connection, past any JDBC proxy. They belong to no request of
  * the application, so a tracing proxy would start a trace for every poll and heartbeat.
@@ -152,7 +152,10 @@ public final class StoreConnection implements AutoCloseable {
       current.setNetworkTimeout(Runnable::run, Math.toIntExact(Math.max(1, timeout.toMillis())));
       return statements.apply(driverConnection(current));
     } catch (SQLException | RuntimeException failure) {
-      if (FailureKind.of(failure).mayHaveBrokenConnection()) {
+      if (FailureKind.mayConcernTheSession(failure)) {
+        abort(current);
+        close();
+      } else if (FailureKind.of(failure) == FailureKind.OTHER) {
         close();
       }
       throw failure;
@@ -170,12 +173,26 @@ public final class StoreConnection implements AutoCloseable {
   }
 
   /**
-   * Closes the physical connection so that the pool cannot reuse it. This is necessary after an
-   * {@link Error}, which can leave unread responses on the socket.
+   * Closes the physical connection so that the pool cannot reuse it. This is necessary if the
+   * session is useless, and after an {@link Error}, which can leave unread responses on the socket.
    */
-  static void abort(Connection connection) {
+  public static void abort(Connection connection) {
     try {
       connection.abort(Runnable::run);
+    } catch (SQLException e) {
+      // The connection is already closed.
+    }
+  }
+
+  /**
+   * Aborts a borrowed connection if a statement has found its server read-only or unavailable. A
+   * connection that the application has made read-only is left alone.
+   */
+  public static void abortIfUnavailable(Connection connection, Exception failure) {
+    try {
+      if (FailureKind.of(failure) == FailureKind.UNAVAILABLE && !connection.isReadOnly()) {
+        abort(connection);
+      }
     } catch (SQLException e) {
       // The connection is already closed.
     }
@@ -228,6 +245,7 @@ public final class StoreConnection implements AutoCloseable {
       holdsSessionLock =
           sessionLock != null && SessionLockSql.lock(driverConnection(opened), sessionLock);
     } catch (SQLException | RuntimeException | Error e) {
+      abort(opened);
       restoreAndClose(opened);
       throw e;
     }

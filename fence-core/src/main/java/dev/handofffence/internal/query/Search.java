@@ -5,18 +5,16 @@ import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.WorkState;
 import dev.handofffence.internal.query.SearchSql.Candidates;
+import dev.handofffence.internal.query.SearchSql.Location;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Row;
-import dev.handofffence.internal.validation.Arguments;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkRevision;
 import dev.handofffence.operator.WorkView;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,23 +27,13 @@ import org.jspecify.annotations.Nullable;
 public record Search(
     OperatorContext context, WorkFilter filter, List<Long> scopeKeys, Candidates candidates) {
 
-  /** The maximum number of candidates that {@link #list} examines if it searches only one scope. */
-  private static final int SINGLE_SCOPE_SCAN_LIMIT = 20_000;
-
-  /**
-   * The maximum number of candidates for a batch of several scopes. This limit is lower, because
-   * the query may read this many rows from each scope.
-   */
-  private static final int MULTI_SCOPE_SCAN_LIMIT = 2_000;
-
-  private static final int MAX_PAGE_SIZE = 4_000;
   private static final int COMMAND_PAGE_SIZE = 500;
 
   /** The cursor of the first page. PostgreSQL sorts it after every job ID. */
-  private static final UUID FIRST_CURSOR = new UUID(-1, -1);
+  static final UUID FIRST_CURSOR = new UUID(-1, -1);
 
   /** The matches in a page of candidates, and the cursor of the next page if there is one. */
-  private record Page(List<WorkView> matches, @Nullable UUID next) {
+  record Page(List<WorkView> matches, @Nullable UUID next) {
 
     /**
      * Returns each match once. A job appears twice in a page if both its completion callback and
@@ -61,10 +49,25 @@ public record Search(
    * ID, key or state identifies a more specific set.
    */
   public static Search of(OperatorContext context, WorkFilter filter, Candidates defaults) {
-    return new Search(context, filter, context.scopeKeys(filter), candidates(filter, defaults));
+    Candidates candidates = candidates(filter, defaults);
+    return new Search(context, filter, scopeKeys(context, filter, candidates), candidates);
   }
 
-  private static Candidates candidates(WorkFilter filter, Candidates defaults) {
+  /** Returns the scopes that may have a match. An ID or key avoids a visit to every scope. */
+  private static List<Long> scopeKeys(
+      OperatorContext context, WorkFilter filter, Candidates candidates) {
+    if (filter.scope().isEmpty()
+        && (candidates == Candidates.BY_ID || candidates == Candidates.BY_KEY)) {
+      List<Location> found =
+          LocateSql.locate(context, filter, candidates, FIRST_CURSOR, OperatorContext.MAX_ROWS);
+      if (found.size() < OperatorContext.MAX_ROWS) {
+        return found.stream().map(Location::scopeKey).distinct().toList();
+      }
+    }
+    return context.scopeKeys(filter);
+  }
+
+  static Candidates candidates(WorkFilter filter, Candidates defaults) {
     if (filter.workId().isPresent()) {
       return Candidates.BY_ID;
     } else if (filter.key().isPresent()) {
@@ -86,57 +89,7 @@ public record Search(
     };
   }
 
-  /**
-   * Lists matches, newest first. Each batch of scopes is searched until {@code limit} jobs match or
-   * the maximum number of candidates has been examined. The combined result can exceed {@code
-   * limit}, so the caller must truncate it.
-   */
-  public static Stream<WorkView> list(
-      OperatorContext context, WorkFilter filter, Candidates defaults, int limit) {
-    Arguments.between("limit", limit, 1, OperatorContext.MAX_ROWS);
-    if (filter.jobs().isPresent()) {
-      throw Arguments.invalid("WorkFilter.exactly() applies only to commands");
-    }
-    context.verifyStore();
-    Candidates candidates = candidates(filter, defaults);
-    boolean isLargeSet = candidates == Candidates.ALL || candidates == Candidates.SUCCEEDED;
-    // These sets include jobs in every state, which a bulk command must not even consider.
-    boolean mayUseIndex = defaults == Candidates.ALL && !filter.namesJobs();
-    if (mayUseIndex && filter.reference().isPresent()) {
-      candidates = Candidates.BY_REFERENCE;
-    } else if (mayUseIndex && (!filter.labels().isEmpty() || filter.labelValue().isPresent())) {
-      candidates = Candidates.BY_LABEL;
-    } else if (isLargeSet && filter.keyPrefix().isPresent()) {
-      candidates = Candidates.BY_KEY_PREFIX;
-    }
-    Search search = new Search(context, filter, context.scopeKeys(filter), candidates);
-    return OperatorContext.batches(search.scopeKeys, OperatorContext.SCOPES_PER_QUERY).stream()
-        .flatMap(scopes -> search.newest(scopes, limit).stream())
-        .sorted(Comparator.comparing((WorkView work) -> work.workId().toString()).reversed());
-  }
-
-  /**
-   * Reads pages until there are enough matches. Each page is up to four times as large as the
-   * previous one.
-   */
-  private List<WorkView> newest(List<Long> scopes, int limit) {
-    List<WorkView> found = new ArrayList<>();
-    int remaining = scopes.size() == 1 ? SINGLE_SCOPE_SCAN_LIMIT : MULTI_SCOPE_SCAN_LIMIT;
-    int pageSize = limit;
-    for (UUID cursor = FIRST_CURSOR; cursor != null && remaining > 0 && found.size() < limit; ) {
-      Page page = read(scopes, cursor, pageSize);
-      found.addAll(page.matches);
-      cursor = page.next;
-      remaining -= pageSize;
-      pageSize = Math.min(Math.min(4 * pageSize, MAX_PAGE_SIZE), remaining);
-    }
-    return found;
-  }
-
-  /**
-   * Passes all matches to the consumer, one page at a time. Unlike {@link #list}, this method
-   * examines all candidates.
-   */
+  /** Passes all matches to the consumer, one page at a time. */
   public void forEachPage(Consumer<List<WorkRevision>> consumer) {
     if (filter.jobs().isPresent()) {
       consumer.accept(filter.jobs().get());
@@ -172,7 +125,7 @@ public record Search(
     return matches;
   }
 
-  private Page read(List<Long> scopes, UUID cursor, int size) {
+  Page read(List<Long> scopes, UUID cursor, int size) {
     Binds binds =
         SearchSql.binds(filter).set(SearchSql.BEFORE, cursor).set(SearchSql.PAGE_SIZE, size);
     List<WorkView> matches = new ArrayList<>();

@@ -2,7 +2,7 @@ package dev.handofffence.internal.query;
 
 import static dev.handofffence.generated.Tables.CONTRACT;
 import static dev.handofffence.generated.Tables.DISPATCH;
-import static dev.handofffence.generated.Tables.EPOCH;
+import static dev.handofffence.generated.Tables.DISPATCH_QUEUE;
 import static dev.handofffence.generated.Tables.FAILING_CALL;
 import static dev.handofffence.generated.Tables.FINISHED_WORK;
 import static dev.handofffence.generated.Tables.LABEL;
@@ -44,7 +44,6 @@ import dev.handofffence.internal.sql.Conditions;
 import dev.handofffence.internal.sql.Enums;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.sql.Times;
-import dev.handofffence.internal.store.ServerSql;
 import dev.handofffence.operator.WorkFilter;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -72,16 +71,16 @@ import org.jooq.impl.SQLDataType;
  */
 public final class SearchSql {
 
-  private static final Param<String> KEY = param("key", SQLDataType.VARCHAR);
-  private static final Param<String> KEY_PREFIX = param("key_prefix", SQLDataType.VARCHAR);
+  static final Param<String> KEY = param("key", SQLDataType.VARCHAR);
+  static final Param<String> KEY_PREFIX = param("key_prefix", SQLDataType.VARCHAR);
   private static final Param<String> STATUS = param("status", SQLDataType.VARCHAR);
   private static final Param<String> STATE = param("state", SQLDataType.VARCHAR);
-  private static final Param<String> CONTRACT_NAME = param("contract", SQLDataType.VARCHAR);
+  static final Param<String> CONTRACT_NAME = param("contract", SQLDataType.VARCHAR);
   private static final Param<String> EFFECT = param("effect", SQLDataType.VARCHAR);
   private static final Param<String> CODE = param("code", SQLDataType.VARCHAR);
   private static final Param<Double> SINCE = param("since", SQLDataType.DOUBLE);
 
-  private static final Param<String> REFERENCE = param("reference", SQLDataType.VARCHAR);
+  static final Param<String> REFERENCE = param("reference", SQLDataType.VARCHAR);
 
   /** A label that a job must have. The name {@link #ANY} matches every name. */
   private record Label(String name, String value) {}
@@ -94,22 +93,21 @@ public final class SearchSql {
       new ArrayTable<>(List.of(LABEL_NAMES, LABEL_VALUES));
 
   /** The value of the filter's first label, which selects the candidates. */
-  private static final Param<String> FIRST_LABEL = param("first_label", SQLDataType.VARCHAR);
+  static final Param<String> FIRST_LABEL = param("first_label", SQLDataType.VARCHAR);
 
   /** A set of jobs that can be read from an index. A search applies its filter to one such set. */
   public enum Candidates {
     BY_KEY,
-    /**
-     * A limited number of jobs whose keys start with the filter's key prefix. The set may be
-     * incomplete, so commands must not use it.
-     */
-    BY_KEY_PREFIX,
+    /** The jobs that {@link LocateSql} has found. */
+    LOCATED,
     /** The job whose ID or provider key equals the UUID in the filter. */
     BY_ID,
     /** The jobs that have the value of the filter's first label, under any name. */
     BY_LABEL,
     BY_REFERENCE,
     UNFINISHED,
+    /** The ready jobs that have been claimed or delayed before. */
+    RETRYING,
     /** The suspended and pending jobs. */
     SUSPENDED,
     LEASED,
@@ -127,10 +125,23 @@ public final class SearchSql {
     ALL
   }
 
-  private static final int MAX_PREFIX_MATCHES = 1_000;
+  /** The primary key of a job. */
+  record Location(long scopeKey, UUID workId) {}
+
+  private static final ArrayColumn<Location, Long> LOCATED_SCOPE =
+      ArrayColumn.of("located", "scope_key", SQLDataType.BIGINT, Location::scopeKey);
+  private static final ArrayColumn<Location, UUID> LOCATED_ID =
+      ArrayColumn.of("located", "work_id", SQLDataType.UUID, Location::workId);
+
+  /** The candidates of {@link Candidates#LOCATED}. */
+  static final ArrayTable<Location> LOCATIONS =
+      new ArrayTable<>(List.of(LOCATED_SCOPE, LOCATED_ID));
+
+  /** The predicate of {@code dispatch_retrying_idx}. */
+  static final Condition MAY_BE_RETRYING = condition(DISPATCH_QUEUE.MAY_BE_RETRYING);
 
   /** The bind value that stands for an unset filter condition. Bind values cannot be null. */
-  private static final String ANY = "";
+  static final String ANY = "";
 
   /** The cursor: a page contains only jobs with a lower ID. Job IDs increase with time. */
   static final Param<UUID> BEFORE = param("before", SQLDataType.UUID);
@@ -163,8 +174,9 @@ public final class SearchSql {
   /** Selects the scope keys and job IDs of the candidates. */
   private static Select<Record2<Long, UUID>> keysOf(Candidates candidates) {
     return switch (candidates) {
-      case BY_KEY -> byKeyRange(KEY, KEY);
-      case BY_KEY_PREFIX -> byKeyPrefix();
+      case BY_KEY -> byKey();
+      case LOCATED -> select(LOCATED_SCOPE.field(), LOCATED_ID.field()).from(LOCATIONS.table());
+      case RETRYING -> newestPerScope(DISPATCH_QUEUE, MAY_BE_RETRYING);
       case BY_ID -> newestPerScope(WORK, WORK.WORK_ID.eq(WORK_ID)).union(byProviderKey());
       case BY_LABEL -> byLabel();
       case BY_REFERENCE -> byReference(PERMIT).union(byReference(OUTCOME));
@@ -289,28 +301,16 @@ public final class SearchSql {
   }
 
   /**
-   * Selects the jobs whose keys start with the filter's key prefix. The query uses a range instead
-   * of LIKE, because a generic plan cannot use an index for a pattern that is a parameter.
+   * Selects the jobs with the filter's key. Ordering by key makes the planner use the key index.
    */
-  private static Select<Record2<Long, UUID>> byKeyPrefix() {
-    Field<String> end =
-        KEY_PREFIX.concat(
-            field("pg_catalog.chr({0})", SQLDataType.VARCHAR, inline(Character.MAX_CODE_POINT)));
-    return byKeyRange(KEY_PREFIX, end);
-  }
-
-  /**
-   * Selects the jobs with keys in an inclusive range. Ordering by key makes the planner use the key
-   * index.
-   */
-  private static Select<Record2<Long, UUID>> byKeyRange(Field<String> first, Field<String> last) {
+  private static Select<Record2<Long, UUID>> byKey() {
     Table<?> keys =
         select(WORK.WORK_ID)
             .from(WORK)
             .where(WORK.SCOPE_KEY.eq(BATCH_SCOPE_KEY))
-            .and(WORK.IDEMPOTENCY_KEY.between(first, last))
+            .and(WORK.IDEMPOTENCY_KEY.between(KEY, KEY))
             .orderBy(WORK.IDEMPOTENCY_KEY.desc())
-            .limit(inline(MAX_PREFIX_MATCHES))
+            .limit(inline(OperatorContext.MAX_ROWS))
             .asTable("keys");
     Field<UUID> id = column(keys, WORK.WORK_ID);
     return select(BATCH_SCOPE_KEY, id).from(BATCH_SCOPES, lateral(keys)).where(id.lt(BEFORE));
@@ -372,40 +372,29 @@ public final class SearchSql {
   }
 
   /**
-   * Returns a row if the scope has a ready or leased job of an earlier epoch. Usually there is no
+   * Returns a row if the store has a ready or leased job of an earlier epoch. Usually there is no
    * such job, and this cheap check then avoids a scan of the scope's backlog.
    */
   private static Select<?> anyJobOfOldEpoch() {
-    Table<?> ready =
-        select(inline(1).as("found"))
-            .from(DISPATCH)
-            .where(DISPATCH.STATE.eq(inline(DispatchState.ready)))
-            .andNot(DISPATCH.BLOCKED)
-            .and(DISPATCH.EPOCH_NO.eq(EPOCH.EPOCH_NO))
-            .and(DISPATCH.FAILOVER_NO.eq(named("failover_number", SQLDataType.INTEGER)))
-            .and(DISPATCH.CONTRACT_KEY.eq(CONTRACT.CONTRACT_KEY))
-            .and(DISPATCH.SCOPE_KEY.eq(BATCH_SCOPE_KEY))
-            .limit(inline(1))
-            .asTable("ready");
-    Table<?> failoverNumbers =
-        table("pg_catalog.generate_series(-{0}, {0})", ServerSql.FAILOVER_NO)
-            .as("failovers", "failover_number");
-    return select(inline(1))
-        .from(EPOCH, failoverNumbers, CONTRACT, lateral(ready))
-        .where(EPOCH.EPOCH_NO.lt(ACTIVE_EPOCH))
+    var job = DISPATCH_QUEUE;
+    return select(job.EPOCH_NO)
+        .from(job)
+        .where(job.STATE.eq(inline(DispatchState.ready)))
+        .andNot(job.BLOCKED)
+        .and(job.EPOCH_NO.lt(ACTIVE_EPOCH))
+        .orderBy(job.EPOCH_NO)
+        .limit(inline(1))
         .unionAll(
-            select(inline(1))
-                .from(DISPATCH)
-                .where(DISPATCH.STATE.eq(inline(DispatchState.leased)))
-                .and(Conditions.isTrue(DISPATCH.SCOPE_KEY.eq(BATCH_SCOPE_KEY)))
-                .and(Conditions.isTrue(DISPATCH.EPOCH_NO.lt(ACTIVE_EPOCH))))
+            select(job.EPOCH_NO)
+                .from(job)
+                .where(job.STATE.eq(inline(DispatchState.leased)))
+                .and(Conditions.isTrue(job.EPOCH_NO.lt(ACTIVE_EPOCH))))
         .unionAll(
-            select(inline(1))
-                .from(DISPATCH)
-                .where(DISPATCH.BLOCKED)
-                .and(DISPATCH.FAILOVER_NO.isNotNull())
-                .and(DISPATCH.EPOCH_NO.lt(ACTIVE_EPOCH))
-                .and(Conditions.isTrue(DISPATCH.SCOPE_KEY.eq(BATCH_SCOPE_KEY))));
+            select(job.EPOCH_NO)
+                .from(job)
+                .where(job.BLOCKED)
+                .and(job.FAILOVER_NO.isNotNull())
+                .and(job.EPOCH_NO.lt(ACTIVE_EPOCH)));
   }
 
   /** Selects the newest candidates, with one index scan per scope. */

@@ -3,6 +3,8 @@ package dev.handofffence.internal.query;
 import static dev.handofffence.generated.Tables.ATTEMPT_ROLLUP;
 import static dev.handofffence.generated.Tables.BACKLOG_SAMPLE;
 import static dev.handofffence.generated.Tables.CONTRACT;
+import static dev.handofffence.generated.Tables.LAST_PURGE;
+import static dev.handofffence.generated.Tables.RECENT_COUNTS;
 import static org.jooq.impl.DSL.arrayAgg;
 import static org.jooq.impl.DSL.arrayGet;
 import static org.jooq.impl.DSL.coalesce;
@@ -18,12 +20,12 @@ import static org.jooq.impl.DSL.sum;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.sql.Times;
 import dev.handofffence.operator.ErrorGroup;
-import dev.handofffence.operator.WorkCount;
 import dev.handofffence.operator.WorkStatistics;
 import dev.handofffence.operator.WorkStatistics.Bucket;
 import dev.handofffence.operator.WorkStatistics.Period;
@@ -34,6 +36,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Predicate;
 import org.jooq.Condition;
 import org.jooq.Field;
 import org.jooq.Param;
@@ -56,6 +59,8 @@ public final class StatisticsSql {
 
   private static final Field<Instant> NOW = SessionSettings.function("now", SQLDataType.INSTANT);
   private static final Field<Instant> READ_AT = NOW.as("read_at");
+  private static final Field<Instant> PURGED_AT =
+      select(LAST_PURGE.COMPLETED_AT).from(LAST_PURGE).asField("purged_at");
   private static final Field<Instant> FIVE_MINUTES_AGO = Times.plusSeconds(NOW, inline(-300));
   private static final Condition IS_SELECTED =
       ATTEMPT_ROLLUP
@@ -82,7 +87,7 @@ public final class StatisticsSql {
           .coerce(SQLDataType.UUID)
           .as("latest");
 
-  private static final Statement CLOCK = Statement.ofRows(select(READ_AT));
+  private static final Statement CLOCK = Statement.ofRows(select(READ_AT, PURGED_AT));
   private static final Statement CONTRACTS =
       Statement.ofRows(selectDistinct(CONTRACT.NAME).from(CONTRACT).orderBy(CONTRACT.NAME));
   private static final Statement ATTEMPTS =
@@ -97,7 +102,7 @@ public final class StatisticsSql {
   private static final Statement CAUSES = causes();
 
   public static final Script READ =
-      Script.of(CLOCK, CONTRACTS, ATTEMPTS, BACKLOG, RECENT_BACKLOG, CAUSES);
+      Script.of(CLOCK, CONTRACTS, ATTEMPTS, BACKLOG, RECENT_BACKLOG, CAUSES, CountSql.RECENT);
 
   private StatisticsSql() {}
 
@@ -127,15 +132,24 @@ public final class StatisticsSql {
         .set(NAME, contract);
   }
 
-  public static WorkStatistics read(Results results, Period period, List<WorkCount> unfinished) {
+  public static WorkStatistics read(Results results, Period period, String contract) {
+    Rows counts = results.of(CountSql.RECENT);
+    Predicate<String> isSelected = name -> contract.equals(ALL_CONTRACTS) || contract.equals(name);
     Instant now = results.of(CLOCK).single().get(READ_AT);
     return new WorkStatistics(
         now,
         buckets(results, Resolution.of(period), now),
         results.of(CAUSES).map(StatisticsSql::cause),
-        unfinished,
+        counts.get(0).get(RECENT_COUNTS.COUNTED_AT),
+        CountSql.jobs(counts.stream(), RECENT_COUNTS).stream()
+            .filter(count -> isSelected.test(count.contract()))
+            .toList(),
+        CountSql.calls(counts.stream(), RECENT_COUNTS).stream()
+            .filter(count -> isSelected.test(count.contract()))
+            .toList(),
         results.of(RECENT_BACKLOG).stream().findFirst().map(row -> row.get(JOBS)),
-        results.of(CONTRACTS).map(row -> row.get(CONTRACT.NAME)));
+        results.of(CONTRACTS).map(row -> row.get(CONTRACT.NAME)),
+        Optional.ofNullable(results.of(CLOCK).single().get(PURGED_AT)));
   }
 
   private static List<Bucket> buckets(Results results, Resolution resolution, Instant now) {

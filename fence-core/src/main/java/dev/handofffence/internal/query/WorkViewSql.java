@@ -44,10 +44,7 @@ import org.jooq.impl.SQLDataType;
 /** Selects and decodes the columns of a {@link WorkView}. */
 public final class WorkViewSql {
 
-  /**
-   * The start time of the current statement. A statement may compute a job's status several times,
-   * and a fixed time ensures that the results agree.
-   */
+  /** The start time of the current statement, from which the views also derive a job's status. */
   private static final Field<Instant> STATEMENT_TIME =
       SessionSettings.function("statement_timestamp", SQLDataType.INSTANT);
 
@@ -87,14 +84,7 @@ public final class WorkViewSql {
   private static final Field<dev.handofffence.generated.enums.ProviderSafety> PROVIDER_SAFETY =
       coalesce(WORK_STATE.DECLARED_SAFETY, CONTRACT.PROVIDER_SAFETY).as(CONTRACT.PROVIDER_SAFETY);
 
-  static final Field<String> STATUS =
-      status(
-              WORK_STATE.STATE,
-              WORK_STATE.ATTEMPT,
-              WORK_STATE.DUE_AT,
-              WORK_STATE.NOT_BEFORE,
-              WORK_STATE.BLOCKED)
-          .as("status");
+  static final Field<String> STATUS = WORK_STATE.STATUS;
 
   private static final Field<Boolean> IS_DUE =
       field(WORK_STATE.DUE_AT.le(STATEMENT_TIME)).as("is_due");
@@ -147,27 +137,6 @@ public final class WorkViewSql {
           HAS_FAILING_CALL);
 
   private WorkViewSql() {}
-
-  /**
-   * Derives the lowercase name of a {@link WorkStatus} from a state of the {@code work_state} view.
-   * Every query that lists, filters or counts jobs uses this expression.
-   */
-  public static Field<String> status(
-      Field<String> state,
-      Field<Integer> attempt,
-      Field<Instant> dueAt,
-      Field<Instant> notBefore,
-      Field<Boolean> blocked) {
-    return when(state.eq(inline("leased")), inline(Enums.text(WorkStatus.RUNNING)))
-        .when(state.eq(inline("suspended")), inline(Enums.text(WorkStatus.NEEDS_ATTENTION)))
-        .when(state.ne(inline("ready")), state)
-        .when(notBefore.gt(STATEMENT_TIME), inline(Enums.text(WorkStatus.SCHEDULED)))
-        .when(blocked, inline(Enums.text(WorkStatus.BLOCKED)))
-        .when(
-            attempt.gt(inline(0)).or(dueAt.gt(STATEMENT_TIME)),
-            inline(Enums.text(WorkStatus.RETRYING)))
-        .otherwise(inline(Enums.text(WorkStatus.QUEUED)));
-  }
 
   /** Selects the {@link #COLUMNS} of one job, followed by any extra columns. */
   public static SelectConditionStep<Record> selectJob(

@@ -65,7 +65,8 @@ class PollTest {
 
   @Test
   void emptyStore_hasNothingToDo() throws SQLException {
-    assertThat(poller.poll(dispatcher)).isEqualTo(new PollResult(List.of(), null, true, List.of()));
+    assertThat(poller.poll(dispatcher))
+        .isEqualTo(new PollResult(List.of(), null, true, List.of(), false));
   }
 
   @Test

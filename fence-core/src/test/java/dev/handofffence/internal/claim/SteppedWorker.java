@@ -50,6 +50,7 @@ final class SteppedWorker implements AutoCloseable {
 
   List<ClaimedWork> claim(List<PartitionCursor> partitions, int limit, int partitionLimit)
       throws SQLException {
+    leases.promote(connection, 1_000);
     return leases.claim(connection, partitions, limit, partitionLimit).jobs();
   }
 

@@ -31,6 +31,7 @@ import dev.handofffence.operator.SettlementLine;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkStatistics;
+import dev.handofffence.operator.WorkStatus;
 import dev.handofffence.operator.WorkView;
 import dev.handofffence.store.RetentionPolicy;
 import dev.handofffence.store.WorkStore;
@@ -330,6 +331,11 @@ final class PlanWorkload {
     WorkFilter job = byKey(send(work -> WorkExit.failedWithoutEffect("declined")));
     operator.retry(job, AUDIT.commandId(newKey()));
     operator.reschedule(job, Instant.now().plus(DAY), AUDIT);
+    operator.reschedule(job.includingScheduled(), Instant.now().plusSeconds(3), AUDIT);
+    database.execute(
+        "UPDATE durable.dispatch SET horizon = 'epoch' WHERE scope_key = durable.scope_key('default') AND work_id = '%s'"
+            .formatted(operator.list(job, 1).get(0).workId()));
+    worker(Body.executor(BACKLOG, work -> PAID)).runOnce(1, TIMEOUT); // promotes the job
     operator.dryRun().cancel(job, AUDIT);
     operator.cancel(job, AUDIT);
     operator.resolve(
@@ -366,16 +372,26 @@ final class PlanWorkload {
   private void searches() {
     send(work -> WorkExit.pending("a", DAY));
     send(work -> WorkExit.ambiguous("timeout"));
-    for (WorkState state : WorkState.values()) {
-      operator.list(WorkFilter.byState(state), 1);
+    // With this many scopes, a search without a scope uses other statements.
+    database.execute(
+        "INSERT INTO durable.scope (scope_key, scope_id) SELECT durable.scope_key('empty-' || n), 'empty-' || n FROM generate_series(1, 100) n ON CONFLICT DO NOTHING");
+    for (WorkFilter all : List.of(WorkFilter.all(), WorkFilter.all().withScope(SCOPE))) {
+      for (WorkState state : WorkState.values()) {
+        operator.search(all.withState(state), 1, null);
+      }
+      WorkView newest = operator.list(all, 1).get(0);
+      operator.list(all.withId(newest.workId()), 1);
+      operator.list(all.withKey(newest.key()), 1);
+      operator.list(all.withKeyPrefix("order-00"), 1);
+      operator.list(all.withEffect(Effect.UNKNOWN), 1);
+      operator.list(all.withStatus(WorkStatus.RETRYING), 1);
     }
-    operator.list(WorkFilter.byId(operator.list(WorkFilter.all(), 1).get(0).workId()), 1);
-    operator.list(WorkFilter.all().withKeyPrefix("order-00"), 1);
-    operator.list(WorkFilter.all().withEffect(Effect.UNKNOWN), 1);
     String customer = newKey();
     queue.enqueueAndCommit(BACKLOG.request(newKey(), "").label("customer", customer));
     operator.descriptions(operator.list(WorkFilter.all().withLabel("customer", customer), 1));
     operator.list(WorkFilter.all().withReference("a"), 1);
+    operator.list(WorkFilter.all().withScope(SCOPE).withLabel("customer", customer), 1);
+    operator.list(WorkFilter.all().withScope(SCOPE).withReference("a"), 1);
     operator.counts();
     operator.scopes();
     operator.statistics(WorkStatistics.Period.HOUR);

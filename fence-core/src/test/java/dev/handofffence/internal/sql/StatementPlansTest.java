@@ -35,9 +35,16 @@ class StatementPlansTest {
   private static final Map<String, String> UNBOUNDED =
       Map.ofEntries(
           entry("CountSql.COUNTS", "counts the jobs that have not succeeded"),
-          entry("CountSql.UNFINISHED", "counts the unfinished jobs"),
+          entry("CountSql.RECENT", "counts the unfinished jobs, in one process at a time"),
           entry("RollupSql.SAMPLE_BACKLOG[0]", "counts the ready jobs, once a minute per store"),
-          entry("FailingCallSql.COUNTS", "examines pending callbacks and suspended jobs"),
+          entry("CountSql.FAILING_CALLS", "examines pending callbacks and suspended jobs"),
+          entry("CountSql.FAILING_SCOPES", "examines pending callbacks and suspended jobs"),
+          entry("LocateSql.QUERIES[UNFINISHED]", "sorts a state's jobs if there are many scopes"),
+          entry("LocateSql.QUERIES[SUSPENDED]", "sorts a state's jobs if there are many scopes"),
+          entry(
+              "LocateSql.QUERIES[FAILED_OR_CANCELED]",
+              "sorts a state's jobs if there are many scopes"),
+          entry("LocateSql.QUERIES[UNCONFIRMED]", "sorts a state's jobs if there are many scopes"),
           entry("SearchSql.QUERIES[FAILING_CALL]", "examines pending callbacks and suspended jobs"),
           entry("ScheduleAdminSql.COUNTS", "counts all schedules"),
           entry("ScheduleAdminSql.LIST", "searches and sorts all schedules"),

@@ -4,7 +4,11 @@ import dev.handofffence.store.RetentionPolicy;
 import dev.handofffence.store.RetentionResult;
 import dev.handofffence.store.WorkStore;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
 
 /**
@@ -41,10 +45,41 @@ final class RetentionCommand extends StoreCommand {
       })
   private Duration keyTtl;
 
+  @Option(
+      names = "--contract-work-ttl",
+      paramLabel = "NAME=TIME",
+      converter = {ContractName.class, Times.DurationConverter.class},
+      description = "Replaces --work-ttl for one contract. Repeatable.")
+  private Map<String, Duration> workTtls = new HashMap<>();
+
+  @Option(
+      names = "--contract-key-ttl",
+      paramLabel = "NAME=TIME",
+      converter = {ContractName.class, Times.DurationConverter.class},
+      description = "Replaces --key-ttl for one contract. Repeatable.")
+  private Map<String, Duration> keyTtls = new HashMap<>();
+
+  /** Picocli needs a converter for the keys of a map if it has one for the values. */
+  static final class ContractName implements ITypeConverter<String> {
+
+    @Override
+    public String convert(String name) {
+      return name;
+    }
+  }
+
   @Override
   public Integer call() {
     WorkStore store = WorkStore.of(database.dataSource());
     RetentionPolicy policy = RetentionPolicy.of(workTtl, keyTtl);
+    for (String name :
+        Stream.concat(workTtls.keySet().stream(), keyTtls.keySet().stream()).toList()) {
+      policy =
+          policy.forContract(
+              name,
+              RetentionPolicy.of(
+                  workTtls.getOrDefault(name, workTtl), keyTtls.getOrDefault(name, keyTtl)));
+    }
     long removedJobs = 0;
     long removedKeys = 0;
     boolean complete = false;

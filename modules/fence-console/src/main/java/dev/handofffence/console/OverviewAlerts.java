@@ -24,7 +24,7 @@ final class OverviewAlerts {
     OverviewAlerts collector = new OverviewAlerts(context);
     collector.addStoreProblems(statistics);
     collector.addOutages(statistics);
-    collector.addFailingCallsAndPauses();
+    collector.addFailingCallsAndPauses(statistics);
     return collector.alerts;
   }
 
@@ -78,9 +78,8 @@ final class OverviewAlerts {
                     "Show jobs"));
   }
 
-  private void addFailingCallsAndPauses() {
-    long calls =
-        context.operator().failingCallCounts().stream().mapToLong(FailingCall.Count::count).sum();
+  private void addFailingCallsAndPauses(WorkStatistics statistics) {
+    long calls = statistics.failingCalls().stream().mapToLong(FailingCall.Count::count).sum();
     if (calls > 0) {
       add(
           "caution",

@@ -98,7 +98,7 @@ final class OverviewPage {
         <button>Show</button></form>
         </div>
         """,
-        Chart.TIME.format(statistics.readAt()),
+        Chart.TIME.format(statistics.countedAt()),
         url(period, contract, !refreshes),
         refreshes ? "off" : "on",
         periodLink(Period.HOUR, "Last hour"),

@@ -6,6 +6,7 @@ import dev.handofffence.Problem;
 import dev.handofffence.WorkState;
 import dev.handofffence.operator.Explanation;
 import dev.handofffence.operator.FlowWait;
+import dev.handofffence.operator.SearchResult;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkStatus;
 import dev.handofffence.operator.WorkView;
@@ -16,6 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** The Jobs page: a search form, the matching jobs, and the form for bulk actions. */
 final class SearchPage {
@@ -28,6 +30,7 @@ final class SearchPage {
 
   private static final int MAX_LIMIT = 1_000;
   private static final String SHOW_MORE_PARAMETER = "more";
+  private static final String CURSOR_PARAMETER = "before";
 
   private static final List<String> COLUMNS =
       List.of("Key", "Contract", "State", "Effect", "Details", "Attempt", "Changed");
@@ -51,10 +54,10 @@ final class SearchPage {
 
   ConsoleResponse show() {
     WorkFilter filter;
-    List<WorkView> matches;
+    SearchResult result;
     try {
       filter = criteria.filter(context);
-      matches = context.operator().list(filter, limit);
+      result = context.operator().search(filter, limit, cursor());
     } catch (FenceException e) {
       if (e.problem() != Problem.INVALID_REQUEST) {
         throw e;
@@ -65,20 +68,50 @@ final class SearchPage {
           "Jobs",
           Html.of("{}{}", form(), Layout.messageBox("bad", String.valueOf(e.getMessage()))));
     }
-    if (matches.size() == 1 && filter.namesJobs()) {
+    List<WorkView> matches = result.jobs();
+    boolean isWhole = result.next().isEmpty() && cursor() == null;
+    if (matches.size() == 1 && filter.namesJobs() && isWhole) {
       return ConsoleResponse.redirect(context.path(WorkPage.PATH + matches.get(0).workId()));
     }
     return context.page(
         "/work",
         "Jobs",
         Html.of(
-            "{}{}{}{}",
+            "{}{}{}{}{}",
             form(),
             states(),
             filter
                 .keyPrefix()
                 .map(prefix -> Html.of("<p>Keys that start with {}</p>", Labels.code(prefix))),
-            results(matches)));
+            results(matches, isWhole),
+            continuation(result)));
+  }
+
+  private @Nullable UUID cursor() {
+    try {
+      return context.request().parameter(CURSOR_PARAMETER).map(UUID::fromString).orElse(null);
+    } catch (IllegalArgumentException e) {
+      throw new FenceException(Problem.INVALID_REQUEST, CURSOR_PARAMETER + " must be a job ID");
+    }
+  }
+
+  /** Says how far an incomplete search has come, and links to its next part. */
+  private Html continuation(SearchResult result) {
+    if (result.next().isEmpty()) {
+      return Html.EMPTY;
+    }
+    String more = limit == MAX_LIMIT ? "&" + SHOW_MORE_PARAMETER + "=1" : "";
+    return Html.of(
+        "<p>Searched back to {}. Older jobs may match. <a href=\"{}\">Continue the search</a></p>",
+        Labels.timestamp(result.searchedBackTo().orElseThrow()),
+        context.path("/work")
+            + "?"
+            + criteria.query()
+            + more
+            + "&"
+            + CURSOR_PARAMETER
+            + "="
+            + result.next().get());
   }
 
   private Html form() {
@@ -156,8 +189,10 @@ final class SearchPage {
         .toList();
   }
 
-  private Html results(List<WorkView> matches) {
-    if (matches.isEmpty()) {
+  private Html results(List<WorkView> matches, boolean isWhole) {
+    if (matches.isEmpty() && !isWhole) {
+      return Layout.messageBox("plain", "No matches in this part of the search.");
+    } else if (matches.isEmpty()) {
       boolean skippedLabels =
           !context.readsPayloads() && !criteria.get(SearchCriteria.KEY).isEmpty();
       return Layout.messageBox(
@@ -172,7 +207,7 @@ final class SearchPage {
     boolean canOperate = context.canOperate();
     return Html.of(
         "<p>{}{}</p>{}{}",
-        matchSummary(matches.size()),
+        matchSummary(matches.size(), isWhole),
         canOperate ? Html.of(". <a href=\"#actions\">Go to bulk actions</a>") : ".",
         Layout.table(
             "Jobs",
@@ -183,9 +218,11 @@ final class SearchPage {
         canOperate ? new BulkActionPage(context).form() : Html.EMPTY);
   }
 
-  private Html matchSummary(int matches) {
-    if (matches < limit) {
+  private Html matchSummary(int matches, boolean isWhole) {
+    if (isWhole) {
       return Html.of("{}", Labels.count(matches, "job matches", "jobs match"));
+    } else if (matches < limit || cursor() != null) {
+      return Html.of("{} in this part of the search", Labels.count(matches, "match", "matches"));
     } else if (limit == MAX_LIMIT) {
       return Html.of("The newest {} matches", MAX_LIMIT);
     }

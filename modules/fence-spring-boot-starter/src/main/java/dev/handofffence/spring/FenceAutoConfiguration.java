@@ -9,12 +9,10 @@ import dev.handofffence.WorkQueue;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.spring.FenceProperties.Credentials;
 import dev.handofffence.spring.FenceProperties.Retention;
-import dev.handofffence.store.RetentionPolicy;
 import dev.handofffence.store.WorkStore;
 import dev.handofffence.worker.Worker;
 import java.time.Duration;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import javax.sql.DataSource;
 import org.jooq.Configuration;
@@ -177,7 +175,7 @@ class FenceAutoConfiguration {
     Credentials credentials = retention.credentials();
     return new RetentionScheduler(
         WorkStore.of(credentials == null ? fenceDatabase.source() : fenceDatabase.as(credentials)),
-        RetentionPolicy.of(Objects.requireNonNull(retention.workTtl()), retention.keyTtl()),
+        retention.policy(),
         retention.interval());
   }
 }

@@ -1,8 +1,10 @@
 package dev.handofffence.spring;
 
+import dev.handofffence.store.RetentionPolicy;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
@@ -120,6 +122,7 @@ record FenceProperties(
    *
    * @param workTtl How long to keep finished jobs. If unset, retention is disabled.
    * @param keyTtl How long to keep job keys for duplicate detection.
+   * @param contracts Durations for individual contracts, by contract name.
    * @param interval Delay between retention runs.
    * @param username Name of the retention role. Defaults to the application's role.
    * @param password Password of the retention role.
@@ -127,6 +130,7 @@ record FenceProperties(
   record Retention(
       @Nullable Duration workTtl,
       @DefaultValue("400d") Duration keyTtl,
+      @DefaultValue Map<String, ContractRetention> contracts,
       @DefaultValue("1h") Duration interval,
       @Nullable String username,
       @Nullable String password) {
@@ -135,11 +139,34 @@ record FenceProperties(
       return username == null ? null : new Credentials(username, password);
     }
 
+    RetentionPolicy policy() {
+      Duration work = Objects.requireNonNull(workTtl);
+      RetentionPolicy policy = RetentionPolicy.of(work, keyTtl);
+      for (Map.Entry<String, ContractRetention> each : contracts.entrySet()) {
+        ContractRetention own = each.getValue();
+        policy =
+            policy.forContract(
+                each.getKey(),
+                RetentionPolicy.of(
+                    Objects.requireNonNullElse(own.workTtl(), work),
+                    Objects.requireNonNullElse(own.keyTtl(), keyTtl)));
+      }
+      return policy;
+    }
+
     @Override
     public String toString() {
       return "Retention[workTtl=" + workTtl + ", keyTtl=" + keyTtl + ", interval=" + interval + "]";
     }
   }
+
+  /**
+   * Retention settings of one contract.
+   *
+   * @param workTtl How long to keep finished jobs. Defaults to the general setting.
+   * @param keyTtl How long to keep job keys. Defaults to the general setting.
+   */
+  record ContractRetention(@Nullable Duration workTtl, @Nullable Duration keyTtl) {}
 
   /**
    * Console settings.

@@ -1,18 +1,19 @@
 package dev.handofffence.telemetry;
 
-import static java.util.stream.Collectors.groupingBy;
-
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.WorkState;
 import dev.handofffence.operator.FailingCall;
 import dev.handofffence.operator.FailoverView;
 import dev.handofffence.operator.ForeignOperation;
+import dev.handofffence.operator.PauseView;
 import dev.handofffence.operator.ScheduleView;
 import dev.handofffence.operator.WorkConflict;
 import dev.handofffence.operator.WorkCount;
 import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.operator.WorkStatistics;
 import dev.handofffence.operator.WorkStatus;
+import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.MultiGauge.Row;
@@ -20,11 +21,14 @@ import io.micrometer.core.instrument.Tags;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -45,24 +49,32 @@ final class StoreGauges implements AutoCloseable {
    */
   private static final int MIN_IDLE_RATIO = 20;
 
+  private final MeterRegistry registry;
   private final FlowGauges flow;
   private final CountGauge schedules;
   private final MultiGauge failovers;
   private final MultiGauge queueLag;
   private final MultiGauge blockedAge;
+  private final MultiGauge unpausedLag;
+  private final MultiGauge retentionAge;
+  private final CountGauge queued;
   private final CountGauge retrying;
   private final CountGauge suspended;
   private final CountGauge failingCalls;
   private final CountGauge pending;
   private final CountGauge conflicts;
 
-  /** Converts an outcome code to the value of the {@code code} tag. */
-  private final Function<Optional<String>, String> codeTag;
+  /** Converts a contract name and an outcome code to the value of the {@code code} tag. */
+  private final BiFunction<String, Optional<String>, String> codeTag;
 
   private final CountDownLatch stopped = new CountDownLatch(1);
   private boolean lastRefreshFailed;
 
-  StoreGauges(MeterRegistry registry, Function<Optional<String>, String> codeTag) {
+  /** The {@link System#nanoTime} at which the reported jobs were counted. */
+  private volatile long countedAt = System.nanoTime();
+
+  StoreGauges(MeterRegistry registry, BiFunction<String, Optional<String>, String> codeTag) {
+    this.registry = registry;
     this.codeTag = codeTag;
     this.flow = new FlowGauges(registry);
     this.schedules = new CountGauge(registry, WorkMetrics.SCHEDULES, "Recurring schedules");
@@ -80,6 +92,18 @@ final class StoreGauges implements AutoCloseable {
             .description("Time since the oldest job that its ordering key blocks became due")
             .baseUnit("seconds")
             .register(registry);
+    this.unpausedLag =
+        MultiGauge.builder(WorkMetrics.UNPAUSED_LAG)
+            .description("Time since the oldest ready job that is not paused became due")
+            .baseUnit("seconds")
+            .register(registry);
+    this.retentionAge =
+        MultiGauge.builder(WorkMetrics.RETENTION_AGE)
+            .description("Time since a purge last completed")
+            .baseUnit("seconds")
+            .register(registry);
+    this.queued =
+        new CountGauge(registry, WorkMetrics.QUEUED, "Due jobs waiting for their first attempt");
     this.retrying = new CountGauge(registry, WorkMetrics.RETRYING, "Jobs waiting for a retry");
     this.failingCalls =
         new CountGauge(
@@ -97,6 +121,10 @@ final class StoreGauges implements AutoCloseable {
   }
 
   void start(WorkOperator operator) {
+    Gauge.builder(WorkMetrics.GAUGES_AGE, () -> (System.nanoTime() - countedAt) / 1e9)
+        .description("Age of the store-wide gauges")
+        .baseUnit("seconds")
+        .register(registry);
     Thread thread = new Thread(() -> refreshPeriodically(operator), "handoff-fence-metrics");
     thread.setDaemon(true);
     thread.start();
@@ -116,28 +144,32 @@ final class StoreGauges implements AutoCloseable {
   }
 
   /**
-   * Refreshes the gauges. Clears them on failure, because stale values would hide an outage.
+   * Refreshes the gauges. After a failure they keep their values, so that firing alerts do not
+   * resolve, and their age keeps growing.
    *
    * @return false if the database was unreachable. The caller normally waits longer after a slow
    *     refresh, but uses the regular interval if the result is false.
    */
-  private boolean refresh(WorkOperator operator) {
+  boolean refresh(WorkOperator operator) {
     try {
+      long startedAt = System.nanoTime();
+      WorkStatistics statistics = operator.statistics(WorkStatistics.Period.HOUR);
+      List<PauseView> pauses = operator.flow().pauses();
+      update(statistics.unfinished(), !pauses.isEmpty());
+      updateFailingCalls(statistics.failingCalls());
+      updateRetention(statistics.purgedAt().map(at -> Duration.between(at, statistics.readAt())));
+      flow.update(operator.flow().providers(), pauses);
       updateFailovers(operator.failovers().list());
-      update(operator.counts());
-      flow.update(operator.flow().providers(), operator.flow().pauses());
-      updateFailingCalls(operator.failingCallCounts());
       updateConflicts(operator.conflicts(), operator.settlements().foreignOperations());
       updateSchedules(operator.schedules().counts());
+      countedAt =
+          startedAt
+              - Math.max(
+                  0, Duration.between(statistics.countedAt(), statistics.readAt()).toNanos());
       lastRefreshFailed = false;
       return true;
     } catch (RuntimeException | Error e) {
-      failovers.register(List.of(), true);
-      update(List.of());
-      flow.update(List.of(), List.of());
-      updateFailingCalls(List.of());
-      updateConflicts(List.of(), List.of());
-      updateSchedules(List.of());
+
       if (!lastRefreshFailed) {
         // Log only the class, because the message may contain SQL.
         LOG.warn("Failed to query store metrics: {}", e.getClass().getName());
@@ -148,16 +180,29 @@ final class StoreGauges implements AutoCloseable {
     }
   }
 
-  void update(List<WorkCount> counts) {
+  void update(List<WorkCount> counts, boolean hasPauses) {
+    Predicate<WorkCount> isBlocked = each -> each.status() == WorkStatus.BLOCKED;
+    Predicate<WorkCount> isWaiting =
+        isBlocked.negate().and(each -> each.state() == WorkState.READY);
+    setAge(queueLag, counts.stream().filter(isWaiting), WorkCount::age);
+    setAge(blockedAge, counts.stream().filter(isBlocked), WorkCount::age);
     setAge(
-        queueLag,
-        counts,
-        each -> each.state() == WorkState.READY && each.status() != WorkStatus.BLOCKED);
-    setAge(blockedAge, counts, each -> each.status() == WorkStatus.BLOCKED);
+        unpausedLag,
+        hasPauses ? counts.stream().filter(isWaiting) : Stream.empty(),
+        WorkCount::unpausedAge);
+    queued.set(
+        counts.stream().filter(each -> each.status() == WorkStatus.QUEUED),
+        each -> Tags.of("contract", each.contract()),
+        WorkCount::count);
     setJobs(
         retrying, counts, each -> each.status() == WorkStatus.RETRYING && each.code().isPresent());
     setJobs(suspended, counts, each -> each.state() == WorkState.SUSPENDED);
     setJobs(pending, counts, each -> each.state() == WorkState.PENDING);
+  }
+
+  void updateRetention(Optional<Duration> age) {
+    double seconds = age.map(each -> (double) each.toSeconds()).orElse(Double.POSITIVE_INFINITY);
+    retentionAge.register(List.of(Row.of(Tags.empty(), seconds)), true);
   }
 
   void updateConflicts(List<WorkConflict> unacknowledged, List<ForeignOperation> foreign) {
@@ -192,18 +237,18 @@ final class StoreGauges implements AutoCloseable {
         FailingCall.Count::count);
   }
 
-  /** Sets a gauge to the age of the oldest matching job, by contract. */
+  /** Sets a gauge to the highest age of each contract's jobs. */
   private static void setAge(
-      MultiGauge gauge, List<WorkCount> counts, Predicate<WorkCount> filter) {
+      MultiGauge gauge, Stream<WorkCount> counts, Function<WorkCount, Duration> age) {
+    Map<String, Long> millis =
+        counts.collect(
+            Collectors.toMap(WorkCount::contract, each -> age.apply(each).toMillis(), Math::max));
     gauge.register(
-        counts.stream().filter(filter).collect(groupingBy(WorkCount::contract)).entrySet().stream()
-            .map(each -> Row.of(Tags.of("contract", each.getKey()), maxAgeSeconds(each.getValue())))
+        millis.entrySet().stream()
+            .<Row<?>>map(
+                each -> Row.of(Tags.of("contract", each.getKey()), each.getValue() / 1000.0))
             .toList(),
         true);
-  }
-
-  private static double maxAgeSeconds(List<WorkCount> counts) {
-    return counts.stream().mapToLong(each -> each.age().toMillis()).max().orElse(0) / 1000.0;
   }
 
   /** Sets a gauge to the number of matching jobs, by contract, code and effect. */
@@ -211,7 +256,8 @@ final class StoreGauges implements AutoCloseable {
     gauge.set(
         counts.stream().filter(filter),
         each ->
-            tags(each.contract(), "effect", each.effect()).and("code", codeTag.apply(each.code())),
+            tags(each.contract(), "effect", each.effect())
+                .and("code", codeTag.apply(each.contract(), each.code())),
         WorkCount::count);
   }
 

@@ -1,7 +1,9 @@
 package dev.handofffence.telemetry;
 
+import dev.handofffence.Problem;
 import dev.handofffence.WorkListener;
 import dev.handofffence.WorkState;
+import dev.handofffence.operator.SuspendReason;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.worker.Worker;
 import dev.handofffence.worker.WorkerHealth;
@@ -11,9 +13,12 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import java.time.Duration;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Publishes Micrometer metrics. Most meters are tagged by contract. There are no tags for scopes,
@@ -33,6 +38,21 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
 
   /** Gauge: seconds since the oldest job that its ordering key blocks became due. */
   public static final String BLOCKED_AGE = "fence.work.blocked.age";
+
+  /** Gauge: like {@link #QUEUE_LAG}, without paused jobs. Reported only while a pause exists. */
+  public static final String UNPAUSED_LAG = "fence.queue.unpaused.lag";
+
+  /** Gauge: jobs that are due and wait for their first attempt. */
+  public static final String QUEUED = "fence.work.queued";
+
+  /** Gauge: seconds since a purge last ran to its end; infinite if none has. */
+  public static final String RETENTION_AGE = "fence.retention.age";
+
+  /**
+   * Gauge: the age in seconds of the store-wide gauges, which keep their values if a refresh fails.
+   * Until the first refresh, it is the time since {@link #watch(WorkOperator)} was called.
+   */
+  public static final String GAUGES_AGE = "fence.gauges.age";
 
   /** Gauge: jobs waiting for a retry, by contract, code and effect (yes, no or unknown). */
   public static final String RETRYING = "fence.work.retrying";
@@ -90,7 +110,11 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
   /** Gauge: the fraction of the worker's slots in use, from 0 to 1. */
   public static final String UTILIZATION = "fence.worker.utilization";
 
-  /** Counter: attempts whose outcome has been recorded, by outcome and code. */
+  /**
+   * Counter: attempts whose outcome has been recorded, by outcome and code. The outcome is the
+   * job's new state. For a ready job, it is {@code retried} after a failure, and otherwise {@code
+   * postponed}.
+   */
   public static final String ATTEMPTS = "fence.attempts";
 
   /** Timer: the execution time of attempts. */
@@ -106,10 +130,27 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
   public static final String LEASES_LOST = "fence.leases.lost";
 
   /**
-   * The maximum number of distinct values of the {@code code} tag. Applications can define any
-   * number of codes, so codes beyond this limit are reported as {@code other}.
+   * The maximum number of distinct values of the {@code code} tag per contract. Applications can
+   * define any number of codes, so codes beyond this limit are reported as {@code other}.
    */
   private static final int MAX_CODES = 100;
+
+  /** The library's codes for attempts and jobs, which do not count toward {@link #MAX_CODES}. */
+  private static final Set<String> LIBRARY_CODES =
+      Stream.of(
+              Stream.of(Problem.values()).map(Problem::code),
+              Stream.of(SuspendReason.values()).map(each -> each.name().toLowerCase(Locale.ROOT)),
+              Stream.of(
+                  "canceled",
+                  "denied",
+                  "executor_exception",
+                  "executor_interrupted",
+                  "handoff_failed",
+                  "no_exit",
+                  "pending",
+                  "timeout"))
+          .flatMap(codes -> codes)
+          .collect(Collectors.toUnmodifiableSet());
 
   private static final Duration[] HISTOGRAM_BUCKETS = {
     Duration.ofMillis(100),
@@ -123,7 +164,7 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
   };
 
   private final MeterRegistry registry;
-  private final Set<String> codes = ConcurrentHashMap.newKeySet();
+  private final Map<String, Set<String>> codesByContract = new ConcurrentHashMap<>();
   private final StoreGauges storeGauges;
 
   /**
@@ -159,7 +200,8 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
   /**
    * Registers the store-wide gauges. A background thread refreshes them from the database until
    * {@link #close()} is called. The interval is 15 seconds, or longer if the database queries are
-   * slow. Scrapes never query the database.
+   * slow. Scrapes never query the database. In a large store, one process at a time counts the
+   * jobs.
    *
    * @param operator an operator that can read all scopes
    * @return this instance
@@ -182,7 +224,12 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
   @Override
   public void onHandoff(Event event) {
     registry
-        .counter(HANDOFFS, "contract", event.contract(), "code", codeTag(event.code()))
+        .counter(
+            HANDOFFS,
+            "contract",
+            event.contract(),
+            "code",
+            event.code().orElse("none")) // always a code of the library
         .increment();
   }
 
@@ -202,7 +249,7 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
 
   @Override
   public void onOutcomeRecorded(Event event) {
-    String outcome = event.state().map(WorkMetrics::outcome).orElse("unknown");
+    String outcome = event.state().map(state -> outcome(state, event.failed())).orElse("unknown");
     registry
         .counter(
             ATTEMPTS,
@@ -211,12 +258,15 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
             "outcome",
             outcome,
             "code",
-            codeTag(event.code()))
+            codeTag(event.contract(), event.code()))
         .increment();
   }
 
-  private static String outcome(WorkState state) {
-    return state == WorkState.READY ? "retried" : state.name().toLowerCase(Locale.ROOT);
+  private static String outcome(WorkState state, boolean failed) {
+    if (state == WorkState.READY) {
+      return failed ? "retried" : "postponed";
+    }
+    return state.name().toLowerCase(Locale.ROOT);
   }
 
   private Timer timer(String name, String description, Event event) {
@@ -228,12 +278,14 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
   }
 
   /** Returns the value of the {@code code} tag, subject to {@link #MAX_CODES}. */
-  String codeTag(Optional<String> code) {
+  String codeTag(String contract, Optional<String> code) {
     if (code.isEmpty()) {
       return "none";
     }
     String text = code.get();
-    if (codes.contains(text)) {
+    Set<String> codes =
+        codesByContract.computeIfAbsent(contract, name -> ConcurrentHashMap.newKeySet());
+    if (codes.contains(text) || LIBRARY_CODES.contains(text)) {
       return text;
     }
     synchronized (codes) {

@@ -43,7 +43,7 @@ final class StoreTimeSql {
               "dispatch",
               "due_at leased_at lease_expires_at deadline_at not_before retry_until repeat_until"
                   + " reconcile_at quiet_since lookup_until cancel_requested_at open_window_start"
-                  + " open_window_end"),
+                  + " open_window_end horizon"),
           new Times("permit", "window_start window_end"),
           new Times("outcome", "window_start window_end"),
           new Times("unmatched_outcome", "recorded_at check_at window_start window_end"),
@@ -143,6 +143,13 @@ final class StoreTimeSql {
       tx.execute(times.shift(), micros);
     }
     advanceEpochs(tx, micros);
+    tx.execute(
+        """
+        insert into durable.clock_advance as a values (clock_timestamp(), ? * interval '1 microsecond')
+        on conflict (advanced_at) do update set amount = a.amount + excluded.amount
+        """,
+        micros);
+    tx.execute("delete from durable.shared_count");
   }
 
   /**
@@ -192,6 +199,8 @@ final class StoreTimeSql {
     }
     tx.execute("delete from durable.attempt_rollup");
     tx.execute("delete from durable.backlog_sample");
+    tx.execute("delete from durable.shared_count");
+    tx.execute("delete from durable.clock_advance");
     tx.execute("delete from durable.dispatch");
     tx.execute("delete from durable.pending_unblock");
     tx.execute("delete from durable.ordering");

@@ -15,10 +15,13 @@ import dev.handofffence.WorkQueue;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.store.RetentionPolicy;
+import dev.handofffence.store.RetentionResult;
 import dev.handofffence.store.WorkStore;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.jooq.DSLContext;
 import org.junit.jupiter.api.Test;
@@ -50,6 +53,39 @@ final class StoreTimeTest {
     assertThat(effects(database)).isEqualTo(expected);
     assertThatThrownBy(() -> db.execute("delete from durable.epoch"))
         .hasMessageContaining("append-only");
+  }
+
+  @Test
+  void advance_makesFinishedJobsOldEnoughToPurge(DataSource database) {
+    WorkQueue queue = WorkQueue.of(database);
+    TestWorker worker = TestWorker.on(queue, database).register(new Sender());
+    RetentionPolicy policy = RetentionPolicy.of(Duration.ofDays(30), Duration.ofDays(60));
+    Supplier<RetentionResult> purge =
+        () -> WorkStore.of(database).purge(policy, Duration.ofMinutes(5));
+    queue.enqueueAndCommit(CONTRACT.request("early", ""));
+    queue.enqueueAndCommit(CONTRACT.request("late", "").delay(Duration.ofDays(20)));
+    enqueueAndCancel(database, "canceled");
+
+    worker.advance(Duration.ofDays(29));
+    assertThat(purge.get().removedWork()).isZero();
+    worker.advance(Duration.ofDays(2));
+    assertThat(purge.get().removedWork()).isEqualTo(2);
+    assertThat(queue.find(CONTRACT, "late").orElseThrow().result()).contains("sent");
+    worker.advance(Duration.ofDays(30));
+    assertThat(purge.get().removedKeys()).isEqualTo(2);
+  }
+
+  private static final class Sender implements WorkExecutor<String, String> {
+
+    @Override
+    public WorkContract<String, String> contract() {
+      return CONTRACT;
+    }
+
+    @Override
+    public WorkExit<String> execute(WorkContext<String, String> work) {
+      return work.handOff(tx -> true).thenSend(key -> "sent");
+    }
   }
 
   @Test

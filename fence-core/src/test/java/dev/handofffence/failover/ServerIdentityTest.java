@@ -1,0 +1,52 @@
+package dev.handofffence.failover;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExit;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.worker.RunResult;
+import java.time.Duration;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests changes of the server's identity that must not hold up jobs. */
+class ServerIdentityTest {
+
+  private static final Duration TIMEOUT = Duration.ofMinutes(5);
+
+  @AutoClose private final Store store = new Store();
+
+  private final WorkContract<String, String> contract =
+      Store.testContract(ProviderSafety.MANUAL_RESOLUTION);
+
+  @ParameterizedTest
+  @ValueSource(strings = {"timeline", "system_id"})
+  void valueThatWasUnknown_isNoFailover_butIsComparedFromThenOn(String column) {
+    store.enqueue(contract);
+    store.database.execute("UPDATE durable.server SET %s = NULL".formatted(column));
+
+    RunResult result =
+        store.worker(contract, work -> WorkExit.succeeded("paid")).runOnce(1, TIMEOUT);
+
+    assertThat(result.succeeded()).isOne();
+    assertThat(store.operator().failovers().list()).isEmpty();
+    store.database.execute("UPDATE durable.server SET %1$s = %1$s - 1".formatted(column));
+    assertThat(store.operator().failovers().pending()).isPresent();
+  }
+
+  @Test
+  void firstReleaseAfterALogicalRestore_isNotRefused() {
+    store.enqueue(contract);
+    store.database.execute("UPDATE durable.server SET table_oid = 1");
+    store.rotateEpoch();
+
+    assertThat(store.operator().releaseAfterRestore(WorkFilter.all(), AuditInfo.reason("restored")))
+        .hasToString("1 changed");
+  }
+}

@@ -1,0 +1,105 @@
+package dev.handofffence.operator;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.Effect;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExit;
+import dev.handofffence.WorkQueue;
+import dev.handofffence.WorkState;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.fixture.WorkRows;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.UUID;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests that a search finds old matches among many newer jobs, or says that it is incomplete. */
+class SearchTest {
+
+  @AutoClose private final Store store = new Store();
+
+  private final WorkOperator operator = store.operator();
+  private final WorkContract<String, String> refund =
+      Store.testContract(ProviderSafety.IDEMPOTENT, Store.LONG_BACKOFF);
+  private final WorkContract<String, String> charge = Store.testContract(ProviderSafety.IDEMPOTENT);
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 3, 150})
+  void oldMatches_areFoundInAnyNumberOfScopes(int scopes) {
+    WorkQueue queue = store.queue().scope("tenant-0");
+    for (String key : List.of("refund-retrying", "refund-failed", "refund-ambiguous")) {
+      queue.enqueueAndCommit(
+          refund.request(key, "").label("customer", "anna").label("payer", "anna"));
+    }
+    store
+        .worker(
+            refund,
+            work ->
+                switch (work.key()) {
+                  case "refund-retrying" -> WorkExit.retryBeforeEffect("http_503");
+                  case "refund-failed" -> WorkExit.failedWithoutEffect("declined");
+                  default -> WorkExit.pending("re_1", Duration.ofDays(1));
+                })
+        .runOnce(3, Duration.ofMinutes(5));
+    WorkRows.of(store.database, charge)
+        .inScopes("'tenant-' || n % " + scopes)
+        .write(scopes == 3 ? 2_500 : 300);
+
+    for (WorkFilter all : List.of(WorkFilter.all(), WorkFilter.all().withScope("tenant-0"))) {
+      assertFinds(all.withContract(refund.name()), 3);
+      assertFinds(all.withKeyPrefix("refund-"), 3);
+      assertFinds(all.withKey("refund-failed"), 1);
+      assertFinds(all.withLabel("customer", "anna"), 3);
+      assertFinds(all.withReference("re_1"), 1);
+      assertFinds(all.withCode("declined"), 1);
+      assertFinds(all.withStatus(WorkStatus.RETRYING), 1);
+      assertFinds(all.withState(WorkState.FAILED), 1);
+      assertFinds(all.withState(WorkState.PENDING), 1);
+      assertFinds(all.withEffect(Effect.UNKNOWN), 1);
+    }
+    SearchResult byCode = operator.search(WorkFilter.all().withCode("declined"), 25, null);
+    assertThat(byCode.jobs()).hasSize(scopes == 3 ? 0 : 1);
+    assertThat(byCode.searchedBackTo().isPresent()).isEqualTo(scopes == 3);
+    // These two have an index.
+    assertThat(operator.search(WorkFilter.all().withContract(refund.name()), 25, null).jobs())
+        .hasSize(3);
+    assertThat(operator.search(WorkFilter.all().withStatus(WorkStatus.RETRYING), 25, null).jobs())
+        .hasSize(1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 150})
+  void pages_containEveryJobOnce(int scopes) {
+    WorkRows.of(store.database, charge).inScopes("'tenant-' || n % " + scopes).write(1_100);
+    // The fixture uses the job ID as the key, and all IDs of this century begin with 0.
+    for (WorkFilter filter :
+        List.of(WorkFilter.byState(WorkState.READY), WorkFilter.all().withKeyPrefix("0"))) {
+      assertThat(allPages(filter, 275))
+          .hasSize(1_100)
+          .doesNotHaveDuplicates()
+          .isSortedAccordingTo(Comparator.reverseOrder());
+    }
+  }
+
+  private void assertFinds(WorkFilter filter, int count) {
+    assertThat(operator.list(filter, 25)).hasSize(count);
+    assertThat(allPages(filter, 2)).hasSize(count);
+  }
+
+  private List<String> allPages(WorkFilter filter, int limit) {
+    List<String> ids = new ArrayList<>();
+    UUID before = null;
+    do {
+      SearchResult result = operator.search(filter, limit, before);
+      result.jobs().forEach(job -> ids.add(job.workId().toString()));
+      before = result.next().orElse(null);
+    } while (before != null);
+    return ids;
+  }
+}

@@ -1,0 +1,310 @@
+-- LocateSql.FIRST_SCOPES
+select durable.all_scopes.scope_key
+from durable.all_scopes
+fetch next 101 rows only;
+
+-- LocateSql.KEYS
+select
+  durable.all_work.scope_key as scope_key,
+  durable.all_work.work_id as work_id
+from durable.all_work
+where durable.all_work.idempotency_key between :key_prefix and (:key_prefix || pg_catalog.chr(1114111))
+order by durable.all_work.idempotency_key desc
+fetch next :page_size rows only;
+
+-- LocateSql.KEYS_IN_SCOPE
+select
+  durable.work.scope_key as scope_key,
+  durable.work.work_id as work_id
+from durable.work
+where (
+  durable.work.scope_key = :scope_key
+  and durable.work.idempotency_key between :key_prefix and (:key_prefix || pg_catalog.chr(1114111))
+)
+order by durable.work.idempotency_key desc
+fetch next :page_size rows only;
+
+-- LocateSql.QUERIES[ALL]
+select
+  found.scope_key as scope_key,
+  found.work_id as work_id
+from (
+  select jobs.scope_key, jobs.work_id
+  from
+    (
+      select distinct durable.contract.name
+      from durable.contract
+      where :contract in (
+        '', durable.contract.name
+      )
+    ) as contracts,
+    lateral (
+      select
+        durable.all_work.scope_key as scope_key,
+        durable.all_work.work_id as work_id
+      from durable.all_work
+      where (
+        durable.all_work.contract_name = contracts.name
+        and durable.all_work.tombstone = 0
+        and durable.all_work.work_id < cast(:before as uuid)
+      )
+      order by durable.all_work.work_id desc
+      fetch next :page_size rows only
+    ) as jobs
+) as found
+where ((found.work_id < cast(:before as uuid)) is true)
+order by found.work_id desc
+fetch next :page_size rows only;
+
+-- LocateSql.QUERIES[BY_ID]
+select
+  found.scope_key as scope_key,
+  found.work_id as work_id
+from (
+  select jobs.scope_key, jobs.work_id
+  from
+    (
+      select distinct durable.contract.name
+      from durable.contract
+      where :contract in (
+        '', durable.contract.name
+      )
+    ) as contracts,
+    lateral (
+      select
+        durable.all_work.scope_key as scope_key,
+        durable.all_work.work_id as work_id
+      from durable.all_work
+      where (
+        durable.all_work.contract_name = contracts.name
+        and durable.all_work.tombstone = 0
+        and durable.all_work.work_id = cast(:work_id as uuid)
+      )
+      order by durable.all_work.work_id desc
+      fetch next :page_size rows only
+    ) as jobs
+  union
+  select jobs.scope_key, jobs.work_id
+  from
+    (
+      select distinct durable.contract.name
+      from durable.contract
+      where :contract in (
+        '', durable.contract.name
+      )
+    ) as contracts,
+    lateral (
+      select
+        durable.all_work.scope_key as scope_key,
+        durable.all_work.work_id as work_id
+      from durable.all_work
+      where (
+        durable.all_work.contract_name = contracts.name
+        and durable.all_work.tombstone = 1
+        and durable.all_work.work_id = cast(:work_id as uuid)
+      )
+      order by durable.all_work.work_id desc
+      fetch next :page_size rows only
+    ) as jobs
+  union
+  select
+    durable.all_work.scope_key as scope_key,
+    durable.all_work.work_id as work_id
+  from durable.all_work
+  where durable.all_work.provider_key = cast(:work_id as uuid)
+) as found
+where ((found.work_id < cast(:before as uuid)) is true)
+order by found.work_id desc
+fetch next :page_size rows only;
+
+-- LocateSql.QUERIES[BY_KEY]
+select
+  found.scope_key as scope_key,
+  found.work_id as work_id
+from (
+  select
+    durable.all_work.scope_key as scope_key,
+    durable.all_work.work_id as work_id
+  from durable.all_work
+  where durable.all_work.idempotency_key = :key
+) as found
+where ((found.work_id < cast(:before as uuid)) is true)
+order by found.work_id desc
+fetch next :page_size rows only;
+
+-- LocateSql.QUERIES[BY_LABEL]
+select
+  found.scope_key as scope_key,
+  found.work_id as work_id
+from (
+  select
+    durable.all_labels.scope_key as scope_key,
+    durable.all_labels.work_id as work_id
+  from durable.all_labels
+  where durable.all_labels.value = :first_label
+  group by durable.all_labels.scope_key, durable.all_labels.work_id
+) as found
+where ((found.work_id < cast(:before as uuid)) is true)
+order by found.work_id desc
+fetch next :page_size rows only;
+
+-- LocateSql.QUERIES[BY_REFERENCE]
+select
+  found.scope_key as scope_key,
+  found.work_id as work_id
+from (
+  select
+    durable.all_references.scope_key as scope_key,
+    durable.all_references.work_id as work_id
+  from durable.all_references
+  where durable.all_references.reference = :reference
+  group by durable.all_references.scope_key, durable.all_references.work_id
+) as found
+where ((found.work_id < cast(:before as uuid)) is true)
+order by found.work_id desc
+fetch next :page_size rows only;
+
+-- LocateSql.QUERIES[FAILED_OR_CANCELED]
+select
+  found.scope_key as scope_key,
+  found.work_id as work_id
+from (
+  select
+    durable.all_work.scope_key as scope_key,
+    durable.all_work.work_id as work_id
+  from durable.all_work
+  where durable.all_work.unsuccessful
+) as found
+where ((found.work_id < cast(:before as uuid)) is true)
+order by found.work_id desc
+fetch next :page_size rows only;
+
+-- LocateSql.QUERIES[LEASED]
+select
+  found.scope_key as scope_key,
+  found.work_id as work_id
+from (
+  select
+    durable.dispatch_queue.scope_key as scope_key,
+    durable.dispatch_queue.work_id as work_id
+  from durable.dispatch_queue
+  where durable.dispatch_queue.state = cast('leased' as durable.dispatch_state)
+) as found
+where ((found.work_id < cast(:before as uuid)) is true)
+order by found.work_id desc
+fetch next :page_size rows only;
+
+-- LocateSql.QUERIES[RETRYING]
+select
+  found.scope_key as scope_key,
+  found.work_id as work_id
+from (
+  select
+    durable.dispatch_queue.scope_key as scope_key,
+    durable.dispatch_queue.work_id as work_id
+  from durable.dispatch_queue
+  where durable.dispatch_queue.may_be_retrying
+) as found
+where ((found.work_id < cast(:before as uuid)) is true)
+order by found.work_id desc
+fetch next :page_size rows only;
+
+-- LocateSql.QUERIES[SUSPENDED]
+select
+  found.scope_key as scope_key,
+  found.work_id as work_id
+from (
+  select
+    durable.dispatch_queue.scope_key as scope_key,
+    durable.dispatch_queue.work_id as work_id
+  from durable.dispatch_queue
+  where durable.dispatch_queue.state = cast('suspended' as durable.dispatch_state)
+  union all
+  select
+    durable.dispatch_queue.scope_key as scope_key,
+    durable.dispatch_queue.work_id as work_id
+  from durable.dispatch_queue
+  where (
+    durable.dispatch_queue.blocked
+    and durable.dispatch_queue.state <> cast('suspended' as durable.dispatch_state)
+    and durable.dispatch_queue.failover_no is not null
+    and durable.dispatch_queue.epoch_no < (
+      select durable.store.epoch_no
+      from durable.store
+    )
+  )
+  union all
+  select
+    durable.dispatch_queue.scope_key as scope_key,
+    durable.dispatch_queue.work_id as work_id
+  from durable.dispatch_queue
+  where (
+    durable.dispatch_queue.state = cast('ready' as durable.dispatch_state)
+    and not (durable.dispatch_queue.blocked)
+    and durable.dispatch_queue.epoch_no < (
+      select durable.store.epoch_no
+      from durable.store
+    )
+  )
+  union all
+  select
+    durable.dispatch_queue.scope_key as scope_key,
+    durable.dispatch_queue.work_id as work_id
+  from durable.dispatch_queue
+  where (
+    durable.dispatch_queue.state = cast('leased' as durable.dispatch_state)
+    and durable.dispatch_queue.epoch_no < (
+      select durable.store.epoch_no
+      from durable.store
+    )
+  )
+) as found
+where ((found.work_id < cast(:before as uuid)) is true)
+order by found.work_id desc
+fetch next :page_size rows only;
+
+-- LocateSql.QUERIES[UNCONFIRMED]
+select
+  found.scope_key as scope_key,
+  found.work_id as work_id
+from (
+  select
+    durable.dispatch_queue.scope_key as scope_key,
+    durable.dispatch_queue.work_id as work_id
+  from durable.dispatch_queue
+  union all
+  select
+    durable.all_work.scope_key as scope_key,
+    durable.all_work.work_id as work_id
+  from durable.all_work
+  where durable.all_work.unsuccessful
+) as found
+where ((found.work_id < cast(:before as uuid)) is true)
+order by found.work_id desc
+fetch next :page_size rows only;
+
+-- LocateSql.QUERIES[UNFINISHED]
+select
+  found.scope_key as scope_key,
+  found.work_id as work_id
+from (
+  select
+    durable.dispatch_queue.scope_key as scope_key,
+    durable.dispatch_queue.work_id as work_id
+  from durable.dispatch_queue
+) as found
+where ((found.work_id < cast(:before as uuid)) is true)
+order by found.work_id desc
+fetch next :page_size rows only;
+
+-- LocateSql.USE_INDEXES
+select
+  pg_catalog.set_config('plan_cache_mode', 'force_generic_plan', true),
+  pg_catalog.set_config('enable_seqscan', 'off', true),
+  pg_catalog.set_config('enable_bitmapscan', 'off', true),
+  pg_catalog.set_config('enable_hashjoin', 'off', true),
+  pg_catalog.set_config('enable_mergejoin', 'off', true),
+  pg_catalog.set_config('enable_material', 'off', true),
+  pg_catalog.set_config('enable_memoize', 'off', true),
+  pg_catalog.set_config('max_parallel_workers_per_gather', '0', true),
+  pg_catalog.set_config('jit', 'off', true);

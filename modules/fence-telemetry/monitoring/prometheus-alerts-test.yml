@@ -1,0 +1,533 @@
+# Run with: promtool test rules prometheus-alerts-test.yml
+# Each case lists all alerts that fire. A case is named "RULE fires" or "RULE is silent", and AlertRulesTest requires both for every rule.
+rule_files: [prometheus-alerts.yml]
+evaluation_interval: 1m
+tests:
+  - name: FenceHighFailureRate is silent for a webhook contract, whose attempts all end as pending
+    interval: 1m
+    input_series:
+      - &healthy {series: 'fence_worker_healthy{instance="a"}', values: '1x1500'}
+      - &fresh {series: 'fence_gauges_age_seconds{instance="a"}', values: '10x1500'}
+      - {series: 'fence_attempts_total{contract="sepa",outcome="pending",code="none"}', values: '0+60x30'}
+    promql_expr_test:
+      - expr: &firing 'count by (alertname) (ALERTS{alertstate="firing"})'
+        eval_time: 20m
+        exp_samples: []
+  - name: FenceNoHealthyWorker fires when every instance stops
+    interval: 1m
+    input_series:
+      - {series: 'fence_worker_healthy{instance="a"}', values: '1x5 stale'}
+      - {series: 'fence_queue_lag_seconds{contract="charge",instance="a"}', values: '0x5 stale'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 2h
+        exp_samples: [{labels: '{alertname="FenceNoHealthyWorker"}', value: 1}, {labels: '{alertname="FenceGaugesStale"}', value: 1}]
+  - name: FenceGaugesStale fires when the gauges disappear during an incident
+    interval: 1m
+    input_series:
+      - {series: 'fence_worker_healthy{instance="a"}', values: '1x60'}
+      - {series: 'fence_work_conflicts{contract="charge",kind="duplicate_effect",instance="a"}', values: '1x10 stale'}
+      - {series: 'fence_queue_lag_seconds{contract="charge",instance="a"}', values: '600+60x10 stale'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 30m
+        exp_samples: [{labels: '{alertname="FenceGaugesStale"}', value: 1}]
+  - name: FenceWorkOverdue is silent during a deliberate pause
+    interval: 1m
+    input_series:
+      - *healthy
+      - *fresh
+      - {series: 'fence_pauses{target="provider stripe"}', values: '1x30'}
+      - {series: 'fence_queue_lag_seconds{contract="charge"}', values: '0+60x30'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: []
+  - name: FenceNoHealthyWorker is silent during a restart
+    interval: 1m
+    input_series:
+      - {series: 'fence_worker_healthy{instance="a"}', values: '1x17 stale'}
+      - {series: 'fence_gauges_age_seconds', values: '10x17 stale'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: []
+  - name: FenceGaugesStale fires when the refresh keeps failing
+    interval: 1m
+    input_series:
+      - *healthy
+      - *fresh
+      - {series: 'fence_gauges_age_seconds{instance="b"}', values: '0+60x30'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: [{labels: '{alertname="FenceGaugesStale"}', value: 1}]
+  - name: FenceGaugesStale is silent while a large store is counted slowly
+    interval: 1m
+    input_series:
+      - *healthy
+      - *fresh
+      - {series: 'fence_gauges_age_seconds{instance="b"}', values: '240x30'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: []
+  - name: FencePaused fires
+    interval: 1m
+    input_series:
+      - *healthy
+      - *fresh
+      - {series: 'fence_pauses{target="provider stripe"}', values: '1x300'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 5h
+        exp_samples: [{labels: '{alertname="FencePaused"}', value: 1}]
+  - name: FencePaused is silent
+    interval: 1m
+    input_series:
+      - *healthy
+      - *fresh
+      - {series: 'fence_pauses{target="provider stripe"}', values: '1x300'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 3h
+        exp_samples: []
+  - name: FenceRetentionNotRunning fires
+    interval: 1m
+    input_series:
+      - *healthy
+      - *fresh
+      - {series: 'fence_retention_age_seconds', values: '300000+60x1500'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 25h
+        exp_samples: [{labels: '{alertname="FenceRetentionNotRunning"}', value: 1}]
+  - name: FenceRetentionNotRunning is silent before the first daily run
+    interval: 1m
+    input_series:
+      - *healthy
+      - *fresh
+      - {series: 'fence_retention_age_seconds', values: '300000x180'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 3h
+        exp_samples: []
+  - name: FenceProviderErrors fires
+    interval: 1m
+    input_series:
+      - *healthy
+      - *fresh
+      - {series: 'fence_work_retrying{contract="charge",code="http_503",effect="no"}', values: '6x30'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: [{labels: '{alertname="FenceProviderErrors"}', value: 1}]
+  - name: FenceProviderErrors is silent
+    interval: 1m
+    input_series:
+      - *healthy
+      - *fresh
+      - {series: 'fence_work_retrying{contract="charge",code="http_503",effect="no",instance="a"}', values: '3x30'}
+      - {series: 'fence_work_retrying{contract="charge",code="http_503",effect="no",instance="b"}', values: '3x30'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: []
+  - name: FenceCircuitOpen fires
+    interval: 1m
+    input_series:
+      - *healthy
+      - *fresh
+      - {series: 'fence_provider_blocked{provider="stripe",reason="circuit_open"}', values: '1x30'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: [{labels: '{alertname="FenceCircuitOpen"}', value: 1}]
+  - name: FenceCircuitOpen is silent
+    interval: 1m
+    input_series:
+      - *healthy
+      - *fresh
+      - {series: 'fence_provider_blocked{provider="stripe",reason="rate_limit"}', values: '1x30'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: []
+  - name: FenceWorkOverdue fires
+    interval: 1m
+    input_series:
+      - *healthy
+      - *fresh
+      - {series: 'fence_queue_lag_seconds{contract="charge"}', values: '0+60x30'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: [{labels: '{alertname="FenceWorkOverdue"}', value: 1}]
+  - name: FenceWorkOverdue is silent
+    interval: 1m
+    input_series:
+      - *healthy
+      - *fresh
+      - {series: 'fence_queue_lag_seconds{contract="charge"}', values: '200x30'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: []
+  - name: FenceWorkOverdue fires while another scope is paused
+    interval: 1m
+    input_series:
+      - *healthy
+      - *fresh
+      - {series: 'fence_pauses{target="scope a"}', values: '1x30'}
+      - {series: 'fence_queue_lag_seconds{contract="charge"}', values: '900x30'}
+      - {series: 'fence_queue_unpaused_lag_seconds{contract="charge"}', values: '600x30'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: [{labels: '{alertname="FenceWorkOverdue"}', value: 1}]
+  - name: FenceWorkOverdue is silent while only paused jobs wait
+    interval: 1m
+    input_series:
+      - *healthy
+      - *fresh
+      - {series: 'fence_pauses{target="scope a"}', values: '1x30'}
+      - {series: 'fence_queue_lag_seconds{contract="charge"}', values: '900x30'}
+      - {series: 'fence_queue_unpaused_lag_seconds{contract="charge"}', values: '1x30'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: []
+  - name: FenceWorkSuspended fires
+    interval: 1m
+    input_series:
+      - *healthy
+      - *fresh
+      - {series: 'fence_work_suspended{contract="charge",code="manual_resolution",effect="unknown"}', values: '1x30'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: [{labels: '{alertname="FenceWorkSuspended"}', value: 1}]
+  - name: FenceWorkSuspended is silent
+    interval: 1m
+    input_series:
+      - *healthy
+      - *fresh
+      - {series: 'fence_work_suspended{contract="charge",code="ambiguous_outcome",effect="unknown"}', values: '_x14 1x15'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: []
+  - name: FenceWorkConflict fires
+    interval: 1m
+    input_series:
+      - *healthy
+      - *fresh
+      - {series: 'fence_work_conflicts{contract="charge",kind="duplicate_effect"}', values: '1x30'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: [{labels: '{alertname="FenceWorkConflict"}', value: 1}]
+  - name: FenceWorkConflict is silent
+    interval: 1m
+    input_series:
+      - *healthy
+      - *fresh
+      - {series: 'fence_work_conflicts{contract="charge",kind="duplicate_effect"}', values: '1x10 stale'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: []
+  - name: FenceWorkerUnhealthy fires
+    interval: 1m
+    input_series:
+      - *healthy
+      - *fresh
+      - {series: 'fence_worker_healthy{instance="b"}', values: '0x30'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: [{labels: '{alertname="FenceWorkerUnhealthy"}', value: 1}]
+  - name: FenceWorkerUnhealthy is silent
+    interval: 1m
+    input_series:
+      - *healthy
+      - *fresh
+      - {series: 'fence_worker_healthy{instance="b"}', values: '1x19 0 1x9'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: []
+  - name: FenceWorkerSaturated fires
+    interval: 1m
+    input_series:
+      - *healthy
+      - *fresh
+      - {series: 'fence_worker_utilization', values: '1x30'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: [{labels: '{alertname="FenceWorkerSaturated"}', value: 1}]
+  - name: FenceWorkerSaturated is silent
+    interval: 1m
+    input_series:
+      - *healthy
+      - *fresh
+      - {series: 'fence_worker_utilization', values: '0.9x30'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: []
+  - name: FenceHighFailureRate fires
+    interval: 1m
+    input_series:
+      - *healthy
+      - *fresh
+      - {series: 'fence_attempts_total{contract="charge",outcome="retried"}', values: '0+60x30'}
+      - {series: 'fence_attempts_total{contract="charge",outcome="succeeded"}', values: '0+30x30'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: [{labels: '{alertname="FenceHighFailureRate"}', value: 1}]
+  - name: FenceHighFailureRate is silent
+    interval: 1m
+    input_series:
+      - *healthy
+      - *fresh
+      - {series: 'fence_attempts_total{contract="charge",outcome="retried"}', values: '0+10x30'}
+      - {series: 'fence_attempts_total{contract="charge",outcome="failed"}', values: '0+60x30'}
+      - {series: 'fence_attempts_total{contract="charge",outcome="postponed"}', values: '0+60x30'}
+      - {series: 'fence_attempts_total{contract="charge",outcome="succeeded"}', values: '0+10x30'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: []
+  - name: FenceJobsFailing fires
+    interval: 1m
+    input_series:
+      - *healthy
+      - *fresh
+      - {series: 'fence_attempts_total{contract="charge",outcome="failed"}', values: '0+60x30'}
+      - {series: 'fence_attempts_total{contract="charge",outcome="succeeded"}', values: '0+1x30'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: [{labels: '{alertname="FenceJobsFailing"}', value: 1}]
+  - name: FenceJobsFailing is silent
+    interval: 1m
+    input_series:
+      - *healthy
+      - *fresh
+      - {series: 'fence_attempts_total{contract="charge",outcome="failed"}', values: '0+60x30'}
+      - {series: 'fence_attempts_total{contract="charge",outcome="succeeded"}', values: '0+30x30'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: []
+  - name: FenceCommitUnproven fires
+    interval: 1m
+    input_series:
+      - *healthy
+      - *fresh
+      - {series: 'fence_handoffs_total{contract="charge",code="DUR128"}', values: '_x15 1x14'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: [{labels: '{alertname="FenceCommitUnproven"}', value: 1}]
+  - name: FenceCommitUnproven is silent
+    interval: 1m
+    input_series:
+      - *healthy
+      - *fresh
+      - {series: 'fence_handoffs_total{contract="charge",code="DUR128"}', values: '1x30'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: []
+  - name: FenceLeasesLost fires
+    interval: 1m
+    input_series:
+      - *healthy
+      - *fresh
+      - {series: 'fence_leases_lost_total{contract="charge"}', values: '0x15 1x14'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: [{labels: '{alertname="FenceLeasesLost"}', value: 1}]
+  - name: FenceLeasesLost is silent
+    interval: 1m
+    input_series:
+      - *healthy
+      - *fresh
+      - {series: 'fence_leases_lost_total{contract="charge"}', values: '_x15 0x14'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: []
+  - name: FenceFailoverDetected fires
+    interval: 1m
+    input_series:
+      - *healthy
+      - *fresh
+      - {series: 'fence_failovers_unacknowledged', values: '1x30'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: [{labels: '{alertname="FenceFailoverDetected"}', value: 1}]
+  - name: FenceFailoverDetected is silent
+    interval: 1m
+    input_series:
+      - *healthy
+      - *fresh
+      - {series: 'fence_failovers_unacknowledged', values: '0x30'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: []
+  - name: FenceCallbacksFailing fires
+    interval: 1m
+    input_series:
+      - *healthy
+      - *fresh
+      - {series: 'fence_calls_failing{contract="charge",source="callback"}', values: '1x30'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: [{labels: '{alertname="FenceCallbacksFailing"}', value: 1}]
+  - name: FenceCallbacksFailing is silent
+    interval: 1m
+    input_series:
+      - *healthy
+      - *fresh
+      - {series: 'fence_calls_failing{contract="charge",source="callback"}', values: '_x14 1x15'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: []
+  - name: FenceReconcilersFailing fires
+    interval: 1m
+    input_series:
+      - *healthy
+      - *fresh
+      - {series: 'fence_calls_failing{contract="charge",source="reconciler"}', values: '1x30'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: [{labels: '{alertname="FenceReconcilersFailing"}', value: 1}]
+  - name: FenceReconcilersFailing is silent
+    interval: 1m
+    input_series:
+      - *healthy
+      - *fresh
+      - {series: 'fence_calls_failing{contract="charge",source="reconciler"}', values: '_x14 1x15'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: []
+  - name: FenceScheduleNotFiring fires
+    interval: 1m
+    input_series:
+      - *healthy
+      - *fresh
+      - {series: 'fence_schedules{contract="charge",status="overdue"}', values: '1x30'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: [{labels: '{alertname="FenceScheduleNotFiring"}', value: 1}]
+  - name: FenceScheduleNotFiring is silent
+    interval: 1m
+    input_series:
+      - *healthy
+      - *fresh
+      - {series: 'fence_schedules{contract="charge",status="paused"}', values: '1x30'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: []
+  - name: FenceHighQueueWait fires
+    interval: 1m
+    input_series:
+      - *healthy
+      - *fresh
+      - {series: 'fence_attempt_wait_seconds_bucket{contract="charge",le="60.0"}', values: '0+10x30'}
+      - {series: 'fence_attempt_wait_seconds_bucket{contract="charge",le="300.0"}', values: '0+60x30'}
+      - {series: 'fence_attempt_wait_seconds_bucket{contract="charge",le="+Inf"}', values: '0+60x30'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: [{labels: '{alertname="FenceHighQueueWait"}', value: 1}]
+  - name: FenceHighQueueWait is silent
+    interval: 1m
+    input_series:
+      - *healthy
+      - *fresh
+      - {series: 'fence_attempt_wait_seconds_bucket{contract="charge",le="60.0"}', values: '0+60x30'}
+      - {series: 'fence_attempt_wait_seconds_bucket{contract="charge",le="300.0"}', values: '0+60x30'}
+      - {series: 'fence_attempt_wait_seconds_bucket{contract="charge",le="+Inf"}', values: '0+60x30'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: []
+  - name: FenceAttemptsSlow fires
+    interval: 1m
+    input_series:
+      - *healthy
+      - *fresh
+      - {series: 'fence_attempt_duration_seconds_bucket{contract="charge",le="60.0"}', values: '0+10x30'}
+      - {series: 'fence_attempt_duration_seconds_bucket{contract="charge",le="300.0"}', values: '0+60x30'}
+      - {series: 'fence_attempt_duration_seconds_bucket{contract="charge",le="+Inf"}', values: '0+60x30'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: [{labels: '{alertname="FenceAttemptsSlow"}', value: 1}]
+  - name: FenceAttemptsSlow is silent
+    interval: 1m
+    input_series:
+      - *healthy
+      - *fresh
+      - {series: 'fence_attempt_duration_seconds_bucket{contract="charge",le="60.0"}', values: '0+60x30'}
+      - {series: 'fence_attempt_duration_seconds_bucket{contract="charge",le="300.0"}', values: '0+60x30'}
+      - {series: 'fence_attempt_duration_seconds_bucket{contract="charge",le="+Inf"}', values: '0+60x30'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: []
+  - name: FenceWorkBlocked fires
+    interval: 1m
+    input_series:
+      - *healthy
+      - *fresh
+      - {series: 'fence_work_blocked_age_seconds{contract="charge"}', values: '3600+60x30'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: [{labels: '{alertname="FenceWorkBlocked"}', value: 1}]
+  - name: FenceWorkBlocked is silent
+    interval: 1m
+    input_series:
+      - *healthy
+      - *fresh
+      - {series: 'fence_work_blocked_age_seconds{contract="charge"}', values: '0+60x30'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: []
+  - name: FenceAwaitingSender fires
+    interval: 1m
+    input_series:
+      - *healthy
+      - *fresh
+      - {series: 'fence_work_suspended{contract="charge",code="awaiting_sender",effect="unknown"}', values: '1x30'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 7m
+        exp_samples: [{labels: '{alertname="FenceAwaitingSender"}', value: 1}]
+  - name: FenceAwaitingSender is silent
+    interval: 1m
+    input_series:
+      - *healthy
+      - *fresh
+      - {series: 'fence_work_suspended{contract="charge",code="awaiting_sender",effect="unknown"}', values: '1x30'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 4m
+        exp_samples: []
