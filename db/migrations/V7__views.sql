@@ -39,6 +39,14 @@ BEGIN
 END
 $$;
 
+CREATE VIEW durable.cleared_work AS
+SELECT d.epoch_no, d.scope_key, d.work_id
+FROM durable.failover f,
+     LATERAL (SELECT epoch_no, scope_key, work_id FROM durable.dispatch WHERE failover_id = f.failover_id AND state <> 'leased' OFFSET 0) d
+WHERE f.confirmed_at IS NOT NULL;
+
+COMMENT ON VIEW durable.cleared_work IS 'Jobs that got a loss before the witnesses of its failover had confirmed, for the dispatcher role.';
+
 CREATE VIEW durable.due_completion_event AS
 SELECT scope_key, work_id, revision, contract_key, due_at, attempts
 FROM durable.completion_event;
@@ -69,7 +77,7 @@ COMMENT ON VIEW durable.all_labels IS 'The label values of the jobs of all scope
 CREATE VIEW durable.timeline WITH (security_invoker = true) AS
 SELECT (SELECT s.epoch_no FROM durable.store s WHERE s.singleton) AS epoch_no,
        (SELECT s.failover_no FROM durable.server s WHERE s.singleton) AS failover_no,
-       (SELECT f.failover_id FROM durable.failover f WHERE NOT f.lossless ORDER BY f.failover_id DESC LIMIT 1) AS lossy_failover_no;
+       (SELECT f.failover_id FROM durable.failover f WHERE NOT f.sends_intact ORDER BY f.failover_id DESC LIMIT 1) AS lossy_failover_no;
 
 COMMENT ON VIEW durable.timeline IS 'The active epoch and the latest failovers. A job with lower numbers may have lost an attempt.';
 

@@ -378,7 +378,7 @@ tests:
     input_series:
       - *healthy
       - *fresh
-      - {series: 'fence_failovers_unacknowledged', values: '0x30'}
+      - {series: 'fence_failovers_unacknowledged', values: '0x19 1 0x9'} # the workers confirm within a minute
     promql_expr_test:
       - expr: *firing
         eval_time: 20m

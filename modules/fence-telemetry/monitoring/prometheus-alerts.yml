@@ -156,11 +156,12 @@ groups:
           description: "The process stalled, the database was unreachable, or the contract's timeout is too short."
       - alert: FenceFailoverDetected
         expr: max(fence_failovers_unacknowledged) > 0
+        for: 1m
         labels:
           severity: page
         annotations:
           summary: "A database failover or restore may have lost commits"
-          description: "Run fence failover list and follow docs/high-availability.md."
+          description: "Run fence failover show and follow docs/high-availability.md."
       - alert: FenceCallbacksFailing
         expr: max by (contract) (fence_calls_failing{source="callback"}) > 0
         for: 10m

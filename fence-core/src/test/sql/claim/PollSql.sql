@@ -59,7 +59,8 @@ select
     false as is_fact
   from durable.dispatch_queue as p
   where (
-    p.epoch_no = (
+    p.state = cast('leased' as durable.dispatch_state)
+    and p.epoch_no = (
       select durable.store.epoch_no
       from durable.store
       where (
@@ -71,7 +72,6 @@ select
         and durable.store.min_writer_version <= durable.store.schema_version
       )
     )
-    and p.state = cast('leased' as durable.dispatch_state)
     and (((
       p.lease_expires_at <= pg_catalog.now()
       or p.failover_no < (
@@ -89,7 +89,8 @@ union all (
     false as is_fact
   from durable.dispatch_queue as p
   where (
-    p.epoch_no = (
+    p.state = cast('ready' as durable.dispatch_state)
+    and p.epoch_no = (
       select durable.store.epoch_no
       from durable.store
       where (
@@ -101,72 +102,9 @@ union all (
         and durable.store.min_writer_version <= durable.store.schema_version
       )
     )
-    and p.state = cast('ready' as durable.dispatch_state)
     and p.expires_at <= pg_catalog.now()
   )
   order by p.expires_at
-  fetch next :limit rows only
-)
-union all (
-  select
-    p.scope_key,
-    p.work_id,
-    false as is_fact
-  from durable.dispatch_queue as p
-  where (
-    p.epoch_no = (
-      select durable.store.epoch_no
-      from durable.store
-      where (
-        durable.store.store_id = cast(:store_id as uuid)
-        and durable.store.active_epoch = cast(:epoch as uuid)
-        and durable.store.schema_version >= 1
-        and durable.store.min_writer_version <= 1
-        and durable.store.min_reader_version <= durable.store.min_writer_version
-        and durable.store.min_writer_version <= durable.store.schema_version
-      )
-    )
-    and p.state = cast('ready' as durable.dispatch_state)
-    and p.failover_no < (
-      select durable.server.failover_no
-      from durable.server
-      where durable.server.singleton
-    )
-    and not (p.blocked)
-  )
-  order by p.failover_no
-  fetch next :limit rows only
-)
-union all (
-  select
-    p.scope_key,
-    p.work_id,
-    false as is_fact
-  from durable.dispatch_queue as p
-  where (
-    p.epoch_no = (
-      select durable.store.epoch_no
-      from durable.store
-      where (
-        durable.store.store_id = cast(:store_id as uuid)
-        and durable.store.active_epoch = cast(:epoch as uuid)
-        and durable.store.schema_version >= 1
-        and durable.store.min_writer_version <= 1
-        and durable.store.min_reader_version <= durable.store.min_writer_version
-        and durable.store.min_writer_version <= durable.store.schema_version
-      )
-    )
-    and (
-      p.state = cast('suspended' as durable.dispatch_state)
-      or p.blocked
-    )
-    and p.failover_no < (
-      select durable.server.failover_no
-      from durable.server
-      where durable.server.singleton
-    )
-  )
-  order by p.failover_no
   fetch next :limit rows only
 )
 union all (

@@ -49,8 +49,12 @@ select
   durable.failover.lost_after,
   durable.failover.detected_at,
   durable.failover.kind,
+  durable.failover.sends_intact,
   durable.failover.lossless,
   durable.failover.claims_paused,
+  durable.failover.synchronous,
+  durable.failover.wal_position,
+  durable.failover.confirmed_at,
   durable.failover.acknowledged_at,
   durable.failover.actor,
   durable.failover.reason
@@ -80,3 +84,13 @@ where (
 )
 order by durable.dispatch.work_id
 fetch next :limit rows only;
+
+-- FailoverSql.WITNESSES
+select
+  durable.testimony.failover_id,
+  durable.testimony.worker_id,
+  durable.testimony.marked_at,
+  durable.testimony.confirms,
+  durable.testimony.display_name
+from durable.testimony
+order by durable.testimony.display_name, durable.testimony.worker_id;

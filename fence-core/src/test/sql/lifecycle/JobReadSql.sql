@@ -144,8 +144,12 @@ select
   durable.failover.lost_after,
   durable.failover.detected_at,
   durable.failover.kind,
+  durable.failover.sends_intact,
   durable.failover.lossless,
   durable.failover.claims_paused,
+  durable.failover.synchronous,
+  durable.failover.wal_position,
+  durable.failover.confirmed_at,
   durable.failover.acknowledged_at,
   durable.failover.actor,
   durable.failover.reason

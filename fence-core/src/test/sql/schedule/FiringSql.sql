@@ -186,7 +186,7 @@ where (
   and (exists (select 1 as one
   from durable.failover
   where (
-    durable.failover.lossless = false
+    durable.failover.sends_intact = false
     and durable.failover.detected_at >= (cast(:since as timestamp with time zone) - durable.schedule.clock_offset)
   )
   union all

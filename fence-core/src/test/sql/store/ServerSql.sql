@@ -11,10 +11,15 @@ select
   from durable.failover
   where (
     durable.failover.failover_id > 0
-    and not (durable.failover.lossless)
     and (
-      durable.failover.acknowledged_at is null
-      or durable.failover.detected_at > (pg_catalog.clock_timestamp() + make_interval(secs => -3600))
+      durable.failover.detected_at > (pg_catalog.clock_timestamp() + make_interval(secs => -60))
+      or (
+        durable.failover.sends_intact = false
+        and (
+          durable.failover.acknowledged_at is null
+          or durable.failover.detected_at > (pg_catalog.clock_timestamp() + make_interval(secs => -3600))
+        )
+      )
     )
-  ))) as in_replay_period
+  ))) as expects_reviews
 from durable.server;

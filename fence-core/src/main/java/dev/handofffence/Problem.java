@@ -272,6 +272,12 @@ public enum Problem {
       "The database is not PostgreSQL.",
       "The DataSource connects to another database, such as an in-memory one for tests.",
       "Use PostgreSQL 16 or newer."),
+  /** DUR165: The failover is known to have lost commits. */
+  COMMITS_LOST(
+      "DUR165",
+      "The failover is known to have lost commits.",
+      "A worker has found that a commit that the former primary had acknowledged is missing.",
+      "Run `fence failover show`, resolve the ambiguous jobs, and run `fence failover acknowledge`."),
   /** DUR170: A declaration of the worker is not in effect. */
   DECLARATION_NOT_IN_EFFECT(
       "DUR170",
@@ -346,9 +352,9 @@ public enum Problem {
   FAILOVER_DETECTED(
       "DUR410",
       "A failover or restore may have lost commits.",
-      "The server's WAL timeline or identity changed. Jobs that could have run are now ambiguous, "
-          + "and recent enqueues and cancellations may be missing. Workers keep running.",
-      "Run `fence failover list`. If no commits were lost, run `fence failover no-data-loss`. "
+      "The server's WAL timeline or identity changed. Recent enqueues and cancellations may be missing. Jobs "
+          + "that could have run are ambiguous, unless the workers confirm that no send was lost. Workers keep running.",
+      "Run `fence failover show`. If no commits were lost, run `fence failover no-data-loss`. "
           + "Otherwise, compare your records with the provider's and run `fence failover acknowledge`."),
   /** DUR411: The server is a former primary. */
   STALE_TIMELINE(

@@ -54,8 +54,9 @@ public interface FailoverAdmin {
    * @param failoverId see {@link FailoverView#id}
    * @param audit the actor and reason
    * @return the number of jobs that are no longer ambiguous
-   * @throws dev.handofffence.FenceException DUR100 if the failover does not exist; DUR118 if open
-   *     transactions block the command for one minute
+   * @throws dev.handofffence.FenceException DUR100 if the failover does not exist; DUR165 if a
+   *     worker has found that a commit is missing; DUR118 if open transactions block the command
+   *     for one minute
    */
   long confirmNoDataLoss(int failoverId, AuditInfo audit);
 
@@ -65,15 +66,16 @@ public interface FailoverAdmin {
    *
    * <p>If a worker connects to the new primary before the pause ends, the library knows that claims
    * were still paused at the switchover. The jobs that were waiting cannot have started on the old
-   * primary, so they do not become ambiguous.
+   * primary, so they do not become ambiguous. The pause does not show that enqueues and
+   * cancellations have survived, so the failover still needs an acknowledgment.
    *
    * <p>The pause can be extended but not shortened. If it could be ended early, the switchover
    * might lose that update. The new primary would still show the pause, and the library would
    * wrongly conclude that no jobs had been claimed.
    *
    * @param pause how long to pause, from one second to one hour
-   * @return true if no attempt is running; false on timeout or interrupt. Attempts that still run
-   *     during the switchover become ambiguous
+   * @return true if no attempt is running; false on timeout or interrupt. An attempt that still
+   *     runs during the switchover becomes ambiguous unless its worker reports the outcome
    * @throws dev.handofffence.FenceException DUR100 if the pause is out of range; DUR118 if open
    *     transactions block the command for one minute
    */

@@ -1,7 +1,9 @@
 package dev.handofffence.operator;
 
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 
 /**
  * An immutable record of a detected failover or restore. Methods may be added to this interface in
@@ -18,10 +20,30 @@ public interface FailoverView {
   Kind kind();
 
   /**
-   * {@return whether the failover is treated as having lost no data} The basis for this is
-   * synchronous replication, a planned switchover or an operator's confirmation.
+   * {@return whether no request to a provider is missing from the store} Jobs that never ran then
+   * continue by themselves, although enqueues and cancellations may have been lost. The basis for
+   * this is a pause for a switchover, the confirmation of all {@linkplain #witnesses witnesses} of
+   * a promotion, or an operator's confirmation (protocol section 4).
+   */
+  boolean sendsIntact();
+
+  /**
+   * {@return whether no commit was lost} The basis for this is a promotion under declared
+   * synchronous replication that all witnesses have confirmed, or an operator's confirmation.
    */
   boolean lossless();
+
+  /**
+   * {@return the workers that were registered at the failover, and any other worker that has
+   * contradicted, ordered by name}
+   */
+  List<Witness> witnesses();
+
+  /**
+   * {@return what is known about lost commits and how to find out the rest, in English sentences
+   * for an operator} The wording may change in any release.
+   */
+  List<String> evidence();
 
   /** {@return when the failover was acknowledged, or empty while it needs an operator} */
   Optional<Instant> acknowledgedAt();
@@ -35,6 +57,26 @@ public interface FailoverView {
    */
   Optional<String> reason();
 
+  /**
+   * A worker's answer to whether its own commits have survived a failover.
+   *
+   * @param workerId the worker's ID; all zeros for the entry that stands for every {@code runOnce}
+   * @param name the worker's name
+   * @param lastSeenAt when the worker stored the last marker that survived; empty if none did
+   * @param answer the answer so far
+   */
+  record Witness(UUID workerId, String name, Optional<Instant> lastSeenAt, Answer answer) {}
+
+  /** The answer of a {@link Witness}. */
+  enum Answer {
+    /** The worker's last claim and its last marker have survived. */
+    CONFIRMS,
+    /** A commit that the former primary had acknowledged to the worker is missing. */
+    CONTRADICTS,
+    /** The worker has not reached the new primary. It never will if it has died or restarted. */
+    NONE
+  }
+
   /** The kind of failover or restore. */
   enum Kind {
     /** A streaming standby was promoted. */
@@ -47,6 +89,11 @@ public interface FailoverView {
     /** The store was copied, for example by a dump, logical replication or {@code pg_upgrade}. */
     COPY,
     /** The sentinel shows that the server crashed or was started from a snapshot. */
-    RESTART
+    RESTART,
+    /**
+     * A worker misses one of its commits, although no failover was detected or the latest one was
+     * thought to have lost no send.
+     */
+    LOST_COMMIT
   }
 }

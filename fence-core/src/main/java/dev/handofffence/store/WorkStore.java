@@ -106,9 +106,10 @@ public interface WorkStore {
   UUID rotateEpoch(String actor, String reason, Duration lockTimeout);
 
   /**
-   * Declares that failovers lose no commits, because only synchronous standbys are promoted. Jobs
-   * then continue after a promotion instead of becoming ambiguous. The setting does not affect
-   * restores. <b>If the declaration is wrong, a failover can repeat effects.</b>
+   * Declares that only synchronous standbys are promoted. A promotion then needs no acknowledgment
+   * once every worker has confirmed that its own commits have survived. The setting does not affect
+   * restores. <b>If the declaration is wrong, a failover can lose enqueues and cancellations
+   * without an alert.</b>
    *
    * <p>The setting is stored in the database and applies only to later failovers (protocol section
    * 4).

@@ -91,6 +91,7 @@ class EveryProblemTest {
           fixture.schemaAfter("ALTER TABLE durable.work DISABLE ROW LEVEL SECURITY");
       case WORKER_STALLED -> fixture.workerWhosePollHangs();
       case FAILOVER_DETECTED -> fixture.workerAfterAFailover();
+      case COMMITS_LOST -> fixture.noDataLossAgainstAWitness();
       case STALE_TIMELINE -> fixture.workerOnAFormerPrimary();
       case STORE_BUSY -> fixture.runOnALockedTable();
       case EXECUTORS_STUCK -> fixture.workerWithAStuckExecutor();

@@ -420,6 +420,13 @@ final class ProblemFixture implements AutoCloseable {
     }
   }
 
+  Problem noDataLossAgainstAWitness() {
+    updateAll("server", "timeline = 0");
+    database.execute(
+        "SELECT durable.check_server(); INSERT INTO durable.testimony VALUES (1, gen_random_uuid(), NULL, false, 'worker')");
+    return thrownBy(() -> operator().failovers().confirmNoDataLoss(1, TICKET));
+  }
+
   Problem workerAfterAFailover() {
     updateAll("server", "timeline = 0");
     try (Worker running = worker(Body.executor(SEND, sending())).start()) {

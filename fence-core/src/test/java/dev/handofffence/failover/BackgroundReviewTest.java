@@ -11,6 +11,7 @@ import dev.handofffence.RetryPolicy;
 import dev.handofffence.WorkState;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.Waits;
+import dev.handofffence.fixture.WorkRows;
 import dev.handofffence.worker.Worker;
 import java.time.Duration;
 import java.util.List;
@@ -87,6 +88,70 @@ class BackgroundReviewTest {
     assertThat(merchant.totalCharges(ProviderSafety.PROVIDER_KEYED)).isEqualTo(450);
     assertThat(database.queryValue("SELECT count(*) FROM durable.outcome WHERE kind = 'lost'"))
         .isEqualTo("450");
+  }
+
+  /** Whichever scope comes first in the index, one batch reaches all of them. */
+  @Test
+  void largeScope_doesNotDelayTheReviewOfOthers() {
+    var contract = Merchant.contract(ProviderSafety.PROVIDER_KEYED);
+    for (String scope : List.of("a", "b", "c", "d")) {
+      merchant
+          .queue
+          .scope(scope)
+          .enqueueAllAndCommit(
+              IntStream.range(0, 300)
+                  .mapToObj(i -> contract.request("order-" + i, "10 EUR"))
+                  .toList());
+    }
+    failOver();
+
+    merchant.review();
+
+    assertThat(
+            database.queryValue(
+                """
+                SELECT string_agg(jobs::text, ' ')
+                FROM (SELECT count(*) AS jobs FROM durable.outcome
+                      WHERE xmin::text::bigint = (SELECT min(xmin::text::bigint) FROM durable.outcome) GROUP BY scope_key) batch
+                """))
+        .isEqualTo("50 50 50 50");
+    assertThat(database.queryValue("SELECT count(*) FROM durable.outcome")).isEqualTo("1200");
+  }
+
+  @Test
+  void moreScopesThanOneQueryVisits_areAllReviewed() {
+    WorkRows.of(database, Merchant.contract(ProviderSafety.PROVIDER_KEYED))
+        .inScopes("'scope-' || n")
+        .write(1_100);
+    failOver();
+
+    merchant.review();
+
+    assertThat(database.queryValue("SELECT count(DISTINCT scope_key) FROM durable.outcome"))
+        .isEqualTo("1100");
+  }
+
+  @Test
+  void scheduledJobs_doNotDelayTheReviewOfDueOnes() {
+    var contract = Merchant.contract(ProviderSafety.PROVIDER_KEYED);
+    merchant
+        .queue
+        .scope("scheduled")
+        .enqueueAllAndCommit(
+            IntStream.range(0, 1_000)
+                .mapToObj(i -> contract.request("order-" + i, "10 EUR").delay(NEVER.plusSeconds(i)))
+                .toList());
+    merchant.queue.enqueueAllAndCommit(
+        IntStream.range(0, 100).mapToObj(i -> contract.request("order-" + i, "10 EUR")).toList());
+    failOver();
+
+    merchant.review();
+
+    assertThat(
+            database.queryValue(
+                "SELECT concat(count(*), ' in ', count(DISTINCT xmin::text)) FROM durable.outcome"))
+        .isEqualTo("100 in 1");
+    assertThat(database.queryValue("SELECT min(failover_no) FROM durable.dispatch")).isEqualTo("1");
   }
 
   private Worker startIdleWorker() {

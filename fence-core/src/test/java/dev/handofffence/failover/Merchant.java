@@ -24,10 +24,11 @@ import dev.handofffence.store.WorkStore;
 import dev.handofffence.worker.Worker;
 import java.time.Duration;
 import java.util.List;
+import java.util.Queue;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -68,7 +69,8 @@ final class Merchant {
   boolean reconcilesKeyedJobs;
 
   private final DataSource dispatcher;
-  private final List<Charge> ledger = new CopyOnWriteArrayList<>();
+  private final Queue<Charge> ledger = new ConcurrentLinkedQueue<>();
+  private final Set<String> idempotentOrders = ConcurrentHashMap.newKeySet();
   private final Set<UUID> rememberedKeys = ConcurrentHashMap.newKeySet();
 
   private record Charge(ProviderSafety safety, String order, UUID providerKey) {}
@@ -131,7 +133,11 @@ final class Merchant {
   }
 
   Worker.Builder worker() {
-    return Worker.builder(queue)
+    return worker(queue);
+  }
+
+  Worker.Builder worker(WorkQueue source) {
+    return Worker.builder(source)
         .dispatcher(dispatcher)
         .register(
             new ChargeExecutor(IDEMPOTENT),
@@ -164,7 +170,7 @@ final class Merchant {
 
   private String charge(Charge charge) {
     boolean isDuplicate =
-        (charge.safety == IDEMPOTENT && charges(IDEMPOTENT, charge.order) > 0)
+        (charge.safety == IDEMPOTENT && !idempotentOrders.add(charge.order))
             || (charge.safety == PROVIDER_KEYED && !rememberedKeys.add(charge.providerKey));
     if (!isDuplicate) {
       ledger.add(charge);

@@ -4,14 +4,12 @@ import static dev.handofffence.WorkState.READY;
 import static dev.handofffence.WorkState.SUCCEEDED;
 import static dev.handofffence.WorkState.SUSPENDED;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
 
 import dev.handofffence.Problem;
 import dev.handofffence.fixture.DurableDatabase;
-import dev.handofffence.operator.FailoverView;
+import dev.handofffence.operator.FailoverView.Answer;
 import dev.handofffence.operator.FailoverView.Kind;
-import dev.handofffence.store.WorkStore;
 import dev.handofffence.testing.PostgresCluster;
 import dev.handofffence.worker.Worker;
 import java.io.IOException;
@@ -19,12 +17,11 @@ import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import javax.sql.DataSource;
-import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.postgresql.ds.PGSimpleDataSource;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Fails over to a real streaming standby, with restricted roles and a multi-host URL.
@@ -34,14 +31,10 @@ import org.postgresql.ds.PGSimpleDataSource;
  */
 @Tag("slow")
 @Timeout(300)
-class StandbyFailoverTest {
-  @AutoClose
-  private final PostgresCluster primary =
-      PostgresCluster.startPrimary(
-          Map.of("fsync", "off", "wal_keep_size", "64MB", "wal_retrieve_retry_interval", "100ms"));
+class StandbyFailoverTest extends ReplicatedStore {
 
-  @AutoClose private final PostgresCluster standby = primary.startStandby(Map.of());
-  private final Merchant merchant = deploy();
+  private static final String ALL_DUE =
+      "UPDATE durable.dispatch SET due_at = now(), not_before = NULL";
 
   @Test
   void asynchronousFailover_staysWithinTheDocumentedLimits() {
@@ -94,15 +87,17 @@ class StandbyFailoverTest {
     assertThat(merchant.findings()).doesNotContain("synchronous_standby_names");
     List.of("ran", "denied", "repeated", "canceled").forEach(merchant::enqueue);
     merchant.cancel("canceled");
-    merchant.run();
-    merchant.denied.add("denied");
-    merchant.enqueue("backlog");
-    cutReplication();
 
     try (Worker worker = merchant.worker().start()) {
+      awaitIdle(primary);
+      merchant.denied.add("denied");
+      merchant.enqueue("backlog", Duration.ofDays(2));
+      cutReplication();
+      sql(primary, "SET synchronous_commit = local; " + ALL_DUE);
       awaitTrue(primary, "SELECT count(*) > 0 FROM pg_stat_activity WHERE wait_event = 'SyncRep'");
       primary.crash();
       standby.promote();
+      sql(standby, ALL_DUE);
       merchant.enqueue("repeated");
       awaitIdle(standby);
       await().atMost(Merchant.TIMEOUT).until(() -> worker.health().problem().isEmpty());
@@ -117,7 +112,7 @@ class StandbyFailoverTest {
   }
 
   @Test
-  void crashAndPlannedSwitchover_needNoOperator() {
+  void crashAndPlannedSwitchover_makeNoJobAmbiguous() {
     merchant.enqueue("backlog");
     primary.crash();
     primary.start();
@@ -132,7 +127,82 @@ class StandbyFailoverTest {
     sql(standby, "UPDATE durable.server SET switchover_until = now()");
     merchant.run();
     assertThat(merchant.charges("backlog")).containsOnly(1);
-    assertFailover(Kind.PROMOTION, true);
+    assertFailover(Kind.PROMOTION, false);
+  }
+
+  /** The pause shows that no claim was lost, and nothing else. */
+  @Test
+  void commitsLostDuringThePause_raiseTheAlert() {
+    merchant.enqueue("canceled");
+    merchant.operator.failovers().prepareSwitchover(Duration.ofHours(1));
+    cutReplication();
+    merchant.cancel("canceled");
+    merchant.enqueue("lost");
+    try (Worker worker = merchant.worker().start()) {
+      await().atMost(Merchant.TIMEOUT).until(() -> worker.health().isHealthy());
+      primary.crash();
+      standby.promote();
+
+      awaitProblem(worker, Problem.FAILOVER_DETECTED);
+      awaitAnswers(Answer.CONTRADICTS);
+    }
+    assertFailover(Kind.PROMOTION, false);
+    assertThat(latest().sendsIntact()).isTrue();
+    assertThat(latest().acknowledgedAt()).isEmpty();
+    assertThat(merchant.findings()).contains("Failover 1 (promotion)");
+  }
+
+  /**
+   * A backup is restored and gets a standby, which is promoted before the application connects. A
+   * restored disk snapshot keeps its timeline, so the result looks like an ordinary promotion.
+   */
+  @ParameterizedTest
+  @CsvSource({"false, false", "true, false", "true, true"})
+  void restoreAndPromotion_isNotCoveredBySynchronousReplication(
+      boolean isSnapshot, boolean workerSurvives) throws IOException {
+    merchant.store.declareSynchronousReplication(true);
+    try (Link worker = new Link(merchant, dataSource(DurableDatabase.RUNTIME), "worker")) {
+      worker.cut();
+      merchant.enqueue("ran");
+      cutReplication(); // the standby is now a backup
+      worker.restore();
+      awaitIdle(primary);
+      worker.cut();
+      primary.crash();
+      if (isSnapshot) {
+        standby.crash();
+        Files.delete(standby.dataDirectory().resolve("standby.signal"));
+        standby.start();
+      } else {
+        standby.promote();
+      }
+      try (PostgresCluster leader = standby.startStandby(Map.of())) {
+        sql(standby, "CREATE TABLE replicated ()");
+        awaitTrue(leader, "SELECT to_regclass('replicated') IS NOT NULL");
+        standby.crash();
+        leader.promote();
+        sources.forEach(source -> source.setPortNumbers(new int[] {leader.port(), leader.port()}));
+        if (workerSurvives) {
+          worker.restore();
+          awaitTrue(leader, "SELECT count(*) > 0 FROM durable.testimony WHERE NOT confirms");
+        }
+        Worker restarted = merchant.worker().start();
+        try (restarted) {
+          awaitTrue(leader, "SELECT count(*) > 0 FROM durable.failover");
+          sql(leader, "UPDATE durable.server SET review_at = NULL");
+          awaitIdle(leader);
+        }
+
+        assertThat(merchant.charges("ran")).containsOnly(1);
+        assertFailover(isSnapshot ? Kind.PROMOTION : Kind.RECOVERY, false);
+        assertThat(latest().acknowledgedAt()).isEmpty();
+      }
+    }
+  }
+
+  @Test
+  void cleanSwitchover_needsNoLookupAndNoOperator() {
+    switchOverWithDueJobs(100);
   }
 
   @Test
@@ -184,72 +254,5 @@ class StandbyFailoverTest {
 
     assertThat(merchant.charges("ran")).containsOnly(1);
     assertFailover(Kind.COPY, false);
-  }
-
-  private Merchant deploy() {
-    sql(primary, DurableDatabase.script("create-example-roles.sql"));
-    sql(primary, "ALTER ROLE " + DurableDatabase.OWNER + " LOGIN");
-    WorkStore.of(dataSource(DurableDatabase.OWNER)).roles(DurableDatabase.ROLES).deploy();
-    return new Merchant(
-        dataSource(DurableDatabase.OWNER),
-        dataSource(DurableDatabase.RUNTIME),
-        dataSource(DurableDatabase.DISPATCHER),
-        dataSource(DurableDatabase.OPERATOR));
-  }
-
-  private DataSource dataSource(String role) {
-    var source = new PGSimpleDataSource();
-    source.setUrl(
-        "jdbc:postgresql://127.0.0.1:%d,127.0.0.1:%d/postgres?targetServerType=primary&hostRecheckSeconds=0"
-            .formatted(primary.port(), standby.port()));
-    source.setUser(role);
-    return source;
-  }
-
-  /** Lets the standby catch up, and then disconnects it. */
-  private void cutReplication() {
-    awaitTrue(
-        standby,
-        "SELECT pg_last_wal_replay_lsn() >= '%s'"
-            .formatted(sql(primary, "SELECT pg_current_wal_flush_lsn()")));
-    set(standby, "primary_conninfo = ''");
-    awaitTrue(standby, "SELECT count(*) = 0 FROM pg_stat_wal_receiver");
-  }
-
-  private void assertFailover(Kind kind, boolean lossless) {
-    assertThat(merchant.operator.failovers().list())
-        .extracting(FailoverView::kind, FailoverView::lossless)
-        .containsExactly(tuple(kind, lossless));
-  }
-
-  /**
-   * Makes reconciliation due immediately. Then waits until every unfinished job either needs an
-   * operator or is at least a day from being due.
-   */
-  private static void awaitIdle(PostgresCluster server) {
-    sql(server, Merchant.RECONCILE_NOW);
-    awaitTrue(
-        server,
-        "SELECT count(*) = 0 FROM durable.dispatch WHERE reason = 'reconciliation_required'"
-            + " OR state <> 'suspended' AND due_at < now() + interval '1 day'");
-  }
-
-  private static void awaitProblem(Worker worker, Problem problem) {
-    await()
-        .atMost(Merchant.TIMEOUT)
-        .untilAsserted(() -> assertThat(worker.health().problem()).contains(problem));
-  }
-
-  private static void awaitTrue(PostgresCluster server, String query) {
-    await(query).atMost(Merchant.TIMEOUT).until(() -> sql(server, query).equals("t"));
-  }
-
-  private static void set(PostgresCluster server, String setting) {
-    sql(server, "ALTER SYSTEM SET " + setting);
-    server.run("pg_ctl", "reload");
-  }
-
-  private static String sql(PostgresCluster server, String sql) {
-    return server.run("psql", "-XAtc", sql);
   }
 }

@@ -156,7 +156,7 @@ class RowLevelSecurityTest {
                 """))
         .isEqualTo(
             "attempt_rollup backlog_sample callback contract durable_schema_history epoch failover"
-                + " provider provider_contract sentinel server store worker");
+                + " provider provider_contract sentinel server store testimony witness worker");
   }
 
   /**

@@ -47,7 +47,7 @@ public final class DispatchPoller {
   private static final Script POLL =
       Script.of(StoreSql.READ, PollSql.ENTER, PollSql.POLL, PollSql.POSTPONED, PollSql.DEFERRED);
   private static final Script OVERDUE =
-      Script.of(PollSql.ENTER, PollSql.OVERDUE, PollSql.ANY_SCHEDULE);
+      Script.of(PollSql.ENTER, PollSql.OVERDUE, ReviewSql.STATUS, PollSql.ANY_SCHEDULE);
 
   private static final String READ_ONLY_SQLSTATE = "25006";
 
@@ -63,6 +63,8 @@ public final class DispatchPoller {
   /** The position from which the next poll continues the scan. */
   private Partition cursor = END;
 
+  private final ReviewBacklog backlog;
+  private boolean awaitsWitnesses;
   private volatile boolean hasSchedules;
 
   /**
@@ -74,6 +76,7 @@ public final class DispatchPoller {
   public DispatchPoller(
       StoreIdentity store, ContractTable contracts, Predicate<ContractRow> isSupported) {
     this.store = store;
+    this.backlog = new ReviewBacklog(store);
     this.contracts = contracts;
     this.isSupported = isSupported;
   }
@@ -191,7 +194,19 @@ public final class DispatchPoller {
       JobKey key = JobKey.of(row.get(DISPATCH_QUEUE.SCOPE_KEY), row.get(DISPATCH_QUEUE.WORK_ID));
       (row.get(PollSql.IS_FACT) ? facts : jobs).add(key);
     }
+    Row status = results.of(ReviewSql.STATUS).single();
+    awaitsWitnesses = status.get(ReviewSql.AWAITS_WITNESSES);
+    if (awaitsWitnesses) {
+      jobs.clear();
+    } else if (status.get(ReviewSql.HAS_JOBS)) {
+      jobs.addAll(backlog.next(dispatcher, limit - jobs.size()));
+    }
     return new Overdue(List.copyOf(jobs), facts);
+  }
+
+  /** Whether the last call of {@link #overdue} withheld the jobs until the witnesses confirm. */
+  public boolean awaitsWitnesses() {
+    return awaitsWitnesses;
   }
 
   /** Whether the store had a schedule at the last call of {@link #overdue}. Thread-safe. */

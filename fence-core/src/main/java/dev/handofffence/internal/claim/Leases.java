@@ -95,6 +95,7 @@ public final class Leases {
   private final UUID owner;
   private final Function<String, WorkContract<?, ?>> declared;
   private final ServerMonitor server = new ServerMonitor();
+  private final Witness witness;
   private final ContractTable contracts = new ContractTable();
 
   /** Caches the ID (name) of each scope by its scope key. The mapping never changes. */
@@ -109,6 +110,7 @@ public final class Leases {
     this.declared = declared;
     this.store = store;
     this.owner = owner;
+    this.witness = new Witness(store, owner, server);
   }
 
   /**
@@ -150,6 +152,7 @@ public final class Leases {
             .set(ClaimSql.LIMIT, limit);
     Script script = uncached.length == 0 ? CLAIM : CLAIM_WITH_SCOPE_IDS;
     Results results = new RoundTrip().add(script, binds).executePrepared(runtime);
+    witness.remember(results);
     server.observe(runtime, results);
     if (uncached.length > 0) {
       cacheScopeIds(results.of(ClaimSql.SCOPE_IDS), scopes);
@@ -191,6 +194,10 @@ public final class Leases {
 
   public ServerMonitor server() {
     return server;
+  }
+
+  public Witness witness() {
+    return witness;
   }
 
   public ContractTable contracts() {

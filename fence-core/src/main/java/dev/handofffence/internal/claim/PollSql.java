@@ -115,8 +115,8 @@ final class PollSql {
 
   /**
    * Returns the jobs with an expired lease, the ready jobs whose deadline or idempotency window has
-   * passed, the jobs that have not been reviewed since a failover, and the unmatched facts that are
-   * due.
+   * passed, the leased jobs that have not been reviewed since a failover, and the unmatched facts
+   * that are due.
    */
   static final Statement OVERDUE = overdue();
 
@@ -211,7 +211,6 @@ final class PollSql {
    */
   private static Statement overdue() {
     Condition isUnreviewed = JOB.FAILOVER_NO.lt(ServerSql.FAILOVER_NO);
-    Condition isSuspendedOrBlocked = JOB.STATE.eq(inline(DispatchState.suspended)).or(JOB.BLOCKED);
     var fact = DUE_UNMATCHED_OUTCOME;
     // Each ORDER BY makes the planner use the index that is meant for the condition.
     return Statement.ofRows(
@@ -220,12 +219,6 @@ final class PollSql {
                 jobs(DispatchState.ready, JOB.EXPIRES_AT.le(NOW))
                     .orderBy(JOB.EXPIRES_AT)
                     .limit(LIMIT))
-            .unionAll(
-                jobs(DispatchState.ready, isUnreviewed.andNot(JOB.BLOCKED))
-                    .orderBy(JOB.FAILOVER_NO)
-                    .limit(LIMIT))
-            .unionAll(
-                jobs(isSuspendedOrBlocked.and(isUnreviewed)).orderBy(JOB.FAILOVER_NO).limit(LIMIT))
             .unionAll(
                 select(fact.SCOPE_KEY, fact.ID, inline(true))
                     .from(fact)
@@ -237,13 +230,10 @@ final class PollSql {
 
   private static SelectConditionStep<Record3<Long, UUID, Boolean>> jobs(
       DispatchState state, Condition condition) {
-    return jobs(JOB.STATE.eq(inline(state)).and(condition));
-  }
-
-  private static SelectConditionStep<Record3<Long, UUID, Boolean>> jobs(Condition condition) {
     return select(JOB.SCOPE_KEY, JOB.WORK_ID, inline(false).as(IS_FACT))
         .from(JOB)
-        .where(JOB.EPOCH_NO.eq(StoreSql.epochNo()))
+        .where(JOB.STATE.eq(inline(state)))
+        .and(JOB.EPOCH_NO.eq(StoreSql.epochNo()))
         .and(condition);
   }
 

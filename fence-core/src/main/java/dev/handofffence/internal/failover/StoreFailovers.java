@@ -1,9 +1,12 @@
 package dev.handofffence.internal.failover;
 
 import static dev.handofffence.generated.Tables.FAILOVER;
+import static dev.handofffence.generated.Tables.TESTIMONY;
 import static dev.handofffence.generated.Tables.UNFINISHED_WORK;
 import static dev.handofffence.internal.query.OperatorSql.ROW_COUNT;
 
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
 import dev.handofffence.WorkState;
 import dev.handofffence.internal.command.Command;
 import dev.handofffence.internal.command.CommandSql;
@@ -31,7 +34,6 @@ import dev.handofffence.operator.FailoverView;
 import dev.handofffence.operator.ScopeView;
 import dev.handofffence.operator.WorkFilter;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -45,19 +47,21 @@ import java.util.stream.Stream;
 public record StoreFailovers(OperatorContext context) implements FailoverAdmin {
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
-  private record Snapshot(
-      int id,
-      Instant detectedAt,
-      FailoverView.Kind kind,
-      boolean lossless,
-      Optional<Instant> acknowledgedAt,
-      Optional<String> actor,
-      Optional<String> reason)
-      implements FailoverView {}
-
   @Override
   public List<FailoverView> list() {
-    return context.queryStore(FailoverSql.LIST).map(StoreFailovers::view);
+    List<Row> failovers = context.queryStore(FailoverSql.LIST);
+    if (failovers.isEmpty()) {
+      return List.of();
+    }
+    Map<Integer, List<Row>> witnesses =
+        context.queryStore(FailoverSql.WITNESSES).stream()
+            .collect(Collectors.groupingBy(row -> row.get(TESTIMONY.FAILOVER_ID)));
+    return failovers.stream()
+        .<FailoverView>map(
+            row ->
+                StoredFailover.of(
+                    row, witnesses.getOrDefault(row.get(FAILOVER.FAILOVER_ID), List.of())))
+        .toList();
   }
 
   @Override
@@ -86,7 +90,13 @@ public record StoreFailovers(OperatorContext context) implements FailoverAdmin {
   public long confirmNoDataLoss(int id, AuditInfo audit) {
     Binds binds = bindExisting(id, audit);
     if (!context.dryRun()) {
-      execute(FailoverSql.CONFIRM_NO_DATA_LOSS, binds);
+      execute(FailoverSql.CONFIRM_NO_DATA_LOSS, binds); // has no effect if a witness contradicts
+    }
+    if (list().stream()
+        .filter(failover -> failover.id() == id && !failover.lossless())
+        .flatMap(failover -> failover.witnesses().stream())
+        .anyMatch(witness -> witness.answer() == FailoverView.Answer.CONTRADICTS)) {
+      throw new FenceException(Problem.COMMITS_LOST);
     }
     Change.Audit history = Command.of(context, "no_data_loss", audit).forHistory();
     long cleared = 0;
@@ -167,16 +177,5 @@ public record StoreFailovers(OperatorContext context) implements FailoverAdmin {
     Script begin = Script.of(CommandSql.REQUIRE_DURABLE_COMMIT);
     return LockTimeouts.translate(
         () -> context.update("A failover command", begin, command, binds));
-  }
-
-  private static FailoverView view(Row row) {
-    return new Snapshot(
-        row.get(FAILOVER.FAILOVER_ID),
-        row.get(FAILOVER.DETECTED_AT),
-        Enums.of(FailoverView.Kind.class, row.get(FAILOVER.KIND)),
-        row.get(FAILOVER.LOSSLESS),
-        Optional.ofNullable(row.get(FAILOVER.ACKNOWLEDGED_AT)),
-        Optional.ofNullable(row.get(FAILOVER.ACTOR)),
-        Optional.ofNullable(row.get(FAILOVER.REASON)));
   }
 }

@@ -2,6 +2,7 @@ package dev.handofffence.internal.lifecycle;
 
 import static dev.handofffence.operator.SuspendReason.AWAITING_OUTCOME;
 
+import dev.handofffence.WorkState;
 import java.time.Instant;
 import java.util.Locale;
 import java.util.Objects;
@@ -63,6 +64,17 @@ final class History {
           row.generation, "complete", row.label(), reporter, "reported by the provider");
     } else if (endCode != null && row.reason != null && row.reason != AWAITING_OUTCOME) {
       change.addEvent(row.generation, "suspended", endCode, null, row.label());
+    } else if (cause instanceof Cause.Review
+        && !old.is(WorkState.LEASED)
+        && old.failoverId != null
+        && change
+            .job
+            .timeline()
+            .lossy()
+            .map(Timeline.Failover::id)
+            .noneMatch(old.failoverId::equals)) {
+      String reason = "failover " + old.failoverId + " lost no send";
+      change.addEvent(row.generation, "sends_intact", row.label(), "workers", reason);
     }
   }
 }

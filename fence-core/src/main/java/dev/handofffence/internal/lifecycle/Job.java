@@ -160,7 +160,7 @@ public final class Job {
     all.addAll(facts.outcomes());
     all.addAll(added);
     List<Fact> supported = new ArrayList<>(all);
-    supported.removeIf(fact -> !timeline().supports(fact));
+    supported.removeIf(fact -> !timeline().supports(fact, permits));
     Ledger ledger = new Ledger(permits, supported, enqueued());
     if (row.effect != Effect.YES || ledger.effect() == Effect.YES) {
       return ledger;

@@ -223,7 +223,7 @@ final class JobDecoder {
         row.get(FAILOVER.FAILOVER_ID),
         row.get(FAILOVER.LOST_AFTER),
         row.get(FAILOVER.DETECTED_AT),
-        row.get(FAILOVER.CLAIMS_PAUSED),
+        row.get(FAILOVER.SENDS_INTACT),
         row.get(FAILOVER.LOSSLESS),
         row.get(FAILOVER.ACKNOWLEDGED_AT));
   }

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * failovers that the job has not been reviewed for. Until then, its row is as the failover left it.
  */
 final class Losses {
-  private static final Duration MIN_REPLAY_PERIOD = Duration.ofHours(1);
+  private static final Duration MEXPECTS_REVIEWS = Duration.ofHours(1);
   private static final Duration MAX_KEYED_REPLAY_PERIOD = Duration.ofHours(12);
 
   private final Job job;
@@ -56,10 +56,10 @@ final class Losses {
   }
 
   void addFailovers() {
-    for (Failover failover : job.timeline().lossy().toList()) {
+    for (Failover failover : job.timeline().failovers()) {
       if (failover.id() > Math.abs(row.failoverNo)) {
         addIfItCouldHaveRun(failover);
-      } else if (row.failoverNo < 0) {
+      } else if (row.failoverNo < 0 && !failover.sendsIntact()) {
         addIfItMayRepeatALostJob(failover);
       }
     }
@@ -94,14 +94,16 @@ final class Losses {
   /** Applies to a job that existed before the failover. */
   private void addIfItCouldHaveRun(Failover failover) {
     boolean couldHaveRun;
-    if (hasSucceeded() || row.reason == SuspendReason.SCOPE_DISABLED) {
+    if (failover.lossless() || hasSucceeded() || row.reason == SuspendReason.SCOPE_DISABLED) {
       couldHaveRun = false;
+    } else if (failover.sendsIntact()) {
+      couldHaveRun = row.is(WorkState.LEASED); // its handoff record may be missing
     } else if (job.isFinished() || row.is(WorkState.LEASED)) {
       couldHaveRun = true; // a finished job may have been retried
     } else {
       // A lost command or webhook can have ended the wait that follows an attempt.
       boolean wasDue = !latest(row.dueAt, row.notBefore).isAfter(failover.detectedAt());
-      couldHaveRun = !failover.claimsPaused() && (wasDue || row.generation > 0);
+      couldHaveRun = wasDue || row.generation > 0;
     }
     if (couldHaveRun) {
       add(
@@ -150,7 +152,7 @@ final class Losses {
   }
 
   private Instant endOfReplayPeriod(Failover failover) {
-    Instant minimum = failover.detectedAt().plus(MIN_REPLAY_PERIOD);
+    Instant minimum = failover.detectedAt().plus(MEXPECTS_REVIEWS);
     Instant maximum = minimum;
     if (declared.safety() == ProviderSafety.RECONCILE_BEFORE_RETRY) {
       maximum = Instant.MAX;

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param epochNo the active epoch
  * @param rotatedAt when the epoch was last rotated; null if it never was
- * @param failoverNo the latest failover after which jobs must be reviewed; 0 if there is none
+ * @param failoverNo the latest failover; 0 if there is none
  * @param failovers every failover, oldest first
  */
 record Timeline(
@@ -21,23 +21,35 @@ record Timeline(
    * A recorded failover or restore.
    *
    * @param lostAfter the start of the loss interval, which ends at {@code detectedAt}
-   * @param claimsPaused whether it happened while claims were paused for a switchover
+   * @param sendsIntact whether it is known to have lost no claim
+   * @param lossless whether it is known to have lost no commit
    */
   record Failover(
       int id,
       Instant lostAfter,
       Instant detectedAt,
-      boolean claimsPaused,
+      boolean sendsIntact,
       boolean lossless,
       @Nullable Instant acknowledgedAt) {}
 
+  /** Returns the failovers that may have lost whole attempts. */
   Stream<Failover> lossy() {
-    return failovers.stream().filter(failover -> !failover.lossless());
+    return failovers.stream().filter(failover -> !failover.sendsIntact());
   }
 
-  /** Whether a fact still counts. A loss does not once its failover is known to be lossless. */
-  boolean supports(Fact fact) {
-    return failovers.stream().noneMatch(each -> each.id() == fact.failover() && each.lossless());
+  /**
+   * Whether a fact still counts. A loss does not once its failover is known to have lost no send,
+   * except that it stands for the handoff record of an attempt that has yet to end.
+   */
+  boolean supports(Fact fact, List<Permit> permits) {
+    return failovers.stream()
+        .filter(each -> each.id() == fact.failover() && each.sendsIntact())
+        .allMatch(each -> !each.lossless() && followsRunningAttempt(fact, permits));
+  }
+
+  private static boolean followsRunningAttempt(Fact loss, List<Permit> permits) {
+    return permits.stream()
+        .anyMatch(permit -> permit.report() == null && permit.generation() < loss.generation());
   }
 
   /** Returns when the failover or rotation that caused a loss was recorded. */
@@ -59,7 +71,7 @@ record Timeline(
                     id,
                     each.lostAfter(),
                     each.detectedAt(),
-                    each.claimsPaused(),
+                    lossless,
                     lossless,
                     lossless ? each.acknowledgedAt() : null));
     return new Timeline(epochNo, rotatedAt, failoverNo, changed);

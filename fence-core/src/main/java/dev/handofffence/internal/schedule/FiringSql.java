@@ -146,7 +146,7 @@ final class FiringSql {
                   JooqCompat.exists(
                       selectOne()
                           .from(FAILOVER)
-                          .where(FAILOVER.LOSSLESS.isFalse())
+                          .where(FAILOVER.SENDS_INTACT.isFalse())
                           .and(FAILOVER.DETECTED_AT.ge(EARLIEST_TIME))
                           .unionAll(
                               selectOne()

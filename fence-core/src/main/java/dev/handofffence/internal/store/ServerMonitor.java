@@ -29,7 +29,8 @@ public final class ServerMonitor {
   private final Map<Long, Long> newestTimelines = new ConcurrentHashMap<>();
 
   private final AtomicReference<@Nullable Integer> unacknowledged = new AtomicReference<>();
-  private volatile boolean inReplayPeriod;
+  private volatile boolean expectsReviews;
+  private volatile @Nullable Long lastTimeline;
 
   /**
    * Evaluates the result of {@link ServerSql#READ}.
@@ -51,7 +52,8 @@ public final class ServerMonitor {
                 .formatted(timeline, newest));
       }
     }
-    inReplayPeriod = server.get(ServerSql.IN_REPLAY_PERIOD);
+    lastTimeline = timeline;
+    expectsReviews = server.get(ServerSql.EXPECTS_REVIEWS);
     Integer failover = server.get(ServerSql.UNACKNOWLEDGED);
     Integer previous = unacknowledged.getAndSet(failover);
     if (failover != null && !failover.equals(previous)) {
@@ -60,9 +62,14 @@ public final class ServerMonitor {
     }
   }
 
-  /** Whether a failover is recent or unacknowledged, so that new jobs wait for a review. */
-  public boolean isInReplayPeriod() {
-    return inReplayPeriod;
+  /** Returns a timeline whose predecessors the worker already refuses; null if it is hidden. */
+  public @Nullable Long timeline() {
+    return lastTimeline;
+  }
+
+  /** Whether a failover is recent or unacknowledged, so that jobs may wait for a review. */
+  public boolean expectsReviews() {
+    return expectsReviews;
   }
 
   /** Returns the ID of the latest failover that no operator has acknowledged. */

@@ -138,9 +138,9 @@ final class SingleRun {
           // A failover is normally detected by a claim or a heartbeat. This run has claimed
           // nothing and sends no heartbeats, so it checks the server explicitly.
           ServerMonitor server = shared.context.leases().server();
-          boolean wasInReplayPeriod = server.isInReplayPeriod();
+          boolean expectedReviews = server.expectsReviews();
           engine.connections().main().execute(c -> WorkerSql.checkServer(c, server));
-          if (!wasInReplayPeriod && claimer.expectReviews()) {
+          if (!expectedReviews && claimer.expectReviews()) {
             continue;
           }
         }

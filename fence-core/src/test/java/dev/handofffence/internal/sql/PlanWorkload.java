@@ -98,8 +98,8 @@ final class PlanWorkload {
     // With an earlier failover, a few jobs can wait for a review while the others do not.
     database.execute(
         """
-        INSERT INTO durable.failover (failover_id, lost_after, detected_at, kind, lossless, acknowledged_at)
-            VALUES (1, 'epoch', 'epoch', 'promotion', true, 'epoch') ON CONFLICT DO NOTHING;
+        INSERT INTO durable.failover (failover_id, lost_after, detected_at, kind, sends_intact, lossless, confirmed_at, acknowledged_at)
+            VALUES (1, 'epoch', 'epoch', 'promotion', true, true, 'epoch', 'epoch') ON CONFLICT DO NOTHING;
         UPDATE durable.server SET failover_no = 1
         """);
   }

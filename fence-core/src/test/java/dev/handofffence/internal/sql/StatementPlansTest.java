@@ -63,6 +63,7 @@ class StatementPlansTest {
   /** The statements that the workload does not execute, each with the reason. */
   private static final Map<String, String> NOT_EXECUTED =
       Map.ofEntries(
+          entry("WitnessSql.UNRECEIVED", "follows a claim that failed, and reads only leased jobs"),
           entry("CitusSql.CONFIGURE", "creates triggers during deployment, and only on Citus"));
 
   @AutoClose private final DurableDatabase database = DurableDatabase.create();

@@ -21,6 +21,7 @@ import picocli.CommandLine.Parameters;
     synopsisSubcommandLabel = "COMMAND",
     subcommands = {
       FailoverCommands.ListFailovers.class,
+      FailoverCommands.Show.class,
       FailoverCommands.Acknowledge.class,
       FailoverCommands.NoDataLoss.class,
       FailoverCommands.Prepare.class,
@@ -35,7 +36,15 @@ final class FailoverCommands {
     public Integer call() {
       Rows rows =
           Rows.of(
-              "id", "detected", "kind", "lossless", "ambiguous", "acknowledged", "actor", "reason");
+              "id",
+              "detected",
+              "kind",
+              "sendsIntact",
+              "lossless",
+              "ambiguous",
+              "acknowledged",
+              "actor",
+              "reason");
 
       operator().failovers().pending().ifPresent(this::warnAboutUnrecordedFailover);
       Map<Integer, Long> ambiguous = operator().failovers().ambiguousJobs();
@@ -44,6 +53,7 @@ final class FailoverCommands {
             failover.id(),
             failover.detectedAt(),
             failover.kind(),
+            failover.sendsIntact(),
             failover.lossless(),
             ambiguous.getOrDefault(failover.id(), 0L),
             failover.acknowledgedAt().orElse(null),
@@ -59,6 +69,40 @@ final class FailoverCommands {
       err()
           .println(
               "It will be listed once a worker starts, a job is enqueued, or an operator pauses or changes jobs.");
+    }
+  }
+
+  @Command(
+      name = "show",
+      description =
+          "Lists the workers' answers to a failover, and explains the evidence of lost commits.")
+  static final class Show extends StoreCommand {
+
+    @Parameters(
+        paramLabel = "ID",
+        arity = "0..1",
+        description = "The ID shown by fence failover list. Default: the latest failover.")
+    private @Nullable Integer id;
+
+    @Override
+    public Integer call() {
+      FailoverView failover =
+          operator().failovers().list().stream()
+              .filter(each -> id == null || each.id() == id)
+              .findFirst()
+              .orElseThrow(() -> usageError("No such failover. Run fence failover list."));
+      Rows rows = Rows.of("worker", "name", "seen", "answer");
+      for (FailoverView.Witness witness : failover.witnesses()) {
+        rows.add(
+            witness.workerId(),
+            witness.name(),
+            witness.lastSeenAt().orElse(null),
+            witness.answer());
+      }
+      rows.print(out(), asJson);
+      err().println("Failover " + failover.id() + " (" + failover.kind() + "):");
+      failover.evidence().forEach(sentence -> err().println(Rows.escape(sentence)));
+      return ExitCode.OK;
     }
   }
 

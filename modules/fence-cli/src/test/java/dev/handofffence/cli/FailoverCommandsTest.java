@@ -28,6 +28,20 @@ class FailoverCommandsTest {
   }
 
   @Test
+  void show_listsTheWitnessesAndExplainsTheEvidence() {
+    initAndRestore();
+    assertThat(shell.fence("failover", "show").exit()).isEqualTo(ExitCode.USAGE);
+    shell.sql(
+        "INSERT INTO durable.witness VALUES (gen_random_uuid(), 7, now(), now(), 0, 'billing-1')");
+    enqueue("order-1");
+
+    assertThat(run("show")).contains("billing-1", "NONE");
+    assertThat(shell.fence("failover", "show", "1").err())
+        .contains("Sends may have been lost", "0 of 1", "No answer: billing-1", "restore");
+    assertThat(shell.fence("failover", "show", "2").exit()).isEqualTo(ExitCode.USAGE);
+  }
+
+  @Test
   void list_reportsAnUnrecordedRestoreWithoutRecordingIt() {
     initAndRestore();
 

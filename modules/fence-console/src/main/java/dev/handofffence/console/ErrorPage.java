@@ -29,7 +29,7 @@ final class ErrorPage {
   static int status(Problem problem) {
     return switch (problem) {
       case INVALID_REQUEST -> 400;
-      case IDEMPOTENCY_CONFLICT, REVISION_CONFLICT, COMMAND_IN_PROGRESS -> 409;
+      case IDEMPOTENCY_CONFLICT, REVISION_CONFLICT, COMMAND_IN_PROGRESS, COMMITS_LOST -> 409;
       case WORK_NOT_FOUND, SCHEDULE_NOT_FOUND, SCOPE_NOT_FOUND -> 404;
       default -> 503;
     };

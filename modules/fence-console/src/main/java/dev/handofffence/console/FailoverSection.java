@@ -48,7 +48,7 @@ final class FailoverSection {
     return List.of(
         Labels.capitalized(failover.kind()) + " #" + failover.id(),
         Labels.timestamp(failover.detectedAt()),
-        failover.lossless() ? "None" : "Possible",
+        dataLoss(failover),
         Labels.count(ambiguousJobs),
         failover.acknowledgedAt().isEmpty()
             ? Labels.status(WorkStatus.NEEDS_ATTENTION)
@@ -56,11 +56,22 @@ final class FailoverSection {
                 + failover.reason().orElse(""));
   }
 
+  private static String dataLoss(FailoverView failover) {
+    if (failover.lossless()) {
+      return "None";
+    }
+    boolean isCertain =
+        failover.witnesses().stream()
+            .anyMatch(each -> each.answer() == FailoverView.Answer.CONTRADICTS);
+    return (isCertain ? "Certain" : "Possible") + (failover.sendsIntact() ? ", but no send" : "");
+  }
+
   private Html form(FailoverView failover) {
     Html fields =
         Html.of(
             """
     <input type="hidden" name="failover" value="{}">
+    <ul>{}</ul>
     <fieldset><legend>Could the database have lost commits?</legend>
     <label class="choice"><input type="radio" name="loss" value="possible" required>
     <strong>Possibly</strong><span>The outcomes of the affected jobs stay ambiguous.</span></label>
@@ -68,7 +79,10 @@ final class FailoverSection {
     <strong>Nothing was lost</strong><span>The affected jobs continue. If commits were lost, they can repeat their effects.</span></label>
     </fieldset>
     """,
-            failover.id());
+            failover.id(),
+            failover.evidence().stream()
+                .map(sentence -> Html.of("<li>{}</li>", sentence))
+                .toList());
     return Layout.section(
         "Review failover #" + failover.id(),
         context.form(

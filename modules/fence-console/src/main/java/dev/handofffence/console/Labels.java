@@ -212,6 +212,7 @@ final class Labels {
       case "reconciler_failed" -> "Reconciler failed";
       case "retry_call" -> "Failing call retried";
       case "failover" -> "Affected by a database failover";
+      case "sends_intact" -> "The failover lost no send";
       case "no_data_loss" -> "The failover lost no data";
       default -> event;
     };

@@ -182,7 +182,7 @@ final class StoreReader {
                 new Fact.HandoffRecord(time(row, "recorded_at"), row.getInt("lease_generation"))));
     forEachRow(RECOVERIES, row -> add(row, recovered(row)));
     forEachRow(
-        "SELECT * FROM durable.failover WHERE NOT lossless",
+        "SELECT * FROM durable.failover WHERE NOT sends_intact",
         row -> facts.accept(null, new Fact.Failover(time(row, "detected_at"))));
     forEachRow(PAUSES, row -> add(row, new Fact.Paused(time(row, "paused_at"))));
     forEachRow(USAGE, row -> add(row, usage(row)));

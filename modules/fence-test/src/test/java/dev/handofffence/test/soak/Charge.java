@@ -177,6 +177,12 @@ abstract class Charge implements WorkExecutor<String, String> {
   public Evidence<String> reconcile(Work<String, String> work, CancellationToken cancellation) {
     Evidence<String> evidence =
         shop.order(work.payload()).lookUp(work.providerKey(), work.reference());
+    boolean isAbsent =
+        !evidence.isApplied() && !evidence.isUnknown() && evidence.rejectionCode().isEmpty();
+    if (isAbsent && shop.order(work.payload()).hasSearchOnly) {
+      shop.count("lookups that answered \"not found\"", 1);
+      evidence = Evidence.notFound();
+    }
     shop.log(work.key() + " is reconciled by " + work.reference().orElse("key") + ": " + evidence);
     return evidence;
   }

@@ -3,11 +3,14 @@ package dev.handofffence.test.soak;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.handofffence.Effect;
 import dev.handofffence.testing.PostgresCluster;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import org.jooq.DSLContext;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
@@ -87,6 +90,24 @@ final class Database implements AutoCloseable {
     executeGenerated(GENERATE_TRUNCATE);
   }
 
+  /** Opens a connection to the current primary, outside the pool. */
+  Connection connect() throws SQLException {
+    return dataSource.getConnection();
+  }
+
+  /** Has the effect of a day without {@code runOnce}, in which no job becomes due. */
+  void forgetRunOnce() {
+    sql(primary).execute("DELETE FROM durable.witness");
+  }
+
+  /** Skips the five seconds that pass before the witnesses' answers are counted. */
+  void skipDelayOfConclusion() {
+    sql(primary)
+        .execute(
+            "UPDATE durable.failover SET detected_at = least(detected_at, now() - interval '5 seconds')"
+                + " WHERE failover_id = (SELECT failover_no FROM durable.server)");
+  }
+
   void awaitHeartbeat() {
     await(
         primary,
@@ -154,10 +175,14 @@ final class Database implements AutoCloseable {
   }
 
   private static void await(PostgresCluster server, String condition) {
+    await(condition, () -> sql(server).fetchSingle("SELECT " + condition).get(0, boolean.class));
+  }
+
+  static void await(String description, BooleanSupplier condition) {
     long start = System.nanoTime();
-    while (!sql(server).fetchSingle("SELECT " + condition).get(0, boolean.class)) {
+    while (!condition.getAsBoolean()) {
       if (System.nanoTime() - start > Simulation.TIMEOUT.toNanos()) {
-        throw new IllegalStateException("Timed out waiting for " + condition);
+        throw new IllegalStateException("Timed out waiting for " + description);
       }
       LockSupport.parkNanos(Duration.ofMillis(50).toNanos());
     }

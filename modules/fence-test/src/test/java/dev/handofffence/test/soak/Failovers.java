@@ -32,23 +32,26 @@ record Failovers(Shop shop) {
   private static final Duration OLD_KEY_AGE = Duration.ofHours(11);
 
   /** The state of an order at the time when replication stopped. */
-  private record OrderSnapshot(boolean wasFinished, boolean successReported, boolean canceled) {}
+  record OrderSnapshot(boolean wasFinished, boolean successReported, boolean canceled) {
+    static final OrderSnapshot NEW = new OrderSnapshot(false, false, false);
+  }
 
   /**
-   * Promotes a synchronous standby, and checks that the library acknowledges the failover itself,
-   * so that no operator has to review it.
+   * Promotes a synchronous standby. The declaration alone proves nothing, and {@code runOnce} is no
+   * witness, so the operator has to confirm that no data was lost.
    */
   void synchronous(Runnable traffic) {
     WorkStore store = WorkStore.of(shop.database.pool);
     shop.database.startStandby(true);
     store.declareSynchronousReplication(true);
     traffic.run();
+    new Oracle(shop).check();
     failOver("synchronous", Duration.ZERO);
     shop.runWorker();
-    if (latestFailover().acknowledgedAt().isEmpty()) {
-      throw new AssertionError(
-          Oracle.VIOLATION + "a synchronous failover was not acknowledged automatically");
+    if (latestFailover().acknowledgedAt().isPresent()) {
+      throw new AssertionError(Oracle.VIOLATION + "a failover was acknowledged without evidence");
     }
+    shop.operator.failovers().confirmNoDataLoss(latestFailover().id(), Operator.AUDIT);
     store.declareSynchronousReplication(false);
   }
 
@@ -59,8 +62,8 @@ record Failovers(Shop shop) {
   void lossless(Runnable traffic) {
     shop.database.startStandby(false);
     shop.database.stopReplication();
+    new Oracle(shop).check();
     failOver("lossless", Duration.ZERO);
-    shop.orders.forEach(order -> order.survivedAsynchronousFailover = true);
     shop.runWorker();
     traffic.run();
     shop.log("the operator confirms that no data was lost");
@@ -72,31 +75,13 @@ record Failovers(Shop shop) {
    * commits. The lost jobs are then enqueued again, and a worker runs after the given downtime.
    */
   void lossy(Duration downtime, Runnable traffic) {
-    new Oracle(shop).check();
+    Map<Order, OrderSnapshot> replicated = snapshot();
     shop.database.startStandby(false);
-    shop.database.stopReplication();
-    shop.log("replication stops");
-    shop.isReplicationStopped = true;
+    stopReplication();
     Duration replicationStoppedAt = shop.now;
-    Map<Order, OrderSnapshot> replicated = new HashMap<>();
-    for (Order order : shop.orders) {
-      replicated.put(
-          order, new OrderSnapshot(order.wasFinished, order.successReported, order.canceled));
-    }
     traffic.run();
-    failOver("lossy", shop.now.minus(replicationStoppedAt));
-    shop.isReplicationStopped = false;
-    for (Order order : shop.orders) {
-      order.survivedAsynchronousFailover = true;
-      OrderSnapshot snapshot =
-          replicated.getOrDefault(order, new OrderSnapshot(false, false, false));
-      order.wasFinished = snapshot.wasFinished;
-      order.successReported = snapshot.successReported;
-      order.canceled = snapshot.canceled;
-      if (!replicated.containsKey(order)) {
-        repeatEnqueue(order);
-      }
-    }
+    new Oracle(shop).check();
+    promote("lossy", shop.now.minus(replicationStoppedAt), replicated);
     shop.advanceTime(downtime);
     shop.runWorker();
     new Oracle(shop).check();
@@ -104,6 +89,37 @@ record Failovers(Shop shop) {
       throw new AssertionError(Oracle.VIOLATION + "a lossy failover was not reported");
     }
     shop.operator.failovers().acknowledge(latestFailover().id(), Operator.AUDIT);
+  }
+
+  Map<Order, OrderSnapshot> snapshot() {
+    new Oracle(shop).check();
+    Map<Order, OrderSnapshot> snapshot = new HashMap<>();
+    for (Order order : shop.orders) {
+      snapshot.put(
+          order, new OrderSnapshot(order.wasFinished, order.successReported, order.canceled));
+    }
+    return snapshot;
+  }
+
+  void stopReplication() {
+    shop.database.stopReplication();
+    shop.log("replication stops");
+    shop.isReplicationStopped = true;
+  }
+
+  /** Promotes the standby that has the given orders, and enqueues the others again. */
+  void promote(String kind, Duration lag, Map<Order, OrderSnapshot> replicated) {
+    failOver(kind, lag);
+    shop.isReplicationStopped = false;
+    for (Order order : shop.orders) {
+      OrderSnapshot snapshot = replicated.getOrDefault(order, OrderSnapshot.NEW);
+      order.wasFinished = snapshot.wasFinished;
+      order.successReported = snapshot.successReported;
+      order.canceled = snapshot.canceled;
+      if (!replicated.containsKey(order)) {
+        repeatEnqueue(order);
+      }
+    }
   }
 
   private void repeatEnqueue(Order order) {
@@ -136,17 +152,15 @@ record Failovers(Shop shop) {
   }
 
   private void failOver(String kind, Duration lag) {
-    new Oracle(shop).check();
-    shop.log(kind + " failover");
+    shop.log("failover, " + kind);
     shop.count("failovers, " + kind, 1);
     shop.database.failOver(lag);
-    if (!kind.equals("synchronous")) {
-      // For keyed jobs, the replay period lasts at most 12 hours.
-      shop.replayPeriodEnd = shop.now.plusHours(12);
-    }
+    shop.orders.forEach(order -> order.survivedFailover = true);
+    // For keyed jobs, the replay period lasts at most 12 hours.
+    shop.replayPeriodEnd = shop.now.plusHours(12);
   }
 
-  private FailoverView latestFailover() {
+  FailoverView latestFailover() {
     return shop.operator.failovers().list().stream()
         .findFirst()
         .orElseThrow(() -> new AssertionError(Oracle.VIOLATION + "a failover was not detected"));

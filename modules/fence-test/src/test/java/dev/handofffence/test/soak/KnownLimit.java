@@ -16,5 +16,10 @@ enum KnownLimit {
    * The library has no record of the first charge, and assumes that at least half of the window
    * remains. It may therefore repeat the request after the provider has forgotten the provider key.
    */
-  OLD_KEY_WITHOUT_RECONCILER
+  OLD_KEY_WITHOUT_RECONCILER,
+  /**
+   * A worker started, charged the customer and died within the interval that a failover lost. The
+   * other workers lost nothing and confirmed, so the job ran as if for the first time.
+   */
+  UNKNOWN_WORKER
 }

@@ -7,8 +7,9 @@ import org.junit.jupiter.api.Timeout;
 
 /**
  * A long-running randomized test that charges orders and compares the store with the provider's
- * ledger. It injects failovers, expired idempotency keys, late outcomes, declines, foreign and
- * reordered webhooks, changing declarations, cancellations and random operator commands.
+ * ledger. It injects failovers, workers that die and restart, expired idempotency keys, late
+ * outcomes, declines, foreign and reordered webhooks, changing declarations, cancellations and
+ * random operator commands.
  *
  * <p>Run it with {@code mvn -Psoak -pl modules/fence-test -am -Dtest=LedgerSoak -Dsoak.minutes=15}.
  * Each iteration ({@link Round}) prints its random seed. To repeat a round's random choices, pass

@@ -98,11 +98,13 @@ record Oracle(Shop shop) {
   }
 
   /**
-   * Returns whether the library may have been misled into reporting no effect: by an operator, or
-   * by the provider's rejection of a repeated job ({@link KnownLimit#OLD_KEY_WITHOUT_RECONCILER}).
+   * Returns whether the library may have been misled into reporting no effect: by an operator, by
+   * witnesses that missed a worker ({@link KnownLimit#UNKNOWN_WORKER}), or by the provider's
+   * rejection of a repeated job ({@link KnownLimit#OLD_KEY_WITHOUT_RECONCILER}).
    */
   private static boolean mayHideCharge(Order order) {
     return order.wronglyResolved
+        || order.limits.contains(KnownLimit.UNKNOWN_WORKER)
         || (order.limits.contains(KnownLimit.OLD_KEY_WITHOUT_RECONCILER)
             && order.account.operations().stream().anyMatch(operation -> !operation.isLive()));
   }
@@ -124,7 +126,7 @@ record Oracle(Shop shop) {
             || !needsHandoff
             || order.handoffs > 0
             || order.paidElsewhere
-            || order.survivedAsynchronousFailover
+            || order.survivedFailover
             || order.enqueuedInReplayPeriod,
         order,
         "ambiguous although nothing was handed off");
@@ -217,6 +219,7 @@ record Oracle(Shop shop) {
           .details(job)
           .history()
           .forEach(entry -> message.add(entry.event() + " " + entry.code().orElse("")));
+      shop.operator.errors(job).forEach(error -> message.add(error.message()));
     }
     throw new AssertionError(message.toString());
   }

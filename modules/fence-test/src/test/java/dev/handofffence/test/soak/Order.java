@@ -67,6 +67,9 @@ final class Order {
   /** Whether attempts and lookups report the references of successes and rejections. */
   final boolean namesOperations;
 
+  /** Whether the reconciler answers "not found", instead of vouching that nothing can arrive. */
+  final boolean hasSearchOnly;
+
   /**
    * The responses to the next provider calls. Once this queue is empty, no more faults are injected
    * into the calls.
@@ -122,7 +125,7 @@ final class Order {
   /** Whether an operator has wrongly declared that the charge was rejected. */
   boolean wronglyResolved;
 
-  boolean survivedAsynchronousFailover;
+  boolean survivedFailover;
   boolean enqueuedInReplayPeriod;
 
   // What the oracle has seen
@@ -139,6 +142,7 @@ final class Order {
     this.account = new Account(id);
     this.random = new Random(seed);
     this.namesOperations = random.nextBoolean();
+    this.hasSearchOnly = random.nextInt(4) > 0;
   }
 
   WorkContract<String, String> contract() {

@@ -60,6 +60,9 @@ final class Round {
                 this::lostCommits,
                 this::lostEnqueues,
                 this::outage));
+    for (Witnesses.Sender sender : Witnesses.Sender.values()) {
+      scenarios.add(() -> witnesses(sender));
+    }
     Collections.shuffle(scenarios, shop.random);
     for (Runnable scenario : scenarios) {
       traffic();
@@ -241,6 +244,13 @@ final class Round {
           }
           traffic();
         });
+  }
+
+  private void witnesses(Witnesses.Sender sender) {
+    // The background workers must find nothing to do before replication stops.
+    runDueJobs();
+    runDueJobs();
+    new Witnesses(shop, failovers).failOver(sender);
   }
 
   /** Runs the given events while a worker has the given number of blocked attempts. */

@@ -141,7 +141,11 @@ final class Shop {
    * that blocking callback to simulate an unresponsive worker.
    */
   Worker.Builder worker(Optional<Runnable> pause) {
-    Worker.Builder worker = Worker.builder(queue);
+    return worker(queue, pause);
+  }
+
+  Worker.Builder worker(WorkQueue source, Optional<Runnable> pause) {
+    Worker.Builder worker = Worker.builder(source);
     for (Deployment deployment : deployments) {
       deployment.hasCallback |=
           deployment

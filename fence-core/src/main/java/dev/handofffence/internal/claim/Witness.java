@@ -1,0 +1,202 @@
+package dev.handofffence.internal.claim;
+
+import static dev.handofffence.generated.Tables.DISPATCH;
+import static dev.handofffence.generated.Tables.SERVER;
+
+import dev.handofffence.internal.lifecycle.Cause;
+import dev.handofffence.internal.lifecycle.Change;
+import dev.handofffence.internal.lifecycle.Declaration;
+import dev.handofffence.internal.lifecycle.Exit;
+import dev.handofffence.internal.lifecycle.Job;
+import dev.handofffence.internal.lifecycle.JobKey;
+import dev.handofffence.internal.lifecycle.Jobs;
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Results;
+import dev.handofffence.internal.sql.RoundTrip;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.Rows;
+import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.store.ServerMonitor;
+import dev.handofffence.internal.store.ServerSql;
+import dev.handofffence.internal.store.StoreIdentity;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+
+/**
+ * What a worker remembers of its own commits, so that it can tell the next primary whether they
+ * have survived (protocol section 4). A standby receives commits in order, so the last claim and
+ * the last marker, which is a counter in the worker's row, stand for all earlier commits.
+ *
+ * <p>Thread-safe, except that only one thread may store markers.
+ */
+public final class Witness {
+
+  /** The time between markers while a failover waits for the answers. */
+  private static final Duration SOON = Duration.ofSeconds(1);
+
+  /** How long a worker remains a witness after it has missed four markers. */
+  private static final Duration LAPSE = Duration.ofMinutes(1);
+
+  private static final Script ENTER = Script.of(PreambleSql.ENTER);
+
+  private record LastClaim(long scopeKey, UUID workId, int generation) {}
+
+  private final StoreIdentity store;
+  private final UUID owner;
+  private final ServerMonitor server;
+
+  /** The claims since the last marker, by timeline. A claim says nothing about other timelines. */
+  private final Map<Long, LastClaim> claims = new ConcurrentHashMap<>();
+
+  private final AtomicReference<Instant> receivedUntil = new AtomicReference<>(Instant.EPOCH);
+  private volatile long nextRunOnceAt = System.nanoTime();
+  private volatile long acknowledgedMarker;
+  private long sentMarker;
+
+  Witness(StoreIdentity store, UUID owner, ServerMonitor server) {
+    this.store = store;
+    this.owner = owner;
+    this.server = server;
+  }
+
+  /**
+   * Remembers the response to a claim. This must precede {@link ServerMonitor#observe}: a claim of
+   * a former primary is then either refused, or known to the worker's answer.
+   */
+  void remember(Results results) {
+    Rows leases = results.of(ClaimSql.CLAIM);
+    if (!leases.isEmpty()) {
+      Row any = leases.get(0);
+      Long timeline = results.of(ServerSql.READ).single().get(SERVER.TIMELINE);
+      claims.put(
+          Objects.requireNonNullElse(timeline, 0L),
+          new LastClaim(
+              any.get(DISPATCH.SCOPE_KEY),
+              any.get(DISPATCH.WORK_ID),
+              any.get(DISPATCH.LEASE_GENERATION)));
+      for (Row lease : leases) {
+        receivedUntil.accumulateAndGet(
+            lease.get(DISPATCH.LEASED_AT), (one, other) -> one.isAfter(other) ? one : other);
+      }
+    }
+  }
+
+  /** Whether a marker has been stored. A background worker claims nothing before. */
+  public boolean isRegistered() {
+    return acknowledgedMarker > 0;
+  }
+
+  /**
+   * Stores the next marker durably, and answers the failovers since the last one.
+   *
+   * @param interval the usual time between markers
+   * @return the time until the next marker
+   */
+  public Duration mark(Connection runtime, String name, Duration interval) throws SQLException {
+    Binds binds = binds().setNullable(WitnessSql.TIMELINE, server.timeline()); // before the claims
+    Map<Long, LastClaim> covered = new HashMap<>(claims);
+    List<LastClaim> last = List.copyOf(covered.values());
+    binds
+        .set(WitnessSql.NAME, name)
+        .set(
+            WitnessSql.LAPSE_MICROS,
+            TimeUnit.MICROSECONDS.convert(interval.multipliedBy(4).plus(LAPSE)))
+        .set(WitnessSql.LAST_MARKER, acknowledgedMarker)
+        .set(WitnessSql.NEXT_MARKER, ++sentMarker)
+        .set(WitnessSql.SCOPE_KEYS, last.stream().mapToLong(LastClaim::scopeKey).toArray())
+        .set(WitnessSql.WORK_IDS, last.stream().map(LastClaim::workId).toArray(UUID[]::new))
+        .set(
+            WitnessSql.GENERATIONS,
+            last.stream().map(LastClaim::generation).toArray(Integer[]::new));
+    Results results = RoundTrip.execute(runtime, WitnessSql.MARK, binds);
+    server.observe(runtime, results);
+    Boolean followsFailover =
+        results
+            .of(WitnessSql.TESTIFY)
+            .optional()
+            .map(row -> row.get(WitnessSql.FOLLOWS_FAILOVER))
+            .orElse(null);
+    if (followsFailover != null) {
+      acknowledgedMarker = sentMarker;
+      covered.forEach(claims::remove);
+    }
+    return Boolean.FALSE.equals(followsFailover) || interval.compareTo(SOON) < 0 ? interval : SOON;
+  }
+
+  /** Removes a worker that has stopped claiming from the witnesses of later failovers. */
+  public Results leave(Connection runtime) throws SQLException {
+    return RoundTrip.execute(runtime, WitnessSql.LEAVE, binds());
+  }
+
+  /** Tells the store once an hour that there are workers without markers. */
+  public boolean registerRunOnce(Connection runtime) throws SQLException {
+    boolean isDue = nextRunOnceAt - System.nanoTime() <= 0;
+    if (isDue) {
+      RoundTrip.execute(runtime, WitnessSql.REGISTER_RUN_ONCE, binds());
+      nextRunOnceAt = System.nanoTime() + TimeUnit.HOURS.toNanos(1);
+    }
+    return isDue;
+  }
+
+  /**
+   * Releases the leases of a claim whose response was lost in a failover. Only this worker knows
+   * that they have sent nothing: once they expire, their handoff records may just be missing. The
+   * worker must not have another claim in progress.
+   *
+   * @param partitions the partitions of the claim that failed
+   */
+  public List<Change> releaseUnreceived(Connection runtime, List<PartitionCursor> partitions)
+      throws SQLException {
+    Binds binds =
+        binds(partitions.stream().mapToLong(each -> each.partition().scopeKey()).toArray())
+            .set(WitnessSql.RECEIVED_UNTIL, Objects.requireNonNull(receivedUntil.get()));
+    Rows leases =
+        RoundTrip.execute(runtime, ENTER.then(Script.of(WitnessSql.UNRECEIVED)), binds)
+            .of(WitnessSql.UNRECEIVED);
+    if (leases.isEmpty()) {
+      return List.of();
+    }
+    List<JobKey> keys =
+        leases.map(row -> JobKey.of(row.get(DISPATCH.SCOPE_KEY), row.get(DISPATCH.WORK_ID)));
+    Map<UUID, Job> jobs =
+        Jobs.found(Jobs.read(new RoundTrip().add(ENTER, binds), keys).send(runtime, null));
+    List<Change> changes = new ArrayList<>();
+    for (Row lease : leases) {
+      Job job = jobs.get(lease.get(DISPATCH.WORK_ID));
+      if (job != null) {
+        changes.add(Jobs.change(job, release(job, lease), null));
+      }
+    }
+    RoundTrip write = Jobs.writeIfUnchanged(new RoundTrip().add(ENTER, binds), store, changes);
+    return Jobs.written(write.send(runtime, null), changes);
+  }
+
+  private Cause.Ended release(Job job, Row lease) {
+    return new Cause.Ended(
+        job.id(),
+        lease.get(DISPATCH.LEASE_GENERATION),
+        owner,
+        /* isOfActiveEpoch= */ true,
+        Declaration.of(job.policy().safety(), job.policy().window(), lease.get(DISPATCH.LEASED_AT)),
+        Exit.CLAIM_RELEASED,
+        "claim_not_received",
+        null,
+        null,
+        null);
+  }
+
+  private Binds binds(long... scopeKeys) {
+    return PreambleSql.binds(store, scopeKeys).set(ClaimSql.OWNER, owner);
+  }
+}

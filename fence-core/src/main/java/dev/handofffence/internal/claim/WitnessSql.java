@@ -1,0 +1,94 @@
+package dev.handofffence.internal.claim;
+
+import static dev.handofffence.generated.Tables.DISPATCH;
+import static dev.handofffence.generated.Tables.FAILOVER;
+import static dev.handofffence.generated.Tables.WITNESS;
+import static org.jooq.impl.DSL.deleteFrom;
+import static org.jooq.impl.DSL.field;
+import static org.jooq.impl.DSL.inline;
+import static org.jooq.impl.DSL.max;
+import static org.jooq.impl.DSL.param;
+import static org.jooq.impl.DSL.select;
+
+import dev.handofffence.generated.Routines;
+import dev.handofffence.generated.enums.DispatchState;
+import dev.handofffence.generated.routines.RegisterRunOnce;
+import dev.handofffence.internal.sql.FunctionCall;
+import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.sql.SessionSettings;
+import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.sql.Times;
+import dev.handofffence.internal.store.ServerSql;
+import dev.handofffence.internal.store.StoreSql;
+import java.time.Instant;
+import java.util.UUID;
+import org.jooq.Field;
+import org.jooq.Param;
+import org.jooq.impl.SQLDataType;
+
+/** The statements of a {@link Witness}. Each follows a preamble, which records a failover first. */
+final class WitnessSql {
+
+  static final Param<String> NAME = param("display_name", SQLDataType.CLOB);
+  static final Param<Long> LAPSE_MICROS = param("lapse_micros", SQLDataType.BIGINT);
+  static final Param<Long> TIMELINE = param("timeline", SQLDataType.BIGINT);
+  static final Param<Long> LAST_MARKER = param("last_marker", SQLDataType.BIGINT);
+  static final Param<Long> NEXT_MARKER = param("next_marker", SQLDataType.BIGINT);
+  static final Param<Long[]> SCOPE_KEYS = param("scope_keys", SQLDataType.BIGINT.array());
+  static final Param<UUID[]> WORK_IDS = param("work_ids", SQLDataType.UUID.array());
+  static final Param<Integer[]> GENERATIONS = param("generations", SQLDataType.INTEGER.array());
+
+  /** The time of the last claim that the worker has received. */
+  static final Param<Instant> RECEIVED_UNTIL = param("received_until", SQLDataType.INSTANT);
+
+  /** Whether a failover has just happened; null if no marker was stored. */
+  static final Field<Boolean> FOLLOWS_FAILOVER =
+      Routines.testify(
+              ClaimSql.OWNER,
+              NAME,
+              Times.ofMicros(LAPSE_MICROS),
+              TIMELINE,
+              LAST_MARKER,
+              NEXT_MARKER,
+              SCOPE_KEYS,
+              WORK_IDS,
+              GENERATIONS)
+          .as("follows_failover");
+
+  static final Statement TESTIFY =
+      Statement.ofRows(select(FOLLOWS_FAILOVER).where(StoreSql.IS_USABLE_BY_KEY));
+
+  static final Script MARK = Script.of(PreambleSql.ENTER, TESTIFY, ServerSql.READ);
+
+  /** Needs no flush: if it is lost, the worker merely fails to confirm. */
+  static final Script LEAVE =
+      Script.of(
+          PreambleSql.ENTER_WITHOUT_FLUSH,
+          Statement.of(deleteFrom(WITNESS).where(WITNESS.WORKER_ID.eq(ClaimSql.OWNER))));
+
+  /** Needs no flush, because it precedes the claims in the WAL. */
+  static final Script REGISTER_RUN_ONCE =
+      Script.of(
+          PreambleSql.ENTER_WITHOUT_FLUSH,
+          Statement.of(
+              select(new FunctionCall(new RegisterRunOnce()).build())
+                  .where(StoreSql.IS_USABLE_BY_KEY)));
+
+  /** The worker's leases that it has not heard of, if a failover is less than an hour old. */
+  static final Statement UNRECEIVED =
+      Statement.ofRows(
+          select(
+                  DISPATCH.SCOPE_KEY,
+                  DISPATCH.WORK_ID,
+                  DISPATCH.LEASE_GENERATION,
+                  DISPATCH.LEASED_AT)
+              .from(DISPATCH)
+              .where(DISPATCH.STATE.eq(inline(DispatchState.leased)))
+              .and(DISPATCH.LEASE_OWNER.eq(ClaimSql.OWNER))
+              .and(DISPATCH.LEASED_AT.gt(RECEIVED_UNTIL))
+              .and(
+                  field(select(max(FAILOVER.DETECTED_AT)).from(FAILOVER))
+                      .gt(Times.plusSeconds(SessionSettings.clock(), inline(-3_600)))));
+
+  private WitnessSql() {}
+}

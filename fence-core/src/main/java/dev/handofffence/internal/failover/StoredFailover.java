@@ -1,0 +1,121 @@
+package dev.handofffence.internal.failover;
+
+import static dev.handofffence.generated.Tables.FAILOVER;
+import static dev.handofffence.generated.Tables.TESTIMONY;
+
+import dev.handofffence.internal.sql.Enums;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.operator.FailoverView;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/** The implementation of {@link FailoverView}. */
+record StoredFailover(
+    int id,
+    Instant detectedAt,
+    Kind kind,
+    boolean sendsIntact,
+    boolean lossless,
+    List<Witness> witnesses,
+    boolean claimsPaused,
+    boolean synchronous,
+    Optional<String> walPosition,
+    Optional<Instant> acknowledgedAt,
+    Optional<String> actor,
+    Optional<String> reason)
+    implements FailoverView {
+
+  private static final int MAX_NAMES = 5;
+
+  /** Converts a row of {@code failover} and its rows of {@code testimony}. */
+  static StoredFailover of(Row row, List<Row> testimonies) {
+    return new StoredFailover(
+        row.get(FAILOVER.FAILOVER_ID),
+        row.get(FAILOVER.DETECTED_AT),
+        Enums.of(Kind.class, row.get(FAILOVER.KIND)),
+        row.get(FAILOVER.SENDS_INTACT),
+        row.get(FAILOVER.LOSSLESS),
+        testimonies.stream().map(StoredFailover::witness).toList(),
+        row.get(FAILOVER.CLAIMS_PAUSED),
+        row.get(FAILOVER.SYNCHRONOUS),
+        Optional.ofNullable(row.get(FAILOVER.WAL_POSITION)),
+        Optional.ofNullable(row.get(FAILOVER.ACKNOWLEDGED_AT)),
+        Optional.ofNullable(row.get(FAILOVER.ACTOR)),
+        Optional.ofNullable(row.get(FAILOVER.REASON)));
+  }
+
+  private static Witness witness(Row row) {
+    return new Witness(
+        row.get(TESTIMONY.WORKER_ID),
+        row.get(TESTIMONY.DISPLAY_NAME),
+        Optional.ofNullable(row.get(TESTIMONY.MARKED_AT)),
+        Optional.ofNullable(row.get(TESTIMONY.CONFIRMS))
+            .map(confirms -> confirms ? Answer.CONFIRMS : Answer.CONTRADICTS)
+            .orElse(Answer.NONE));
+  }
+
+  @Override
+  public List<String> evidence() {
+    List<String> sentences = new ArrayList<>();
+    sentences.add(
+        sendsIntact
+            ? "No send was lost, so jobs that never ran continue."
+            : "Sends may have been lost, so jobs that could have run are ambiguous.");
+    if (claimsPaused) {
+      sentences.add("Claims were paused for a switchover.");
+    }
+    sentences.add(answers());
+    if (lossless) {
+      sentences.add("No commit was lost: " + reason.orElse(""));
+    } else if (!with(Answer.CONTRADICTS).isEmpty()) {
+      sentences.add(
+          "Commits were lost. Repeat the enqueues and cancellations that are missing, and acknowledge the failover.");
+    } else if (kind == Kind.PROMOTION) {
+      sentences.add(
+          synchronous
+              ? "Synchronous replication is declared, but that counts only if every worker confirms."
+              : "Synchronous replication is not declared, so enqueues and cancellations may be missing.");
+      sentences.add(howToCheckAPromotion());
+    } else {
+      sentences.add(
+          "Workers cannot vouch for a restore. Nothing was lost only if the former server had stopped"
+              + " accepting writes before its data or WAL was copied.");
+    }
+    return List.copyOf(sentences);
+  }
+
+  private String answers() {
+    if (witnesses.isEmpty()) {
+      return "No worker was registered, so none can confirm.";
+    }
+    return "Workers that confirm that their commits survived: %d of %d."
+            .formatted(with(Answer.CONFIRMS).size(), witnesses.size())
+        + names(" Missing a commit: ", with(Answer.CONTRADICTS))
+        + names(" No answer: ", with(Answer.NONE));
+  }
+
+  private String howToCheckAPromotion() {
+    String end = walPosition.orElse("the last position in the new timeline's history file");
+    return ("Nothing was lost if pg_controldata on the former primary shows the state \"shut down\" and a latest"
+            + " checkpoint location before %s, or if pg_waldump finds no commit from there on in its WAL.")
+        .formatted(end);
+  }
+
+  private List<Witness> with(Answer answer) {
+    return witnesses.stream().filter(witness -> witness.answer() == answer).toList();
+  }
+
+  private static String names(String label, List<Witness> workers) {
+    String rest =
+        workers.size() > MAX_NAMES ? " and " + (workers.size() - MAX_NAMES) + " more" : "";
+    return workers.isEmpty()
+        ? ""
+        : workers.stream()
+            .limit(MAX_NAMES)
+            .map(Witness::name)
+            .collect(Collectors.joining(", ", label, rest + "."));
+  }
+}

@@ -1,0 +1,339 @@
+package dev.handofffence.failover;
+
+import static dev.handofffence.ProviderSafety.MANUAL_RESOLUTION;
+import static dev.handofffence.WorkState.CANCELED;
+import static dev.handofffence.WorkState.SUCCEEDED;
+import static dev.handofffence.WorkState.SUSPENDED;
+import static dev.handofffence.failover.Merchant.AUDIT;
+import static dev.handofffence.operator.FailoverView.Answer.CONFIRMS;
+import static dev.handofffence.operator.FailoverView.Answer.CONTRADICTS;
+import static dev.handofffence.operator.FailoverView.Answer.NONE;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.handofffence.Effect;
+import dev.handofffence.WorkState;
+import dev.handofffence.fixture.DurableDatabase;
+import dev.handofffence.fixture.Waits;
+import dev.handofffence.operator.FailoverAdmin;
+import dev.handofffence.operator.FailoverView;
+import dev.handofffence.operator.FailoverView.Answer;
+import dev.handofffence.operator.FailoverView.Kind;
+import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkView;
+import dev.handofffence.testing.WireFault;
+import dev.handofffence.testing.WirePoint;
+import dev.handofffence.testing.WireProxy;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Tests the workers' answers to a simulated promotion. {@link StandbyFailoverTest} uses real ones.
+ *
+ * <p>{@link Merchant} enqueues four jobs per order. Their states and charges are listed in this
+ * sequence: IDEMPOTENT, PROVIDER_KEYED, RECONCILE_BEFORE_RETRY, MANUAL_RESOLUTION.
+ */
+@Tag("slow")
+class WitnessTest {
+
+  @AutoClose private final DurableDatabase database = DurableDatabase.create();
+
+  private final Merchant merchant =
+      new Merchant(
+          database.owner(),
+          database.pool(DurableDatabase.RUNTIME),
+          database.pool(DurableDatabase.DISPATCHER),
+          database.pool(DurableDatabase.OPERATOR));
+  private final FailoverAdmin failovers = merchant.operator.failovers();
+  private final List<Link> workers = new ArrayList<>();
+
+  @AfterEach
+  void stopWorkers() {
+    workers.forEach(Link::close);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void confirmation_letsJobsContinue_butOnlyTheDeclarationSilencesTheAlert(boolean declared) {
+    merchant.store.declareSynchronousReplication(declared);
+    start("stopped").close();
+    start("lapsed").kill();
+    database.execute("UPDATE durable.witness SET lapses_at = marked_at");
+    Link worker = start("alive");
+    worker.cut();
+    List.of("due", "canceled before", "canceled after").forEach(merchant::enqueue);
+    merchant.cancel("canceled before");
+    promote();
+    merchant.cancel("canceled after");
+    merchant.enqueue("new");
+    worker.restore();
+
+    awaitStates("due", SUCCEEDED, SUCCEEDED, SUCCEEDED, SUCCEEDED);
+    awaitStates("new", SUCCEEDED, SUCCEEDED, SUCCEEDED, SUCCEEDED);
+    awaitStates("canceled after", CANCELED, CANCELED, CANCELED, CANCELED);
+
+    assertThat(merchant.lookups).hasValue(0);
+    assertThat(merchant.operator.list(WorkFilter.all().withEffect(Effect.UNKNOWN), 10)).isEmpty();
+    assertThat(latest().witnesses()).map(FailoverView.Witness::name).containsExactly("alive");
+    assertThat(latest().sendsIntact()).isTrue();
+    assertThat(latest().lossless()).isEqualTo(declared);
+    assertThat(latest().acknowledgedAt().isPresent()).isEqualTo(declared);
+  }
+
+  @Test
+  void silentWitness_keepsJobsAmbiguousUntilItAnswers() {
+    merchant.store.declareSynchronousReplication(true);
+    Link late = start("late");
+    Link prompt = start("prompt");
+    workers.forEach(Link::cut);
+    merchant.enqueue("order");
+    promote();
+    prompt.restore();
+    start("restarted");
+    awaitAnswers(NONE, CONFIRMS);
+    endTheWait();
+
+    awaitStates("order", SUCCEEDED, SUCCEEDED, SUSPENDED, SUSPENDED);
+    assertThat(latest().sendsIntact()).isFalse();
+    assertThat(latest().acknowledgedAt()).isEmpty();
+    assertThat(String.join(" ", latest().evidence()))
+        .contains("1 of 2", "No answer: late", "pg_controldata");
+
+    late.restore();
+    awaitStates("order", SUCCEEDED, SUCCEEDED, SUCCEEDED, SUCCEEDED);
+    assertThat(merchant.charges("order")).containsOnly(1);
+    assertThat(latest().lossless()).isTrue();
+    WorkView manual =
+        merchant.operator.list(WorkFilter.all().withContract("MANUAL_RESOLUTION"), 1).get(0);
+    assertThat(merchant.operator.details(manual).history())
+        .map(entry -> entry.event())
+        .containsSubsequence("failover", "sends_intact", "claimed");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "UPDATE durable.witness SET marker = marker - 1000",
+        "DELETE FROM durable.witness",
+        ""
+      })
+  void lostMarkerOrClaim_contradictsTheDeclarationAndTheOperator(String loss) {
+    merchant.store.declareSynchronousReplication(true);
+    Link worker = start("worker");
+    if (loss.isEmpty()) {
+      runAndLoseTheAttempt(worker);
+    } else {
+      worker.cut();
+      enqueueManual();
+      database.execute(loss);
+    }
+    promote();
+    worker.restore();
+    awaitAnswers(CONTRADICTS);
+
+    awaitManual(SUSPENDED);
+    assertThat(latest().kind()).isEqualTo(Kind.PROMOTION);
+    assertThat(String.join(" ", latest().evidence()))
+        .contains("Commits were lost", "commit: worker");
+    assertThatThrownBy(() -> merchant.operator.dryRun().failovers().confirmNoDataLoss(1, AUDIT))
+        .hasMessageStartingWith("DUR165");
+    assertThatThrownBy(() -> failovers.confirmNoDataLoss(1, AUDIT))
+        .hasMessageStartingWith("DUR165");
+    assertThat(latest().sendsIntact()).isFalse();
+  }
+
+  @Test
+  void lateContradiction_isAFailoverOfItsOwn() {
+    merchant.store.declareSynchronousReplication(true);
+    Link unknown = start("unknown");
+    Link known = start("known");
+    workers.forEach(Link::cut);
+    database.execute("DELETE FROM durable.witness WHERE display_name = 'unknown'");
+    promote();
+    known.restore();
+    await().atMost(Merchant.TIMEOUT).until(() -> latest().lossless());
+    known.close();
+    enqueueManual();
+
+    unknown.restore();
+    await().atMost(Merchant.TIMEOUT).until(() -> latest().kind() == Kind.LOST_COMMIT);
+
+    assertThat(latest().acknowledgedAt()).isEmpty();
+    awaitManual(SUSPENDED);
+  }
+
+  @Test
+  void restoreThatKeepsTheTimeline_isFoundByASurvivingWorker() {
+    Link worker = start("worker");
+    worker.cut();
+    database.execute("UPDATE durable.witness SET marker = marker - 1000");
+    worker.restore();
+
+    await().atMost(Merchant.TIMEOUT).until(() -> !failovers.list().isEmpty());
+
+    assertThat(failovers.list()).map(FailoverView::kind).containsExactly(Kind.LOST_COMMIT);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void restoreOrUseOfRunOnce_cannotBeConfirmed(boolean isRestore) {
+    merchant.store.declareSynchronousReplication(true);
+    if (!isRestore) {
+      merchant.run();
+    }
+    Link worker = start("worker");
+    worker.cut();
+    enqueueManual();
+    failOver(/* wasStandby= */ !isRestore);
+    worker.restore();
+
+    awaitAnswers(isRestore ? new Answer[] {CONFIRMS} : new Answer[] {NONE, CONFIRMS});
+    awaitManual(SUSPENDED);
+    assertThat(latest().sendsIntact()).isFalse();
+  }
+
+  /** The witness's answer covers its claims, but not the handoffs that followed the last one. */
+  @Test
+  void lostHandoffOfADeadWorker_staysAmbiguous() {
+    Link worker = start("worker");
+    CompletableFuture<Void> charged = new CompletableFuture<>();
+    CompletableFuture<Void> response = new CompletableFuture<>();
+    merchant.afterCharge =
+        () -> {
+          charged.complete(null);
+          response.join();
+        };
+    try {
+      enqueueManual();
+      charged.join();
+      worker.cut();
+      database.executeWithoutTriggers("DELETE FROM durable.handoff");
+      promote();
+      worker.restore();
+      await().atMost(Merchant.TIMEOUT).until(() -> latest().sendsIntact());
+      worker.cut();
+      start("successor");
+      database.execute("UPDATE durable.dispatch SET lease_expires_at = now()");
+
+      awaitManual(SUSPENDED);
+    } finally {
+      worker.restore();
+      response.complete(null);
+    }
+    awaitManual(SUCCEEDED);
+    assertThat(merchant.totalCharges(MANUAL_RESOLUTION)).isOne();
+  }
+
+  @Test
+  void claimWhoseResponseIsLostInTheFailover_isReleased() {
+    try (WireProxy proxy = database.proxy();
+        Link worker = start("worker", database.through(proxy, DurableDatabase.RUNTIME));
+        WireFault claim = proxy.hold(WirePoint.after(sql -> sql.contains("has_unmatched")))) {
+      enqueueManual();
+      claim.awaitReached();
+      Waits.until(database, "SELECT state = 'leased' FROM durable.dispatch");
+      worker.cut();
+      claim.cut();
+      promote();
+      worker.restore();
+
+      awaitManual(SUCCEEDED);
+    }
+    assertThat(merchant.totalCharges(MANUAL_RESOLUTION)).isOne();
+  }
+
+  /** Lets the worker charge, and removes the attempt. The worker's markers remain. */
+  private void runAndLoseTheAttempt(Link worker) {
+    enqueueManual();
+    awaitManual(SUCCEEDED);
+    worker.cut();
+    database.executeWithoutTriggers(
+        """
+        DELETE FROM durable.handoff;
+        DELETE FROM durable.permit;
+        INSERT INTO durable.dispatch (due_at, scope_key, contract_key, epoch_no, work_id)
+        SELECT now(), scope_key, contract_key, 1, work_id FROM durable.work
+        """);
+  }
+
+  private Link start(String name) {
+    return start(name, database.runtime());
+  }
+
+  private Link start(String name, DataSource runtime) {
+    Link worker = new Link(merchant, runtime, name);
+    workers.add(worker);
+    return worker;
+  }
+
+  private void enqueueManual() {
+    merchant.queue.enqueueAndCommit(
+        Merchant.contract(MANUAL_RESOLUTION).request("order", "10 EUR"));
+  }
+
+  private void promote() {
+    failOver(/* wasStandby= */ true);
+  }
+
+  /**
+   * Records a failover, and skips the delay before a conclusion. Reviews wait for the witnesses.
+   */
+  private void failOver(boolean wasStandby) {
+    database.execute(
+        """
+        CREATE OR REPLACE FUNCTION durable.was_live_standby() RETURNS boolean RETURN %s;
+        UPDATE durable.server SET timeline = 0;
+        SELECT durable.check_server();
+        UPDATE durable.dispatch SET due_at = due_at - interval '5 seconds';
+        UPDATE durable.failover SET detected_at = detected_at - interval '5 seconds';
+        UPDATE durable.server SET review_at = review_at + interval '1 hour'
+        """
+            .formatted(wasStandby));
+  }
+
+  private void endTheWait() {
+    database.execute("UPDATE durable.server SET review_at = now()");
+  }
+
+  private FailoverView latest() {
+    return failovers.list().get(0);
+  }
+
+  private void awaitAnswers(Answer... answers) {
+    await()
+        .atMost(Merchant.TIMEOUT)
+        .untilAsserted(
+            () ->
+                assertThat(latest().witnesses())
+                    .map(FailoverView.Witness::answer)
+                    .containsExactly(answers));
+  }
+
+  private void awaitManual(WorkState state) {
+    await()
+        .atMost(Merchant.TIMEOUT)
+        .until(
+            () ->
+                merchant
+                    .queue
+                    .find(Merchant.contract(MANUAL_RESOLUTION), "order")
+                    .orElseThrow()
+                    .state(),
+            state::equals);
+  }
+
+  private void awaitStates(String order, WorkState... states) {
+    await()
+        .atMost(Merchant.TIMEOUT)
+        .untilAsserted(() -> assertThat(merchant.states(order)).containsExactly(states));
+  }
+}

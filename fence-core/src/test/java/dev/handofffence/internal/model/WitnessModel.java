@@ -1,0 +1,394 @@
+package dev.handofffence.internal.model;
+
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+
+/**
+ * A model of workers as witnesses (protocol section 4) that uses none of the library's code. It has
+ * one job whose provider has no keys, two workers, one commit of the application, and one failover.
+ *
+ * <p>The standby may be any earlier state of the primary, even if synchronous replication is
+ * declared. A worker that dies takes no further step. The former primary keeps serving the workers
+ * after the failover.
+ */
+@SuppressWarnings("EnumOrdinal") // the ordinals only identify a state during one search
+final class WitnessModel {
+
+  /** The rules whose necessity the test shows by leaving out one at a time. */
+  enum Requirement {
+    LAST_CLAIM_HAS_SURVIVED,
+    LAST_MARKER_HAS_SURVIVED,
+    EVERY_WITNESS_CONFIRMS,
+    THERE_IS_A_WITNESS,
+    ONLY_A_PROMOTION_IS_CONFIRMED,
+    ANY_WORKER_CAN_CONTRADICT,
+    LATE_CONTRADICTION_COUNTS,
+    FORMER_PRIMARY_IS_REFUSED_AFTER_THE_ANSWER,
+    HANDOFF_RECORD_MAY_BE_MISSING,
+    ONLY_UNRECEIVED_CLAIMS_ARE_RELEASED,
+    PAUSE_DOES_NOT_SILENCE_THE_ALERT,
+    ONLY_THE_DECLARATION_SILENCES_THE_ALERT
+  }
+
+  private enum Job {
+    READY,
+    LEASED,
+    HANDED_OFF,
+    SUCCEEDED
+  }
+
+  private enum Phase {
+    IDLE,
+    CLAIM_COMMITTED,
+    CLAIM_RECEIVED,
+    HANDED_OFF,
+    DONE
+  }
+
+  /** A server's data. The masks have one bit per worker. */
+  private static final class Database {
+    Job job = Job.READY;
+    int owner;
+    int permits;
+    int witnesses;
+    boolean hasCommand;
+    boolean isPaused;
+
+    Database copy() {
+      Database copy = new Database();
+      copy.job = job;
+      copy.owner = owner;
+      copy.permits = permits;
+      copy.witnesses = witnesses;
+      copy.hasCommand = hasCommand;
+      copy.isPaused = isPaused;
+      return copy;
+    }
+
+    long key() {
+      long key = pack(0, 2, job.ordinal(), owner, permits, witnesses);
+      return pack(key, hasCommand, isPaused);
+    }
+  }
+
+  /** The servers, the workers' memories and the provider's ledger. */
+  static final class World implements Cloneable {
+    private Database primary = new Database();
+    private Database standby = new Database();
+    private Phase[] phases = {Phase.IDLE, Phase.IDLE};
+
+    // Masks of workers
+    private int hasMarked;
+    private int hasUnreplicatedMarker;
+    private int received;
+    private int remembersClaim;
+    private int answered;
+    private int confirms;
+    private int markedAfterCommand;
+    private int sent;
+
+    /** The workers that were not witnesses, and had not answered when the job ran again. */
+    private int unheard;
+
+    /** Whether the application commits something. Otherwise the job runs; the two are unrelated. */
+    private boolean isAboutTheAlert;
+
+    private boolean isDeclared;
+    private boolean hasFailedOver;
+    private boolean isRestore;
+    private boolean isContradicted;
+    private boolean sendsIntact;
+    private boolean isSilent;
+    private boolean ranOnStandby;
+
+    private World copy() {
+      try {
+        World copy = (World) clone();
+        copy.primary = primary.copy();
+        copy.standby = standby.copy();
+        copy.phases = phases.clone();
+        return copy;
+      } catch (CloneNotSupportedException e) {
+        throw new AssertionError(e);
+      }
+    }
+
+    private long key() {
+      long key =
+          pack(primary.key() << 10 | standby.key(), 3, phases[0].ordinal(), phases[1].ordinal());
+      key =
+          pack(
+              key,
+              2,
+              hasMarked,
+              hasUnreplicatedMarker,
+              received,
+              remembersClaim,
+              answered,
+              confirms,
+              markedAfterCommand,
+              sent,
+              unheard);
+      return pack(
+          key,
+          isAboutTheAlert,
+          isDeclared,
+          hasFailedOver,
+          isRestore,
+          isContradicted,
+          sendsIntact,
+          isSilent,
+          ranOnStandby);
+    }
+
+    boolean isChargedTwice() {
+      return Integer.bitCount(sent) + (ranOnStandby ? 1 : 0) > 1;
+    }
+
+    /** Whether the first charge is that of an unknown worker, and others confirmed a promotion. */
+    boolean isInTheGap() {
+      return (sent & unheard) != 0 && standby.witnesses != 0 && !isRestore && !standby.isPaused;
+    }
+
+    /** Whether the application has lost a commit without an alert, although there was evidence. */
+    boolean hidesALostCommit() {
+      boolean onlyTheDeclarationIsWrong =
+          isDeclared && (markedAfterCommand & standby.witnesses) == 0;
+      return isSilent && primary.hasCommand && !standby.hasCommand && !onlyTheDeclarationIsWrong;
+    }
+
+    /** Whether the job ran by itself, although a claim had committed and claims were not paused. */
+    boolean ranAfterAnUnreceivedClaim() {
+      return ranOnStandby && standby.permits != 0 && primary.job == Job.LEASED && !standby.isPaused;
+    }
+  }
+
+  private record Visit(long previous, String step) {}
+
+  private final Set<Requirement> requirements;
+
+  WitnessModel(Set<Requirement> requirements) {
+    this.requirements = requirements;
+  }
+
+  /** Searches all reachable states, and returns the shortest way to one that matches. */
+  Optional<String> find(Predicate<World> goal) {
+    Map<Long, Visit> visited = new HashMap<>();
+    Deque<World> queue = new ArrayDeque<>();
+    for (String setup : List.of("job", "alert", "alert under a declaration")) {
+      World start = new World();
+      start.isAboutTheAlert = !setup.equals("job");
+      start.isDeclared = setup.endsWith("declaration");
+      visited.put(start.key(), new Visit(-1, setup));
+      queue.add(start);
+    }
+    for (World world = queue.poll(); world != null; world = queue.poll()) {
+      long key = world.key();
+      if (goal.test(world)) {
+        Deque<String> trace = new ArrayDeque<>();
+        for (Visit at = visited.get(key); at != null; at = visited.get(at.previous)) {
+          trace.push(at.step);
+        }
+        return Optional.of(String.join(", ", trace));
+      }
+      for (Map.Entry<String, Consumer<World>> step : steps(world).entrySet()) {
+        World next = world.copy();
+        step.getValue().accept(next);
+        if (visited.putIfAbsent(next.key(), new Visit(key, step.getKey())) == null) {
+          queue.add(next);
+        }
+      }
+    }
+    return Optional.empty();
+  }
+
+  private Map<String, Consumer<World>> steps(World now) {
+    Map<String, Consumer<World>> steps = new LinkedHashMap<>();
+    if (now.hasFailedOver) {
+      addStepsOfTheNewPrimary(now, steps);
+    } else {
+      steps.put(
+          "replicate",
+          next -> {
+            next.standby = now.primary.copy();
+            next.hasUnreplicatedMarker = 0;
+          });
+      if (now.isAboutTheAlert) {
+        steps.put("command", next -> next.primary.hasCommand = true);
+      }
+      steps.put("pause", next -> next.primary.isPaused = true);
+      steps.put("promote", this::failOver);
+      steps.put(
+          "restore", ((Consumer<World>) this::failOver).andThen(next -> next.isRestore = true));
+    }
+    if (now.primary.job == Job.LEASED && !now.hasFailedOver) {
+      steps.put("lease expires", next -> next.primary.job = Job.READY);
+    }
+    for (int worker = 0; worker < 2; worker++) {
+      addStepsOfAWorker(now, worker, steps);
+    }
+    return steps;
+  }
+
+  private void failOver(World next) {
+    next.hasFailedOver = true;
+    next.sendsIntact = next.standby.isPaused;
+    next.isSilent = next.standby.isPaused && !has(Requirement.PAUSE_DOES_NOT_SILENCE_THE_ALERT);
+  }
+
+  private void addStepsOfTheNewPrimary(World now, Map<String, Consumer<World>> steps) {
+    int witnesses = now.standby.witnesses;
+    boolean allConfirm =
+        has(Requirement.EVERY_WITNESS_CONFIRMS)
+            ? (witnesses & ~now.confirms) == 0
+            : now.confirms != 0;
+    if (allConfirm
+        && !now.isContradicted
+        && (witnesses != 0 || !has(Requirement.THERE_IS_A_WITNESS))
+        && (!now.isRestore || !has(Requirement.ONLY_A_PROMOTION_IS_CONFIRMED))) {
+      steps.put(
+          "conclude",
+          next -> {
+            next.sendsIntact = true;
+            next.isSilent =
+                now.isDeclared || !has(Requirement.ONLY_THE_DECLARATION_SILENCES_THE_ALERT);
+          });
+    }
+    boolean looksUnsent =
+        now.standby.job == Job.READY
+            || (now.standby.job == Job.LEASED && !has(Requirement.HANDOFF_RECORD_MAY_BE_MISSING));
+    if (now.sendsIntact && looksUnsent && !now.isAboutTheAlert) {
+      steps.put(
+          "the job runs",
+          next -> {
+            next.standby.job = Job.SUCCEEDED;
+            next.ranOnStandby = true;
+            next.unheard = 3 & ~witnesses & ~now.answered;
+          });
+    }
+  }
+
+  private void addStepsOfAWorker(World now, int worker, Map<String, Consumer<World>> steps) {
+    String name = worker == 0 ? "A " : "B ";
+    int bit = 1 << worker;
+    Phase phase = now.phases[worker];
+    boolean hasMarked = (now.hasMarked & bit) != 0;
+    boolean hasAnswered = (now.answered & bit) != 0;
+    if (!now.hasFailedOver) {
+      steps.put(name + "lapses", next -> next.primary.witnesses &= ~bit);
+      steps.put(
+          name + "marks",
+          next -> {
+            next.hasMarked |= bit;
+            next.hasUnreplicatedMarker |= bit;
+            next.primary.witnesses |= bit;
+            next.remembersClaim &= ~bit;
+            next.markedAfterCommand |= now.primary.hasCommand ? bit : 0;
+          });
+    } else if (hasMarked && !hasAnswered) {
+      steps.put(name + "answers", next -> answer(next, worker));
+    }
+    boolean holdsLease = now.primary.job == Job.LEASED && now.primary.owner == worker;
+    switch (phase) {
+      case IDLE -> {
+        if (hasMarked
+            && !now.isAboutTheAlert
+            && now.primary.job == Job.READY
+            && !now.primary.isPaused) {
+          steps.put(
+              name + "claims",
+              next -> {
+                next.primary.job = Job.LEASED;
+                next.primary.owner = worker;
+                next.primary.permits |= bit;
+                next.phases[worker] = Phase.CLAIM_COMMITTED;
+              });
+        }
+      }
+      case CLAIM_COMMITTED -> {
+        steps.put(name + "gets no response", next -> next.phases[worker] = Phase.DONE);
+        boolean refuses =
+            hasAnswered && has(Requirement.FORMER_PRIMARY_IS_REFUSED_AFTER_THE_ANSWER);
+        steps.put(
+            name + "receives the claim",
+            next -> {
+              next.received |= bit;
+              next.remembersClaim |= bit;
+              next.phases[worker] = refuses ? Phase.DONE : Phase.CLAIM_RECEIVED;
+            });
+      }
+      case CLAIM_RECEIVED -> {
+        if (holdsLease) {
+          steps.put(
+              name + "hands off",
+              next -> {
+                next.primary.job = Job.HANDED_OFF;
+                next.phases[worker] = Phase.HANDED_OFF;
+              });
+        }
+      }
+      case HANDED_OFF ->
+          steps.put(
+              name + "sends",
+              next -> {
+                next.sent |= bit;
+                next.primary.job = Job.SUCCEEDED;
+                next.phases[worker] = Phase.DONE;
+              });
+      case DONE -> {
+        if (now.hasFailedOver
+            && now.standby.job == Job.LEASED
+            && now.standby.owner == worker
+            && ((now.received & bit) == 0
+                || !has(Requirement.ONLY_UNRECEIVED_CLAIMS_ARE_RELEASED))) {
+          steps.put(name + "releases", next -> next.standby.job = Job.READY);
+        }
+      }
+    }
+  }
+
+  private void answer(World next, int worker) {
+    int bit = 1 << worker;
+    next.answered |= bit;
+    boolean missesMarker = (next.hasUnreplicatedMarker & bit) != 0;
+    boolean missesClaim = (next.remembersClaim & bit & ~next.standby.permits) != 0;
+    if (!(missesMarker && has(Requirement.LAST_MARKER_HAS_SURVIVED))
+        && !(missesClaim && has(Requirement.LAST_CLAIM_HAS_SURVIVED))) {
+      next.confirms |= bit;
+    } else if ((next.standby.witnesses & bit) != 0 || has(Requirement.ANY_WORKER_CAN_CONTRADICT)) {
+      next.isContradicted = true;
+      if (has(Requirement.LATE_CONTRADICTION_COUNTS)) {
+        next.sendsIntact = next.standby.isPaused;
+        next.isSilent = false;
+      }
+    }
+  }
+
+  private boolean has(Requirement requirement) {
+    return requirements.contains(requirement);
+  }
+
+  private static long pack(long key, int bits, int... values) {
+    long packed = key;
+    for (int value : values) {
+      packed = packed << bits | value;
+    }
+    return packed;
+  }
+
+  private static long pack(long key, boolean... flags) {
+    long packed = key;
+    for (boolean flag : flags) {
+      packed = packed << 1 | (flag ? 1 : 0);
+    }
+    return packed;
+  }
+}

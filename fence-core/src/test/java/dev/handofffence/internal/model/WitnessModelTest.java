@@ -1,0 +1,48 @@
+package dev.handofffence.internal.model;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.internal.model.WitnessModel.Requirement;
+import dev.handofffence.internal.model.WitnessModel.World;
+import java.util.EnumSet;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Checks every reachable state of {@link WitnessModel}. */
+@Tag("slow")
+class WitnessModelTest {
+
+  private final WitnessModel model = new WitnessModel(EnumSet.allOf(Requirement.class));
+
+  @Test
+  void outsideTheGap_nothingIsChargedTwiceOrLostSilently() {
+    assertThat(model.find(WitnessModelTest::isViolation)).isEmpty();
+  }
+
+  /** The standby has never heard of the worker that charges first, and does not hear from it. */
+  @Test
+  void gap_exists() {
+    assertThat(model.find(World::isChargedTwice))
+        .hasValueSatisfying(
+            trace -> assertThat(trace).containsOnlyOnce("answers").contains("conclude"));
+  }
+
+  @Test
+  void jobOfAClaimWithoutAResponse_runsByItself() {
+    assertThat(model.find(World::ranAfterAnUnreceivedClaim)).isPresent();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void everyRequirement_isNecessary(Requirement omitted) {
+    WitnessModel weaker = new WitnessModel(EnumSet.complementOf(EnumSet.of(omitted)));
+
+    assertThat(weaker.find(WitnessModelTest::isViolation)).isPresent();
+  }
+
+  private static boolean isViolation(World world) {
+    return (world.isChargedTwice() && !world.isInTheGap()) || world.hidesALostCommit();
+  }
+}

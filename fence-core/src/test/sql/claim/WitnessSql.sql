@@ -1,0 +1,69 @@
+-- WitnessSql.LEAVE[0]: PreambleSql.ENTER_WITHOUT_FLUSH
+-- WitnessSql.LEAVE[1]
+delete from durable.witness
+where durable.witness.worker_id = cast(:owner as uuid);
+
+-- WitnessSql.MARK[0]: PreambleSql.ENTER
+-- WitnessSql.MARK[1]: WitnessSql.TESTIFY
+-- WitnessSql.MARK[2]: ServerSql.READ
+
+-- WitnessSql.REGISTER_RUN_ONCE[0]: PreambleSql.ENTER_WITHOUT_FLUSH
+-- WitnessSql.REGISTER_RUN_ONCE[1]
+select durable.register_run_once()
+where (exists (select 1 as one
+from durable.store
+where (
+  durable.store.singleton
+  and durable.store.store_id = cast(:store_id as uuid)
+  and durable.store.active_epoch = cast(:epoch as uuid)
+  and durable.store.schema_version >= 1
+  and durable.store.min_writer_version <= 1
+  and durable.store.min_reader_version <= durable.store.min_writer_version
+  and durable.store.min_writer_version <= durable.store.schema_version
+)));
+
+-- WitnessSql.TESTIFY
+select durable.testify(
+  worker := cast(:owner as uuid),
+  worker_name := :display_name,
+  lapse := (:lapse_micros * interval '1 microsecond'),
+  seen_timeline := :timeline,
+  last_marker := :last_marker,
+  next_marker := :next_marker,
+  claim_scopes := cast(
+    :scope_keys
+    as bigint[]
+  ),
+  claim_jobs := cast(
+    :work_ids
+    as uuid[]
+  ),
+  claim_generations := cast(
+    :generations
+    as int[]
+  )
+) as follows_failover
+where (exists (select 1 as one
+from durable.store
+where (
+  durable.store.singleton
+  and durable.store.store_id = cast(:store_id as uuid)
+  and durable.store.active_epoch = cast(:epoch as uuid)
+  and durable.store.schema_version >= 1
+  and durable.store.min_writer_version <= 1
+  and durable.store.min_reader_version <= durable.store.min_writer_version
+  and durable.store.min_writer_version <= durable.store.schema_version
+)));
+
+-- WitnessSql.UNRECEIVED
+select durable.dispatch.scope_key, durable.dispatch.work_id, durable.dispatch.lease_generation, durable.dispatch.leased_at
+from durable.dispatch
+where (
+  durable.dispatch.state = cast('leased' as durable.dispatch_state)
+  and durable.dispatch.lease_owner = cast(:owner as uuid)
+  and durable.dispatch.leased_at > cast(:received_until as timestamp with time zone)
+  and (
+    select max(durable.failover.detected_at)
+    from durable.failover
+  ) > (pg_catalog.clock_timestamp() + make_interval(secs => -3600))
+);

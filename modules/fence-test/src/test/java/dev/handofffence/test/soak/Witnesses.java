@@ -1,0 +1,132 @@
+package dev.handofffence.test.soak;
+
+import dev.handofffence.operator.FailoverView;
+import dev.handofffence.store.WorkStore;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.locks.LockSupport;
+
+/**
+ * Promotes a standby while background workers survive, die or restart. The test knows what was
+ * really lost, and checks the library's conclusion. Synchronous replication is declared at random,
+ * although the standby is asynchronous.
+ */
+record Witnesses(Shop shop, Failovers failovers) {
+
+  /** Who charges orders after replication has stopped. */
+  enum Sender {
+    NOBODY,
+    /** The workers that the standby knows. */
+    WITNESSES,
+    /** A worker that starts after replication has stopped. */
+    NEWCOMER
+  }
+
+  private static final Duration DELAY = Duration.ofMinutes(5);
+
+  /** Somewhat more than the time between the markers that follow a failover. */
+  private static final Duration MARKER_INTERVAL = Duration.ofMillis(1_500);
+
+  void failOver(Sender sender) {
+    boolean isDeclared = shop.random.nextBoolean();
+    WorkStore.of(shop.database.pool).declareSynchronousReplication(isDeclared);
+    shop.database.startStandby(false);
+    shop.database.forgetRunOnce();
+    Map<Order, Failovers.OrderSnapshot> replicated = failovers.snapshot();
+    List<Instance> witnesses = new ArrayList<>();
+    for (int i = shop.random.nextInt(2); i >= 0; i--) {
+      witnesses.add(new Instance(shop, "witness-" + i));
+    }
+    if (sender != Sender.WITNESSES) {
+      witnesses.forEach(Instance::cut);
+    }
+    Duration delay = sender == Sender.WITNESSES ? DELAY : Duration.ZERO;
+    List<Order> orders =
+        shop.deployments.stream().map(each -> shop.createDelayedOrder(each, delay)).toList();
+    orders.forEach(order -> replicated.put(order, Failovers.OrderSnapshot.NEW));
+    shop.advanceTime(Duration.ofSeconds(10)); // the orders must stay older than the failover
+    failovers.stopReplication();
+
+    List<Instance> instances = new ArrayList<>(witnesses);
+    if (sender == Sender.NEWCOMER) {
+      instances.add(0, new Instance(shop, "newcomer"));
+    }
+    if (sender == Sender.WITNESSES) {
+      shop.advanceTime(delay);
+    }
+    if (sender != Sender.NOBODY) {
+      int charges = 1 + shop.random.nextInt(orders.size());
+      Database.await("charges", () -> orders.stream().filter(Order::isPaid).count() >= charges);
+    }
+    instances.forEach(Instance::cut);
+    List<Instance> survivors = new ArrayList<>();
+    for (Instance instance : instances) {
+      if (shop.random.nextInt(witnesses.contains(instance) ? 4 : 2) > 0) {
+        survivors.add(instance);
+      } else {
+        instance.kill();
+      }
+    }
+    boolean allConfirm =
+        survivors.equals(witnesses) && sender != Sender.WITNESSES; // a newcomer would contradict
+    if (allConfirm && sender == Sender.NEWCOMER) {
+      orders.stream().filter(Order::isPaid).forEach(Witnesses::allowTheGap);
+    }
+    failovers.promote("with witnesses", delay, replicated);
+
+    hear(survivors, /* restarts= */ survivors.isEmpty() || shop.random.nextBoolean(), allConfirm);
+    FailoverView failover = failovers.latestFailover();
+    String outcome =
+        "sent by " + sender + ", " + (failover.sendsIntact() ? "confirmed" : "not confirmed");
+    shop.count("failovers with witnesses, " + outcome, 1);
+    if (failover.sendsIntact() != allConfirm
+        || failover.acknowledgedAt().isPresent() != (allConfirm && isDeclared)) {
+      throw new AssertionError(
+          Oracle.VIOLATION + "a wrong conclusion, " + outcome + ": " + failover);
+    }
+    shop.advanceTime(Duration.ofMinutes(1)); // ends the wait for the witnesses
+    shop.runWorker();
+    Oracle oracle = new Oracle(shop);
+    oracle.check();
+    for (Order order : allConfirm ? orders : List.<Order>of()) {
+      oracle.require(!shop.job(order).ambiguous(), order, "ambiguous after a confirmation");
+    }
+    shop.operator.failovers().acknowledge(failover.id(), Operator.AUDIT);
+    WorkStore.of(shop.database.pool).declareSynchronousReplication(false);
+  }
+
+  private static void allowTheGap(Order order) {
+    order.limits.add(KnownLimit.UNKNOWN_WORKER);
+    order.allowedExtraCharges = 1;
+  }
+
+  /** Lets the survivors answer, one after the other, and gives them time for a conclusion. */
+  private void hear(List<Instance> survivors, boolean restarts, boolean allConfirm) {
+    List<Instance> running = new ArrayList<>(survivors);
+    if (restarts) {
+      shop.count("workers that restarted", 1);
+      running.add(new Instance(shop, "restarted"));
+    }
+    for (Instance survivor : survivors) {
+      survivor.reconnect();
+      Database.await("the answer of " + survivor.name, () -> hasAnswered(survivor));
+    }
+    shop.database.skipDelayOfConclusion();
+    if (allConfirm) {
+      Database.await("the conclusion", () -> failovers.latestFailover().sendsIntact());
+    } else {
+      LockSupport.parkNanos(MARKER_INTERVAL.toNanos());
+    }
+    running.forEach(Instance::stop);
+  }
+
+  private boolean hasAnswered(Instance instance) {
+    return shop.operator.failovers().pending().isEmpty()
+        && failovers.latestFailover().witnesses().stream()
+            .anyMatch(
+                each ->
+                    each.name().equals(instance.name) && each.answer() != FailoverView.Answer.NONE);
+  }
+}
