@@ -26,6 +26,7 @@ import dev.handofffence.operator.SettlementResult.Job;
 import dev.handofffence.operator.WorkConflict;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.store.RetentionPolicy;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -237,6 +238,32 @@ class SettlementTest {
     assertThat(result.withoutJob()).isEmpty();
     assertThat(shop.conflicts("twice")).containsExactly(DUPLICATE_EFFECT);
     assertThat(shop.conflicts("once")).isEmpty();
+  }
+
+  @Test
+  void retention_removesLabelsAndAcknowledgedOperations_butKeepsOpenFindings() {
+    shop.enqueue("listed", request -> request.description("10 EUR").label("customer", "alice"));
+    shop.attempt("missing");
+    shop.reconcile(
+        false,
+        line(bank.first("listed")),
+        SettlementLine.applied("closed"),
+        SettlementLine.applied("open"));
+    settlements.foreignOperations().stream()
+        .filter(each -> each.reference().equals("closed"))
+        .forEach(each -> settlements.acknowledge(each, AUDIT));
+    shop.run();
+    shop.advance(Duration.ofDays(10));
+
+    shop.store
+        .workStore()
+        .purge(RetentionPolicy.of(Duration.ofDays(1), Duration.ofDays(7)), Duration.ofMinutes(5));
+
+    assertThat(rows()).doesNotContain("alice", "closed");
+    assertThat(shop.work("missing").isPurged()).isFalse();
+    assertThat(settlements.foreignOperations())
+        .extracting(ForeignOperation::reference)
+        .containsExactly("open");
   }
 
   @Test

@@ -76,7 +76,7 @@ final class Layout {
     return Html.of(
         """
         <form class="find" method="get" action="{}/work" role="search">
-        <input type="search" name="q" aria-label="Search" placeholder="{}" required>
+        <input type="search" name="q" aria-label="Search" placeholder="Search" title="{}" required>
         <button>Find</button></form>
         """,
         request.basePath(),

@@ -264,15 +264,17 @@ final class SearchPage {
   private List<Object> row(WorkView work, Optional<String> description) {
     return List.of(
         Html.of(
-            "<div class=\"job\">{}<div>{}{}<span class=\"why\">{}</span></div></div>",
+            "<div class=\"job\">{}<div>{}<span class=\"why\">{}</span></div></div>",
             context.canOperate() ? BulkActionPage.checkbox(work) : Html.EMPTY,
             context.link(work),
-            description.map(text -> Html.of("<span class=\"description\">{}</span>", text)),
             work.scope()),
         work.contractName(),
         Labels.status(work.status()),
         Labels.effect(work.effect()),
-        details(work),
+        Html.of(
+            "{}{}",
+            description.map(text -> Html.of("<span class=\"description\">{}</span>", text)),
+            details(work)),
         Labels.attempts(work),
         Labels.timestamp(work.changedAt()));
   }

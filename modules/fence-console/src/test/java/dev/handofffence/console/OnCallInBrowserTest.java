@@ -228,7 +228,7 @@ class OnCallInBrowserTest {
     find(alice); // The overview is the first page, and this is the second.
 
     PageChecks.verify(page, "customer");
-    assertThat(page.locator("tbody th .description").allInnerTexts())
+    assertThat(page.locator("tbody .description").allInnerTexts())
         .containsExactly("19.99 USD to " + alice, "19.99 USD from " + alice);
     assertThat(page.locator("[data-column=Contract]").allInnerTexts())
         .containsExactly("refund-order", "charge-order");
