@@ -2,7 +2,7 @@
 SELECT durable.lock_exclusively(durable.epoch_lock_key(), interval '60 seconds');
 SET LOCAL citus.enable_ddl_propagation = off;
 
--- Returns a description of each problem found. If full_scan is false, the function reads only the system catalog and 100
+-- Returns a description of each problem found. If full_scan is false, the function reads only the system catalog and 50
 -- unfinished jobs, which is cheap enough for workers to do regularly.
 CREATE FUNCTION durable.integrity_problems(full_scan boolean) RETURNS text[]
     LANGUAGE plpgsql STABLE SECURITY DEFINER
@@ -31,7 +31,7 @@ BEGIN
     -- Find jobs whose work, scope or contract row is missing. These are scalar subqueries, because PostgreSQL may scan the
     -- whole table for an EXISTS.
     problems := ARRAY(SELECT DISTINCT p.parent || ': rows are missing'
-                      FROM ((SELECT d.scope_key, d.work_id, d.contract_key FROM durable.dispatch d LIMIT CASE WHEN NOT full_scan THEN 100 END)
+                      FROM ((SELECT d.scope_key, d.work_id, d.contract_key FROM durable.dispatch d LIMIT CASE WHEN NOT full_scan THEN 50 END)
                             UNION ALL
                             SELECT DISTINCT w.scope_key, NULL::uuid, w.contract_key FROM durable.work w WHERE full_scan) j,
                            LATERAL (VALUES ('work', j.work_id IS NULL OR

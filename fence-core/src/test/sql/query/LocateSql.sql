@@ -137,12 +137,15 @@ select
   found.scope_key as scope_key,
   found.work_id as work_id
 from (
-  select
-    durable.all_labels.scope_key as scope_key,
-    durable.all_labels.work_id as work_id
-  from durable.all_labels
-  where durable.all_labels.value = :first_label
-  group by durable.all_labels.scope_key, durable.all_labels.work_id
+  select distinct matching.scope_key, matching.work_id
+  from (
+    select
+      durable.all_labels.scope_key as scope_key,
+      durable.all_labels.work_id as work_id
+    from durable.all_labels
+    where durable.all_labels.value = :first_label
+    offset 0 rows
+  ) as matching
 ) as found
 where ((found.work_id < cast(:before as uuid)) is true)
 order by found.work_id desc
@@ -153,12 +156,15 @@ select
   found.scope_key as scope_key,
   found.work_id as work_id
 from (
-  select
-    durable.all_references.scope_key as scope_key,
-    durable.all_references.work_id as work_id
-  from durable.all_references
-  where durable.all_references.reference = :reference
-  group by durable.all_references.scope_key, durable.all_references.work_id
+  select distinct matching.scope_key, matching.work_id
+  from (
+    select
+      durable.all_references.scope_key as scope_key,
+      durable.all_references.work_id as work_id
+    from durable.all_references
+    where durable.all_references.reference = :reference
+    offset 0 rows
+  ) as matching
 ) as found
 where ((found.work_id < cast(:before as uuid)) is true)
 order by found.work_id desc

@@ -1252,16 +1252,16 @@ from (
         as bigint[]
       )) as batch (scope_key),
       lateral (
-        select distinct durable.label.work_id
+        select distinct durable.label.value, durable.label.scope_key, durable.label.work_id
         from durable.label
         where (
-          durable.label.value = :first_label
-          and durable.label.scope_key = batch.scope_key
-          and durable.label.work_id < cast(:before as uuid)
+          durable.label.value >= :first_label
+          and (durable.label.value, durable.label.scope_key, durable.label.work_id) < (:first_label, batch.scope_key, cast(:before as uuid))
         )
-        order by durable.label.work_id desc
+        order by durable.label.value desc, durable.label.scope_key desc, durable.label.work_id desc
         fetch next :page_size rows only
       ) as newest
+    where newest.scope_key = batch.scope_key
   ) as source (scope_key, id)
   order by source.id desc
   fetch next :page_size rows only

@@ -126,14 +126,10 @@ final class LocateSql {
                         .unionAll(keys(ALL_WORK, condition(ALL_WORK.UNSUCCESSFUL))))));
     queries.put(
         Candidates.BY_LABEL,
-        newest(
-            keys(ALL_LABELS, ALL_LABELS.VALUE.eq(SearchSql.FIRST_LABEL))
-                .groupBy(ALL_LABELS.SCOPE_KEY, ALL_LABELS.WORK_ID)));
+        newest(distinctKeys(ALL_LABELS, ALL_LABELS.VALUE.eq(SearchSql.FIRST_LABEL))));
     queries.put(
         Candidates.BY_REFERENCE,
-        newest(
-            keys(ALL_REFERENCES, ALL_REFERENCES.REFERENCE.eq(SearchSql.REFERENCE))
-                .groupBy(ALL_REFERENCES.SCOPE_KEY, ALL_REFERENCES.WORK_ID)));
+        newest(distinctKeys(ALL_REFERENCES, ALL_REFERENCES.REFERENCE.eq(SearchSql.REFERENCE))));
     return queries;
   }
 
@@ -170,6 +166,12 @@ final class LocateSql {
     return Optional.of(
             context.query(FIRST_SCOPES, new Binds()).map(row -> row.get(ALL_SCOPES.SCOPE_KEY)))
         .filter(scopes -> scopes.size() <= OperatorContext.SCOPES_PER_QUERY);
+  }
+
+  /** OFFSET 0 keeps the planner from scanning a primary key, whose order would suit DISTINCT. */
+  private static Select<Record2<Long, UUID>> distinctKeys(Table<?> table, Condition condition) {
+    Table<?> rows = keys(table, condition).offset(inline(0)).asTable("matching");
+    return selectDistinct(column(rows, SCOPE), column(rows, ID)).from(rows);
   }
 
   private static Location location(Row row) {
@@ -223,6 +225,8 @@ final class LocateSql {
         KEY_PREFIX.concat(
             field("pg_catalog.chr({0})", SQLDataType.VARCHAR, inline(Character.MAX_CODE_POINT)));
     return Statement.ofRows(
-        keys(table, condition.and(key.between(KEY_PREFIX, end))).orderBy(key.desc()).limit(PAGE_SIZE));
+        keys(table, condition.and(key.between(KEY_PREFIX, end)))
+            .orderBy(key.desc())
+            .limit(PAGE_SIZE));
   }
 }

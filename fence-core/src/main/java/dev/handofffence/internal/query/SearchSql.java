@@ -28,6 +28,7 @@ import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.lateral;
 import static org.jooq.impl.DSL.param;
+import static org.jooq.impl.DSL.row;
 import static org.jooq.impl.DSL.rowNumber;
 import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.selectDistinct;
@@ -319,16 +320,19 @@ public final class SearchSql {
   /** Selects a job once, even if several of its labels have the value. */
   private static Select<Record2<Long, UUID>> byLabel() {
     Table<?> newest =
-        selectDistinct(LABEL.WORK_ID)
+        selectDistinct(LABEL.VALUE, LABEL.SCOPE_KEY, LABEL.WORK_ID)
             .from(LABEL)
-            .where(LABEL.VALUE.eq(FIRST_LABEL))
-            .and(LABEL.SCOPE_KEY.eq(BATCH_SCOPE_KEY))
-            .and(LABEL.WORK_ID.lt(BEFORE))
-            .orderBy(LABEL.WORK_ID.desc())
+            // A plain condition on the scope would let the planner scan it with the primary key.
+            .where(LABEL.VALUE.ge(FIRST_LABEL))
+            .and(
+                row(LABEL.VALUE, LABEL.SCOPE_KEY, LABEL.WORK_ID)
+                    .lt(FIRST_LABEL, BATCH_SCOPE_KEY, BEFORE))
+            .orderBy(LABEL.VALUE.desc(), LABEL.SCOPE_KEY.desc(), LABEL.WORK_ID.desc())
             .limit(PAGE_SIZE)
             .asTable("newest");
     return select(BATCH_SCOPE_KEY, column(newest, LABEL.WORK_ID))
-        .from(BATCH_SCOPES, lateral(newest));
+        .from(BATCH_SCOPES, lateral(newest))
+        .where(column(newest, LABEL.SCOPE_KEY).eq(BATCH_SCOPE_KEY));
   }
 
   private static Select<Record2<Long, UUID>> byReference(Table<?> table) {
