@@ -10,6 +10,7 @@ import dev.handofffence.fixture.DatabaseClock;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.ScopedRows;
 import dev.handofffence.fixture.Store;
+import dev.handofffence.fixture.WorkRows;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
@@ -93,6 +94,9 @@ class ErasureTest {
   @Test
   void retention_coversEveryTableOfAJob() {
     fillEveryTable();
+    // Retention visits the stored contracts, and the sample job's contract has no row yet.
+    WorkRows.of(
+        database, WorkContract.of("c", String.class, String.class, ProviderSafety.IDEMPOTENT));
     DatabaseClock clock = DatabaseClock.stop(database);
     RetentionPolicy policy = RetentionPolicy.of(Duration.ofDays(1), Duration.ofDays(7));
 
