@@ -21,6 +21,11 @@
       <version>${project.version}</version>
     </dependency>
     <dependency>
+      <groupId>dev.handofffence</groupId>
+      <artifactId>test-support</artifactId>
+      <scope>compile</scope>
+    </dependency>
+    <dependency>
       <groupId>io.temporal</groupId>
       <artifactId>temporal-sdk</artifactId>
       <version>1.38.0</version>
