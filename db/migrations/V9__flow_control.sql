@@ -51,6 +51,7 @@ CREATE TABLE durable.provider_state
     probes      integer NOT NULL DEFAULT 0,
     open_until  timestamptz,
     switched_at timestamptz,
+    kept_until  timestamptz,
     failed_jobs uuid[]  NOT NULL DEFAULT '{}',
     CONSTRAINT provider_state_pk PRIMARY KEY (scope_key, provider)
 ) WITH (fillfactor = 50);
@@ -60,6 +61,7 @@ COMMENT ON COLUMN durable.provider_state.concurrency IS 'With rate and period, a
 COMMENT ON COLUMN durable.provider_state.tokens_used IS 'The tokens consumed and not yet refilled as of charged_at.';
 COMMENT ON COLUMN durable.provider_state.failed_jobs IS
     'The last 50 jobs whose send failed. If such a job fails again, the cause may be the job, so the circuit ignores the failure.';
+COMMENT ON COLUMN durable.provider_state.kept_until IS 'Until this time, claims leave one place under the concurrency limit to a waiting lookup.';
 COMMENT ON COLUMN durable.provider_state.open_until IS 'Null if the circuit is closed, and in the past if it is half-open.';
 COMMENT ON COLUMN durable.provider_state.switched_at IS 'When the circuit last opened or closed. Older attempts do not affect it.';
 
@@ -139,7 +141,7 @@ CREATE INDEX provider_contract_provider_idx ON durable.provider_contract (provid
 -- starts full.
 CREATE FUNCTION durable.provider_bucket(of_provider text, of_scope bigint, moment timestamptz)
     RETURNS TABLE (concurrency integer, rate integer, period interval, burst integer, spacing float8, tokens_used float8,
-                   held_until timestamptz, open_until timestamptz, next_cooldown interval)
+                   held_until timestamptz, open_until timestamptz, next_cooldown interval, kept_until timestamptz)
     LANGUAGE plpgsql STABLE ROWS 1
     SET search_path = pg_catalog, pg_temp
 AS
@@ -150,7 +152,8 @@ BEGIN
            greatest(0, least(s.tokens_used, b.burst) - date_part('epoch', moment - s.charged_at) / t.spacing),
            s.held_until,
            CASE WHEN p.failure_threshold > 0 AND p.account_per_scope = (of_scope <> 0) THEN s.open_until END,
-           greatest(p.cooldown, least(p.cooldown * 2 ^ least(s.probes + 1, 20), interval '15 minutes'))
+           greatest(p.cooldown, least(p.cooldown * 2 ^ least(s.probes + 1, 20), interval '15 minutes')),
+           s.kept_until
     FROM durable.provider p
              LEFT JOIN durable.provider_state s ON s.scope_key = of_scope AND s.provider = of_provider,
          LATERAL (SELECT coalesce(s.concurrency, CASE of_scope WHEN 0 THEN p.concurrency ELSE p.scope_concurrency END),
@@ -201,7 +204,7 @@ BEGIN
     ELSE
         allowed := least(floor(b.burst - b.tokens_used), CASE WHEN b.open_until IS NOT NULL THEN 1 END);
         IF b.concurrency > 0 THEN
-            SELECT least(allowed, greatest(0, b.concurrency - count(*))) INTO allowed
+            SELECT least(allowed, greatest(0, b.concurrency - count(*) - ((b.kept_until > moment) IS TRUE)::integer)) INTO allowed
             FROM durable.provider_leases(of_provider) l
             WHERE of_scope IN (0, l.scope_key);
             reason := CASE allowed WHEN 0 THEN 'concurrency_limit' END;
@@ -403,6 +406,8 @@ $$;
 -- Applies flow control to the lookup of a job's reconciler. If the lookup must wait, the function returns a row. Otherwise it sets
 -- durable.lookup_admitted for the statement that claims the job. Under a limit, it also takes a token and a place.
 --
+-- A worker claims its next job as soon as a place is free. A lookup that waits for a place therefore keeps the next one.
+--
 -- A lookup is never the probe of a circuit, because its answer says nothing about sends.
 CREATE FUNCTION durable.admit_lookup(of_contract bigint, of_scope bigint, job uuid) RETURNS TABLE (wait_seconds float8, all_scopes boolean)
     LANGUAGE plpgsql SECURITY DEFINER STRICT
@@ -429,9 +434,23 @@ BEGIN
     IF FOUND THEN
         RETURN;
     END IF;
+    PERFORM FROM durable.provider_state s WHERE s.scope_key IN (0, of_scope) AND s.provider = c.provider AND s.kept_until IS NOT NULL;
+    IF FOUND THEN
+        IF pg_try_advisory_xact_lock(durable.provider_lock_key(c.provider)) THEN
+            UPDATE durable.provider_state s SET kept_until = NULL WHERE s.scope_key IN (0, of_scope) AND s.provider = c.provider;
+        END IF;
+    END IF;
     FOREACH scope IN ARRAY ARRAY [0, of_scope]
         LOOP
             SELECT * INTO a FROM durable.provider_allowance(c.provider, scope, true);
+            IF a.reason = 'concurrency_limit' THEN
+                moment := clock_timestamp();
+                INSERT INTO durable.provider_state (scope_key, provider, kept_until)
+                SELECT s.key, c.provider, moment + interval '1 second'
+                FROM unnest(ARRAY [0, of_scope]) AS s (key), durable.provider_bucket(c.provider, s.key, moment) b
+                WHERE b.concurrency > 0
+                ON CONFLICT (scope_key, provider) DO UPDATE SET kept_until = excluded.kept_until;
+            END IF;
             IF a.allowed = 0 THEN
                 RETURN QUERY SELECT coalesce(date_part('epoch', a.until - clock_timestamp()), 0.1), scope = 0;
                 RETURN;

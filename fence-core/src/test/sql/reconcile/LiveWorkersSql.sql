@@ -1,8 +1,16 @@
 -- LiveWorkersSql.QUERY
 select
   sender.lease_owner,
+  (((
+    (
+      durable.worker.stopped_at is null
+      and (durable.worker.heartbeat_at + make_interval(secs => (pg_catalog.date_part('epoch', durable.worker.heartbeat_interval) * cast(4E0 as double precision)))) > pg_catalog.clock_timestamp()
+      and durable.worker.pooled
+    )
+    or durable.has_session(worker := sender.lease_owner)
+  )) is true) as is_connected,
   durable.worker.heartbeat_at,
-  ((cast(:work_id as uuid) = any (
+  ((cast(:provider_key as uuid) = any (
     durable.worker.overdue_jobs
   )) is true) as is_overdue
 from (
@@ -18,7 +26,7 @@ from (
   from durable.worker
   where (
     durable.worker.overdue_jobs is not null
-    and cast(:work_id as uuid) = any (
+    and cast(:provider_key as uuid) = any (
       durable.worker.overdue_jobs
     )
   )
@@ -26,12 +34,4 @@ from (
 ) as sender
   left outer join durable.worker
     on durable.worker.worker_id = sender.lease_owner
-where (
-  (
-    durable.worker.stopped_at is null
-    and (durable.worker.heartbeat_at + make_interval(secs => (pg_catalog.date_part('epoch', durable.worker.heartbeat_interval) * cast(4E0 as double precision)))) > pg_catalog.clock_timestamp()
-    and durable.worker.pooled
-  )
-  or durable.has_session(worker := sender.lease_owner)
-)
 order by sender.lease_owner;

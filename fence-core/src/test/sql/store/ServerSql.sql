@@ -2,6 +2,7 @@
 select
   durable.server.system_id,
   durable.server.timeline,
+  durable.server.failover_no,
   (
     select max(durable.failover.failover_id)
     from durable.failover

@@ -161,6 +161,34 @@ class SendCheckTest {
     assertThat(APPLICATION.store.state(job)).isEqualTo("suspended/manual_resolution");
   }
 
+  /** The executor falls back to a second handoff after a request that got no response. */
+  @ParameterizedTest
+  @ValueSource(strings = {"denied", "canceled", "own transaction"})
+  void laterHandoffThatSendsNothing_doesNotHideAnEarlierRequest(String second) {
+    UUID job =
+        run(
+            contract,
+            shutdown,
+            work -> {
+              work.fence().requireCommitted(handOffInOwnTransaction(work));
+              SendCheck.current().verify();
+              if (second.equals("own transaction")) {
+                HandoffResult handoff = handOffInOwnTransaction(work);
+                shutdown.cancel();
+                await().until(work.cancellation()::isCancelled);
+                assertThatThrownBy(() -> work.fence().requireCommitted(handoff))
+                    .isInstanceOf(CancellationException.class);
+                return WorkExit.retryBeforeEffect("canceled");
+              } else if (second.equals("canceled")) {
+                shutdown.cancel();
+                await().until(work.cancellation()::isCancelled);
+              }
+              return work.handOff(tx -> false).thenSend(key -> "sent");
+            });
+
+    assertThat(APPLICATION.store.state(job)).isEqualTo("suspended/manual_resolution");
+  }
+
   @Test
   void check_appliesOnlyDuringItsSend() {
     List<SendCheck> captured = new ArrayList<>();

@@ -105,20 +105,47 @@ class AwaitedWorkerTest {
 
   @Test
   void attemptThatAFailoverLost_isAwaitedWhileItsWorkerStillRunsIt() {
-    shop.store.database.executeWithoutTriggers(
-        """
-        DELETE FROM durable.permit; DELETE FROM durable.handoff;
-        UPDATE durable.dispatch SET state = 'ready', lease_owner = NULL, leased_at = NULL, lease_expires_at = NULL,
-            lease_generation = 0, attempt = 0;
-        UPDATE durable.server SET timeline = 0
-        """);
-    Waits.until(shop.store.database, "SELECT overdue_jobs IS NOT NULL FROM durable.worker");
+    loseTheAttempt();
 
     lookUpLater(3);
 
     assertThat(shop.effect(ORDER)).isEqualTo(Effect.UNKNOWN);
     assertThat(shop.view(ORDER).awaitedWorker()).contains("sender");
     assertThat(shop.bank.requests(ORDER)).isZero();
+  }
+
+  @Test
+  void jobThatAFailoverLost_isAwaitedWhenItIsEnqueuedAgain() {
+    loseTheAttempt();
+    shop.store.database.executeWithoutTriggers(
+        """
+        DELETE FROM durable.work_event; DELETE FROM durable.outcome;
+        DELETE FROM durable.dispatch; DELETE FROM durable.work
+        """);
+    shop.enqueue(ORDER);
+
+    lookUpLater(3);
+
+    assertThat(shop.bank.requests(ORDER)).isZero();
+    assertThat(shop.view(ORDER).awaitedWorker()).contains("sender");
+  }
+
+  /** The worker may have written its request just before it died, however late that was. */
+  @Test
+  void lostAttemptWhoseWorkerDiesBeforeTheFirstLookup_isRuledOutOneDelayLater() {
+    loseTheAttempt();
+    shop.reconciles = false;
+    lookUpLater(2);
+    sender.close();
+    Waits.until(
+        shop.store.database, "SELECT NOT durable.has_session(worker_id) FROM durable.worker");
+    shop.reconciles = true;
+
+    shop.run();
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.UNKNOWN);
+
+    shop.settle();
+    assertThat(shop.bank.charges(ORDER)).isOne();
   }
 
   /** Behind a pooler, the lock would outlive the worker in a session of other clients. */
@@ -128,6 +155,17 @@ class AwaitedWorkerTest {
         .isEqualTo("t");
     assertThat(query("SELECT pooled FROM durable.worker").equals("t"))
         .isEqualTo(!System.getProperty("fence.test.pooler", "").isEmpty());
+  }
+
+  private void loseTheAttempt() {
+    shop.store.database.executeWithoutTriggers(
+        """
+        DELETE FROM durable.permit; DELETE FROM durable.handoff;
+        UPDATE durable.dispatch SET state = 'ready', lease_owner = NULL, leased_at = NULL, lease_expires_at = NULL,
+            lease_generation = 0, attempt = 0;
+        UPDATE durable.server SET timeline = 0
+        """);
+    Waits.until(shop.store.database, "SELECT overdue_jobs IS NOT NULL FROM durable.worker");
   }
 
   private void loseTheLease() {

@@ -22,6 +22,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that a reconciler's lookups obey flow control. */
 class LookupFlowTest {
@@ -102,6 +104,27 @@ class LookupFlowTest {
     resume.accept(PAY);
     shop.run();
     assertThat(lookups.get()).isPositive();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void waitingLookup_getsTheNextPlaceBeforeTheBacklog(boolean isPerScope) {
+    flow.overrideLimit(isPerScope ? BANK.inScope(Store.SCOPE) : BANK, Limit.concurrency(1), AUDIT);
+    shop.enqueue("d");
+    var resume = shop.freezeInSend("d");
+    shop.run();
+    resume.accept(PAY);
+    shop.enqueue("backlog");
+    shop.reconciles = false;
+
+    shop.run();
+    assertThat(shop.bank.requests("backlog")).isZero();
+
+    shop.reconciles = true;
+    shop.run();
+    assertThat(lookups.get()).isPositive();
+    shop.runLater();
+    assertThat(shop.bank.requests("backlog")).isOne();
   }
 
   @Test

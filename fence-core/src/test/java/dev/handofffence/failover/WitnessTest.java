@@ -201,9 +201,25 @@ class WitnessTest {
     assertThat(latest().sendsIntact()).isFalse();
   }
 
-  /** The witness's answer covers its claims, but not the handoffs that followed the last one. */
   @Test
-  void lostHandoffOfADeadWorker_staysAmbiguous() {
+  void runOnceWhoseRegistrationWasLost_isAWitnessOfTheNextFailover() {
+    var runner = merchant.worker(merchant.queue);
+    runner.runOnce(1, Merchant.TIMEOUT);
+    database.execute("DELETE FROM durable.witness");
+    promote();
+    runner.runOnce(1, Merchant.TIMEOUT);
+    runner.runOnce(1, Merchant.TIMEOUT);
+
+    promote();
+
+    assertThat(latest().witnesses()).map(FailoverView.Witness::name).containsExactly("runOnce");
+  }
+
+  /** The witness's answer covers its claims, but not the handoffs that followed the last one. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void lostHandoffOfADeadWorker_staysAmbiguous(boolean declared) {
+    merchant.store.declareSynchronousReplication(declared);
     Link worker = start("worker");
     CompletableFuture<Void> charged = new CompletableFuture<>();
     CompletableFuture<Void> response = new CompletableFuture<>();
@@ -224,6 +240,10 @@ class WitnessTest {
       start("successor");
       database.execute("UPDATE durable.dispatch SET lease_expires_at = now()");
 
+      Waits.until(
+          database, "SELECT state <> 'admitted' FROM durable.permit WHERE lease_generation = 1");
+      assertThat(database.queryValue("SELECT state FROM durable.permit WHERE lease_generation = 1"))
+          .isEqualTo("unresolved");
       awaitManual(SUSPENDED);
     } finally {
       worker.restore();

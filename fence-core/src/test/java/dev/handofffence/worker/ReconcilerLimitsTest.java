@@ -19,11 +19,13 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -160,6 +162,47 @@ class ReconcilerLimitsTest {
     makeReconciliationDue(work[0]);
     assertThat(builder.runOnce(100, Duration.ofMinutes(5)).reconciled()).isEqualTo(1);
     assertThat(store.state(work[0])).isEqualTo("ready");
+  }
+
+  /** A poll finds only four jobs per contract and scope. */
+  @Test
+  void stuckExecutors_areReportedAndDoNotHideOtherJobsFromTheirWorker() throws Exception {
+    WorkContract<String, String> contract =
+        newContract().timeout(Duration.ofHours(1)).leaseDuration(Duration.ofHours(1));
+    CountDownLatch sending = new CountDownLatch(4);
+    CountDownLatch maySend = new CountDownLatch(1);
+    Worker.Builder builder =
+        store
+            .builder()
+            .concurrency(5)
+            .register(
+                Body.executor(
+                    contract,
+                    running -> {
+                      sending.countDown();
+                      maySend.await();
+                      return WorkExit.ambiguous("lost");
+                    },
+                    returning(Evidence.applied("receipt"))));
+    List<UUID> stuck = Stream.generate(() -> store.enqueue(contract)).limit(4).toList();
+    CompletableFuture<RunResult> run =
+        Background.supply(() -> builder.runOnce(4, Duration.ofMinutes(5)));
+    try {
+      sending.await();
+      stuck.forEach(store::expireLease);
+      UUID other = store.enqueue(contract);
+      store.worker(contract, RETURNS_AMBIGUOUS).runOnce(100, Duration.ofMinutes(5));
+      stuck.forEach(this::makeReconciliationDue);
+      makeReconciliationDue(other);
+
+      builder.runOnce(100, Duration.ofMinutes(5));
+
+      assertThat(Stream.concat(Stream.of(other), stuck.stream()).map(store::state).distinct())
+          .containsExactly("succeeded", "suspended/awaiting_sender");
+    } finally {
+      maySend.countDown();
+      run.join();
+    }
   }
 
   @Test

@@ -61,6 +61,7 @@ public final class Witness {
 
   private final AtomicReference<Instant> receivedUntil = new AtomicReference<>(Instant.EPOCH);
   private volatile long nextRunOnceAt = System.nanoTime();
+  private volatile int runOnceFailover;
   private volatile long acknowledgedMarker;
   private long sentMarker;
 
@@ -139,12 +140,17 @@ public final class Witness {
     return RoundTrip.execute(runtime, WitnessSql.LEAVE, binds());
   }
 
-  /** Tells the store once an hour that there are workers without markers. */
+  /**
+   * Tells the store that there are workers without markers: once an hour, and after each failover,
+   * which may have lost the last notice.
+   */
   public boolean registerRunOnce(Connection runtime) throws SQLException {
-    boolean isDue = nextRunOnceAt - System.nanoTime() <= 0;
+    int failover = server.failoverNo();
+    boolean isDue = nextRunOnceAt - System.nanoTime() <= 0 || failover != runOnceFailover;
     if (isDue) {
       RoundTrip.execute(runtime, WitnessSql.REGISTER_RUN_ONCE, binds());
       nextRunOnceAt = System.nanoTime() + TimeUnit.HOURS.toNanos(1);
+      runOnceFailover = failover;
     }
     return isDue;
   }

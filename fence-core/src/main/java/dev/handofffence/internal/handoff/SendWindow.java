@@ -120,7 +120,7 @@ final class SendWindow implements SendCheck {
   }
 
   /** Whether a request was refused, and none was allowed. */
-  private synchronized boolean provesNotSent() {
+  synchronized boolean provesNotSent() {
     return hasRefusedRequest && !mayHaveWritten;
   }
 
@@ -131,10 +131,12 @@ final class SendWindow implements SendCheck {
   synchronized <R> WorkExit<R> close(WorkExit<R> exit) {
     boolean wasOpen = !isClosed;
     close();
-    if (!wasOpen || refusal == null || !hasRefusedRequest || exit instanceof WorkExit.Pending) {
+    if (!wasOpen || refusal == null || exit instanceof WorkExit.Pending) {
       return exit;
     } else if (mayHaveWritten) {
       return exit instanceof WorkExit.NoEffect ? WorkExit.ambiguous(refusal) : exit;
+    } else if (!hasRefusedRequest) {
+      return exit;
     }
     return exit instanceof WorkExit.Succeeded
         ? WorkExit.ambiguous(Problem.EXIT_CONTRADICTS_SEND.code())

@@ -219,12 +219,15 @@ final class JobDecoder {
   }
 
   static Timeline.Failover failover(Row row) {
+    // Witnesses do not vouch for handoff records, so their conclusion does not cover running
+    // attempts.
+    boolean isByWitnesses = row.get(FAILOVER.SYNCHRONOUS) && row.get(FAILOVER.CONFIRMED_AT) != null;
     return new Timeline.Failover(
         row.get(FAILOVER.FAILOVER_ID),
         row.get(FAILOVER.LOST_AFTER),
         row.get(FAILOVER.DETECTED_AT),
         row.get(FAILOVER.SENDS_INTACT),
-        row.get(FAILOVER.LOSSLESS),
+        row.get(FAILOVER.LOSSLESS) && !isByWitnesses,
         row.get(FAILOVER.ACKNOWLEDGED_AT));
   }
 }

@@ -6,6 +6,7 @@ import static java.util.Objects.requireNonNullElse;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -16,30 +17,51 @@ import org.jspecify.annotations.Nullable;
  * @param beganAt a database time before the reconciler was called
  * @param sendTimeLimit the limit that the reconciler's worker declares
  * @param delay how long a request can take to become visible to a lookup
- * @param workers the live workers that have claimed the job, as seen while the job is locked
+ * @param workers the workers that have claimed the job, as seen while the job is locked
  */
 public record Lookup(
-    Instant beganAt, Duration sendTimeLimit, Duration delay, List<LiveWorker> workers) {
+    Instant beganAt, Duration sendTimeLimit, Duration delay, List<Sender> workers) {
 
   /**
-   * A worker that still has a database session.
+   * A worker that may have run an attempt of the job.
    *
+   * @param isConnected whether it still has a database session
    * @param heartbeatAt its last heartbeat; null if it sends none
    * @param isOverdue whether that heartbeat lists the job as running without a lease
    */
-  public record LiveWorker(UUID id, @Nullable Instant heartbeatAt, boolean isOverdue) {}
+  public record Sender(
+      UUID id, boolean isConnected, @Nullable Instant heartbeatAt, boolean isOverdue) {
+
+    private boolean wasRunningAfter(@Nullable Instant time) {
+      return isOverdue && heartbeatAt != null && (time == null || heartbeatAt.isAfter(time));
+    }
+  }
+
+  /**
+   * Returns the cause for a lookup that a worker skips because it still runs an attempt of the job.
+   * Empty if the lookup is no longer due.
+   */
+  public static Optional<Cause> skippedBy(UUID worker, Job job) {
+    return Instants.reaches(job.now(), job.row.reconcileAt)
+        ? Optional.of(new Cause.Inconclusive(worker, null, null))
+        : Optional.empty();
+  }
 
   /** Returns what the lookup means for a suspended job that has not changed since it began. */
   public Cause causeFor(Job job) {
     Ledger ledger = job.ledger();
-    for (LiveWorker worker : workers) {
-      if (mayStillSend(worker, job, ledger)) {
+    for (Sender worker : workers) {
+      if (worker.isConnected && mayStillSend(worker, job, ledger)) {
         return new Cause.Inconclusive(worker.id, null, null);
       }
     }
-    // A sender counts as gone from when it is first seen to be. Lost attempts have no known sender.
+    // A sender counts as gone from when it is first seen to be. Only heartbeats reveal that of a
+    // loss.
     Instant quietSince = job.row.quietSince;
-    if (quietSince == null && (job.row.awaitedWorker != null || ledger.hasOpenAttempt())) {
+    boolean hasSender = job.row.awaitedWorker != null || ledger.hasOpenAttempt();
+    if ((quietSince == null && hasSender)
+        || workers.stream()
+            .anyMatch(each -> !each.isConnected && each.wasRunningAfter(job.row.quietSince))) {
       quietSince = job.now();
     }
     if (ledger.openOperation().isPresent()) {
@@ -56,7 +78,7 @@ public record Lookup(
    * A live worker may never report: it has given up writing its report, or a failover has lost the
    * report. Its heartbeat then shows that the attempt is over, once the lease must have ended.
    */
-  private static boolean mayStillSend(LiveWorker worker, Job job, Ledger ledger) {
+  private static boolean mayStillSend(Sender worker, Job job, Ledger ledger) {
     if (!ledger.silentSenders().contains(worker.id)) {
       return worker.isOverdue && !ledger.openLosses().isEmpty();
     }

@@ -22,7 +22,7 @@ record Timeline(
    *
    * @param lostAfter the start of the loss interval, which ends at {@code detectedAt}
    * @param sendsIntact whether it is known to have lost no claim
-   * @param lossless whether it is known to have lost no commit
+   * @param lossless whether an operator has confirmed that it lost no commit
    */
   record Failover(
       int id,

@@ -6,22 +6,26 @@ import static dev.handofffence.internal.query.OperatorSql.NOW;
 import static dev.handofffence.internal.query.OperatorSql.SCOPE_KEY;
 import static dev.handofffence.internal.query.OperatorSql.WORK_ID;
 import static dev.handofffence.internal.sql.Columns.column;
+import static dev.handofffence.internal.sql.Columns.named;
 import static dev.handofffence.internal.sql.Conditions.isTrue;
 import static org.jooq.impl.DSL.any;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
+import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
 
 import dev.handofffence.generated.Routines;
 import dev.handofffence.generated.enums.FactKind;
-import dev.handofffence.internal.lifecycle.Lookup.LiveWorker;
+import dev.handofffence.internal.lifecycle.Lookup.Sender;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.sql.Times;
 import java.util.UUID;
 import org.jooq.Condition;
 import org.jooq.Field;
+import org.jooq.Param;
 import org.jooq.Table;
+import org.jooq.impl.SQLDataType;
 
 /** Finds the workers that may still be running an attempt of a job. */
 final class LiveWorkersSql {
@@ -29,8 +33,11 @@ final class LiveWorkersSql {
   /** Behind a pooler, a worker counts as gone after it has missed this many heartbeats. */
   private static final double MISSED_HEARTBEATS = 4;
 
-  private static final Condition LISTS_JOB = WORK_ID.eq(any(WORKER.OVERDUE_JOBS));
+  static final Param<UUID> PROVIDER_KEY = param("provider_key", SQLDataType.UUID);
+
+  private static final Condition LISTS_JOB = PROVIDER_KEY.eq(any(WORKER.OVERDUE_JOBS));
   private static final Field<Boolean> IS_OVERDUE = field(isTrue(LISTS_JOB)).as("is_overdue");
+  private static final Field<Boolean> IS_CONNECTED = named("is_connected", SQLDataType.BOOLEAN);
 
   static final Statement QUERY = query();
 
@@ -54,17 +61,20 @@ final class LiveWorkersSql {
     Field<Double> grace = Times.seconds(WORKER.HEARTBEAT_INTERVAL).times(inline(MISSED_HEARTBEATS));
     Condition isBeating =
         WORKER.STOPPED_AT.isNull().and(Times.plusSeconds(WORKER.HEARTBEAT_AT, grace).gt(NOW));
+    Condition isConnected = isTrue(isBeating.and(WORKER.POOLED).or(Routines.hasSession(id)));
     return Statement.ofRows(
-        select(id, WORKER.HEARTBEAT_AT, IS_OVERDUE)
+        select(id, field(isConnected).as(IS_CONNECTED), WORKER.HEARTBEAT_AT, IS_OVERDUE)
             .from(senders)
             .leftJoin(WORKER)
             .on(WORKER.WORKER_ID.eq(id))
-            .where(isBeating.and(WORKER.POOLED).or(Routines.hasSession(id)))
             .orderBy(id));
   }
 
-  static LiveWorker worker(Row row) {
-    return new LiveWorker(
-        row.get(PERMIT.LEASE_OWNER), row.get(WORKER.HEARTBEAT_AT), row.get(IS_OVERDUE));
+  static Sender worker(Row row) {
+    return new Sender(
+        row.get(PERMIT.LEASE_OWNER),
+        row.get(IS_CONNECTED),
+        row.get(WORKER.HEARTBEAT_AT),
+        row.get(IS_OVERDUE));
   }
 }

@@ -3,6 +3,7 @@ package dev.handofffence.internal.reconcile;
 import dev.handofffence.Evidence;
 import dev.handofffence.Problem;
 import dev.handofffence.WorkContract;
+import dev.handofffence.internal.claim.Claim;
 import dev.handofffence.internal.command.CommandBatch;
 import dev.handofffence.internal.command.CommandSpec;
 import dev.handofffence.internal.command.CommandSql;
@@ -74,7 +75,10 @@ public record ReconciliationWriter(StoreIdentity store, DataSource runtime) {
   public <R> CommandResult record(
       AmbiguousWork work, WorkContract<?, R> contract, Evidence<R> evidence) {
     if (evidence.isNotFound()) {
-      return withLockedJob(work, (transaction, job) -> notFound(transaction, job, work, contract))
+      return withLockedJob(
+              work.scope(),
+              work.workId(),
+              (transaction, job) -> notFound(transaction, job, work, contract))
           .orElseGet(ReconciliationWriter::unchanged);
     }
     EncodedResult encoded =
@@ -96,6 +100,20 @@ public record ReconciliationWriter(StoreIdentity store, DataSource runtime) {
       return CommandResult.of(1, Map.of());
     }
     return result;
+  }
+
+  /** Postpones a due lookup, and names the worker that is still running an attempt of the job. */
+  public void awaitSender(Claim running) {
+    withLockedJob(
+        running.scope(),
+        running.workId(),
+        (transaction, job) -> {
+          Optional<Cause> cause = Lookup.skippedBy(running.leaseOwner(), job);
+          if (cause.isPresent()) {
+            Jobs.apply(transaction, job, cause.get());
+          }
+          return cause.isPresent();
+        });
   }
 
   /** Frees the place that a finished lookup has under the provider's concurrency limits. */
@@ -128,8 +146,9 @@ public record ReconciliationWriter(StoreIdentity store, DataSource runtime) {
     if (job.revision() != work.revision()) {
       return unchanged();
     }
-    List<Lookup.LiveWorker> workers =
-        RoundTrip.query(transaction, LiveWorkersSql.QUERY, binds(work)).map(LiveWorkersSql::worker);
+    Binds binds = binds(work).set(LiveWorkersSql.PROVIDER_KEY, work.providerKey());
+    List<Lookup.Sender> workers =
+        RoundTrip.query(transaction, LiveWorkersSql.QUERY, binds).map(LiveWorkersSql::worker);
     Cause cause =
         new Lookup(work.claimedAt(), contract.sendTimeLimit(), contract.notFoundDelay(), workers)
             .causeFor(job);
@@ -158,7 +177,10 @@ public record ReconciliationWriter(StoreIdentity store, DataSource runtime) {
 
   /** Records a report, and returns whether that finished the job. */
   private boolean finishes(AmbiguousWork work, Report report) {
-    return withLockedJob(work, (transaction, job) -> report.apply(transaction, job).finishesJob())
+    return withLockedJob(
+            work.scope(),
+            work.workId(),
+            (transaction, job) -> report.apply(transaction, job).finishesJob())
         .orElse(false);
   }
 
@@ -168,16 +190,15 @@ public record ReconciliationWriter(StoreIdentity store, DataSource runtime) {
   }
 
   /** Runs an action in a new transaction. Returns empty if the job no longer exists. */
-  private <T> Optional<T> withLockedJob(AmbiguousWork work, JobAction<T> action) {
+  private <T> Optional<T> withLockedJob(String scope, UUID workId, JobAction<T> action) {
     Script begin = CommandSql.BEGIN.then(CommandSql.LOCK_SCOPE).then(Script.of(StoreSql.READ));
     return LockTimeouts.inTransaction(
         runtime,
         "Recording an outcome",
         transaction -> {
-          Results results = RoundTrip.execute(transaction, begin, OperatorSql.binds(work.scope()));
+          Results results = RoundTrip.execute(transaction, begin, OperatorSql.binds(scope));
           StoreCheck.verify(StoreSql.store(results.of(StoreSql.READ)), store);
-          Optional<Job> job =
-              Jobs.lock(transaction, JobKey.of(ScopeKey.of(work.scope()), work.workId()));
+          Optional<Job> job = Jobs.lock(transaction, JobKey.of(ScopeKey.of(scope), workId));
           return job.isPresent()
               ? Optional.of(action.apply(transaction, job.get()))
               : Optional.empty();

@@ -30,6 +30,7 @@ public final class ServerMonitor {
 
   private final AtomicReference<@Nullable Integer> unacknowledged = new AtomicReference<>();
   private volatile boolean expectsReviews;
+  private volatile int failoverNo;
   private volatile @Nullable Long lastTimeline;
 
   /**
@@ -53,6 +54,7 @@ public final class ServerMonitor {
       }
     }
     lastTimeline = timeline;
+    failoverNo = server.get(SERVER.FAILOVER_NO);
     expectsReviews = server.get(ServerSql.EXPECTS_REVIEWS);
     Integer failover = server.get(ServerSql.UNACKNOWLEDGED);
     Integer previous = unacknowledged.getAndSet(failover);
@@ -65,6 +67,11 @@ public final class ServerMonitor {
   /** Returns a timeline whose predecessors the worker already refuses; null if it is hidden. */
   public @Nullable Long timeline() {
     return lastTimeline;
+  }
+
+  /** Returns the latest failover that the worker has seen, or 0. */
+  public int failoverNo() {
+    return failoverNo;
   }
 
   /** Whether a failover is recent or unacknowledged, so that jobs may wait for a review. */

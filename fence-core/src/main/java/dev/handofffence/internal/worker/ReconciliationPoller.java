@@ -1,8 +1,10 @@
 package dev.handofffence.internal.worker;
 
 import dev.handofffence.CancellationToken;
+import dev.handofffence.internal.claim.Claim;
 import dev.handofffence.internal.jdbc.StoreConnection;
 import dev.handofffence.internal.reconcile.AmbiguousWork;
+import dev.handofffence.internal.reconcile.ReconciliationWriter;
 import dev.handofffence.internal.reconcile.Reconciliations;
 import dev.handofffence.internal.reconcile.Reconciliations.Due;
 import dev.handofffence.internal.thread.Backoff;
@@ -11,6 +13,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
@@ -83,7 +86,7 @@ final class ReconciliationPoller {
       }
       try (StoreConnection runtime = new StoreConnection(config.runtimeDataSource())) {
         for (Due job : untried) {
-          if (isRunningHere(job)) {
+          if (slots.has(job.workId()) || awaitsOwnExecutor(job)) {
             tried.add(job);
           } else if (started < maxJobs && awaitSlot(job, mayContinue)) {
             tried.add(job);
@@ -103,11 +106,15 @@ final class ReconciliationPoller {
   }
 
   /**
-   * Whether this worker is still running the job's reconciler or executor. A running executor could
-   * cause the effect after the provider has reported that there was none.
+   * Whether this worker is still running the job's executor, which could cause the effect after the
+   * provider has reported that there was none. The lookup is then postponed, so that it does not
+   * hide other due jobs from the next poll.
    */
-  private boolean isRunningHere(Due job) {
-    return slots.has(job.workId()) || engine.context().slots().has(job.workId());
+  private boolean awaitsOwnExecutor(Due job) {
+    Optional<Claim> running = engine.context().slots().find(job.workId()).map(Attempt::claim);
+    running.ifPresent(
+        new ReconciliationWriter(config.store(), config.runtimeDataSource())::awaitSender);
+    return running.isPresent();
   }
 
   /**

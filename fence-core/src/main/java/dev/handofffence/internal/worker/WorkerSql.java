@@ -106,7 +106,7 @@ final class WorkerSql {
    *
    * @param idle whether enqueues should notify this worker of new jobs
    * @param wasIdle the previous value of {@code idle}
-   * @param overdue the jobs whose attempts have outlived their lease
+   * @param overdue the provider keys of the attempts that have outlived their lease
    */
   static HeartbeatResult sendHeartbeat(
       Connection connection,

@@ -49,7 +49,7 @@ final class StoreTimeSql {
           new Times("unmatched_outcome", "recorded_at check_at window_start window_end"),
           new Times("completion_event", "due_at"),
           new Times("callback", "declared_at"),
-          new Times("provider_state", "charged_at held_until open_until switched_at"),
+          new Times("provider_state", "charged_at held_until open_until switched_at kept_until"),
           new Times("server", "switchover_until review_at"),
           new Times("failover", "lost_after detected_at confirmed_at acknowledged_at"));
 
