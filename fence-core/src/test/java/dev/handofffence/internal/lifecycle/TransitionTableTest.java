@@ -108,6 +108,7 @@ class TransitionTableTest {
         .on("expired lease", job -> job.after(MemoryJob.LEASE), job -> review);
     new Situation("Pending", job -> handedOff(job).end(Exit.PENDING, OPERATION))
         .on("Webhook: applied", job -> webhook(APPLIED))
+        .on("settlement", job -> settlement())
         .on("Webhook: rejected", job -> webhook(REJECTED))
         .on("Cancel", job -> cancel);
     new Situation("After `reconcile`", job -> handedOff(job).end(Exit.RECONCILE, null))
@@ -208,6 +209,10 @@ class TransitionTableTest {
 
   private static Cause webhook(Fact.Kind kind) {
     return new Cause.Reported(evidence(kind, Fact.Source.APPLICATION, OPERATION));
+  }
+
+  private static Cause settlement() {
+    return new Cause.Settled(List.of(evidence(APPLIED, Fact.Source.SETTLEMENT, OPERATION)), true);
   }
 
   private static Cause lookup(Fact.Kind kind) {
