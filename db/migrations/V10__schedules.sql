@@ -18,11 +18,14 @@ CREATE TABLE durable.schedule
     overlap          text        NOT NULL,
     declaration      text,
     changed_at       timestamptz NOT NULL,
+    keys_changed_at  timestamptz,
     next_at          timestamptz NOT NULL,
     next_label       text        NOT NULL,
     due_at           timestamptz NOT NULL,
     clock_offset     interval    NOT NULL DEFAULT '0',
     paused           boolean     NOT NULL DEFAULT false,
+    paused_at        timestamptz,
+    resumed_at       timestamptz,
     last_work_id     uuid,
     last_run_at      timestamptz,
     last_label       text,
@@ -46,11 +49,13 @@ COMMENT ON COLUMN durable.schedule.expression IS 'A calendar rule or a cron expr
 COMMENT ON COLUMN durable.schedule.declaration IS
     'The entry in worker.declarations that the definition came from. If it is set, only workers that declare the schedule fire it.';
 COMMENT ON COLUMN durable.schedule.changed_at IS 'When the timing last changed. The new timing applies only after this time.';
+COMMENT ON COLUMN durable.schedule.keys_changed_at IS 'When a new contract or timing last gave the runs other provider keys.';
 COMMENT ON COLUMN durable.schedule.next_label IS
     'The period or planned time in the job key. It is stored because time zone data can differ between workers.';
 COMMENT ON COLUMN durable.schedule.due_at IS 'When a worker next evaluates the row. It is later than next_at after an error.';
 COMMENT ON COLUMN durable.schedule.clock_offset IS
     'How far the test kit has advanced the clock of this schedule. Zero in production.';
+COMMENT ON COLUMN durable.schedule.paused_at IS 'Runs between this time and resumed_at are skipped, even if no worker saw the pause.';
 COMMENT ON COLUMN durable.schedule.run_requested_at IS 'When an operator asked for a run that no worker has enqueued yet.';
 COMMENT ON COLUMN durable.schedule.warning IS 'The last change or outage that may have added or dropped a run.';
 

@@ -203,7 +203,7 @@ FROM (VALUES
           ('operator', 'schedule', 'DELETE', NULL),
           ('operator', 'schedule', 'SELECT', NULL),
           ('operator', 'recent_counts', 'EXECUTE', NULL),
-          ('operator', 'schedule', 'UPDATE', 'paused run_requested_at due_at'),
+          ('operator', 'schedule', 'UPDATE', 'paused paused_at resumed_at run_requested_at due_at'),
           ('operator', 'scope', 'SELECT', NULL),
           ('operator', 'scope', 'UPDATE', 'disabled_at disabled_by disable_reason'),
           ('operator', 'scope_key', 'EXECUTE', NULL),

@@ -102,10 +102,10 @@ CREATE FUNCTION durable.pause_matches(paused_provider text, paused_contract text
     LANGUAGE sql IMMUTABLE
     RETURN (paused_provider IN ('', coalesce(of_provider, of_contract)) AND paused_contract IN ('', of_contract)) IS TRUE;
 
-CREATE FUNCTION durable.matching_pauses(of_provider text, of_contract text, of_scope bigint) RETURNS SETOF durable.pause
+CREATE FUNCTION durable.matching_pauses(of_provider text, of_contract text, of_scope bigint) RETURNS TABLE (scope_key bigint)
     LANGUAGE sql STABLE
 BEGIN ATOMIC
-    SELECT *
+    SELECT p.scope_key
     FROM durable.pause p
     WHERE p.scope_key IN (0, of_scope)
       AND durable.pause_matches(p.provider, p.contract_name, of_provider, of_contract);

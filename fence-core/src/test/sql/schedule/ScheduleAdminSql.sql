@@ -91,11 +91,14 @@ select
   durable.schedule.overlap,
   durable.schedule.declaration,
   durable.schedule.changed_at,
+  durable.schedule.keys_changed_at,
   durable.schedule.next_at,
   durable.schedule.next_label,
   durable.schedule.due_at,
   durable.schedule.clock_offset,
   durable.schedule.paused,
+  durable.schedule.paused_at,
+  durable.schedule.resumed_at,
   durable.schedule.last_work_id,
   durable.schedule.last_run_at,
   durable.schedule.last_label,
@@ -132,7 +135,11 @@ for update;
 -- ScheduleAdminSql.PAUSE[0]
 update durable.schedule
 set
-  paused = true
+  paused = true,
+  paused_at = case
+    when durable.schedule.next_at < durable.schedule.resumed_at then durable.schedule.paused_at
+    else (pg_catalog.clock_timestamp() + durable.schedule.clock_offset)
+  end
 where (
   durable.schedule.scope_key = :scope_key
   and durable.schedule.name = (
@@ -180,7 +187,8 @@ returning durable.schedule.scope_key;
 -- ScheduleAdminSql.RESUME[0]
 update durable.schedule
 set
-  paused = false
+  paused = false,
+  resumed_at = (pg_catalog.clock_timestamp() + durable.schedule.clock_offset)
 where (
   durable.schedule.scope_key = :scope_key
   and durable.schedule.name = (

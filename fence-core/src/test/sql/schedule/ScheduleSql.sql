@@ -50,6 +50,7 @@ insert into durable.schedule (
   starts_at,
   new_name,
   changed_at,
+  keys_changed_at,
   next_at,
   next_label,
   due_at
@@ -69,6 +70,7 @@ values (
   cast(:starts_at as timestamp with time zone),
   :new_name,
   cast(:changed_at as timestamp with time zone),
+  cast(:keys_changed_at as timestamp with time zone),
   cast(:next_at as timestamp with time zone),
   :next_label,
   cast(:next_at as timestamp with time zone)
@@ -100,6 +102,7 @@ set
   starts_at = cast(:starts_at as timestamp with time zone),
   new_name = :new_name,
   changed_at = cast(:changed_at as timestamp with time zone),
+  keys_changed_at = cast(:keys_changed_at as timestamp with time zone),
   next_at = cast(:next_at as timestamp with time zone),
   next_label = :next_label,
   due_at = (least(cast(:next_at as timestamp with time zone), durable.schedule.run_requested_at) - durable.schedule.clock_offset)

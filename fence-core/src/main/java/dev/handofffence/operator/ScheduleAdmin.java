@@ -46,7 +46,7 @@ public interface ScheduleAdmin {
   boolean pause(String scope, String name, AuditInfo audit);
 
   /**
-   * Resumes a schedule. Runs that were skipped during the pause are not enqueued.
+   * Resumes a schedule. Runs that were planned during the pause are not enqueued.
    *
    * @param scope the schedule's scope
    * @param name the schedule's name

@@ -404,6 +404,128 @@ class CalendarScheduleTest {
     assertThat(charges).containsExactly("2101-01");
   }
 
+  /** The provider forgets no key, but the job of the repeated period would have another one. */
+  @ParameterizedTest
+  @ValueSource(strings = {"contract", "period length", "cron"})
+  void restoreThatLosesAChangeOfTheKeys_repeatsNoCharge(String change) {
+    contract =
+        Store.testContract(ProviderSafety.PROVIDER_KEYED).idempotencyWindow(Duration.ofDays(7));
+    queue.schedule(monthly(1, 9, "UTC"));
+    store.database.execute("CREATE TABLE public.backup AS TABLE durable.schedule");
+    if (change.equals("contract")) {
+      runAt("2101-01-01T13:00");
+      contract =
+          Store.testContract(ProviderSafety.PROVIDER_KEYED).idempotencyWindow(Duration.ofDays(7));
+    }
+    Schedule changed =
+        switch (change) {
+          case "contract" -> monthly(1, 9, "UTC");
+          case "cron" -> cron(9);
+          default -> schedule("daily", 0, LocalTime.NOON, "UTC", "1 EUR");
+        };
+    queue.schedule(changed);
+    runAt("2101-01-01T13:00");
+    restore();
+    travelTo(Instant.parse("2101-01-01T14:00:00Z"));
+
+    queue.schedule(changed);
+    run();
+
+    assertThat(providerKeys).hasSize(1);
+    assertThat(queue.find(contract, "billing@2101-01").orElseThrow().state())
+        .isEqualTo(WorkState.SUSPENDED);
+  }
+
+  /** In UTC, the cron runs fall into the previous or the next month. */
+  @ParameterizedTest
+  @CsvSource({"30 0 1 * *, Europe/Berlin, 2101-02-10", "30 23 L * *, America/New_York, 2101-03-01"})
+  void cronScheduleThatBecomesMonthlyInAnotherZone_chargesEachMonthOnce(
+      String expression, String zone, String day) {
+    queue.schedule(
+        Schedule.cron("billing", expression, zone, contract, "10 EUR")
+            .startingAt(Instant.parse("2101-01-20T00:00:00Z")));
+    runAt(day + "T12:00");
+
+    queue.schedule(monthly(1, 9, "UTC"));
+    runAt("2101-03-05T00:00");
+
+    assertThat(charges).containsExactly("none", "2101-03");
+  }
+
+  @Test
+  void movedCronRun_isReportedWhileARunOfTheOldContractIsDue() {
+    queue.schedule(cron(9));
+    travelTo(Instant.parse("2101-01-01T09:30:00Z"));
+
+    contract = Store.testContract(ProviderSafety.MANUAL_RESOLUTION);
+    queue.schedule(cron(10));
+    runAt("2101-01-02T00:00");
+
+    assertThat(charges).hasSize(2);
+    assertThat(view().warning().orElseThrow()).contains("2101-02-01T09:00 to 2101-01-01T10:00");
+  }
+
+  @Test
+  void earlierDay_chargesNothingBeforeTheStart() {
+    Instant endOfTrial = Instant.parse("2101-01-15T00:00:00Z");
+    queue.schedule(monthly(20, 9, "UTC").startingAt(endOfTrial));
+    runAt("2101-01-05T00:00");
+
+    queue.schedule(monthly(1, 9, "UTC").startingAt(endOfTrial));
+    runAt("2101-01-14T00:00");
+    assertThat(charges).isEmpty();
+    runAt("2101-02-02T00:00");
+
+    assertThat(charges).containsExactlyInAnyOrder("2101-01", "2101-02");
+  }
+
+  @Test
+  void futureStart_appliesWhileAPeriodOfTheOldContractIsDue() {
+    queue.schedule(monthly(1, 9, "UTC"));
+    travelTo(Instant.parse("2101-02-01T09:30:00Z"));
+
+    contract = Store.testContract(ProviderSafety.MANUAL_RESOLUTION);
+    queue.schedule(monthly(1, 9, "UTC").startingAt(Instant.parse("2101-05-01T00:00:00Z")));
+    runAt("2101-05-02T00:00");
+
+    assertThat(charges).containsExactlyInAnyOrder("2101-01", "2101-02", "2101-05");
+    assertThat(view().warning().orElseThrow()).contains("2101-03 to 2101-05");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void pause_skipsAndReportsItsPeriods_evenIfNoWorkerRunsMeanwhile(boolean workerRuns) {
+    queue.schedule(monthly(1, 9, "UTC"));
+    runAt("2101-01-05T00:00");
+    admin.pause("default", "billing", AUDIT);
+    travelTo(Instant.parse("2101-03-05T00:00:00Z"));
+    if (workerRuns) {
+      run();
+    }
+
+    admin.resume("default", "billing", AUDIT);
+    runAt("2101-04-02T00:00");
+
+    assertThat(charges).containsExactly("2101-01", "2101-04");
+    assertThat(view().warning().orElseThrow()).contains("2101-02 to 2101-03", "paused");
+  }
+
+  @Test
+  void pausesDuringAnOutage_keepEarlierPeriodsAndARequestedOne() {
+    queue.schedule(monthly(1, 9, "UTC"));
+    travelTo(Instant.parse("2101-01-05T00:00:00Z"));
+    admin.pause("default", "billing", AUDIT);
+    travelTo(Instant.parse("2101-03-05T00:00:00Z"));
+    admin.resume("default", "billing", AUDIT);
+    admin.runNow("default", "billing", AUDIT);
+    admin.pause("default", "billing", AUDIT);
+    admin.resume("default", "billing", AUDIT);
+
+    runAt("2101-04-02T00:00");
+
+    assertThat(charges).containsExactlyInAnyOrder("2101-01", "2101-03", "2101-04");
+  }
+
   @Test
   void invalidSettings_areRejected() {
     assertThatThrownBy(() -> monthly(32, 9, "UTC")).hasMessageContainingAll("DUR100", "day");

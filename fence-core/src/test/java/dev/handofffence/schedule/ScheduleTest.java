@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.handofffence.Evidence;
 import dev.handofffence.Problem;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.Schedule;
@@ -20,6 +21,7 @@ import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.FlowTarget;
 import dev.handofffence.operator.ScheduleView;
 import dev.handofffence.operator.ScheduleView.Status;
+import dev.handofffence.operator.SuspendReason;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.testing.history.HistoryChecker;
@@ -333,6 +335,9 @@ class ScheduleTest {
   @Test
   void invalidDeclarations_areRejected() {
     assertThatThrownBy(() -> run(daily("a"), daily("b"))).hasMessageContaining("declared twice");
+    Schedule renamed = Schedule.every("other", DAY, contract, "b").renamedFrom("report");
+    assertThatThrownBy(() -> run(daily("a"), renamed)).hasMessageContaining("declared twice");
+    assertThatThrownBy(() -> run(renamed, daily("a"))).hasMessageContaining("declared twice");
     assertThatThrownBy(
             () -> run(Schedule.every("a", DAY, Store.testContract(ProviderSafety.IDEMPOTENT), "a")))
         .hasMessageContaining("needs an executor");
@@ -385,6 +390,95 @@ class ScheduleTest {
     assertThat(calls).hasSize(1);
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "IDEMPOTENT, false",
+    "PROVIDER_KEYED, false",
+    "PROVIDER_KEYED, true",
+    "RECONCILE_BEFORE_RETRY, false",
+    "MANUAL_RESOLUTION, false"
+  })
+  void lostTimingChange_suspendsTheRunsOfTheOldTiming(ProviderSafety safety, boolean rotate) {
+    contract = Store.testContract(safety);
+    queue.schedule(daily("old").catchUp(CatchUp.ALL));
+    backUp();
+    queue.schedule(dailyAnHourLater("new"));
+    runNextDay();
+    runNextDay();
+    restoreAfterDays(2);
+    if (rotate) {
+      store.rotateEpoch();
+    } else {
+      failOver();
+    }
+
+    WorkQueue.of(store.database.runtime()).schedule(dailyAnHourLater("new"));
+    run();
+    // Neither a retry, another failover nor an epoch rotation lets the jobs run or be reconciled.
+    assertThat(store.operator().retry(WorkFilter.all(), AUDIT).changed()).isZero();
+    failOver();
+    run();
+    store.rotateEpoch();
+    store.operator().releaseAfterRestore(WorkFilter.all(), AUDIT);
+    run();
+
+    assertThat(calls).extracting(call -> call.payload + call.day).containsExactly("new0", "new1");
+    assertThat(store.database.queryValue("SELECT count(reconcile_at) FROM durable.dispatch"))
+        .isEqualTo("0");
+    assertThat(store.operator().list(WorkFilter.all(), 10))
+        .hasSize(2)
+        .allSatisfy(
+            job -> {
+              assertThat(job.suspendReason()).contains(SuspendReason.MANUAL_RESOLUTION);
+              assertThat(store.operator().details(job).history())
+                  .anyMatch(entry -> entry.reason().orElse("").contains("timing"));
+            });
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void runsSuspendedByATimingChange_runOnceAnOperatorRulesOutAnEffect(boolean byResolution) {
+    queue.schedule(daily("old").catchUp(CatchUp.ALL));
+    advanceDays(2);
+    failOver();
+    queue.schedule(weekly("new"));
+    run();
+    assertThat(calls).isEmpty();
+
+    if (byResolution) {
+      operator.resolve(WorkFilter.all(), Evidence.notApplied(), AUDIT);
+      store.database.execute("UPDATE durable.dispatch SET due_at = now()");
+    } else {
+      operator.failovers().confirmNoDataLoss(1, AUDIT);
+    }
+    run();
+
+    assertThat(calls)
+        .extracting(call -> call.payload + call.day)
+        .containsExactlyInAnyOrder("old0", "old1");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void lostDeclaration_isStoredAgainBeforeTheScheduleFires(boolean restart) {
+    Worker.Builder oldVersion = worker().schedule(daily("old"));
+    run(oldVersion);
+    backUp();
+    Worker.Builder newVersion = worker().schedule(dailyAnHourLater("new"));
+    run(newVersion);
+    advanceDays(1);
+    run(newVersion);
+    restoreAfterDays(1);
+    failOver();
+
+    run(restart ? worker().schedule(dailyAnHourLater("new")) : newVersion);
+
+    assertThat(calls).extracting(call -> call.payload + call.day).containsExactly("new0");
+    advanceDays(1);
+    run(newVersion);
+    assertThat(calls).extracting(call -> call.payload + call.day).containsExactly("new0", "new1");
+  }
+
   @Test
   void lostPayloadChange_isStoredAgainByARunningWorker() {
     run(daily("old"));
@@ -422,7 +516,7 @@ class ScheduleTest {
   }
 
   @Test
-  void runLeftDueByAFailedTimingChange_keepsItsLoss() {
+  void runLeftDueByAFailedTimingChange_isSuspendedByTheNextChange() {
     contract = Store.testContract(ProviderSafety.MANUAL_RESOLUTION);
     queue.schedule(daily("old"));
     advanceDays(1);
@@ -456,6 +550,10 @@ class ScheduleTest {
 
   private Schedule daily(String payload) {
     return Schedule.every("report", DAY, contract, payload).startingAt(firstRunAt);
+  }
+
+  private Schedule dailyAnHourLater(String payload) {
+    return daily(payload).startingAt(firstRunAt.plus(Duration.ofHours(1))).catchUp(CatchUp.ALL);
   }
 
   private Schedule weekly(String payload) {

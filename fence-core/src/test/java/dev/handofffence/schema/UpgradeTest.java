@@ -12,6 +12,9 @@ import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.Application;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.Store;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.FlowTarget;
+import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.worker.Worker;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -45,6 +48,42 @@ class UpgradeTest {
     assertThat(store.database.queryValue("SELECT schema_version FROM durable.store"))
         .isEqualTo("2");
     assertThat(store.state(job)).isEqualTo("succeeded");
+  }
+
+  @Test
+  void newColumnInEveryTable_keepsARunningWorkerAndPausesWorking() {
+    AuditInfo audit = AuditInfo.reason("upgrade");
+    FlowTarget target = FlowTarget.ofContract(contract.name());
+    try (Worker worker = worker(work -> WorkExit.succeeded("paid")).start()) {
+      UUID before = store.enqueue(contract);
+      await().atMost(TIMEOUT).until(() -> store.state(before).equals("succeeded"));
+      store.operator().flow().pause(target, audit);
+      store.database.execute(
+          """
+          DO $$
+          DECLARE
+              tables regclass[] := ARRAY(SELECT oid FROM pg_class
+                                         WHERE relnamespace = 'durable'::regnamespace AND relkind IN ('r', 'p') AND NOT relispartition);
+              target regclass;
+          BEGIN
+              PERFORM durable.begin_migration(tables);
+              FOREACH target IN ARRAY tables LOOP
+                  EXECUTE format('ALTER TABLE %s ADD added_later text', target);
+              END LOOP;
+          END $$
+          """);
+
+      UUID after = store.enqueue(contract);
+      assertThat(store.operator().list(WorkFilter.all(), 10))
+          .allSatisfy(job -> store.operator().details(job));
+      assertThat(worker(work -> WorkExit.succeeded("paid")).runOnce(1, TIMEOUT).stoppedBy())
+          .isEmpty();
+      assertThat(store.state(after)).isEqualTo("ready");
+      store.operator().flow().resume(target, audit);
+
+      await().atMost(TIMEOUT).until(() -> store.state(after).equals("succeeded"));
+      await().atMost(TIMEOUT).until(() -> worker.health().isHealthy());
+    }
   }
 
   @ParameterizedTest

@@ -97,8 +97,10 @@ public sealed interface Cause {
    * A schedule has just enqueued the job. A job for the same run may have been lost.
    *
    * @param plannedAt the earliest time at which that job can have been sent
+   * @param keyMayDiffer whether that job may have had another provider key, because the schedule's
+   *     timing or contract has changed
    */
-  record Planned(Instant plannedAt) implements Cause {}
+  record Planned(Instant plannedAt, boolean keyMayDiffer) implements Cause {}
 
   /** The job's scope is being disabled. */
   record ScopeDisabled() implements Cause {}

@@ -32,7 +32,12 @@ final class History {
     boolean isPlanned = cause instanceof Cause.Planned;
     if (change.facts.stream()
         .anyMatch(fact -> fact.isLoss() && (fact.failover() > 0 || isPlanned))) {
-      change.addEvent(old.generation, "failover", row.label(), null, null);
+      String reason =
+          cause instanceof Cause.Planned run && run.keyMayDiffer()
+              ? "The timing or contract of the schedule changed. This run may have happened with"
+                  + " another provider key."
+              : null;
+      change.addEvent(old.generation, "failover", row.label(), null, reason);
     }
     String reporter = null;
     for (Fact fact : change.facts) {

@@ -74,7 +74,10 @@ final class Losses {
 
   /** Adds the losses of an earlier job for the same run of a schedule. */
   void addPlannedRun(Cause.Planned run) {
-    Declaration declaration = declared.startingAt(run.plannedAt());
+    Declaration declaration =
+        run.keyMayDiffer()
+            ? new Declaration(ProviderSafety.MANUAL_RESOLUTION, null, null)
+            : declared.startingAt(run.plannedAt());
     job.timeline()
         .lossy()
         .filter(failover -> !failover.detectedAt().isBefore(run.plannedAt()))

@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 record CalendarRule(ChronoUnit unit, int day, LocalTime time, ZoneId zone) {
   private static final Pattern EXPRESSION =
       Pattern.compile("(?:daily|weekly on (\\w+)|monthly on day (\\d+)) at (.+)");
+  private static final Pattern LOCAL_TIME = Pattern.compile("([\\d-]{10})T[\\d:]+");
 
   /** Returns null if the expression is not a calendar rule. */
   static @Nullable CalendarRule parse(String expression, ZoneId zone) {
@@ -42,6 +43,14 @@ record CalendarRule(ChronoUnit unit, int day, LocalTime time, ZoneId zone) {
 
   CalendarPeriod periodAt(Instant instant) {
     return CalendarPeriod.containing(unit, LocalDate.ofInstant(instant, zone));
+  }
+
+  /** Returns the period of another timing's run. A cron run's date is that of its own time zone. */
+  CalendarPeriod periodOf(PlannedRun run) {
+    Matcher local = LOCAL_TIME.matcher(run.label());
+    return local.matches()
+        ? CalendarPeriod.containing(unit, LocalDate.parse(local.group(1)))
+        : periodAt(run.at());
   }
 
   /** Returns the period that a label names, or null unless it is a period of this rule's length. */
@@ -78,9 +87,8 @@ record CalendarRule(ChronoUnit unit, int day, LocalTime time, ZoneId zone) {
     if (lastRunAt == null) {
       return false;
     }
-    CalendarPeriod last = CalendarPeriod.parse(schedule.get(SCHEDULE.LAST_LABEL));
-    return period
-        .firstDay()
-        .isBefore((last == null ? periodAt(lastRunAt) : last).next().firstDay());
+    PlannedRun run = new PlannedRun(lastRunAt, schedule.get(SCHEDULE.LAST_LABEL));
+    CalendarPeriod last = CalendarPeriod.parse(run.label());
+    return period.firstDay().isBefore((last == null ? periodOf(run) : last).next().firstDay());
   }
 }

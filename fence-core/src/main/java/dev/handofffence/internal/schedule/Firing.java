@@ -25,7 +25,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
@@ -37,14 +36,14 @@ import org.slf4j.LoggerFactory;
  * Fires one schedule: enqueues a job for each due run and stores the time of the next run.
  *
  * @param schedule the schedule's row, which this transaction has locked
- * @param replacement the new timing, if a change of the timing fires the schedule
+ * @param change null unless a change of the timing fires the schedule
  */
 record Firing(
     QueueContext context,
     Connection transaction,
     Row schedule,
     WorkContract<?, ?> contract,
-    @Nullable Recurrence replacement) {
+    @Nullable TimingChange change) {
   private static final Logger LOG = LoggerFactory.getLogger(Firing.class);
   private static final NamedSavepoint SAVEPOINT = NamedSavepoint.of("durable_firing");
 
@@ -89,7 +88,7 @@ record Firing(
     FiringPlan plan = plan();
     List<NewWork> jobs = new ArrayList<>();
     for (PlannedRun run : plan.enqueued()) {
-      enqueue(run, earliestSend(run)).ifPresent(jobs::add);
+      enqueue(run, change == null ? run.at() : change.earliestSend(run)).ifPresent(jobs::add);
     }
     advance(plan.next(), plan.skipped());
     return jobs;
@@ -116,16 +115,11 @@ record Firing(
     return job.stream().toList();
   }
 
-  /**
-   * Returns when a lost job for the same run can have been sent. A change of the timing may itself
-   * repeat a lost change, so the period's time under the new timing counts as well.
-   */
-  private Instant earliestSend(PlannedRun run) {
-    CalendarRule calendar = replacement == null ? null : replacement.calendarRule();
-    CalendarPeriod period = calendar == null ? null : calendar.period(run.label());
-    return calendar == null || period == null
-        ? run.at()
-        : Collections.min(List.of(run.at(), calendar.runOf(period).at()));
+  /** Whether a lost job for the same run may have had another provider key. */
+  private boolean keyMayDiffer(Instant earliestSend) {
+    Instant keysChangedAt = schedule.get(SCHEDULE.KEYS_CHANGED_AT);
+    return (change != null && change.changesKeys())
+        || (keysChangedAt != null && earliestSend.isBefore(keysChangedAt));
   }
 
   /** Enqueues the job of a run, unless a job with its key exists. */
@@ -143,7 +137,8 @@ record Firing(
       Script record = Script.of(FiringSql.MAY_BE_REPEATED, FiringSql.RECORD_RUN);
       for (Row row : RoundTrip.execute(transaction, record, binds).of(FiringSql.MAY_BE_REPEATED)) {
         JobKey key = JobKey.of(schedule.get(SCHEDULE.SCOPE_KEY), job.get().id());
-        Cause planned = new Cause.Planned(row.get(FiringSql.LOSSES_SINCE));
+        Cause planned =
+            new Cause.Planned(row.get(FiringSql.LOSSES_SINCE), keyMayDiffer(earliestSend));
         Jobs.apply(transaction, Jobs.lock(transaction, key).orElseThrow(), planned);
       }
     }
@@ -176,35 +171,55 @@ record Firing(
                 .single()
                 .get(FiringSql.HAS_UNFINISHED_JOB);
     boolean skipsAll = schedule.get(SCHEDULE.PAUSED) || overlaps;
+    boolean isCalendar = Recurrence.of(schedule).isCalendar();
     PlannedRun first = PlannedRun.nextOf(schedule);
     Instant overdueAt = first.at().plus(FiringPlan.MAX_LATENESS);
     boolean wasMissed = !skipsAll && overdueAt.isBefore(schedule.get(FiringSql.NOW));
-    UndeclaredTime undeclared = wasMissed ? undeclaredTime(overdueAt) : UndeclaredTime.NONE;
+    UndeclaredTime undeclared =
+        wasMissed && !isCalendar ? undeclaredTime(overdueAt) : UndeclaredTime.NONE;
+    // Periods run in order, so a requested one comes before those that are planned later.
+    Instant requestedAt = schedule.get(SCHEDULE.RUN_REQUESTED_AT);
     FiringPlan plan =
         FiringPlan.of(
             first,
             successor(schedule),
-            schedule.get(FiringSql.NOW),
+            isCalendar && requestedAt != null ? requestedAt : schedule.get(FiringSql.NOW),
             Schedule.CatchUp.valueOf(schedule.get(SCHEDULE.CATCH_UP)),
-            run -> skipsAll || undeclared.contains(run));
-    List<PlannedRun> skipped = plan.skipped();
-    if (wasMissed && !skipped.isEmpty()) {
-      String cause =
-          skipped.stream().anyMatch(undeclared::contains)
+            run -> skipsAll || wasPaused(run) || undeclared.contains(run));
+    if (isCalendar) {
+      warnOfSkipped(plan.skipped(), "the schedule was paused");
+    } else if (wasMissed) {
+      warnOfSkipped(
+          plan.skipped().stream().filter(run -> !wasPaused(run)).toList(),
+          plan.skipped().stream().anyMatch(undeclared::contains)
               ? "no worker declared the schedule"
-              : "of the catch-up policy";
-      warn(
-          transaction,
-          schedule,
-          "the missed runs from %s to %s were skipped because %s"
-              .formatted(skipped.get(0).label(), skipped.get(skipped.size() - 1).label(), cause));
+              : "of the catch-up policy");
     }
     return plan;
   }
 
-  /** A calendar schedule runs every period, even one in which no worker declared it. */
+  /** Whether a run was planned during a pause that has ended. */
+  private boolean wasPaused(PlannedRun run) {
+    Instant pausedAt = schedule.get(SCHEDULE.PAUSED_AT);
+    Instant resumedAt = schedule.get(SCHEDULE.RESUMED_AT);
+    return pausedAt != null
+        && resumedAt != null
+        && !run.at().isBefore(pausedAt)
+        && run.at().isBefore(resumedAt);
+  }
+
+  private void warnOfSkipped(List<PlannedRun> runs, String cause) throws SQLException {
+    if (!runs.isEmpty()) {
+      warn(
+          transaction,
+          schedule,
+          "the missed runs from %s to %s were skipped because %s"
+              .formatted(runs.get(0).label(), runs.get(runs.size() - 1).label(), cause));
+    }
+  }
+
   private UndeclaredTime undeclaredTime(Instant overdueAt) throws SQLException {
-    if (schedule.get(SCHEDULE.DECLARATION) == null || Recurrence.of(schedule).isCalendar()) {
+    if (schedule.get(SCHEDULE.DECLARATION) == null) {
       return UndeclaredTime.NONE;
     }
     Binds binds =

@@ -126,14 +126,19 @@ public final class Recurrence {
   }
 
   /**
-   * Returns the run that follows another: that of the next period, or else the first one that is
-   * also later than the last change of the timing.
+   * Returns the run that follows another: that of the next period, unless the schedule is waiting
+   * for its start, or else the first one that is also later than the last change of the timing.
    */
   PlannedRun successor(PlannedRun run, Instant changedAt) {
     CalendarPeriod period = CalendarPeriod.parse(run.label());
-    return calendar != null && period != null
-        ? calendar.runOf(period.next())
-        : next(run.at().isBefore(changedAt) ? changedAt : run.at());
+    if (calendar != null && period != null) {
+      PlannedRun following = calendar.runOf(period.next());
+      boolean awaitsStart = run.at().isBefore(start) && following.at().isBefore(start);
+      if (!awaitsStart || !following.at().isAfter(changedAt)) {
+        return following;
+      }
+    }
+    return next(run.at().isBefore(changedAt) ? changedAt : run.at());
   }
 
   /** Returns the calendar rule or cron expression, or the interval in ISO 8601 format. */

@@ -24,6 +24,7 @@ import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.validation.Arguments;
 import dev.handofffence.operator.ScheduleView;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Optional;
 import org.jooq.Condition;
 import org.jooq.Field;
@@ -92,8 +93,15 @@ final class ScheduleAdminSql {
                   .and(condition(MAY_RUN))
                   .returningResult(SCHEDULE.SCOPE_KEY)));
 
-  static final Script PAUSE = setPaused(true);
-  static final Script RESUME = setPaused(false);
+  /** An earlier pause whose runs no worker has skipped yet becomes part of the new one. */
+  static final Script PAUSE =
+      setPaused(
+          true,
+          SCHEDULE.PAUSED_AT,
+          when(SCHEDULE.NEXT_AT.lt(SCHEDULE.RESUMED_AT), SCHEDULE.PAUSED_AT)
+              .otherwise(ScheduleSql.NOW));
+
+  static final Script RESUME = setPaused(false, SCHEDULE.RESUMED_AT, ScheduleSql.NOW);
   static final Script DELETE =
       Script.of(
           Statement.ofRows(
@@ -101,11 +109,12 @@ final class ScheduleAdminSql {
 
   private ScheduleAdminSql() {}
 
-  private static Script setPaused(boolean paused) {
+  private static Script setPaused(boolean paused, Field<Instant> column, Field<Instant> time) {
     return Script.of(
         Statement.ofRows(
             update(SCHEDULE)
                 .set(SCHEDULE.PAUSED, inline(paused))
+                .set(column, time)
                 .where(IS_TARGET)
                 .and(SCHEDULE.PAUSED.ne(inline(paused)))
                 .returningResult(SCHEDULE.SCOPE_KEY)));

@@ -77,6 +77,7 @@ public final class ScheduleSql {
           SCHEDULE.STARTS_AT,
           SCHEDULE.NEW_NAME,
           SCHEDULE.CHANGED_AT,
+          SCHEDULE.KEYS_CHANGED_AT,
           SCHEDULE.NEXT_AT,
           SCHEDULE.NEXT_LABEL);
 
@@ -181,7 +182,8 @@ public final class ScheduleSql {
     Binds binds =
         definition
             .bind(name, null, Recurrence.of(schedule).next(now))
-            .set(parameter(SCHEDULE.CHANGED_AT), now);
+            .set(parameter(SCHEDULE.CHANGED_AT), now)
+            .setNullable(parameter(SCHEDULE.KEYS_CHANGED_AT), null);
     return !RoundTrip.query(transaction, INSERT, binds).isEmpty();
   }
 
@@ -196,7 +198,10 @@ public final class ScheduleSql {
             .bind(old.get(SCHEDULE.NAME), old.get(SCHEDULE.NEW_NAME), change.nextRun())
             .set(
                 parameter(SCHEDULE.CHANGED_AT),
-                old.get(change.isChanged() ? FiringSql.NOW : SCHEDULE.CHANGED_AT));
+                old.get(change.isChanged() ? FiringSql.NOW : SCHEDULE.CHANGED_AT))
+            .setNullable(
+                parameter(SCHEDULE.KEYS_CHANGED_AT),
+                old.get(change.changesKeys() ? FiringSql.NOW : SCHEDULE.KEYS_CHANGED_AT));
     RoundTrip.execute(transaction, UPDATE, binds);
   }
 

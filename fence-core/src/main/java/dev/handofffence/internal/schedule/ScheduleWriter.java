@@ -97,8 +97,9 @@ public record ScheduleWriter(
       return Optional.empty();
     }
     List<NewWork> jobs = new ArrayList<>();
+    String contract = definition.template().contract().name();
     TimingChange change =
-        fireOldDefinition(new TimingChange(stored, Recurrence.of(schedule)), jobs);
+        fireOldDefinition(new TimingChange(stored, Recurrence.of(schedule), contract), jobs);
     ScheduleSql.replace(transaction, definition, change);
     String warning = change.warning();
     if (warning != null) {
@@ -134,14 +135,14 @@ public record ScheduleWriter(
       }
       previousLag = lag;
       try {
-        jobs.addAll(new Firing(context, transaction, old, contract, change.timing()).runOrThrow());
+        jobs.addAll(new Firing(context, transaction, old, contract, first).runOrThrow());
       } catch (RuntimeException | LinkageError e) {
         return skipDueRuns(change, Failures.describe(e));
       }
       Row fired =
           FiringSql.lock(transaction, old.get(FiringSql.SCOPE_ID), old.get(SCHEDULE.NAME))
               .orElseThrow();
-      change = new TimingChange(fired, change.timing());
+      change = new TimingChange(fired, first.timing(), first.contract());
     }
     return change;
   }

@@ -4,18 +4,52 @@ import static dev.handofffence.generated.Tables.SCHEDULE;
 
 import dev.handofffence.internal.sql.Row;
 import java.time.Instant;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Decides the next run of a stored schedule whose definition is replaced (protocol, "Schedules").
  *
  * @param old the schedule's row, with {@link FiringSql#NOW}
+ * @param contract the name of the new definition's contract
  */
-record TimingChange(Row old, Recurrence timing) {
+record TimingChange(Row old, Recurrence timing, String contract) {
   boolean isChanged() {
     return !timing.expression().equals(old.get(SCHEDULE.EXPRESSION))
         || !timing.zone().equals(old.get(SCHEDULE.ZONE))
         || !timing.start().equals(old.get(SCHEDULE.STARTS_AT));
+  }
+
+  /** Provider keys stay the same only with the same contract, and the same times or periods. */
+  boolean changesKeys() {
+    CalendarRule calendar = timing.calendarRule();
+    boolean keepsPeriods =
+        calendar != null && calendar.period(old.get(SCHEDULE.NEXT_LABEL)) != null;
+    return !contract.equals(old.get(SCHEDULE.CONTRACT_NAME)) || (isChanged() && !keepsPeriods);
+  }
+
+  /**
+   * Returns when a lost job for a due run can have been sent. This change may repeat one that a
+   * failover lost, so the new timing counts as well.
+   */
+  Instant earliestSend(PlannedRun run) {
+    CalendarRule calendar = timing.calendarRule();
+    CalendarPeriod period = calendar == null ? null : calendar.period(run.label());
+    Instant other =
+        calendar == null || period == null ? lastActiveAt() : calendar.runOf(period).at();
+    return Collections.min(List.of(run.at(), other));
+  }
+
+  private Instant lastActiveAt() {
+    return Stream.of(SCHEDULE.CHANGED_AT, SCHEDULE.LAST_RUN_AT, SCHEDULE.LAST_SKIPPED_AT)
+        .map(old::get)
+        .filter(Objects::nonNull)
+        .max(Comparator.naturalOrder())
+        .orElseThrow();
   }
 
   boolean hasDueRun() {
@@ -38,19 +72,37 @@ record TimingChange(Row old, Recurrence timing) {
     if (movesAFutureStart()) {
       period = upcoming;
     } else if (period == null) {
-      CalendarPeriod planned = calendar.periodAt(stored.at());
+      CalendarPeriod planned = calendar.periodOf(stored);
       period = planned.firstDay().isBefore(upcoming.firstDay()) ? planned : upcoming;
     }
     while (calendar.hasRun(period, old)) {
       period = period.next();
     }
-    return calendar.runOf(period);
+    PlannedRun run = calendar.runOf(period);
+    boolean isTooEarly = run.at().isBefore(timing.start()) && timing.start().isAfter(now());
+    return isTooEarly ? new PlannedRun(timing.start(), run.label()) : run;
   }
 
   /** Describes the change if it may add or drop a run. A run that keeps its period does neither. */
   @Nullable String warning() {
     PlannedRun stored = PlannedRun.nextOf(old);
     PlannedRun next = nextRun();
+    if (!isChanged() || !hasDueRun() || !next.equals(stored)) {
+      return describe(stored, next);
+    }
+    // The oldest run stays due, so the change moves the first run that is not due.
+    CalendarRule calendar = timing.calendarRule();
+    if (calendar != null) {
+      return describe(calendar.runOf(calendar.firstPlannedAfter(now())), timing.next(now()));
+    }
+    try {
+      return describe(Recurrence.of(old).next(now()), timing.next(now()));
+    } catch (RuntimeException e) {
+      return "a timing that cannot be parsed was replaced";
+    }
+  }
+
+  private static @Nullable String describe(PlannedRun stored, PlannedRun next) {
     boolean isSameRun =
         next.label().equals(stored.label())
             || (next.at().equals(stored.at()) && CalendarPeriod.parse(stored.label()) == null);

@@ -204,7 +204,7 @@ class TransitionTableTest {
   }
 
   private static Cause plannedRun(MemoryJob job) {
-    return new Cause.Planned(job.job().now());
+    return new Cause.Planned(job.job().now(), false);
   }
 
   private static Cause webhook(Fact.Kind kind) {
