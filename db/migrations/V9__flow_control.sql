@@ -60,7 +60,7 @@ COMMENT ON TABLE durable.provider_state IS 'The token bucket, hold and circuit o
 COMMENT ON COLUMN durable.provider_state.concurrency IS 'With rate and period, an operator''s override of the declared limit.';
 COMMENT ON COLUMN durable.provider_state.tokens_used IS 'The tokens consumed and not yet refilled as of charged_at.';
 COMMENT ON COLUMN durable.provider_state.failed_jobs IS
-    'The last 50 jobs whose send failed. If such a job fails again, the cause may be the job, so the circuit ignores the failure.';
+    'The last 50 jobs that failed a send or were a probe. If such a job fails again, the cause may be the job, so the circuit ignores the failure.';
 COMMENT ON COLUMN durable.provider_state.kept_until IS 'Until this time, claims leave one place under the concurrency limit to a waiting lookup.';
 COMMENT ON COLUMN durable.provider_state.open_until IS 'Null if the circuit is closed, and in the past if it is half-open.';
 COMMENT ON COLUMN durable.provider_state.switched_at IS 'When the circuit last opened or closed. Older attempts do not affect it.';
@@ -361,7 +361,7 @@ $$;
 --
 -- If the circuit is half-open, the claimed job becomes the probe and the circuit opens again immediately. A successful probe
 -- closes it. If the probe's worker crashes, another probe follows after the cooldown. The cooldown doubles unless the job has
--- failed before.
+-- failed before. The job counts as failed from now on, because it may end without a response and would then be chosen again.
 CREATE FUNCTION durable.charge_claims(contracts text[]) RETURNS void
     LANGUAGE plpgsql SECURITY DEFINER
     SET search_path = pg_catalog, pg_temp
@@ -393,7 +393,8 @@ BEGIN
             IF b.open_until <= moment THEN
                 UPDATE durable.provider_state s
                 SET open_until = moment + CASE WHEN b.probe_id = ANY (s.failed_jobs) THEN p.cooldown ELSE b.next_cooldown END,
-                    probes     = s.probes + (b.probe_id <> ALL (s.failed_jobs))::integer
+                    probes     = s.probes + (b.probe_id <> ALL (s.failed_jobs))::integer,
+                    failed_jobs = (b.probe_id || array_remove(s.failed_jobs, b.probe_id))[:50]
                 FROM durable.provider p
                 WHERE s.scope_key = b.scope AND s.provider = b.provider AND s.open_until IS NOT NULL AND p.provider = b.provider;
                 UPDATE durable.dispatch SET probe = true

@@ -129,6 +129,31 @@ class CircuitBreakerTest {
     assertThat(flow.provider(provider.name())).allMatch(view -> view.waiting().isEmpty());
   }
 
+  /** Each retry makes the bad job the newest one again. */
+  @Test
+  void jobThatFailsBeforeItsSend_isTheProbeOnlyOnce() {
+    var contract = contract().provider(provider("never-sends"));
+    flow.enqueue(contract, 5, "a");
+    flow.run(contract, DOWN, 2);
+    flow.store.queue().scope("a").enqueueAndCommit(contract.request("bad", ""));
+    List<String> paid = new CopyOnWriteArrayList<>();
+    Body<String, String> executor =
+        work ->
+            work.key().equals("bad")
+                ? WorkExit.retryBeforeEffect("no_invoice")
+                : work.handOff(tx -> true).thenSend(key -> String.valueOf(paid.add(work.key())));
+    Worker.Builder worker =
+        flow.store.builder().register(new Application.Executor<>(contract, executor));
+
+    for (int i = 0; i < 4; i++) {
+      flow.advance(Duration.ofMinutes(15));
+      worker.runOnce(100, TIMEOUT);
+      flow.operator.retry(WorkFilter.all().withContract(contract.name()).withKey("bad"), AUDIT);
+    }
+
+    assertThat(paid).hasSize(3);
+  }
+
   @Test
   void probe_isTheNewestJob() {
     var contract = contract().provider(provider("newest"));

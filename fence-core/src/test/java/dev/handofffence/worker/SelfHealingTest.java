@@ -106,12 +106,13 @@ class SelfHealingTest {
     }
   }
 
-  @Test
-  void readOnlySessions_areDiscardedByHandoffs() throws SQLException {
+  @ParameterizedTest
+  @ValueSource(strings = {READ_ONLY, "SET ROLE " + DurableDatabase.RETENTION})
+  void uselessSessions_areDiscardedByHandoffs(String statement) throws SQLException {
     try (HikariDataSource pool = pool();
         Worker worker = worker(WorkQueue.of(pool)).start()) {
       WorkerFixture.untilHealthy(worker);
-      spoil(pool, READ_ONLY, 7);
+      spoil(pool, statement, 7);
 
       WorkerFixture.untilSucceeded(store, store.enqueue(contract));
       WorkerFixture.untilHealthy(worker);
@@ -172,6 +173,24 @@ class SelfHealingTest {
                   && health.detail().orElseThrow().contains("attempts get no usable connection"));
 
       connections.open();
+      WorkerFixture.untilSucceeded(store, work);
+      WorkerFixture.untilHealthy(worker);
+    }
+  }
+
+  @Test
+  void handoffsWithoutPrivileges_makeTheWorkerUnhealthy() {
+    try (HikariDataSource pool = pool();
+        Worker worker = worker(WorkQueue.of(pool)).start()) {
+      WorkerFixture.untilSucceeded(store, store.enqueue(contract));
+      spoiler = "SET ROLE " + DurableDatabase.RETENTION;
+      pool.getHikariPoolMXBean().softEvictConnections();
+      UUID work = store.enqueue(contract);
+
+      WorkerFixture.untilHealth(
+          worker, health -> health.detail().orElse("").contains("no usable connection"));
+
+      spoiler = "";
       WorkerFixture.untilSucceeded(store, work);
       WorkerFixture.untilHealthy(worker);
     }

@@ -39,7 +39,8 @@ final class FailedStarts {
     if (thrown instanceof FenceException known && UNUSABLE_CONNECTION.contains(known.problem())) {
       return new HealthIssue(known.problem(), detail);
     }
-    return FailureKind.of(thrown) == FailureKind.UNAVAILABLE
+    FailureKind kind = FailureKind.of(thrown);
+    return kind == FailureKind.UNAVAILABLE || kind == FailureKind.NOT_GRANTED
         ? new HealthIssue(Problem.STORE_UNAVAILABLE, detail + ": " + SqlFailure.detail(thrown))
         : null;
   }
