@@ -10,6 +10,7 @@ import com.google.crypto.tink.prf.PrfConfig;
 import com.google.crypto.tink.prf.PrfSet;
 import dev.handofffence.internal.validation.Arguments;
 import java.security.GeneralSecurityException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Creates an {@link Encryption} from two Tink keysets. Requires {@code
@@ -59,13 +60,17 @@ public final class TinkEncryption {
    * @param dataKeys the JSON of the AEAD keyset
    * @param digestKey the JSON of the PRF keyset
    * @return the keys
-   * @throws FenceException DUR100 if a keyset is malformed, or has the wrong type or size
+   * @throws FenceException DUR100 if a keyset is null or malformed, or has the wrong type or size
    */
   public static Encryption parse(String dataKeys, String digestKey) {
     return of(keyset("dataKeys", dataKeys), keyset("digestKey", digestKey));
   }
 
-  private static KeysetHandle keyset(String name, String json) {
+  private static KeysetHandle keyset(String name, @Nullable String json) {
+    if (json == null) {
+      // The usual cause is an environment variable that is not set.
+      throw Arguments.invalid(name + " must be a Tink keyset, but was null");
+    }
     try {
       register();
       return TinkJsonProtoKeysetFormat.parseKeyset(

@@ -337,6 +337,8 @@ class EncryptionTest {
     assertThatThrownBy(() -> TinkEncryption.parse("{\"key\": hush", ""))
         .hasMessageContaining("dataKeys")
         .hasNoCause();
+    assertThatThrownBy(() -> TinkEncryption.parse(System.getenv("UNSET_DATA_KEYS"), ""))
+        .hasMessageContainingAll("DUR100", "dataKeys", "null");
     assertThatThrownBy(() -> WorkStore.of(store.runtime()).encrypt(keys.original()))
         .hasMessageContaining("owner");
     assertThat(store.queue().enqueueAndCommit(ORDER).isDuplicate()).isFalse();

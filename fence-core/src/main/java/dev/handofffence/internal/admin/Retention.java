@@ -98,6 +98,11 @@ final class Retention {
       long start = System.nanoTime();
       RoundTrip.query(connection, RetentionSql.CONTRACT_NAMES)
           .forEach(row -> contracts.add(row.get(Tables.CONTRACT.NAME)));
+      if (!cursors.containsKey(policy)) {
+        policy.contracts().keySet().stream()
+            .filter(name -> !contracts.contains(name))
+            .forEach(name -> LOG.warn("The retention policy names the unknown contract {}", name));
+      }
       Cursor cursor =
           Objects.requireNonNullElse(cursors.remove(policy), Cursor.startOf(Phase.WORKERS));
       do {
@@ -115,10 +120,6 @@ final class Retention {
       boolean complete = cursor.phase() == Phase.DONE;
       if (!complete) {
         cursors.put(policy, cursor);
-      } else {
-        policy.contracts().keySet().stream()
-            .filter(name -> !contracts.contains(name))
-            .forEach(name -> LOG.warn("The retention policy names the unknown contract {}", name));
       }
       return new RetentionResult(examined, jobs, keys, commands, workers, complete);
     }

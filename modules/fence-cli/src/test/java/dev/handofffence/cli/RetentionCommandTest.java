@@ -1,7 +1,10 @@
 package dev.handofffence.cli;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
@@ -17,6 +20,21 @@ class RetentionCommandTest {
     assertThat(retention("--contract-key-ttl ping=7d").err()).contains("key TTL must be longer");
     assertThat(retention("--contract-key-ttl ping=7d --contract-work-ttl ping=1h").out())
         .contains("0");
+  }
+
+  @Test
+  void unknownContract_isReported() {
+    shell.init();
+    ByteArrayOutputStream log = new ByteArrayOutputStream();
+    PrintStream standardError = System.err;
+    System.setErr(new PrintStream(log, true, UTF_8));
+    try {
+      assertThat(retention("--contract-work-ttl pnig=90d").exit()).isEqualTo(ExitCode.OK);
+    } finally {
+      System.setErr(standardError);
+    }
+
+    assertThat(log.toString(UTF_8)).containsOnlyOnce("unknown contract pnig");
   }
 
   private Shell.Result retention(String options) {
