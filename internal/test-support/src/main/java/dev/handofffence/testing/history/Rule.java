@@ -333,8 +333,7 @@ public enum Rule {
    * leased job is exempt, because the store waits for the lease to end before it acts on the
    * report.
    */
-  SUCCESS_IS_NEVER_DISCARDED(
-      "Every report about a job takes the same steps: it is added to the job's facts") {
+  SUCCESS_IS_NEVER_DISCARDED("Every report is added to the job's facts") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
       boolean isHandled =
