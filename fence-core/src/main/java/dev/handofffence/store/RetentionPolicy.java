@@ -105,7 +105,8 @@ public record RetentionPolicy(
    * Gives one contract its own durations and states. Operator commands are kept as long as the keys
    * of any contract.
    *
-   * @param contract the contract name; a purge logs a warning if the store does not know it
+   * @param contract the contract name. If the store does not know it, a purge logs a warning, and
+   *     keeps the jobs of contracts without their own policy at least as long as this policy would
    * @param policy the policy for all versions of that contract
    * @return a copy of this policy
    * @throws FenceException DUR100 if the name is invalid, or the policy has contracts of its own

@@ -243,6 +243,30 @@ class RetentionTest {
   }
 
   @Test
+  void misspelledContract_losesNothing() {
+    var contract =
+        WorkContract.of("payment", String.class, String.class, ProviderSafety.IDEMPOTENT);
+    WorkRows.of(fixture.store.database, contract).writeSucceeded(1);
+    RetentionPolicy longer = RetentionPolicy.of(Duration.ofDays(400), Duration.ofDays(800));
+    RetentionPolicy onlyFailed = POLICY.onlyStates(Set.of(WorkState.FAILED));
+    clock.advance(Duration.ofDays(399));
+
+    for (RetentionPolicy policy :
+        List.of(
+            POLICY.forContract("paymnet", longer),
+            POLICY.forContract("paymnet", onlyFailed),
+            POLICY.onlyStates(Set.of(WorkState.SUCCEEDED)).forContract("paymnet", onlyFailed))) {
+      assertThat(retention.purge(policy, Duration.ofHours(1)).removedWork()).isZero();
+    }
+    clock.advance(Duration.ofDays(2));
+    assertThat(
+            retention
+                .purge(POLICY.forContract("paymnet", longer), Duration.ofHours(1))
+                .removedWork())
+        .isOne();
+  }
+
+  @Test
   void doctor_saysWhenRetentionIsOff() {
     Supplier<String> findings =
         () -> fixture.store.workStore().diagnose(Duration.ofDays(1)).toString();

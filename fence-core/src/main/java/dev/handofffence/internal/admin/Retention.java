@@ -3,6 +3,7 @@ package dev.handofffence.internal.admin;
 import static dev.handofffence.internal.admin.RetentionSql.KEYS;
 import static dev.handofffence.internal.admin.RetentionSql.WORK;
 
+import dev.handofffence.WorkState;
 import dev.handofffence.generated.Tables;
 import dev.handofffence.internal.jdbc.AutocommitConnection;
 import dev.handofffence.internal.sql.Binds;
@@ -16,11 +17,13 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Collections;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
@@ -101,7 +104,11 @@ final class Retention {
       if (!cursors.containsKey(policy)) {
         policy.contracts().keySet().stream()
             .filter(name -> !contracts.contains(name))
-            .forEach(name -> LOG.warn("The retention policy names the unknown contract {}", name));
+            .forEach(
+                name ->
+                    LOG.warn(
+                        "The retention policy names the unknown contract {}, so no contract without a policy of its own is purged earlier than that one",
+                        name));
       }
       Cursor cursor =
           Objects.requireNonNullElse(cursors.remove(policy), Cursor.startOf(Phase.WORKERS));
@@ -151,7 +158,28 @@ final class Retention {
     }
 
     private RetentionPolicy policyAt(Cursor cursor) {
-      return policy.contracts().getOrDefault(cursor.contract(), policy);
+      RetentionPolicy own = policy.contracts().get(cursor.contract());
+      return own != null ? own : generalPolicy();
+    }
+
+    /**
+     * A name that the store does not know may be a misspelling of any contract. The general policy
+     * therefore also keeps whatever the policy under such a name would keep.
+     */
+    private RetentionPolicy generalPolicy() {
+      Duration work = policy.work();
+      Duration keys = policy.keys();
+      Set<WorkState> states = EnumSet.copyOf(policy.states());
+      for (var each : policy.contracts().entrySet()) {
+        if (!contracts.contains(each.getKey())) {
+          work = Collections.max(List.of(work, each.getValue().work()));
+          keys = Collections.max(List.of(keys, each.getValue().keys()));
+          states.retainAll(each.getValue().states());
+        }
+      }
+      return states.isEmpty()
+          ? RetentionPolicy.of(RetentionPolicy.MAX_TTL.minusDays(1), RetentionPolicy.MAX_TTL)
+          : RetentionPolicy.of(work, keys).onlyStates(states);
     }
 
     private Cursor removeCommands(Cursor cursor) throws SQLException {
