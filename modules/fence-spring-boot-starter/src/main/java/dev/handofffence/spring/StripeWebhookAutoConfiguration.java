@@ -22,14 +22,15 @@ import org.springframework.web.servlet.function.ServerResponse;
 @AutoConfiguration(after = FenceAutoConfiguration.class)
 @ConditionalOnClass({StripeWebhook.class, RouterFunction.class})
 @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
-@ConditionalOnProperty("fence.stripe.webhook-secret")
 @ConditionalOnBean({Database.class, WorkExecutor.class})
 class StripeWebhookAutoConfiguration {
 
   /** Anyone can call the endpoint. A longer body is cut off, so its signature does not match. */
   private static final int MAX_BODY_BYTES = 4 << 20;
 
+  // On the class, this condition would resolve the secret even if there is no queue.
   @Bean
+  @ConditionalOnProperty("fence.stripe.webhook-secret")
   RouterFunction<ServerResponse> fenceStripeWebhook(
       FenceProperties properties, WorkQueue queue, List<WorkExecutor<?, ?>> executors) {
     StripeWebhook webhook =

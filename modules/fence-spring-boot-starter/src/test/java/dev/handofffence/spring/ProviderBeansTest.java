@@ -1,9 +1,11 @@
 package dev.handofffence.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.stripe.param.PaymentIntentCreateParams;
+import com.stripe.param.RefundCreateParams;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
@@ -19,6 +21,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
@@ -101,6 +104,39 @@ class ProviderBeansTest {
       assertThatThrownBy(() -> context.getBean(MailServer.class))
           .hasRootCauseInstanceOf(SetupException.class);
     }
+  }
+
+  @EnableAutoConfiguration
+  static class Refunds {
+    @Bean
+    WorkDefinition<String, String> refund(StripeAccount stripe) {
+      return WorkDefinition.of(StripeAccount.contract("refund", String.class))
+          .alwaysAuthorized()
+          .sendWith(stripe.refund(id -> RefundCreateParams.builder().setPaymentIntent(id)));
+    }
+  }
+
+  @Test
+  void unsetWebhookSecret_failsStartupOnlyIfTheEndpointIsServed() {
+    TestDatabase database = TestDatabase.create();
+    Consumer<Boolean> start =
+        enabled ->
+            SpringApplication.run(
+                    Refunds.class,
+                    database.settings(
+                        "--fence.enabled=" + enabled,
+                        "--fence.schema.mode=deploy",
+                        "--spring.flyway.enabled=false",
+                        "--server.port=0",
+                        "--fence.stripe.api-key=sk_test_1",
+                        "--fence.stripe.webhook-secret=${UNSET_SECRET}"))
+                .close();
+
+    assertThatCode(() -> start.accept(false)).doesNotThrowAnyException();
+    // Binding keeps an unresolved placeholder as text, with which anyone could sign events.
+    assertThatThrownBy(() -> start.accept(true))
+        .rootCause()
+        .hasMessageContaining("Could not resolve placeholder 'UNSET_SECRET'");
   }
 
   private static int post(String url, String body, String signature) throws Exception {
