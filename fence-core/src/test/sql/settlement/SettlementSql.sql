@@ -30,6 +30,16 @@ where (
     where (
       durable.foreign_operation.scope_key = scopes.scope_key
       and durable.foreign_operation.reference = line.reference
+      and (((
+        (
+          durable.foreign_operation.provider_key is null
+          or durable.foreign_operation.provider_key = line.provider_key
+        )
+        and (pg_catalog.string_to_array(durable.foreign_operation.contracts, ',') && cast(
+          :contracts
+          as text[]
+        ))
+      )) is true)
     )
   )
   from
@@ -106,7 +116,7 @@ order by durable.open_foreign_operation.recorded_at
 fetch next :limit rows only;
 
 -- SettlementSql.MATCH
-select line.ordinality, jobs.scope_key, jobs.work_id, jobs.by_key
+select line.ordinality, jobs.scope_key, jobs.work_id
 from
   unnest(cast(
     :line_reference
@@ -117,10 +127,7 @@ from
   )) with ordinality as line (reference, provider_key, ordinality),
   lateral (
     (
-      select
-        durable.all_provider_keys.scope_key,
-        durable.all_provider_keys.work_id,
-        true as by_key
+      select durable.all_provider_keys.scope_key, durable.all_provider_keys.work_id
       from durable.all_provider_keys
       where (
         durable.all_provider_keys.provider_key = line.provider_key
@@ -138,12 +145,13 @@ from
       )
     )
     union all (
-      select distinct named.scope_key, named.work_id, false
+      select distinct named.scope_key, named.work_id
       from (
         select durable.all_references.scope_key, durable.all_references.work_id
         from durable.all_references
         where (
           durable.all_references.reference = line.reference
+          and line.provider_key is null
           and (((
             :scope_key in (
               0, durable.all_references.scope_key

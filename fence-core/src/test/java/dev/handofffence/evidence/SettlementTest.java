@@ -277,6 +277,45 @@ class SettlementTest {
         .isTrue();
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void lineWithAnotherProviderKey_doesNotCountForTheJobWithItsReference(boolean isJobListed) {
+    shop.attempt("order", isJobListed ? Reply.PAY_THEN_TIME_OUT : Reply.ACCEPT);
+    Operation own = bank.first("order");
+    UUID otherKey = UUID.randomUUID();
+    SettlementLine applied = SettlementLine.applied(own.reference).withProviderKey(otherKey);
+    SettlementLine reversed = SettlementLine.rejected(own.reference, "x").withProviderKey(otherKey);
+
+    SettlementResult result =
+        isJobListed
+            ? shop.reconcile(false, reversed, applied, line(own))
+            : shop.reconcile(false, applied);
+
+    assertThat(shop.effect("order"))
+        .isEqualTo(bank.charges("order") == 1 ? Effect.YES : Effect.UNKNOWN);
+    assertThat(result.withoutJob()).containsExactly(applied);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"contract", "key"})
+  void foreignOperation_staysOpen_ifAnotherOperationHasItsReference(String differsIn) {
+    var refund = WorkContract.of("refund", String.class, String.class, ProviderSafety.IDEMPOTENT);
+    shop.attempt("order");
+    shop.store.queue().enqueueAndCommit(refund.request("order", ""));
+    UUID key = shop.store.queue().find(refund, "order").orElseThrow().providerKey();
+    Settlement refunds = Settlement.of("refund", Instant.EPOCH, END);
+    SettlementLine line = SettlementLine.applied("payment-9");
+    if (differsIn.equals("contract")) {
+      settlements.reconcile(ALWAYS, Stream.of(line), AUDIT);
+    } else {
+      settlements.reconcile(refunds, Stream.of(line.withProviderKey(UUID.randomUUID())), AUDIT);
+    }
+
+    settlements.reconcile(refunds, Stream.of(line.withProviderKey(key)), AUDIT);
+
+    assertThat(settlements.foreignOperations()).hasSize(1);
+  }
+
   @Test
   void scopeContractAndPeriod_limitWhatIsExpectedAndMatched() {
     var refund = WorkContract.of("refund", String.class, String.class, ProviderSafety.IDEMPOTENT);

@@ -173,9 +173,7 @@ final class SettlementRun {
     for (int i = 0; i < lines.size(); i++) {
       lineCount++;
       SettlementLine line = lines.get(i);
-      List<Row> found = jobsByLine.getOrDefault(i, List.of());
-      List<Row> byKey = found.stream().filter(row -> row.get(SettlementSql.BY_KEY)).toList();
-      List<Row> jobs = byKey.isEmpty() ? found : byKey;
+      List<Row> jobs = jobsByLine.getOrDefault(i, List.of());
       if (jobs.isEmpty()) {
         unmatched.computeIfAbsent(line.reference(), reference -> new LinkedHashSet<>(2)).add(line);
       } else if (jobs.size() == 1) {
@@ -222,7 +220,11 @@ final class SettlementRun {
   private Target target(JobKey job, boolean isExpected) {
     Set<SettlementLine> lines = matched.take(job);
     for (SettlementLine line : List.copyOf(lines)) {
-      lines.addAll(Objects.requireNonNullElse(unmatched.remove(line.reference()), Set.of()));
+      Set<SettlementLine> same = unmatched.get(line.reference());
+      if (same != null) {
+        same.stream().filter(each -> each.providerKey().isEmpty()).forEach(lines::add);
+        same.removeAll(lines);
+      }
     }
     return new Target(job, lines, isExpected);
   }
@@ -241,13 +243,14 @@ final class SettlementRun {
     RoundTrip begin =
         Jobs.lock(new RoundTrip().add(CommandSql.BEGIN.then(CommandSql.LOCK_SCOPE), binds), keys);
     List<SettlementLine> lines = targets.stream().flatMap(target -> target.lines.stream()).toList();
+    Binds ofScope = binds().set(OperatorSql.SCOPE_KEY, ScopeKey.of(scope));
     LockTimeouts.inTransaction(
         context.dataSource(),
         OPERATION,
         transaction -> {
           Jobs.write(transaction, evaluate(transaction, begin, scope, targets));
           return RoundTrip.execute(
-              transaction, SettlementSql.DELETE_FOREIGN, SettlementSql.LINES.bind(binds, lines));
+              transaction, SettlementSql.DELETE_FOREIGN, SettlementSql.LINES.bind(ofScope, lines));
         });
   }
 

@@ -85,10 +85,7 @@ final class SettlementSql {
       Statement.ofRows(
           selectDistinct(CONTRACT.NAME).from(CONTRACT).where(CONTRACT.NAME.eq(any(CONTRACTS))));
 
-  /** Whether a job was found by the line's provider key, and not by its reference. */
-  static final Field<Boolean> BY_KEY = named("by_key", SQLDataType.BOOLEAN);
-
-  /** Returns for each line the job with its provider key, and up to two jobs with its reference. */
+  /** Returns a line's job by its provider key or, if it has none, up to two with its reference. */
   static final Statement MATCH = match();
 
   /** Whether a job is of one of the contracts and succeeded in the period. */
@@ -163,17 +160,17 @@ final class SettlementSql {
         select(references.SCOPE_KEY, references.WORK_ID)
             .from(references)
             .where(references.REFERENCE.eq(REFERENCES.field()))
+            .and(PROVIDER_KEYS.field().isNull())
             .and(isCovered(references.SCOPE_KEY, references.CONTRACT_NAME))
             .offset(inline(0)) // keeps DISTINCT from favoring the primary keys
             .asTable("named");
     Table<?> jobs =
-        select(keys.SCOPE_KEY, keys.WORK_ID, inline(true).as(BY_KEY))
+        select(keys.SCOPE_KEY, keys.WORK_ID)
             .from(keys)
             .where(keys.PROVIDER_KEY.eq(PROVIDER_KEYS.field()))
             .and(isCovered(keys.SCOPE_KEY, keys.CONTRACT_NAME))
             .unionAll(
-                selectDistinct(
-                        column(named, keys.SCOPE_KEY), column(named, keys.WORK_ID), inline(false))
+                selectDistinct(column(named, keys.SCOPE_KEY), column(named, keys.WORK_ID))
                     .from(named)
                     .limit(inline(2)))
             .asTable("jobs");
@@ -221,8 +218,18 @@ final class SettlementSql {
         select(job.fields()).from(JOBS.table(), lateral(job)).orderBy(JOBS.ordinality()));
   }
 
-  /** Looks up each row by its whole primary key. A join could scan the scope instead. */
+  /**
+   * Looks up each row by its whole primary key. A join could scan the scope instead. The reference
+   * alone does not identify an operation: a charge and its refund can have the same one.
+   */
   private static Statement deleteForeign() {
+    Field<UUID> key = FOREIGN_OPERATION.PROVIDER_KEY;
+    Condition isSameOperation =
+        key.isNull()
+            .or(key.eq(PROVIDER_KEYS.field()))
+            .and(
+                "pg_catalog.string_to_array({0}, ',') && {1}",
+                FOREIGN_OPERATION.CONTRACTS, CONTRACTS);
     Field<Object> ctid = field("ctid");
     Table<?> scopes = unnest(array(inline(ALL_SCOPES), SCOPE_KEY)).as("scopes", "scope_key");
     Field<Object> row =
@@ -230,7 +237,8 @@ final class SettlementSql {
             select(ctid)
                 .from(FOREIGN_OPERATION)
                 .where(FOREIGN_OPERATION.SCOPE_KEY.eq(column(scopes, FOREIGN_OPERATION.SCOPE_KEY)))
-                .and(FOREIGN_OPERATION.REFERENCE.eq(REFERENCES.field())));
+                .and(FOREIGN_OPERATION.REFERENCE.eq(REFERENCES.field()))
+                .and(isTrue(isSameOperation)));
     return Statement.of(
         deleteFrom(FOREIGN_OPERATION)
             .where(Conditions.inArray(ctid, select(row).from(LINES.table(), scopes)))

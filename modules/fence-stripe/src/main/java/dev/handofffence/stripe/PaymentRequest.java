@@ -2,12 +2,14 @@ package dev.handofffence.stripe;
 
 import com.stripe.StripeClient;
 import com.stripe.exception.StripeException;
+import com.stripe.model.StripeError;
 import com.stripe.net.RequestOptions;
 import com.stripe.param.PaymentIntentCreateParams;
 import com.stripe.param.PaymentIntentListParams;
 import com.stripe.param.PaymentIntentSearchParams;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -24,6 +26,11 @@ record PaymentRequest(PaymentIntentCreateParams params) implements Request {
   @Override
   public Operation create(StripeClient stripe, RequestOptions options) throws StripeException {
     return Operation.of(stripe.v1().paymentIntents().create(params, options));
+  }
+
+  @Override
+  public Optional<Operation> operationIn(StripeError error) {
+    return Optional.ofNullable(error.getPaymentIntent()).map(Operation::of);
   }
 
   @Override

@@ -2,10 +2,12 @@ package dev.handofffence.stripe;
 
 import com.stripe.StripeClient;
 import com.stripe.exception.StripeException;
+import com.stripe.model.StripeError;
 import com.stripe.net.RequestOptions;
 import com.stripe.param.RefundCreateParams;
 import com.stripe.param.RefundListParams;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -15,6 +17,12 @@ record RefundRequest(RefundCreateParams params) implements Request {
   @Override
   public Operation create(StripeClient stripe, RequestOptions options) throws StripeException {
     return Operation.of(stripe.v1().refunds().create(params, options));
+  }
+
+  /** An error can name only the payment to refund, whose status says nothing about the refund. */
+  @Override
+  public Optional<Operation> operationIn(StripeError error) {
+    return Optional.empty();
   }
 
   @Override

@@ -2,8 +2,10 @@ package dev.handofffence.stripe;
 
 import com.stripe.StripeClient;
 import com.stripe.exception.StripeException;
+import com.stripe.model.StripeError;
 import com.stripe.net.RequestOptions;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -13,6 +15,9 @@ sealed interface Request permits PaymentRequest, RefundRequest {
   long PAGE_SIZE = 100;
 
   Operation create(StripeClient stripe, RequestOptions options) throws StripeException;
+
+  /** Returns the operation that this request created, if its error names it. */
+  Optional<Operation> operationIn(StripeError error);
 
   Operation retrieve(StripeClient stripe, String id, RequestOptions options) throws StripeException;
 

@@ -4,7 +4,6 @@ import static java.util.Objects.requireNonNullElse;
 
 import com.stripe.StripeClient;
 import com.stripe.exception.StripeException;
-import com.stripe.model.PaymentIntent;
 import com.stripe.model.StripeError;
 import com.stripe.net.RequestOptions;
 import dev.handofffence.CancellationToken;
@@ -22,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Sends a job's request to Stripe, maps errors to exits, and looks up ambiguous jobs.
@@ -59,11 +59,11 @@ record StripeAdapter<P>(
     Transport transport = account.transport();
     StripeClient stripe = transport.client();
     return handoff
-        .ifThrown(StripeException.class, e -> exitOf(e, transport))
+        .ifThrown(StripeException.class, e -> exitOf(e, request, transport))
         .thenSubmit(key -> request.create(stripe, options).exit());
   }
 
-  private static WorkExit<String> exitOf(StripeException e, Transport transport) {
+  private static WorkExit<String> exitOf(StripeException e, Request request, Transport transport) {
     int status = requireNonNullElse(e.getStatusCode(), 0);
     StripeError error = e.getStripeError();
     if (status == 0) {
@@ -85,7 +85,7 @@ record StripeAdapter<P>(
       return WorkExit.reconcile("idempotency_error");
     }
     return switch (status) {
-      case 400, 402, 404 -> refusal(status, code, error);
+      case 400, 402, 404 -> refusal(status, code, request.operationIn(error).orElse(null));
       case 401, 403 -> WorkExit.retryBeforeEffect(code);
       default -> isStored(transport) ? WorkExit.reconcile(code) : WorkExit.ambiguous(code);
     };
@@ -93,16 +93,15 @@ record StripeAdapter<P>(
 
   /**
    * Stripe validates parameters before it looks up the idempotency key. Only a decline, or an error
-   * that names its PaymentIntent, is therefore also the answer to earlier attempts.
+   * that names the request's operation, is therefore also the answer to earlier attempts.
    */
-  private static WorkExit<String> refusal(int status, String code, StripeError error) {
-    PaymentIntent payment = error.getPaymentIntent();
-    if (payment == null) {
+  private static WorkExit<String> refusal(int status, String code, @Nullable Operation operation) {
+    if (operation == null) {
       return status == 402 ? WorkExit.rejected(code) : WorkExit.failedWithoutEffect(code);
     }
-    return Operation.NEEDS_METHOD.equals(payment.getStatus())
-        ? WorkExit.rejected(code, payment.getId())
-        : Operation.of(payment).exit();
+    return Operation.NEEDS_METHOD.equals(operation.status())
+        ? WorkExit.rejected(code, operation.id())
+        : operation.exit();
   }
 
   /** Returns whether every retry with this idempotency key would get the same error. */

@@ -129,6 +129,17 @@ class StripeResponsesTest extends StripeFixture {
   }
 
   @ParameterizedTest
+  @CsvSource({"400, succeeded", "402, succeeded", "400, processing", "400, requires_capture"})
+  void refundErrorThatNamesThePayment_doesNotFollowItsStatus(int code, String status) {
+    String body =
+        """
+        {"error": {"type": "card_error", "payment_intent": {"id": "pi_1", "status": "%s"}}}""";
+    refund(() -> stripe.respondNext(code, body.formatted(status), Map.of()));
+    assertThat(stripe.refunds()).isEmpty();
+    assertJob(REFUND, FAILED, NO);
+  }
+
+  @ParameterizedTest
   @CsvSource({"rate_limit, 1", "lock_timeout, 2"})
   void onlyARateLimit_holdsOtherJobs(String code, int requests) {
     respondNext(429, "invalid_request_error", code, Map.of("Retry-After", "1800"));
