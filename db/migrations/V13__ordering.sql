@@ -118,6 +118,7 @@ $$
 DECLARE
     ended      record;
     successor  uuid;
+    place      bigint;
     holds_key  boolean;
     contract   text;
     is_done    boolean;
@@ -128,11 +129,11 @@ BEGIN
             -- A visible successor needs no lock on the key, so producers cannot starve it. Only the absence of one does.
             holds_key := false;
             LOOP
-                successor := (SELECT d.work_id
-                              FROM durable.dispatch d
-                              WHERE d.scope_key = ended.scope AND d.ordering_key = ended.key AND d.ordering_position > ended.ordering_position
-                              ORDER BY d.ordering_position
-                              LIMIT 1);
+                SELECT d.work_id, d.ordering_position INTO successor, place
+                FROM durable.dispatch d
+                WHERE d.scope_key = ended.scope AND d.ordering_key = ended.key AND d.ordering_position > ended.ordering_position
+                ORDER BY d.ordering_position
+                LIMIT 1;
                 EXIT WHEN successor IS NOT NULL OR holds_key;
                 PERFORM FROM durable.ordering o WHERE o.scope_key = ended.scope AND o.ordering_key = ended.key FOR UPDATE SKIP LOCKED;
                 holds_key := FOUND;
@@ -147,7 +148,10 @@ BEGIN
                 FROM durable.work w
                 WHERE w.scope_key = ended.scope AND w.work_id = successor
                     FOR NO KEY UPDATE SKIP LOCKED;
-                PERFORM FROM durable.dispatch d WHERE contract IS NOT NULL AND d.scope_key = ended.scope AND d.work_id = successor
+                -- A cancellation and a retry may have moved the job to the end of its key in the meantime.
+                PERFORM
+                FROM durable.dispatch d
+                WHERE contract IS NOT NULL AND d.scope_key = ended.scope AND d.work_id = successor AND (d.ordering_position = place) IS TRUE
                     FOR UPDATE SKIP LOCKED;
                 is_done := FOUND;
                 IF is_done THEN

@@ -17,6 +17,7 @@ import java.util.UUID;
 import org.jooq.Converter;
 import org.jooq.EnumType;
 import org.jooq.Field;
+import org.jooq.JSONB;
 import org.jooq.types.DayToSecond;
 import org.jooq.types.YearToMonth;
 import org.jooq.types.YearToSecond;
@@ -39,6 +40,7 @@ interface ColumnDecoder {
           entry(Long.class, nullable(ResultSet::getLong)),
           entry(Double.class, nullable(ResultSet::getDouble)),
           entry(UUID.class, (rows, column) -> rows.getObject(column, UUID.class)),
+          entry(JSONB.class, (rows, column) -> JSONB.jsonbOrNull(rows.getString(column))),
           entry(Instant.class, ColumnDecoder::instant),
           entry(YearToSecond.class, ColumnDecoder::interval),
           entry(String[].class, ColumnDecoder::array),

@@ -15,6 +15,7 @@ import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
+import dev.handofffence.internal.store.Envelope;
 import java.time.InstantSource;
 import java.util.Calendar;
 import java.util.Date;
@@ -34,12 +35,13 @@ class PureRulesTest {
   private static final DescribedPredicate<JavaClass> IS_RULE =
       resideInAPackage(PACKAGE)
           .and(not(nameMatching(".*Sql(\\$.*)?")))
-          .and(not(belongToAnyOf(Jobs.class, JobDecoder.class, Addressee.class)));
+          .and(not(belongToAnyOf(Jobs.class, JobDecoder.class, Addressee.class)))
+          .or(belongToAnyOf(Envelope.class)); // the ledger compares encrypted results
 
   private static final JavaClasses RULES =
       new ClassFileImporter()
           .withImportOption(location -> location.contains(MAIN))
-          .importPackages(PACKAGE)
+          .importPackages(PACKAGE, Envelope.class.getPackageName())
           .that(IS_RULE);
 
   @Test

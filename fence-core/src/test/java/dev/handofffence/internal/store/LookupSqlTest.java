@@ -44,6 +44,7 @@ class LookupSqlTest {
 
       assertThat(find(before, middleJob)).as("with its old plan").isLessThan(baselinePages + 50);
       try (Connection after = database.runtime().getConnection()) {
+        find(after, firstJob); // a session reads the metapage of every index once
         assertThat(find(after, middleJob)).as("with a new plan").isLessThan(baselinePages + 50);
       }
     }
