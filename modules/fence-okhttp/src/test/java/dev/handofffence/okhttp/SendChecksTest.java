@@ -34,6 +34,7 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -221,7 +222,7 @@ class SendChecksTest {
 
   private void stopTheWorker() {
     shutdown.cancel();
-    await().until(() -> attemptToken.get().isCancelled());
+    await().until(() -> Objects.requireNonNull(attemptToken.get()).isCancelled());
   }
 
   private void runToTheEnd(Callable<String> send) {
