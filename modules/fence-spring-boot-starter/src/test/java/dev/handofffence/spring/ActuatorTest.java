@@ -117,7 +117,10 @@ class ActuatorTest {
         .lines()
         .filter(line -> line.startsWith("fence_"))
         .map(line -> line.split(" (?=[^ ]+$)"))
-        .collect(toMap(sample -> sample[0], sample -> Double.valueOf(sample[1])));
+        .collect(
+            toMap(
+                sample -> sample[0],
+                sample -> Double.valueOf(sample[1].replace("Inf", "Infinity"))));
   }
 
   @Test
