@@ -82,11 +82,14 @@ WHERE s.disabled_at IS NULL;
 
 COMMENT ON VIEW durable.all_schedules IS 'The schedules of all enabled scopes, without payloads. For operators.';
 
--- Describes each schedule, provider and contract whose stored definition differs from that of a live worker.
+-- Describes each schedule, provider and contract whose stored definition differs from that of a live worker. The body is quoted,
+-- because the doctor also calls it if somebody has distributed these tables, and Citus cannot forward a RETURN statement.
 CREATE FUNCTION durable.declarations_not_in_effect() RETURNS text[]
     LANGUAGE sql STABLE SECURITY DEFINER
     SET search_path = pg_catalog, pg_temp
-    RETURN ARRAY(
+AS
+$$
+SELECT ARRAY(
         SELECT d.kind || ' ' || d.subject || ' by ' || string_agg(DISTINCT w.display_name, ', ')
         FROM durable.live_worker w,
              unnest(w.declarations) AS entry,
@@ -99,7 +102,8 @@ CREATE FUNCTION durable.declarations_not_in_effect() RETURNS text[]
                 (SELECT coalesce(r.declaration, '') FROM durable.schedule r
                  WHERE d.kind = 'schedule' AND r.scope_key = durable.scope_key('default') AND r.new_name = d.subject))
         GROUP BY d.kind, d.subject
-        ORDER BY 1);
+        ORDER BY 1)
+$$;
 
 REVOKE ALL ON ALL FUNCTIONS IN SCHEMA durable FROM PUBLIC;
 REVOKE ALL ON ALL TABLES IN SCHEMA durable FROM PUBLIC;
