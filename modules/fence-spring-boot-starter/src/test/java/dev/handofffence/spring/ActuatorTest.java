@@ -35,6 +35,8 @@ class ActuatorTest {
           "fence_work_retrying",
           "fence_work_suspended",
           "fence_failovers_unacknowledged",
+          "fence_retention_age_seconds",
+          "fence_gauges_age_seconds",
           "fence_queue_lag_seconds",
           "fence_worker_healthy",
           "fence_worker_utilization",
