@@ -30,7 +30,10 @@ class ScopeRestorationTest extends HandoffFixture {
     NONE("SELECT 1", "", ""),
     EMPTY("SET LOCAL durable.scopes = ''", "", ""),
     OTHER("SET LOCAL durable.scopes = '{1,2}'", "{1,2}", ""),
-    OTHER_AT_SESSION_LEVEL("SET durable.scopes = '{1,2}'", "{1,2}", "{1,2}");
+    OTHER_AT_SESSION_LEVEL("SET durable.scopes = '{1,2}'", "{1,2}", "{1,2}"),
+    EMPTY_OVER_SESSION_LEVEL("SET durable.scopes = '{9}'; SET LOCAL durable.scopes = ''", "", "{9}"),
+    OTHER_OVER_SESSION_LEVEL(
+        "SET durable.scopes = '{9}'; SET LOCAL durable.scopes = '{1}'", "{1}", "{9}");
 
     private final String sql;
     private final String scope;
@@ -82,7 +85,7 @@ class ScopeRestorationTest extends HandoffFixture {
 
   /**
    * The callback sets the scope for the whole session, to the value that the fence has already set
-   * for the transaction. The fence cannot detect this change, but must still undo it.
+   * for the transaction. This is no violation, but the fence must undo it.
    */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
@@ -126,7 +129,7 @@ class ScopeRestorationTest extends HandoffFixture {
     work.handOff(
         caller.connection(),
         (tx, token) -> {
-          assertThat(caller.scopes()).isEqualTo(work.scopes());
+          assertThat(caller.queryValue("SELECT current_setting('durable.scopes')::bigint[]::text")).isEqualTo(work.scopes());
           return true;
         },
         CancellationToken.none());

@@ -1,5 +1,6 @@
 package dev.handofffence.internal.handoff;
 
+import org.jooq.impl.DSL;
 import static dev.handofffence.internal.sql.SessionSettings.customSetting;
 import static dev.handofffence.internal.sql.SessionSettings.setting;
 import static org.jooq.impl.DSL.field;
@@ -52,6 +53,12 @@ final class HandoffSessionSql {
   /** The parameter that is bound to the result of {@link #scopesOf}. */
   static final Param<String> JOB_SCOPES = param("scopes", SQLDataType.VARCHAR);
 
+  /** The parameter that is bound to the result of {@link #plainScopesOf}. */
+  static final Param<String> PLAIN_JOB_SCOPES = param("plain_scopes", SQLDataType.VARCHAR);
+
+  /** Whether {@code durable.scopes} still has the spelling of {@link #scopesOf}. */
+  static final Condition SCOPES_ARE_UNTOUCHED = customSetting(StoreSql.SCOPES).eq(JOB_SCOPES);
+
   /** The parameter that is bound to the result of {@link #callbackMarker}. */
   static final Param<String> CALLBACK_MARKER = param("mark", SQLDataType.VARCHAR);
 
@@ -84,10 +91,24 @@ final class HandoffSessionSql {
   }
 
   /**
+   * Returns a condition that changes the settings, in order, and is true. It costs less than a
+   * result column for each.
+   */
+  static Condition afterSetting(List<Field<String>> settings) {
+    return DSL.and(settings.stream().map(Field::isNotNull).toList());
+  }
+
+  /**
    * Returns the value of {@code durable.scopes} that makes only the claim's scope visible to
-   * row-level security.
+   * row-level security. PostgreSQL ignores the spaces. They reveal whether the callback has assigned
+   * the same scope again.
    */
   static String scopesOf(Claim claim) {
+    return "{ " + claim.scopeKey() + " }";
+  }
+
+  /** Returns {@link #scopesOf} as PostgreSQL and applications write it. */
+  static String plainScopesOf(Claim claim) {
     return "{" + claim.scopeKey() + "}";
   }
 
@@ -103,7 +124,7 @@ final class HandoffSessionSql {
    * @param after the same columns after the callback
    */
   static @Nullable String describeChange(Row before, Row after, Claim claim, long handoffId) {
-    if (!after.get(SCOPES).equals(scopesOf(claim))) {
+    if (!List.of(scopesOf(claim), plainScopesOf(claim)).contains(after.get(SCOPES))) {
       return "changed the setting durable.scopes";
     } else if (!after.get(USER).equals(before.get(USER))) {
       return "changed the session's role";

@@ -25,10 +25,7 @@ final class HandoffTimeoutsSql {
   private static final Param<String> IDLE =
       param("idle_in_transaction_session_timeout", SQLDataType.VARCHAR);
 
-  /**
-   * The value for "no timeout". In a PostgreSQL setting, it disables the timeout. In a bind
-   * parameter, it means that the application has not configured one.
-   */
+  /** The value that disables a timeout. */
   private static final String NONE = "0";
 
   /** Whether any of the three timeouts is disabled in the session. */
@@ -49,9 +46,9 @@ final class HandoffTimeoutsSql {
 
   static Binds bind(Binds binds, HandoffTimeouts timeouts) {
     return binds
-        .set(LOCK, millis(timeouts.lock()))
-        .set(STATEMENT, millis(timeouts.statement()))
-        .set(IDLE, millis(timeouts.idle()));
+        .setNullable(LOCK, millis(timeouts.lock()))
+        .setNullable(STATEMENT, millis(timeouts.statement()))
+        .setNullable(IDLE, millis(timeouts.idle()));
   }
 
   /**
@@ -63,9 +60,9 @@ final class HandoffTimeoutsSql {
     return setLocally(
         name,
         coalesce(
-            nullif(configured, inline(NONE)),
+            configured,
             nullif(setting(name), inline(NONE)),
-            inline(millis(fallback))));
+            inline(Long.toString(fallback.toMillis()))));
   }
 
   /** Returns the name of the PostgreSQL setting, which is also the name of the bind parameter. */
@@ -73,7 +70,7 @@ final class HandoffTimeoutsSql {
     return Objects.requireNonNull(timeout.getParamName());
   }
 
-  private static String millis(@Nullable Duration timeout) {
-    return timeout == null ? NONE : Long.toString(timeout.toMillis());
+  private static @Nullable String millis(@Nullable Duration timeout) {
+    return timeout == null || timeout.toMillis() == 0 ? null : Long.toString(timeout.toMillis());
   }
 }

@@ -97,14 +97,14 @@ final class JobReadSql {
 
   private static final Statement DISPATCH_ROWS =
       forEachJob(
-          select(DISPATCH.fields()).select(HAS_RECONCILER).from(DISPATCH).where(isJob(DISPATCH)));
+          select(JobDecoder.DISPATCH_COLUMNS).select(HAS_RECONCILER).from(DISPATCH).where(isJob(DISPATCH)));
 
   private static final Field<Boolean> HANDED_OFF =
       field(isNotEmpty(HANDOFF, HANDOFF.LEASE_GENERATION.eq(PERMIT.LEASE_GENERATION)))
           .as("handed_off");
 
   private static final Statement PERMITS =
-      forEachJob(select(PERMIT.fields()).select(HANDED_OFF).from(PERMIT).where(isJob(PERMIT)));
+      forEachJob(select(JobDecoder.PERMIT_COLUMNS).select(HANDED_OFF).from(PERMIT).where(isJob(PERMIT)));
   private static final Statement OUTCOMES =
       forEachJob(select(OUTCOME.fields()).from(OUTCOME).where(isJob(OUTCOME)));
   private static final Statement UNMATCHED = forEachJob(unmatched());
@@ -167,16 +167,8 @@ final class JobReadSql {
   }
 
   private static Statement workRows() {
-    Set<Field<?>> omitted =
-        Set.of(
-            WORK.PAYLOAD,
-            WORK.HEADERS,
-            WORK.DESCRIPTION,
-            WORK.FINGERPRINT,
-            WORK.IDEMPOTENCY_KEY,
-            WORK.CONTRACT_KEY);
     Table<?> work =
-        select(WORK.fieldStream().filter(column -> !omitted.contains(column)).toList())
+        select(JobDecoder.WORK_COLUMNS)
             .select(CONTRACT_KEY, IS_PURGED, IS_DISABLED, AWAITS_CALLBACK)
             .from(WORK)
             .where(isJob(WORK))

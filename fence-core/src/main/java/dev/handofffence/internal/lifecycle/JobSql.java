@@ -286,7 +286,8 @@ final class JobSql {
 
   private static Condition isAccepted(BoundRowsSql<?> rows, Table<?> table) {
     Field<UUID> id = rows.get(sameColumn(table, WORK.WORK_ID));
-    return isTrue(condition("{0} = any ((select {1})::uuid[])", id, acceptedIds()));
+    // PostgreSQL hashes this subquery. With "= any (array)", it would search the array for each row.
+    return isTrue(id.in(select(SessionSettings.function("unnest", SQLDataType.UUID, acceptedIds()))));
   }
 
   private static Statement lockUnchanged() {

@@ -72,8 +72,10 @@ public final class PlannerSql {
    * Undoes {@link #DISABLE_SEQSCAN}. The statement that selects this field still avoids sequential
    * scans, because it is planned before it is executed.
    */
-  public static final Field<String> RESTORE_SEQSCAN =
-      setLocally("enable_seqscan", customSetting(SAVED_SEQSCAN)).as("seqscan");
+  public static final Field<String> RESET_SEQSCAN = setLocally("enable_seqscan", customSetting(SAVED_SEQSCAN));
+
+  /** {@link #RESET_SEQSCAN} as a result column. */
+  public static final Field<String> RESTORE_SEQSCAN = RESET_SEQSCAN.as("seqscan");
 
   /** Makes the planner prefer an index that matches the ORDER BY, until the transaction ends. */
   public static final Field<String> NO_SORT = setLocally("enable_sort", inline("off"));
