@@ -31,7 +31,8 @@ class ScopeRestorationTest extends HandoffFixture {
     EMPTY("SET LOCAL durable.scopes = ''", "", ""),
     OTHER("SET LOCAL durable.scopes = '{1,2}'", "{1,2}", ""),
     OTHER_AT_SESSION_LEVEL("SET durable.scopes = '{1,2}'", "{1,2}", "{1,2}"),
-    EMPTY_OVER_SESSION_LEVEL("SET durable.scopes = '{9}'; SET LOCAL durable.scopes = ''", "", "{9}"),
+    EMPTY_OVER_SESSION_LEVEL(
+        "SET durable.scopes = '{9}'; SET LOCAL durable.scopes = ''", "", "{9}"),
     OTHER_OVER_SESSION_LEVEL(
         "SET durable.scopes = '{9}'; SET LOCAL durable.scopes = '{1}'", "{1}", "{9}");
 
@@ -129,7 +130,8 @@ class ScopeRestorationTest extends HandoffFixture {
     work.handOff(
         caller.connection(),
         (tx, token) -> {
-          assertThat(caller.queryValue("SELECT current_setting('durable.scopes')::bigint[]::text")).isEqualTo(work.scopes());
+          assertThat(caller.queryValue("SELECT current_setting('durable.scopes')::bigint[]::text"))
+              .isEqualTo(work.scopes());
           return true;
         },
         CancellationToken.none());

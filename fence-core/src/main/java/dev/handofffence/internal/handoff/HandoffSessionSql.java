@@ -1,6 +1,5 @@
 package dev.handofffence.internal.handoff;
 
-import org.jooq.impl.DSL;
 import static dev.handofffence.internal.sql.SessionSettings.customSetting;
 import static dev.handofffence.internal.sql.SessionSettings.setting;
 import static org.jooq.impl.DSL.field;
@@ -17,6 +16,7 @@ import java.util.List;
 import org.jooq.Condition;
 import org.jooq.Field;
 import org.jooq.Param;
+import org.jooq.impl.DSL;
 import org.jooq.impl.SQLDataType;
 import org.jspecify.annotations.Nullable;
 
@@ -100,8 +100,8 @@ final class HandoffSessionSql {
 
   /**
    * Returns the value of {@code durable.scopes} that makes only the claim's scope visible to
-   * row-level security. PostgreSQL ignores the spaces. They reveal whether the callback has assigned
-   * the same scope again.
+   * row-level security. PostgreSQL ignores the spaces. They reveal whether the callback has
+   * assigned the same scope again.
    */
   static String scopesOf(Claim claim) {
     return "{ " + claim.scopeKey() + " }";

@@ -1,6 +1,5 @@
 package dev.handofffence.internal.lifecycle;
 
-import org.jooq.Table;
 import static dev.handofffence.generated.Tables.CONTRACT;
 import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.FAILOVER;
@@ -29,6 +28,7 @@ import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jooq.Field;
+import org.jooq.Table;
 import org.jspecify.annotations.Nullable;
 
 /** Converts the rows that {@link JobReadSql} reads. */
@@ -36,15 +36,41 @@ final class JobDecoder {
   // The columns to read. The omitted ones are derived from the facts, or decide nothing.
 
   static final List<Field<?>> WORK_COLUMNS =
-      columnsExcept(WORK, WORK.PAYLOAD, WORK.HEADERS, WORK.DESCRIPTION, WORK.FINGERPRINT, WORK.IDEMPOTENCY_KEY, WORK.PROVIDER_KEY,
-          WORK.CONTRACT_KEY, WORK.CONTRACT_NAME);
+      columnsExcept(
+          WORK,
+          WORK.PAYLOAD,
+          WORK.HEADERS,
+          WORK.DESCRIPTION,
+          WORK.FINGERPRINT,
+          WORK.IDEMPOTENCY_KEY,
+          WORK.PROVIDER_KEY,
+          WORK.CONTRACT_KEY,
+          WORK.CONTRACT_NAME);
 
   static final List<Field<?>> DISPATCH_COLUMNS =
-      columnsExcept(DISPATCH, DISPATCH.SCOPE_KEY, DISPATCH.WORK_ID, DISPATCH.CONTRACT_KEY, DISPATCH.HORIZON, DISPATCH.LOOKUP_UNTIL, DISPATCH.MAY_SEND,
-          DISPATCH.HAS_OUTCOME, DISPATCH.REFERENCE, DISPATCH.OPEN_SAFETY, DISPATCH.OPEN_WINDOW_START, DISPATCH.OPEN_WINDOW_END);
+      columnsExcept(
+          DISPATCH,
+          DISPATCH.SCOPE_KEY,
+          DISPATCH.WORK_ID,
+          DISPATCH.CONTRACT_KEY,
+          DISPATCH.HORIZON,
+          DISPATCH.LOOKUP_UNTIL,
+          DISPATCH.MAY_SEND,
+          DISPATCH.HAS_OUTCOME,
+          DISPATCH.REFERENCE,
+          DISPATCH.OPEN_SAFETY,
+          DISPATCH.OPEN_WINDOW_START,
+          DISPATCH.OPEN_WINDOW_END);
 
   static final List<Field<?>> PERMIT_COLUMNS =
-      columnsExcept(PERMIT, PERMIT.SCOPE_KEY, PERMIT.WORK_ID, PERMIT.EPOCH_NO, PERMIT.GRANTED_AT, PERMIT.SETTLED_AT, PERMIT.RESOLVED_AT);
+      columnsExcept(
+          PERMIT,
+          PERMIT.SCOPE_KEY,
+          PERMIT.WORK_ID,
+          PERMIT.EPOCH_NO,
+          PERMIT.GRANTED_AT,
+          PERMIT.SETTLED_AT,
+          PERMIT.RESOLVED_AT);
 
   private JobDecoder() {}
 

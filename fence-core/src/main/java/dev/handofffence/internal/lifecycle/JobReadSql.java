@@ -41,7 +41,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import org.jooq.Condition;
@@ -97,14 +96,18 @@ final class JobReadSql {
 
   private static final Statement DISPATCH_ROWS =
       forEachJob(
-          select(JobDecoder.DISPATCH_COLUMNS).select(HAS_RECONCILER).from(DISPATCH).where(isJob(DISPATCH)));
+          select(JobDecoder.DISPATCH_COLUMNS)
+              .select(HAS_RECONCILER)
+              .from(DISPATCH)
+              .where(isJob(DISPATCH)));
 
   private static final Field<Boolean> HANDED_OFF =
       field(isNotEmpty(HANDOFF, HANDOFF.LEASE_GENERATION.eq(PERMIT.LEASE_GENERATION)))
           .as("handed_off");
 
   private static final Statement PERMITS =
-      forEachJob(select(JobDecoder.PERMIT_COLUMNS).select(HANDED_OFF).from(PERMIT).where(isJob(PERMIT)));
+      forEachJob(
+          select(JobDecoder.PERMIT_COLUMNS).select(HANDED_OFF).from(PERMIT).where(isJob(PERMIT)));
   private static final Statement OUTCOMES =
       forEachJob(select(OUTCOME.fields()).from(OUTCOME).where(isJob(OUTCOME)));
   private static final Statement UNMATCHED = forEachJob(unmatched());

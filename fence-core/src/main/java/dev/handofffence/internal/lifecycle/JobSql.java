@@ -286,8 +286,10 @@ final class JobSql {
 
   private static Condition isAccepted(BoundRowsSql<?> rows, Table<?> table) {
     Field<UUID> id = rows.get(sameColumn(table, WORK.WORK_ID));
-    // PostgreSQL hashes this subquery. With "= any (array)", it would search the array for each row.
-    return isTrue(id.in(select(SessionSettings.function("unnest", SQLDataType.UUID, acceptedIds()))));
+    // PostgreSQL hashes this subquery. With "= any (array)", it would search the array for each
+    // row.
+    return isTrue(
+        id.in(select(SessionSettings.function("unnest", SQLDataType.UUID, acceptedIds()))));
   }
 
   private static Statement lockUnchanged() {

@@ -72,7 +72,8 @@ public final class PlannerSql {
    * Undoes {@link #DISABLE_SEQSCAN}. The statement that selects this field still avoids sequential
    * scans, because it is planned before it is executed.
    */
-  public static final Field<String> RESET_SEQSCAN = setLocally("enable_seqscan", customSetting(SAVED_SEQSCAN));
+  public static final Field<String> RESET_SEQSCAN =
+      setLocally("enable_seqscan", customSetting(SAVED_SEQSCAN));
 
   /** {@link #RESET_SEQSCAN} as a result column. */
   public static final Field<String> RESTORE_SEQSCAN = RESET_SEQSCAN.as("seqscan");
