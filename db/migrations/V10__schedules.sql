@@ -67,9 +67,9 @@ CREATE VIEW durable.schedule_queue AS
 SELECT r.scope_key, r.contract_name, r.contract_version, r.due_at,
        CASE WHEN r.declaration IS NOT NULL THEN ARRAY [r.name, r.new_name] END AS declared_names
 FROM durable.schedule r
-WHERE (SELECT s.disabled_at IS NULL FROM durable.scope s WHERE s.scope_key = r.scope_key);
+WHERE (SELECT s.disabled_at IS NULL AND s.moved_at IS NULL FROM durable.scope s WHERE s.scope_key = r.scope_key);
 
-COMMENT ON VIEW durable.schedule_queue IS 'The schedules of all enabled scopes, without application data. For the dispatcher.';
+COMMENT ON VIEW durable.schedule_queue IS 'The schedules of all active scopes, without application data. For the dispatcher.';
 
 CREATE VIEW durable.all_schedules AS
 SELECT s.scope_id, coalesce(r.new_name, r.name) AS name, r.contract_name, r.expression, r.zone, r.declaration IS NOT NULL AS declared,
@@ -78,9 +78,9 @@ SELECT s.scope_id, coalesce(r.new_name, r.name) AS name, r.contract_name, r.expr
        r.last_run_at, r.last_work_id, r.skipped_runs, r.last_skipped_at, r.error, r.warning
 FROM durable.schedule r
          JOIN durable.scope s USING (scope_key)
-WHERE s.disabled_at IS NULL;
+WHERE s.disabled_at IS NULL AND s.moved_at IS NULL;
 
-COMMENT ON VIEW durable.all_schedules IS 'The schedules of all enabled scopes, without payloads. For operators.';
+COMMENT ON VIEW durable.all_schedules IS 'The schedules of all active scopes, without payloads. For operators.';
 
 -- Describes each schedule, provider and contract whose stored definition differs from that of a live worker. The body is quoted,
 -- because the doctor also calls it if somebody has distributed these tables, and Citus cannot forward a RETURN statement.
@@ -95,6 +95,7 @@ SELECT ARRAY(
              unnest(w.declarations) AS entry,
              LATERAL (SELECT split_part(entry, ' ', 1), split_part(entry, ' ', 2)) AS d (kind, subject)
         WHERE w.drain_requested_at IS NULL
+          AND (d.kind <> 'schedule' OR (SELECT s.moved_at FROM durable.scope s WHERE s.scope_key = durable.scope_key('default')) IS NULL)
           AND entry <> coalesce(
                 durable.stored_flow_declaration(d.kind, d.subject),
                 (SELECT coalesce(r.declaration, '') FROM durable.schedule r

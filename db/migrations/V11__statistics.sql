@@ -168,7 +168,7 @@ $$
                 SELECT w.contract_key, w.scope_key, coalesce(w.final_state::text, 'succeeded'), w.effect, coalesce(w.finished_at, w.enqueued_at),
                        w.code, NULL
                 FROM durable.finished_work w
-                WHERE with_finished AND w.unsuccessful) j
+                WHERE with_finished AND w.unsuccessful AND (SELECT s.moved_at FROM durable.scope s WHERE s.scope_key = w.scope_key) IS NULL) j
           GROUP BY 1, 2, 3, 4, 5) g,
          LATERAL (SELECT x.name FROM durable.contract x WHERE x.contract_key = g.contract_key OFFSET 0) c
     GROUP BY c.name, g.status, g.code, g.effect

@@ -104,7 +104,7 @@ $$;
 
 -- Returns the next finished jobs or tombstones of a contract that were enqueued before the cutoff and have an ID greater than
 -- after_work. Each scope costs several statements, so a batch ends after 100 scopes. last_work is the next value of after_work,
--- or null if no jobs remain.
+-- or null if no jobs remain. The jobs of a moved scope are kept.
 CREATE FUNCTION durable.retention_batch(contract text, tombstones boolean, cutoff timestamptz, after_work uuid, max_rows integer,
                                         OUT scopes bigint[], OUT jobs uuid[], OUT last_work uuid)
     LANGUAGE plpgsql
@@ -115,11 +115,12 @@ DECLARE
     cutoff_id constant uuid := durable.first_id_at(cutoff + durable.simulated_since('-infinity'));
     excess             integer;
 BEGIN
-    SELECT array_agg(b.scope_key ORDER BY b.work_id) FILTER (WHERE b.finished), array_agg(b.work_id ORDER BY b.work_id) FILTER (WHERE b.finished),
+    SELECT array_agg(b.scope_key ORDER BY b.work_id) FILTER (WHERE b.eligible), array_agg(b.work_id ORDER BY b.work_id) FILTER (WHERE b.eligible),
            (array_agg(b.work_id ORDER BY b.work_id))[max_rows]
     INTO scopes, jobs, last_work
     FROM (SELECT w.scope_key, w.work_id,
-                 tombstones OR NOT EXISTS (SELECT FROM durable.dispatch d WHERE d.scope_key = w.scope_key AND d.work_id = w.work_id OFFSET 0) AS finished
+                 (tombstones OR NOT EXISTS (SELECT FROM durable.dispatch d WHERE d.scope_key = w.scope_key AND d.work_id = w.work_id OFFSET 0))
+                     AND (SELECT s.moved_at FROM durable.scope s WHERE s.scope_key = w.scope_key) IS NULL AS eligible
           FROM durable.all_work w
           WHERE w.contract_name = contract AND w.tombstone = tombstones::integer AND w.work_id > after_work AND w.work_id < cutoff_id
           ORDER BY w.work_id
@@ -316,7 +317,11 @@ DECLARE
     is_erased boolean;
 BEGIN
     PERFORM pg_advisory_xact_lock_shared(durable.epoch_lock_key());
-    scope := (SELECT s.scope_key FROM durable.scope s WHERE s.scope_id = scope_name);
+    SELECT s.scope_key, CASE WHEN s.moved_at IS NOT NULL THEN 'moved' END INTO scope, refusal FROM durable.scope s WHERE s.scope_id = scope_name;
+    IF refusal IS NOT NULL THEN
+        RETURN NEXT;
+        RETURN;
+    END IF;
     SELECT w.work_id, w.fingerprint = '' AND NOT EXISTS (SELECT FROM durable.outcome o WHERE o.scope_key = scope AND o.work_id = w.work_id)
     INTO job, is_erased
     FROM durable.work w
@@ -343,7 +348,7 @@ BEGIN
 END
 $$;
 
--- Erases a disabled scope in steps. Each call deletes up to 1,000 jobs. When no job remains, the call deletes the scope's other
+-- Erases a disabled or moved scope in steps. Each call deletes up to 1,000 jobs. When no job remains, the call deletes the scope's other
 -- data and returns null as last_work. No tombstones are needed, because a disabled scope accepts no new jobs. Returns no row if
 -- the scope does not exist.
 CREATE FUNCTION durable.erase_scope(scope_name text, after_work uuid, erased_by text, erase_reason text)
@@ -360,7 +365,7 @@ DECLARE
     owned text;
 BEGIN
     PERFORM pg_advisory_xact_lock_shared(durable.epoch_lock_key());
-    SELECT s.scope_key, CASE WHEN s.disabled_at IS NULL THEN 'the scope is not disabled' END
+    SELECT s.scope_key, CASE WHEN s.disabled_at IS NULL AND s.moved_at IS NULL THEN 'the scope is not disabled or moved' END
     INTO scope, refusal
     FROM durable.scope s
     WHERE s.scope_id = scope_name;
@@ -368,7 +373,13 @@ BEGIN
         RETURN;
     ELSIF refusal IS NULL THEN
         PERFORM durable.lock_exclusively(scope, interval '60 seconds');
+        -- Without its keys, a moved scope must not accept jobs again, even if its mark is removed.
+        UPDATE durable.scope s
+        SET (disabled_at, disabled_by, disable_reason) = (clock_timestamp(), erased_by, 'erased after it had moved')
+        WHERE s.scope_key = scope AND s.moved_at IS NOT NULL AND s.disabled_at IS NULL;
         refusal := CASE
+            WHEN EXISTS (SELECT FROM durable.scope s WHERE s.scope_key = scope AND s.moved_at IS NOT NULL) THEN NULL
+            WHEN EXISTS (SELECT FROM durable.scope s WHERE s.scope_key = scope AND s.disabled_at IS NULL) THEN 'the scope is not disabled or moved'
             WHEN EXISTS (SELECT FROM durable.dispatch d WHERE d.scope_key = scope) THEN 'the scope has unfinished jobs'
             WHEN EXISTS (SELECT FROM durable.conflict c WHERE c.scope_key = scope) THEN 'a conflict is not acknowledged' END;
     END IF;
@@ -384,6 +395,7 @@ BEGIN
     erased := cardinality(batch);
     last_work := batch[erased];
     DELETE FROM durable.work w USING (SELECT scope, unnest(batch)) k (s, id) WHERE w.scope_key = ANY (ARRAY [k.s]) AND w.work_id = k.id;
+    DELETE FROM durable.dispatch d USING (SELECT scope, unnest(batch)) k (s, id) WHERE d.scope_key = ANY (ARRAY [k.s]) AND d.work_id = k.id;
     DELETE FROM durable.operator_command c WHERE (c.scope_key = scope) IS TRUE AND c.work_id = ANY (batch);
     PERFORM durable.purge_jobs(scope, batch);
     IF erased = 0 THEN

@@ -69,7 +69,8 @@ CREATE INDEX unmatched_outcome_job_idx ON durable.unmatched_outcome (provider_ke
 
 CREATE VIEW durable.due_unmatched_outcome AS
 SELECT scope_key, id, check_at
-FROM durable.unmatched_outcome;
+FROM durable.unmatched_outcome u
+WHERE (SELECT s.moved_at FROM durable.scope s WHERE s.scope_key = u.scope_key) IS NULL;
 
 COMMENT ON VIEW durable.due_unmatched_outcome IS 'Unmatched facts in all scopes, without application data. For the dispatcher role.';
 
@@ -125,20 +126,22 @@ $$;
 
 CREATE VIEW durable.open_conflict AS
 SELECT scope_key, work_id, entry, kind
-FROM durable.conflict;
+FROM durable.conflict c
+WHERE (SELECT s.moved_at FROM durable.scope s WHERE s.scope_key = c.scope_key) IS NULL;
 
 COMMENT ON VIEW durable.open_conflict IS 'Unacknowledged conflicts in all scopes, without application data. For operators.';
 
 CREATE VIEW durable.open_foreign_operation AS
 SELECT (SELECT s.scope_id FROM durable.scope s WHERE s.scope_key = f.scope_key) AS scope_id, f.reference, f.provider_key, f.contracts, f.recorded_at
 FROM durable.foreign_operation f
-WHERE f.acknowledged_at IS NULL;
+WHERE f.acknowledged_at IS NULL AND (SELECT s.moved_at FROM durable.scope s WHERE s.scope_key = f.scope_key) IS NULL;
 
 COMMENT ON VIEW durable.open_foreign_operation IS 'Unacknowledged foreign operations in all scopes. For operators.';
 
 CREATE VIEW durable.all_provider_keys AS
 SELECT provider_key, scope_key, work_id, contract_name
-FROM durable.work;
+FROM durable.work w
+WHERE (SELECT s.moved_at FROM durable.scope s WHERE s.scope_key = w.scope_key) IS NULL;
 
 COMMENT ON VIEW durable.all_provider_keys IS 'Finds the job of a settlement line in all scopes. For operators.';
 
@@ -147,7 +150,8 @@ SELECT r.reference, r.scope_key, r.work_id,
        (SELECT w.contract_name FROM durable.work w WHERE w.scope_key = r.scope_key AND w.work_id = r.work_id) AS contract_name
 FROM (SELECT reference, scope_key, work_id FROM durable.permit
       UNION ALL
-      SELECT reference, scope_key, work_id FROM durable.outcome) r;
+      SELECT reference, scope_key, work_id FROM durable.outcome) r
+WHERE (SELECT s.moved_at FROM durable.scope s WHERE s.scope_key = r.scope_key) IS NULL;
 
 COMMENT ON VIEW durable.all_references IS 'Like all_provider_keys, for a line that names its job only by the reference.';
 

@@ -54,7 +54,7 @@ FROM durable.completion_event;
 COMMENT ON VIEW durable.due_completion_event IS 'Pending completion events in all scopes, for the dispatcher role.';
 
 CREATE VIEW durable.all_scopes AS
-SELECT scope_key, scope_id, created_at, disabled_at, disabled_by, disable_reason
+SELECT scope_key, scope_id, created_at, disabled_at, disabled_by, disable_reason, moved_at, moved_by, move_reason
 FROM durable.scope;
 
 COMMENT ON VIEW durable.all_scopes IS 'Names and states of all scopes. For operators.';
@@ -109,9 +109,10 @@ FROM durable.dispatch d,
                          WHEN d.epoch_no <> t.epoch_no THEN 'suspended'
                          WHEN d.reason = 'awaiting_outcome' AND d.due_at > pg_catalog.statement_timestamp() THEN 'pending'
                          ELSE d.state::text END AS state) s,
-     LATERAL (SELECT (d.epoch_no <> t.epoch_no OR d.failover_no < t.lossy_failover_no) IS TRUE AS may_have_loss) l;
+     LATERAL (SELECT (d.epoch_no <> t.epoch_no OR d.failover_no < t.lossy_failover_no) IS TRUE AS may_have_loss) l
+WHERE (d.epoch_no > 0) IS TRUE;
 
-COMMENT ON VIEW durable.unfinished_work IS 'The current state of each unfinished job.';
+COMMENT ON VIEW durable.unfinished_work IS 'The current state of each unfinished job, except in moved scopes.';
 
 CREATE VIEW durable.finished_work WITH (security_invoker = true) AS
 SELECT w.scope_key, w.work_id, w.contract_key, w.contract_name, w.idempotency_key, w.provider_key, w.enqueued_at,
@@ -209,7 +210,8 @@ COMMENT ON VIEW durable.work_history IS
 CREATE VIEW durable.pending_callback WITH (security_invoker = true) AS
 SELECT e.scope_key, e.work_id, e.contract_key, e.attempts, e.due_at
 FROM durable.completion_event e
-WHERE (SELECT k.declared_at IS NOT NULL
+WHERE (e.attempts >= 0) IS TRUE
+  AND (SELECT k.declared_at IS NOT NULL
        FROM durable.callback k
        WHERE k.contract_name = (SELECT c.name FROM durable.contract c WHERE c.contract_key = e.contract_key));
 
@@ -224,7 +226,7 @@ FROM (SELECT e.scope_key, e.work_id, e.contract_key, 'callback' AS source, e.att
       UNION ALL
       SELECT d.scope_key, d.work_id, d.contract_key, 'reconciler', d.reconcile_count::integer, d.reconcile_at
       FROM durable.dispatch d
-      WHERE d.state = 'suspended' AND d.reconcile_at IS NOT NULL) c
+      WHERE d.state = 'suspended' AND d.reconcile_at IS NOT NULL AND (d.epoch_no > 0) IS TRUE) c
          LEFT JOIN LATERAL (SELECT a.exception_class
                             FROM durable.attempt_error a
                             WHERE a.scope_key = c.scope_key AND a.work_id = c.work_id AND a.source = c.source
@@ -245,7 +247,7 @@ SELECT o.scope_id AS scope, s.idempotency_key AS key, s.work_id, s.provider_key,
 FROM durable.work_state s
          JOIN durable.scope o ON o.scope_key = s.scope_key
          JOIN durable.contract c ON c.contract_key = s.contract_key
-WHERE (o.scope_key = ANY ((SELECT nullif(current_setting('durable.scopes', true), '')::bigint[])::bigint[])) IS TRUE;
+WHERE (o.scope_key = ANY ((SELECT nullif(current_setting('durable.scopes', true), '')::bigint[])::bigint[])) IS TRUE AND o.moved_at IS NULL;
 
 COMMENT ON VIEW durable.work_status IS
     'Job status for applications. Call read_scope() first, and join on scope, key and contract.';
@@ -261,6 +263,8 @@ BEGIN
     PERFORM set_config('durable.scopes', '{' || durable.scope_key(scope) || '}', true);
     IF EXISTS (SELECT FROM durable.scope s WHERE s.scope_key = durable.scope_key(scope) AND s.scope_id <> scope) THEN
         RAISE EXCEPTION 'DUR427 The scope name collides with another scope' USING ERRCODE = 'invalid_parameter_value';
+    ELSIF EXISTS (SELECT FROM durable.scope s WHERE s.scope_key = durable.scope_key(scope) AND s.moved_at IS NOT NULL) THEN
+        RAISE EXCEPTION 'DUR428 The scope has moved to another database' USING ERRCODE = 'object_not_in_prerequisite_state';
     END IF;
 END
 $$;

@@ -677,7 +677,8 @@ $$;
 CREATE VIEW durable.all_pauses AS
 SELECT nullif(p.provider, '') AS provider, nullif(p.contract_name, '') AS contract_name, s.scope_id, p.paused_at, p.actor, p.reason
 FROM durable.pause p
-         LEFT JOIN durable.scope s USING (scope_key);
+         LEFT JOIN durable.scope s USING (scope_key)
+WHERE s.moved_at IS NULL;
 
 COMMENT ON VIEW durable.all_pauses IS 'The pauses of all scopes. For operators.';
 

@@ -66,8 +66,8 @@ public enum Problem {
       "DUR107",
       "The scope is disabled.",
       "An operator has permanently disabled the scope.",
-      "Do not call the provider. Enqueue new jobs in another scope, and resolve or cancel the"
-          + " suspended jobs."),
+      "Do not call the provider. Resolve the suspended jobs. Another scope would not recognize this"
+          + " scope's keys as duplicates."),
   /** DUR108: The epoch is not active. */
   EPOCH_MISMATCH(
       "DUR108",
@@ -367,7 +367,7 @@ public enum Problem {
   ERASURE_REFUSED(
       "DUR425",
       "The data cannot be erased yet.",
-      "A job is unfinished, has a pending completion callback, or has an unacknowledged conflict. This code is also used if the scope to erase is not disabled.",
+      "A job is unfinished, has a pending completion callback, or has an unacknowledged conflict. This code is also used if the scope to erase is neither disabled nor moved.",
       "Cancel or resolve the jobs, acknowledge their conflicts and let their callbacks finish. Disable a scope before you erase it."),
   /** DUR426: The job's payload was removed. */
   WORK_PURGED(
@@ -381,6 +381,21 @@ public enum Problem {
       "The scope name collides with another scope.",
       "The name has the same 64-bit hash as an existing scope. An accidental collision is very unlikely.",
       "Use a different scope name."),
+  /** DUR428: The scope has moved to another database. */
+  SCOPE_MOVED(
+      "DUR428",
+      "The scope has moved to another database.",
+      "An operator has marked the scope as moved, so this copy of the store keeps its data but does not use it.",
+      "Route the request again, to the database that owns the scope, and keep its key. If no database"
+          + " owns the scope, run `fence scopes unmark-moved` on the one that should."),
+
+  /** DUR429: Jobs of the scope are running. */
+  SCOPE_RUNNING(
+      "DUR429",
+      "Jobs of the scope are running.",
+      "A job has a live lease, or a worker that is still connected may send a late request for it.",
+      "Pause the scope, wait for its attempts to end, and repeat the command. If a worker never reports back, stop it."),
+
   /** DUR435: An encryption key is missing. */
   ENCRYPTION_KEY_MISSING(
       "DUR435",

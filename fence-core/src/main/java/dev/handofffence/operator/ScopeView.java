@@ -7,10 +7,10 @@ import java.util.Optional;
  * A snapshot of a scope.
  *
  * @param scope the name of the scope
- * @param state whether it is active or disabled
- * @param changedAt when it was disabled, or otherwise when it was first used
- * @param changedBy who disabled it; empty if it is active
- * @param changeReason why it was disabled; empty if it is active
+ * @param state whether it is active, disabled or moved
+ * @param changedAt when it was moved or disabled, or otherwise when it was first used
+ * @param changedBy who moved or disabled it; empty if it is active
+ * @param changeReason why it was moved or disabled; empty if it is active
  */
 public record ScopeView(
     String scope,

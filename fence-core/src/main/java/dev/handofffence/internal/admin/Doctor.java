@@ -104,6 +104,7 @@ final class Doctor {
         this::checkLockHolders,
         this::checkRoles,
         this::checkEpoch,
+        this::checkCopies,
         this::checkDeclarations,
         this::checkRetention,
         () -> FailoverDetection.diagnose(connection, this::add),
@@ -264,6 +265,15 @@ final class Doctor {
           "Replication slot %s keeps vacuum from removing dead rows, which slows the queue."
               .formatted(slot),
           "End long queries on its standby, or drop the slot if the standby is gone.");
+    }
+  }
+
+  private void checkCopies() throws SQLException {
+    for (String copy : CatalogSql.values(RoundTrip.query(connection, DoctorSql.LIVE_COPIES))) {
+      add(
+          "Workers are running in database %s, which has a copy of this store: both copies can send the same job."
+              .formatted(copy),
+          "Stop the workers of one copy. To keep both, mark each scope as moved in one of them; see docs/scaling.md.");
     }
   }
 

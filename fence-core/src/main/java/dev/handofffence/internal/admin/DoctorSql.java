@@ -176,6 +176,7 @@ final class DoctorSql {
                       DSL.selectOne()
                           .from(DISPATCH_QUEUE)
                           .where(DISPATCH_QUEUE.STATE.eq(DSL.inline(DispatchState.ready)))
+                          .and(DISPATCH_QUEUE.EPOCH_NO.gt(inline(0)))
                           .and(DISPATCH_QUEUE.EPOCH_NO.lt(STORE.EPOCH_NO)))));
 
   static final Field<String[]> NOT_IN_EFFECT =
@@ -214,6 +215,21 @@ final class DoctorSql {
   static final Statement SLOTS_BLOCKING_VACUUM =
       CatalogSql.textQuery(
           "select slot_name::text from pg_catalog.pg_replication_slots where age(xmin) > 100000 order by 1");
+
+  /**
+   * Names the other databases on this server in which a worker holds the lock of this store's ID.
+   * Returns none once a scope has moved, because both copies of a split store are meant to be live.
+   */
+  static final Statement LIVE_COPIES =
+      CatalogSql.textQuery(
+          """
+          select distinct d.datname::text
+          from pg_catalog.pg_locks l join pg_catalog.pg_database d on d.oid = l.database
+          where l.locktype = 'advisory' and l.objsubid = 1 and d.datname <> current_database()
+            and ((l.classid::bigint << 32) | l.objid::bigint) = (select durable.scope_key('store ' || store_id) from durable.store)
+            and not exists (select from durable.all_scopes where moved_at is not null)
+          order by 1
+          """);
 
   private DoctorSql() {}
 }

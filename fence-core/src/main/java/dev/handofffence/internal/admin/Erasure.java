@@ -66,8 +66,11 @@ final class Erasure {
             dataSource,
             "Erasure",
             connection -> RoundTrip.query(connection, function, binds).optional());
-    if (result.isPresent() && result.get().get(refusal) != null) {
-      throw new FenceException(Problem.ERASURE_REFUSED, result.get().get(refusal));
+    String reason = result.map(row -> row.get(refusal)).orElse(null);
+    if ("moved".equals(reason)) {
+      throw new FenceException(Problem.SCOPE_MOVED);
+    } else if (reason != null) {
+      throw new FenceException(Problem.ERASURE_REFUSED, reason);
     }
     return result;
   }

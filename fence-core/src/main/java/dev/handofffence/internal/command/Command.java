@@ -89,13 +89,22 @@ public record Command(StoreIdentity store, String kind, AuditInfo audit, String 
   /**
    * Runs a script that includes {@link CommandSql#READ}.
    *
-   * @throws FenceException if the store ID, epoch or schema version is not the expected one
+   * @throws FenceException if the store ID, epoch or schema version is not the expected one, or the
+   *     scope has moved
    */
   Results read(Connection connection, Script script, Binds binds) throws SQLException {
     return read(connection, new RoundTrip().add(script, binds));
   }
 
   Results read(Connection connection, RoundTrip roundTrip) throws SQLException {
+    Results results = readEvenIfMoved(connection, roundTrip);
+    if (CommandSql.isScopeMoved(results)) {
+      throw new FenceException(Problem.SCOPE_MOVED);
+    }
+    return results;
+  }
+
+  Results readEvenIfMoved(Connection connection, RoundTrip roundTrip) throws SQLException {
     Results results = roundTrip.send(connection, null);
     StoreCheck.verify(StoreSql.store(results.of(StoreSql.READ)), store);
     return results;

@@ -50,8 +50,8 @@ import org.jooq.impl.SQLDataType;
 public final class CommandSql {
 
   /**
-   * The number of changes to record for a target. It is 0 or 1, except for the command that
-   * disables a scope, which records the number of jobs that it stopped.
+   * The number of changes to record for a target. It is 0 or 1, except for the commands that
+   * disable or move a scope, which record a number of jobs.
    */
   static final Param<Long> AFFECTED = param("affected", SQLDataType.BIGINT);
 
@@ -119,7 +119,7 @@ public final class CommandSql {
 
   private static final Statement SCOPE_STATE =
       Statement.ofRows(
-          select(SCOPE.DISABLED_AT)
+          select(SCOPE.DISABLED_AT, SCOPE.MOVED_AT)
               .from(SCOPE)
               .where(SCOPE.SCOPE_KEY.eq(SCOPE_KEY))
               .and(SCOPE.SCOPE_ID.eq(SCOPE_ID)));
@@ -177,6 +177,11 @@ public final class CommandSql {
   /** Returns whether {@link #READ} found that the scope is disabled. */
   static boolean isScopeDisabled(Results results) {
     return results.of(SCOPE_STATE).stream().anyMatch(row -> row.get(SCOPE.DISABLED_AT) != null);
+  }
+
+  /** Returns whether {@link #READ} found that the scope is marked as moved. */
+  static boolean isScopeMoved(Results results) {
+    return results.of(SCOPE_STATE).stream().anyMatch(row -> row.get(SCOPE.MOVED_AT) != null);
   }
 
   /** Inserts a history entry for each row of {@code changed}. */

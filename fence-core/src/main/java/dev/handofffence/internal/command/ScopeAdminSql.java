@@ -1,20 +1,31 @@
 package dev.handofffence.internal.command;
 
+import static dev.handofffence.generated.Tables.COMPLETION_EVENT;
 import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.internal.query.OperatorSql.NOW;
+import static dev.handofffence.internal.query.OperatorSql.ROW_COUNT;
 import static dev.handofffence.internal.query.OperatorSql.ROW_LIMIT;
 import static dev.handofffence.internal.query.OperatorSql.SCOPE_KEY;
 import static dev.handofffence.internal.query.OperatorSql.WORK_ID;
+import static dev.handofffence.internal.sql.Conditions.isTrue;
+import static org.jooq.impl.DSL.condition;
+import static org.jooq.impl.DSL.count;
+import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.selectOne;
 import static org.jooq.impl.DSL.update;
 
+import dev.handofffence.generated.Routines;
+import dev.handofffence.generated.enums.DispatchState;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.StoreSql;
+import org.jooq.Condition;
+import org.jooq.Field;
+import org.jooq.impl.SQLDataType;
 
-/** Disables scopes. */
+/** Disables scopes, and marks them as moved. */
 final class ScopeAdminSql {
 
   /**
@@ -49,5 +60,77 @@ final class ScopeAdminSql {
                   .set(SCOPE.DISABLE_REASON, CommandSql.REASON)
                   .where(SCOPE.SCOPE_KEY.eq(SCOPE_KEY))));
 
+  /**
+   * Whether a worker may still send a request for the job, or record its outcome. A copy of the
+   * database has no sessions of the original's workers, so there it is enough for a lease to
+   * expire.
+   */
+  private static final Condition IS_RUNNING =
+      DISPATCH
+          .STATE
+          .eq(inline(DispatchState.leased))
+          .and(
+              DISPATCH
+                  .LEASE_EXPIRES_AT
+                  .gt(NOW)
+                  .or(condition(Routines.hasSession(DISPATCH.LEASE_OWNER))))
+          .or(
+              DISPATCH
+                  .AWAITED_WORKER
+                  .isNotNull()
+                  .and(condition(Routines.hasSession(DISPATCH.AWAITED_WORKER))));
+
+  static final Field<Long> RUNNING_COUNT =
+      count().filterWhere(IS_RUNNING).cast(SQLDataType.BIGINT).as("running_count");
+
+  /** Counts the unfinished jobs, and the running ones among them. */
+  static final Statement COUNT =
+      Statement.ofRows(
+          select(ROW_COUNT, RUNNING_COUNT).from(DISPATCH).where(DISPATCH.SCOPE_KEY.eq(SCOPE_KEY)));
+
+  /**
+   * Marks the scope, and takes its jobs and completion events out of the index ranges that workers
+   * read. The updates wait for the claims, outcomes and callbacks in progress, which do not hold
+   * the scope lock.
+   */
+  static final Script MARK_MOVED =
+      Script.of(
+          Statement.of(
+              update(SCOPE)
+                  .set(SCOPE.MOVED_AT, NOW)
+                  .set(SCOPE.MOVED_BY, CommandSql.ACTOR)
+                  .set(SCOPE.MOVE_REASON, CommandSql.REASON)
+                  .where(SCOPE.SCOPE_KEY.eq(SCOPE_KEY))),
+          negateEpochs(DISPATCH.EPOCH_NO.gt(inline(0))),
+          invertAttempts(COMPLETION_EVENT.ATTEMPTS.ge(inline(0))));
+
+  /** Undoes {@link #MARK_MOVED}. */
+  static final Script UNMARK_MOVED =
+      Script.of(
+          Statement.of(
+              update(SCOPE)
+                  .set(SCOPE.MOVED_AT, inline(null, SCOPE.MOVED_AT))
+                  .set(SCOPE.MOVED_BY, inline(null, SCOPE.MOVED_BY))
+                  .set(SCOPE.MOVE_REASON, inline(null, SCOPE.MOVE_REASON))
+                  .where(SCOPE.SCOPE_KEY.eq(SCOPE_KEY))),
+          negateEpochs(DISPATCH.EPOCH_NO.lt(inline(0))),
+          invertAttempts(COMPLETION_EVENT.ATTEMPTS.lt(inline(0))));
+
   private ScopeAdminSql() {}
+
+  private static Statement negateEpochs(Condition sign) {
+    return Statement.of(
+        update(DISPATCH)
+            .set(DISPATCH.EPOCH_NO, DISPATCH.EPOCH_NO.neg())
+            .where(DISPATCH.SCOPE_KEY.eq(SCOPE_KEY))
+            .and(isTrue(sign)));
+  }
+
+  private static Statement invertAttempts(Condition sign) {
+    return Statement.of(
+        update(COMPLETION_EVENT)
+            .set(COMPLETION_EVENT.ATTEMPTS, COMPLETION_EVENT.ATTEMPTS.bitNot())
+            .where(COMPLETION_EVENT.SCOPE_KEY.eq(SCOPE_KEY))
+            .and(isTrue(sign)));
+  }
 }

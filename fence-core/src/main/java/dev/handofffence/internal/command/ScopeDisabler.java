@@ -64,6 +64,9 @@ public record ScopeDisabler(StoreIdentity store, DataSource operator) {
   private static long disable(Connection tx, String scope, Command command, Binds binds)
       throws SQLException {
     Results locked = lock(tx, command, binds);
+    if (CommandSql.isScopeMoved(locked)) {
+      throw new FenceException(Problem.SCOPE_MOVED);
+    }
     Optional<Long> previous = command.previousResult(locked);
     if (previous.isPresent() || CommandSql.isScopeDisabled(locked)) {
       return previous.orElse(0L);
@@ -92,10 +95,11 @@ public record ScopeDisabler(StoreIdentity store, DataSource operator) {
     return stopped;
   }
 
-  private static Results lock(Connection tx, Command command, Binds binds) throws SQLException {
+  /** Acquires the scope lock exclusively, and reads the scope. */
+  static Results lock(Connection tx, Command command, Binds binds) throws SQLException {
     try {
-      return command.read(
-          tx, CommandSql.BEGIN.then(ScopeAdminSql.LOCK).then(CommandSql.READ), binds);
+      Script script = CommandSql.BEGIN.then(ScopeAdminSql.LOCK).then(CommandSql.READ);
+      return command.readEvenIfMoved(tx, new RoundTrip().add(script, binds));
     } catch (SQLException e) {
       if (LockTimeouts.LOCK_NOT_AVAILABLE.equals(e.getSQLState())) {
         throw new FenceException(

@@ -14,6 +14,7 @@ import dev.handofffence.internal.command.ConflictSql;
 import dev.handofffence.internal.command.EncodedResult;
 import dev.handofffence.internal.command.FailingCalls;
 import dev.handofffence.internal.command.ScopeDisabler;
+import dev.handofffence.internal.command.ScopeMover;
 import dev.handofffence.internal.command.StoreWorkers;
 import dev.handofffence.internal.failover.StoreFailovers;
 import dev.handofffence.internal.flow.StoreFlow;
@@ -38,6 +39,7 @@ import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.store.Identifiers;
 import dev.handofffence.internal.store.LookupSql;
+import dev.handofffence.internal.store.ScopeKey;
 import dev.handofffence.internal.store.StoreCipher;
 import dev.handofffence.internal.validation.Arguments;
 import dev.handofffence.operator.AuditEntry;
@@ -74,7 +76,7 @@ import org.jspecify.annotations.Nullable;
 /** Implements {@link WorkOperator}. Each call uses the epoch that is active at that time. */
 public final class StoreOperator implements WorkOperator {
 
-  private static final Duration DISABLE_TIMEOUT = Duration.ofMinutes(1);
+  private static final Duration SCOPE_LOCK_TIMEOUT = Duration.ofMinutes(1);
 
   private final OperatorContext context;
 
@@ -148,6 +150,7 @@ public final class StoreOperator implements WorkOperator {
             .set(
                 OperatorSql.ROW_LIMIT,
                 Arguments.between("limit", limit, 1, OperatorContext.MAX_ROWS));
+    context.requireNotMoved(scope);
     return context
         .query(OperatorSql.USE_SCOPE, WorkDetailsSql.IN_ORDER, binds)
         .map(WorkViewSql::view);
@@ -155,6 +158,7 @@ public final class StoreOperator implements WorkOperator {
 
   @Override
   public WorkDetails details(WorkView work) {
+    context.requireNotMoved(work.scope());
     return WorkDetailsSql.details(
         work, context.query(WorkDetailsSql.READ, OperatorSql.binds(work)));
   }
@@ -172,11 +176,13 @@ public final class StoreOperator implements WorkOperator {
 
   @Override
   public Map<UUID, String> descriptions(List<WorkView> jobs) {
+    context.requireNotMoved(jobs.stream().map(job -> ScopeKey.of(job.scope())).distinct().toList());
     return DescriptionSql.descriptions(context, jobs);
   }
 
   @Override
   public List<WorkError> errors(WorkView work) {
+    context.requireNotMoved(work.scope());
     Rows errors =
         context.query(OperatorSql.USE_SCOPE, WorkDetailsSql.ERRORS, OperatorSql.binds(work));
     StoreCipher cipher = context.cipher();
@@ -209,6 +215,7 @@ public final class StoreOperator implements WorkOperator {
   @Override
   public boolean acknowledge(WorkConflict conflict, AuditInfo audit) {
     UUID id = conflict.work().workId();
+    context.requireNotMoved(conflict.work().scope());
     if (context.dryRun()) {
       return conflicts().stream()
           .anyMatch(
@@ -295,7 +302,17 @@ public final class StoreOperator implements WorkOperator {
     Identifiers.check("scope id", scope);
     return context.dryRun()
         ? disabler.dryRun(scope, context.withDefaults(audit))
-        : disabler.disable(scope, context.withDefaults(audit), DISABLE_TIMEOUT);
+        : disabler.disable(scope, context.withDefaults(audit), SCOPE_LOCK_TIMEOUT);
+  }
+
+  @Override
+  public long markScopeMoved(String scope, AuditInfo audit) {
+    return new ScopeMover(context, true).run(scope, audit, SCOPE_LOCK_TIMEOUT);
+  }
+
+  @Override
+  public long unmarkScopeMoved(String scope, AuditInfo audit) {
+    return new ScopeMover(context, false).run(scope, audit, SCOPE_LOCK_TIMEOUT);
   }
 
   @Override

@@ -31,7 +31,6 @@ import dev.handofffence.internal.validation.Arguments;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.FailoverAdmin;
 import dev.handofffence.operator.FailoverView;
-import dev.handofffence.operator.ScopeView;
 import dev.handofffence.operator.WorkFilter;
 import java.time.Duration;
 import java.util.Collection;
@@ -100,12 +99,12 @@ public record StoreFailovers(OperatorContext context) implements FailoverAdmin {
     }
     Change.Audit history = Command.of(context, "no_data_loss", audit).forHistory();
     long cleared = 0;
-    for (ScopeView scope : context.allScopes()) {
+    for (String scope : context.ownScopes()) {
       for (Statement query :
           List.of(FailoverSql.UNFINISHED_IN_DOUBT, FailoverSql.FINISHED_IN_DOUBT)) {
-        for (JobPages pages = new JobPages(query, scope.scope()); pages.hasNext(); ) {
+        for (JobPages pages = new JobPages(query, scope); pages.hasNext(); ) {
           cleared +=
-              review(scope.scope(), pages, history).stream()
+              review(scope, pages, history).stream()
                   .filter(job -> job.isAmbiguousOnlyBy(id))
                   .count();
         }

@@ -2,8 +2,10 @@ package dev.handofffence.internal.jdbc;
 
 import static org.jooq.impl.DSL.condition;
 import static org.jooq.impl.DSL.field;
+import static org.jooq.impl.DSL.name;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
+import static org.jooq.impl.DSL.unnest;
 
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.RoundTrip;
@@ -13,6 +15,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import org.jooq.Field;
 import org.jooq.Param;
+import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
 import org.postgresql.PGConnection;
 
@@ -22,7 +25,9 @@ import org.postgresql.PGConnection;
  */
 public final class SessionLockSql {
 
-  private static final Param<Long> KEY = param("key", SQLDataType.BIGINT);
+  private static final Param<Long[]> KEYS = param("keys", SQLDataType.BIGINT.array());
+  private static final Table<?> LOCKS = unnest(KEYS).as("locks", "key");
+  private static final Field<Long> KEY = field(name("locks", "key"), SQLDataType.BIGINT);
   private static final Param<Integer> DRIVER_PID = param("driver_pid", SQLDataType.INTEGER);
 
   /** A pooler gives the driver a process ID of its own making. Requires {@link #bind}. */
@@ -35,13 +40,15 @@ public final class SessionLockSql {
           select(
                   SessionSettings.function("pg_try_advisory_lock_shared", SQLDataType.BOOLEAN, KEY)
                       .as("locked"))
+              .from(LOCKS)
               .where(condition(IS_POOLED).not()));
 
   private static final Statement UNLOCK =
       Statement.ofRows(
           select(
-              SessionSettings.function("pg_advisory_unlock_shared", SQLDataType.BOOLEAN, KEY)
-                  .as("unlocked")));
+                  SessionSettings.function("pg_advisory_unlock_shared", SQLDataType.BOOLEAN, KEY)
+                      .as("unlocked"))
+              .from(LOCKS));
 
   private SessionLockSql() {}
 
@@ -50,12 +57,12 @@ public final class SessionLockSql {
   }
 
   /** Returns false, without locking, if the connection goes through a pooler. */
-  static boolean lock(Connection connection, long key) throws SQLException {
-    return !RoundTrip.query(connection, LOCK, bind(new Binds().set(KEY, key), connection))
+  static boolean lock(Connection connection, long[] keys) throws SQLException {
+    return !RoundTrip.query(connection, LOCK, bind(new Binds().set(KEYS, keys), connection))
         .isEmpty();
   }
 
-  static void unlock(Connection connection, long key) throws SQLException {
-    RoundTrip.query(connection, UNLOCK, new Binds().set(KEY, key));
+  static void unlock(Connection connection, long[] keys) throws SQLException {
+    RoundTrip.query(connection, UNLOCK, new Binds().set(KEYS, keys));
   }
 }

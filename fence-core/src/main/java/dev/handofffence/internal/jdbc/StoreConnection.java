@@ -50,8 +50,8 @@ public final class StoreConnection implements AutoCloseable {
   private int originalNetworkTimeout;
   private long lastUsedAt;
 
-  /** The key of the advisory lock that each session acquires, if any. */
-  private @Nullable Long sessionLock;
+  /** The keys of the advisory locks that each session acquires. */
+  private long[] sessionLocks = {};
 
   private boolean holdsSessionLock;
 
@@ -65,12 +65,12 @@ public final class StoreConnection implements AutoCloseable {
   }
 
   /**
-   * Creates a connection whose sessions hold a shared advisory lock, unless they go through a
-   * pooler. PostgreSQL keeps the lock while the process is frozen, and releases it when it dies.
+   * Creates a connection whose sessions hold shared advisory locks, unless they go through a
+   * pooler. PostgreSQL keeps the locks while the process is frozen, and releases them when it dies.
    */
-  public static StoreConnection holdingLock(DataSource source, long key) {
+  public static StoreConnection holdingLocks(DataSource source, long... keys) {
     StoreConnection connection = new StoreConnection(source);
-    connection.sessionLock = key;
+    connection.sessionLocks = keys;
     return connection;
   }
 
@@ -243,7 +243,7 @@ public final class StoreConnection implements AutoCloseable {
       ConnectionModes.requireSupportedDriver(opened, StoreConnection::unsupported);
       ConnectionModes.requireReadCommitted(opened, StoreConnection::unsupported);
       holdsSessionLock =
-          sessionLock != null && SessionLockSql.lock(driverConnection(opened), sessionLock);
+          sessionLocks.length > 0 && SessionLockSql.lock(driverConnection(opened), sessionLocks);
     } catch (SQLException | RuntimeException | Error e) {
       abort(opened);
       restoreAndClose(opened);
@@ -272,11 +272,11 @@ public final class StoreConnection implements AutoCloseable {
 
   /** A session that keeps the lock must not return to the pool. */
   private void releaseSessionLock(Connection current) {
-    if (holdsSessionLock && sessionLock != null) {
+    if (holdsSessionLock) {
       holdsSessionLock = false;
       try {
         current.setNetworkTimeout(Runnable::run, Math.toIntExact(VALIDATION_TIMEOUT.toMillis()));
-        SessionLockSql.unlock(driverConnection(current), sessionLock);
+        SessionLockSql.unlock(driverConnection(current), sessionLocks);
       } catch (SQLException | RuntimeException e) {
         abort(current);
       }

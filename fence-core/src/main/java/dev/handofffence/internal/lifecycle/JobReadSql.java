@@ -72,12 +72,14 @@ final class JobReadSql {
           lock(selectOne().from(DISPATCH).where(isJob(DISPATCH)).forUpdate()));
 
   private static final Field<Boolean> IS_PURGED = field(WORK.PAYLOAD.isNull()).as("is_purged");
-  private static final Field<Boolean> IS_DISABLED =
+  private static final Field<String> SCOPE_STATE =
       field(
-              select(field(SCOPE.DISABLED_AT.isNotNull()))
+              select(
+                      when(SCOPE.MOVED_AT.isNotNull(), inline("moved"))
+                          .when(SCOPE.DISABLED_AT.isNotNull(), inline("disabled")))
                   .from(SCOPE)
                   .where(SCOPE.SCOPE_KEY.eq(WORK.SCOPE_KEY)))
-          .as("is_disabled");
+          .as("scope_state");
   private static final Field<Boolean> HAS_CALLBACK =
       field(CallbackSql.mayHaveCallback(CONTRACT.NAME)).as("has_callback");
   private static final Field<Long> CONTRACT_KEY = WORK.CONTRACT_KEY.as("job_contract_key");
@@ -172,7 +174,7 @@ final class JobReadSql {
   private static Statement workRows() {
     Table<?> work =
         select(JobDecoder.WORK_COLUMNS)
-            .select(CONTRACT_KEY, IS_PURGED, IS_DISABLED, AWAITS_CALLBACK)
+            .select(CONTRACT_KEY, IS_PURGED, SCOPE_STATE, AWAITS_CALLBACK)
             .from(WORK)
             .where(isJob(WORK))
             .offset(inline(0))
@@ -250,8 +252,8 @@ final class JobReadSql {
     for (Row work : results.of(WORK_ROWS)) {
       UUID id = work.get(ID);
       Row contract = contracts.get(work.get(CONTRACT_KEY));
-      if (contract == null) {
-        continue; // a partial copy of the store
+      if (contract == null || "moved".equals(work.get(SCOPE_STATE))) {
+        continue; // a partial copy of the store, or another copy owns the job
       }
       List<Row> ownPermits = permits.getOrDefault(id, List.of());
       Job.Facts facts =
@@ -275,7 +277,7 @@ final class JobReadSql {
               failovers.get(0).get(NOW),
               timeline,
               work.get(IS_PURGED),
-              Boolean.TRUE.equals(work.get(IS_DISABLED)),
+              "disabled".equals(work.get(SCOPE_STATE)),
               dispatch.map(each -> each.get(HAS_RECONCILER)).orElse(false),
               contract.get(HAS_CALLBACK),
               work.get(AWAITS_CALLBACK));

@@ -45,7 +45,10 @@ public final class Jobs {
     return roundTrip.add(JobReadSql.READ, JobReadSql.KEYS.bind(new Binds(), jobs));
   }
 
-  /** Returns the jobs by ID. Omits a job if the rows that hold its state are missing. */
+  /**
+   * Returns the jobs by ID. Omits a job if its scope has moved, or the rows that hold its state are
+   * missing.
+   */
   public static Map<UUID, Job> found(Results results) {
     return JobReadSql.jobs(results);
   }

@@ -116,6 +116,7 @@ public final class Listing {
   private Source source(Candidates candidates) {
     boolean isLargeSet = candidates == Candidates.ALL || candidates == Candidates.SUCCEEDED;
     if (isLargeSet && filter.keyPrefix().isPresent()) {
+      filter.scope().ifPresent(context::requireNotMoved);
       List<Location> jobs = LocateSql.withKeyPrefix(context, filter, MAX_PREFIX_MATCHES + 1);
       if (jobs.size() <= MAX_PREFIX_MATCHES) {
         return (cursor, size) -> examine(newest(jobs, cursor, size), size);
@@ -137,7 +138,7 @@ public final class Listing {
     return filter.namesJobs() || (isLargeSet && filter.contract().isPresent())
         ? everywhere
         : LocateSql.fewScopes(context)
-            .map(scopes -> inScopes(scopes, candidates))
+            .map(scopes -> inScopes(context.withoutMoved(scopes), candidates))
             .orElse(everywhere);
   }
 
@@ -175,7 +176,9 @@ public final class Listing {
         jobs.stream().collect(Collectors.groupingBy(Location::scopeKey));
     List<WorkView> matches = new ArrayList<>();
     for (List<Long> scopes :
-        OperatorContext.batches(List.copyOf(byScope.keySet()), OperatorContext.SCOPES_PER_QUERY)) {
+        OperatorContext.batches(
+            context.withoutMoved(List.copyOf(byScope.keySet())),
+            OperatorContext.SCOPES_PER_QUERY)) {
       List<Location> batch =
           scopes.stream()
               .flatMap(scope -> byScope.getOrDefault(scope, List.of()).stream())

@@ -1,10 +1,13 @@
 package dev.handofffence.internal.query;
 
+import static dev.handofffence.generated.Tables.ALL_SCOPES;
 import static dev.handofffence.internal.query.OperatorSql.BATCH_SCOPE_KEYS;
 import static dev.handofffence.internal.query.OperatorSql.ROW_LIMIT;
 import static dev.handofffence.internal.query.OperatorSql.SCOPE_ID;
 
 import dev.handofffence.Encryption;
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
 import dev.handofffence.internal.jdbc.AutocommitConnection;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Results;
@@ -19,8 +22,10 @@ import dev.handofffence.internal.store.StoreCipher;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.ScopeState;
 import dev.handofffence.operator.ScopeView;
 import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkRevision;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -85,14 +90,54 @@ public record OperatorContext(
     return all;
   }
 
-  /** Returns the keys of the filter's scope or jobs, or of all scopes if the filter has neither. */
+  /** Returns the names of the scopes that have not moved. */
+  public List<String> ownScopes() {
+    return allScopes().stream()
+        .filter(view -> view.state() != ScopeState.MOVED)
+        .map(ScopeView::scope)
+        .toList();
+  }
+
+  /**
+   * Returns the keys of the filter's scope or jobs, or of {@link #ownScopes} if the filter has
+   * neither.
+   *
+   * @throws FenceException DUR428 if the filter names a scope that has moved
+   */
   List<Long> scopeKeys(WorkFilter filter) {
-    if (filter.jobs().isPresent()) {
-      return filter.jobs().get().stream().map(job -> ScopeKey.of(job.scope())).distinct().toList();
+    if (filter.jobs().isEmpty() && filter.scope().isEmpty()) {
+      return ownScopes().stream().map(ScopeKey::of).toList();
     }
-    return filter.scope().isPresent()
-        ? List.of(ScopeKey.of(filter.scope().get()))
-        : allScopes().stream().map(view -> ScopeKey.of(view.scope())).toList();
+    Stream<String> named =
+        filter
+            .jobs()
+            .map(jobs -> jobs.stream().map(WorkRevision::scope))
+            .orElseGet(filter.scope()::stream);
+    List<Long> keys = named.map(ScopeKey::of).distinct().toList();
+    requireNotMoved(keys);
+    return keys;
+  }
+
+  /** Removes the keys of moved scopes. */
+  List<Long> withoutMoved(List<Long> scopeKeys) {
+    if (scopeKeys.isEmpty()) {
+      return scopeKeys;
+    }
+    Binds binds = new Binds().set(BATCH_SCOPE_KEYS, scopeKeys.toArray(Long[]::new));
+    List<Long> moved = query(ScopeListSql.MOVED, binds).map(row -> row.get(ALL_SCOPES.SCOPE_KEY));
+    return scopeKeys.stream().filter(key -> !moved.contains(key)).toList();
+  }
+
+  /** Throws DUR428 if the scope has moved. */
+  public void requireNotMoved(String scope) {
+    requireNotMoved(List.of(ScopeKey.of(scope)));
+  }
+
+  /** Throws DUR428 if one of the scopes has moved. */
+  public void requireNotMoved(List<Long> scopeKeys) {
+    if (withoutMoved(scopeKeys).size() < scopeKeys.size()) {
+      throw new FenceException(Problem.SCOPE_MOVED);
+    }
   }
 
   /** Splits a list into consecutive parts of at most the given size. */

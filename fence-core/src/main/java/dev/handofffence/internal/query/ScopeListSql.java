@@ -3,6 +3,8 @@ package dev.handofffence.internal.query;
 import static dev.handofffence.generated.Tables.ALL_SCOPES;
 import static dev.handofffence.internal.query.OperatorSql.ROW_LIMIT;
 import static dev.handofffence.internal.query.OperatorSql.SCOPE_ID;
+import static org.jooq.impl.DSL.inline;
+import static org.jooq.impl.DSL.lateral;
 import static org.jooq.impl.DSL.select;
 
 import dev.handofffence.internal.sql.Row;
@@ -11,6 +13,7 @@ import dev.handofffence.operator.ScopeState;
 import dev.handofffence.operator.ScopeView;
 import java.time.Instant;
 import java.util.Optional;
+import org.jooq.Table;
 
 /** Lists scopes. */
 final class ScopeListSql {
@@ -26,9 +29,31 @@ final class ScopeListSql {
               .orderBy(ALL_SCOPES.SCOPE_ID)
               .limit(ROW_LIMIT));
 
+  /** Reads the moved scopes among the given ones. */
+  static final Statement MOVED = moved();
+
   private ScopeListSql() {}
 
+  private static Statement moved() {
+    Table<?> scope =
+        select(ALL_SCOPES.SCOPE_KEY)
+            .from(ALL_SCOPES)
+            .where(ALL_SCOPES.SCOPE_KEY.eq(OperatorSql.BATCH_SCOPE_KEY))
+            .and(ALL_SCOPES.MOVED_AT.isNotNull())
+            .limit(inline(1)) // forces one lookup per scope
+            .asTable("moved");
+    return Statement.ofRows(select(scope.fields()).from(OperatorSql.BATCH_SCOPES, lateral(scope)));
+  }
+
   static ScopeView view(Row row) {
+    if (row.get(ALL_SCOPES.MOVED_AT) != null) {
+      return new ScopeView(
+          row.get(ALL_SCOPES.SCOPE_ID),
+          ScopeState.MOVED,
+          row.get(ALL_SCOPES.MOVED_AT),
+          Optional.of(row.get(ALL_SCOPES.MOVED_BY)),
+          Optional.of(row.get(ALL_SCOPES.MOVE_REASON)));
+    }
     Optional<Instant> disabledAt = Optional.ofNullable(row.get(ALL_SCOPES.DISABLED_AT));
     return new ScopeView(
         row.get(ALL_SCOPES.SCOPE_ID),

@@ -117,19 +117,11 @@ public final class Scheduler {
   private boolean declare(StoreConnection runtime, DeclaredSchedule declared, boolean refresh)
       throws SQLException {
     long scopeKey = ScopeKey.of(QueueContext.DEFAULT_SCOPE);
-    try {
-      Optional<List<NewWork>> jobs =
-          write(runtime, scopeKey, tx -> writer(tx).declare(declared, refresh));
-      jobs.orElse(List.of()).forEach(context.listener()::notifyEnqueued);
-      return jobs.isPresent();
-    } catch (UnusableStoreException e) {
-      // Declared schedules belong to the default scope. If that scope is disabled, the schedules
-      // of other scopes must still be fired.
-      if (e.problem() != Problem.SCOPE_DISABLED) {
-        throw e;
-      }
-      return true;
-    }
+    Optional<List<NewWork>> jobs =
+        write(runtime, scopeKey, tx -> writer(tx).declare(declared, refresh))
+            .orElse(Optional.of(List.of()));
+    jobs.orElse(List.of()).forEach(context.listener()::notifyEnqueued);
+    return jobs.isPresent();
   }
 
   private ScheduleWriter writer(Connection transaction) {
@@ -169,15 +161,16 @@ public final class Scheduler {
     List<NewWork> jobs = new ArrayList<>();
     boolean found =
         write(
-            runtime,
-            scopeKey,
-            transaction -> {
-              Optional<Row> due = FiringSql.lockDue(transaction, scopeKey, filter);
-              if (due.isPresent()) {
-                jobs.addAll(fire(transaction, due.get()));
-              }
-              return due.isPresent();
-            });
+                runtime,
+                scopeKey,
+                transaction -> {
+                  Optional<Row> due = FiringSql.lockDue(transaction, scopeKey, filter);
+                  if (due.isPresent()) {
+                    jobs.addAll(fire(transaction, due.get()));
+                  }
+                  return due.isPresent();
+                })
+            .orElse(false);
     jobs.forEach(context.listener()::notifyEnqueued);
     return found;
   }
@@ -204,11 +197,19 @@ public final class Scheduler {
     return new Firing(context, transaction, schedule, contract, null).run();
   }
 
-  private <T> T write(StoreConnection runtime, long scopeKey, SqlFunction<T> change)
+  /**
+   * Returns empty if the scope is disabled or has moved, which must not stop the schedules of
+   * others.
+   */
+  private <T> Optional<T> write(StoreConnection runtime, long scopeKey, SqlFunction<T> change)
       throws SQLException {
     try {
-      return runtime.execute(new ScopeWrite<>(context.store(), scopeKey, change)::inNewTransaction);
+      return Optional.of(
+          runtime.execute(new ScopeWrite<>(context.store(), scopeKey, change)::inNewTransaction));
     } catch (FenceException e) {
+      if (e.problem() == Problem.SCOPE_DISABLED || e.problem() == Problem.SCOPE_MOVED) {
+        return Optional.empty();
+      }
       throw new UnusableStoreException(e.problem(), "schedules cannot be written");
     }
   }

@@ -31,7 +31,6 @@ import dev.handofffence.internal.store.ScopeKey;
 import dev.handofffence.internal.store.StoreCheck;
 import dev.handofffence.internal.store.StoreSql;
 import dev.handofffence.internal.validation.Arguments;
-import dev.handofffence.operator.ScopeView;
 import dev.handofffence.operator.Settlement;
 import dev.handofffence.operator.SettlementLine;
 import dev.handofffence.operator.SettlementResult;
@@ -93,6 +92,7 @@ final class SettlementRun {
 
   SettlementResult run(Stream<SettlementLine> lines) {
     requireContracts();
+    settlement.scope().ifPresent(context::requireNotMoved);
     if (settlement.scope().isPresent() && scopes().isEmpty()) {
       throw new FenceException(Problem.SCOPE_NOT_FOUND);
     }
@@ -142,8 +142,7 @@ final class SettlementRun {
 
   /** Returns the scopes that the report covers, in the order of the sorted lines. */
   private List<String> scopes() {
-    return context.allScopes().stream()
-        .map(ScopeView::scope)
+    return context.ownScopes().stream()
         .filter(scope -> settlement.scope().orElse(scope).equals(scope))
         .sorted(Comparator.comparingLong(ScopeKey::of))
         .toList();

@@ -43,6 +43,7 @@ public record StoreSettlements(OperatorContext context) implements SettlementAdm
 
   @Override
   public boolean acknowledge(ForeignOperation operation, AuditInfo audit) {
+    operation.scope().ifPresent(context::requireNotMoved);
     if (context.dryRun()) {
       return foreignOperations().contains(operation);
     }

@@ -16,6 +16,7 @@ import static org.jooq.impl.DSL.when;
 import dev.handofffence.generated.enums.PermitState;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.PlannerSql;
+import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
@@ -67,6 +68,7 @@ public final class LookupSql {
           Statement.of(
               select(StoreSql.SAVE_SCOPES, StoreSql.setScope(SCOPE_KEY))
                   .select(PlannerSql.DISABLE_SEQSCAN)),
+          MovedScopeSql.READ,
           FIND,
           Statement.of(select(StoreSql.RESTORE_SCOPES, PlannerSql.RESTORE_SEQSCAN)));
 
@@ -126,12 +128,16 @@ public final class LookupSql {
         .where(filter);
   }
 
-  /** Finds a job by key. The settings of the transaction are the same afterward. */
+  /**
+   * Finds a job by key, or throws DUR428. The settings of the transaction are the same afterward.
+   */
   public static Optional<Row> find(Connection connection, String scope, String key, String contract)
       throws SQLException {
     Binds binds =
         new Binds().set(SCOPE_KEY, ScopeKey.of(scope)).set(KEY, key).set(CONTRACT_NAME, contract);
-    return RoundTrip.execute(connection, BY_KEY, binds)
+    Results results = RoundTrip.execute(connection, BY_KEY, binds);
+    MovedScopeSql.requireNotMoved(results);
+    return results
         .of(FIND)
         .optional()
         .filter(row -> row.get(SCOPE.SCOPE_ID).equals(scope)); // two scopes can share a scope key

@@ -31,8 +31,11 @@ final class Connections {
   Connections(WorkerConfig config) {
     this.runtime = config.runtimeDataSource();
     long key = ScopeKey.of("worker " + config.workerId()); // as in durable.has_session()
-    this.main = StoreConnection.holdingLock(runtime, key);
-    this.heartbeat = StoreConnection.holdingLock(runtime, key);
+    this.main = StoreConnection.holdingLocks(runtime, key);
+    // With the second lock, the doctor finds the workers of a copy of the store on this server.
+    this.heartbeat =
+        StoreConnection.holdingLocks(
+            runtime, key, ScopeKey.of("store " + config.store().storeId()));
     this.borrowed = new StoreConnection(runtime);
     this.dispatcher =
         config.dispatcherDataSource() == runtime

@@ -313,6 +313,35 @@ class FenceTest {
         .contains("CANCELED", "scope_disabled");
   }
 
+  @Test
+  void scopes_areMarkedAsMovedOnlyAfterConfirmation() {
+    WorkQueue queue = WorkQueue.of(PostgresServer.shared().superuser(SHELL.database));
+    for (String scope : List.of("east", "west")) {
+      queue.scope(scope).enqueueAndCommit(CHARGE.request("order-31", "a note"));
+    }
+    String mark = "scopes mark-moved east west --reason split";
+
+    assertThat(SHELL.fence(mark.split(" ")).exit()).isEqualTo(ExitCode.USAGE);
+    assertThat(SHELL.fence((mark + " --dry-run").split(" ")).out()).contains("east", "west");
+    assertThat(SHELL.fence((mark + " typo --yes").split(" ")).err())
+        .contains("scope typo", "DUR113");
+    assertThat(SHELL.fence("scopes", "list").out()).doesNotContain("MOVED");
+
+    assertThat(SHELL.fence((mark + " --yes").split(" ")).exit()).isEqualTo(ExitCode.OK);
+    assertThat(SHELL.fence("scopes", "list").out()).contains("MOVED");
+    assertThat(SHELL.fence("work show order-31 --scope east".split(" ")).err()).contains("DUR428");
+
+    SHELL.fence("scopes unmark-moved east --reason undo --yes".split(" "));
+    assertThat(SHELL.fence("work show order-31".split(" ")).out()).contains("east");
+    SHELL.fence((mark + " --yes").split(" "));
+    String sameDatabase =
+        PostgresServer.shared()
+            .superuserUrl()
+            .replaceFirst("/postgres\\?", "/" + SHELL.database + "?");
+    assertThat(SHELL.fence("doctor", "--copy", sameDatabase).err())
+        .contains("must be another database");
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"job", "jobs"})
   void job_isAnotherNameForWork(String alias) {

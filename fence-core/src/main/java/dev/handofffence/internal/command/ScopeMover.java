@@ -1,0 +1,84 @@
+package dev.handofffence.internal.command;
+
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
+import dev.handofffence.internal.jdbc.AutocommitConnection;
+import dev.handofffence.internal.jdbc.LockTimeouts;
+import dev.handofffence.internal.query.OperatorContext;
+import dev.handofffence.internal.query.OperatorSql;
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Results;
+import dev.handofffence.internal.sql.RoundTrip;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.store.Identifiers;
+import dev.handofffence.internal.store.StoreSql;
+import dev.handofffence.operator.AuditInfo;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Marks a scope as moved, or removes the mark, in one transaction (protocol section 4).
+ *
+ * @param moved whether the scope is to have the mark afterward
+ */
+public record ScopeMover(OperatorContext context, boolean moved) {
+
+  private static final String OPERATION = "Moving a scope";
+
+  /** Runs the command, and returns the number of unfinished jobs that it stops or continues. */
+  public long run(String scope, AuditInfo audit, Duration lockTimeout) {
+    Identifiers.check("scope", scope);
+    Command command = Command.of(context, moved ? "mark_moved" : "unmark_moved", audit);
+    Binds binds = SettingCommand.bind(command, scope);
+    binds.set(StoreSql.LOCK_TIMEOUT, TimeUnit.MICROSECONDS.convert(lockTimeout));
+    if (context.dryRun()) {
+      RoundTrip read =
+          new RoundTrip().add(Script.of(OperatorSql.USE_SCOPE).then(CommandSql.READ), binds);
+      return AutocommitConnection.with(
+          context.dataSource(),
+          OPERATION,
+          c -> run(c, command, command.readEvenIfMoved(c, read), binds));
+    }
+    return LockTimeouts.inTransaction(
+        context.dataSource(),
+        OPERATION,
+        tx -> run(tx, command, ScopeDisabler.lock(tx, command, binds), binds));
+  }
+
+  private long run(Connection connection, Command command, Results scope, Binds binds)
+      throws SQLException {
+    CommandSql.requireScope(scope);
+    Optional<Long> previous = command.previousResult(scope);
+    if (CommandSql.isScopeMoved(scope) == moved) {
+      return previous.orElse(0L);
+    } else if (previous.isPresent()) {
+      // Reporting the earlier result would leave the scope with no owner, or with two.
+      throw new FenceException(Problem.IDEMPOTENCY_CONFLICT, "a later command has undone this one");
+    } else if (context.dryRun()) {
+      return countJobs(connection, Script.of(OperatorSql.USE_SCOPE), binds);
+    }
+    long jobs =
+        countJobs(connection, moved ? ScopeAdminSql.MARK_MOVED : ScopeAdminSql.UNMARK_MOVED, binds);
+    RoundTrip.execute(connection, CommandSql.RECORD, binds.set(CommandSql.AFFECTED, jobs));
+    return jobs;
+  }
+
+  /**
+   * Runs a script and then counts, so that the count includes a claim that the script waited for.
+   */
+  private long countJobs(Connection connection, Script first, Binds binds) throws SQLException {
+    Row counts =
+        RoundTrip.execute(connection, first.then(Script.of(ScopeAdminSql.COUNT)), binds)
+            .of(ScopeAdminSql.COUNT)
+            .single();
+    long running = counts.get(ScopeAdminSql.RUNNING_COUNT);
+    if (moved && running > 0) {
+      throw new FenceException(Problem.SCOPE_RUNNING, "running jobs: " + running);
+    }
+    return counts.get(OperatorSql.ROW_COUNT);
+  }
+}

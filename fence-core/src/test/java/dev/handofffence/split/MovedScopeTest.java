@@ -1,0 +1,285 @@
+package dev.handofffence.split;
+
+import static dev.handofffence.split.Tenants.CHARGE;
+import static dev.handofffence.split.Tenants.SPLIT;
+import static dev.handofffence.split.Tenants.TIMEOUT;
+import static dev.handofffence.split.Tenants.assertRefused;
+import static dev.handofffence.split.Tenants.request;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.handofffence.Evidence;
+import dev.handofffence.Problem;
+import dev.handofffence.Schedule;
+import dev.handofffence.WorkQueue;
+import dev.handofffence.WorkState;
+import dev.handofffence.fixture.DurableDatabase;
+import dev.handofffence.fixture.Waits;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.FlowTarget;
+import dev.handofffence.operator.ScopeState;
+import dev.handofffence.operator.ScopeView;
+import dev.handofffence.operator.Settlement;
+import dev.handofffence.operator.SettlementLine;
+import dev.handofffence.operator.WorkConflict;
+import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.operator.WorkRevision;
+import dev.handofffence.operator.WorkView;
+import dev.handofffence.store.RetentionPolicy;
+import dev.handofffence.store.WorkStore;
+import dev.handofffence.worker.Worker;
+import java.sql.Connection;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import javax.sql.DataSource;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.jooq.DSLContext;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
+/** The mark of a moved scope, in one database and with restricted roles. */
+class MovedScopeTest {
+
+  private static final String SCOPE = "moves";
+  private static final WorkFilter JOBS = WorkFilter.all().withScope(SCOPE);
+
+  @AutoClose private final DurableDatabase database = DurableDatabase.create();
+  private final DataSource owner = database.owner();
+  private final WorkOperator operator = WorkOperator.of(database.pool(DurableDatabase.OPERATOR));
+  private final WorkQueue queue = WorkQueue.of(database.pool(DurableDatabase.RUNTIME)).scope(SCOPE);
+  private final Tenants tenants = new Tenants();
+
+  @Test
+  void everyOperation_isRefusedAndWritesNothing() throws Exception {
+    tenants.fill(owner, SCOPE);
+    queue.complete(
+        CHARGE,
+        queue.find(CHARGE, "canceled").orElseThrow().providerKey(),
+        "stray",
+        Evidence.applied("paid"));
+    queue.complete(CHARGE, "unmatched", Evidence.applied("paid"));
+    WorkConflict conflict = operator.conflicts().get(0);
+    WorkView job = operator.list(JOBS.withKey("delayed"), 1).get(0);
+    WorkFilter exactly =
+        WorkFilter.exactly(List.of(new WorkRevision(SCOPE, job.workId(), job.revision())));
+    Instant now = Instant.now();
+    Settlement report = Settlement.of(CHARGE.name(), now.minusSeconds(3600), now);
+    operator.markScopeMoved(SCOPE, SPLIT);
+    String before = rows();
+
+    Stream.<ThrowingCallable>of(
+            () -> queue.enqueueAndCommit(request("new")),
+            () -> queue.enqueueAndCommit(request("succeeded")),
+            () ->
+                queue.enqueueAllAndCommit(
+                    List.of(request("one"), request("two").orderingKey("other").label("a", "b"))),
+            () -> queue.find(CHARGE, "succeeded"),
+            () -> queue.find(CHARGE, "unknown"),
+            () -> queue.cancel(CHARGE, "delayed"),
+            () -> queue.reschedule(CHARGE, "delayed", now),
+            () -> queue.complete(CHARGE, SCOPE + "/pending", Evidence.applied("paid")),
+            () -> queue.complete(CHARGE, UUID.randomUUID(), "unknown", Evidence.applied("paid")),
+            () -> queue.schedule(Schedule.every("other", Duration.ofDays(1), CHARGE, "other")),
+            () -> queue.unschedule("invoice"),
+            () -> operator.list(JOBS, 10),
+            () -> operator.search(JOBS.withKeyPrefix("s"), 10, null),
+            () -> operator.listInOrder(SCOPE, "card", 10),
+            () -> operator.details(job),
+            () -> operator.content(job),
+            () -> operator.errors(job),
+            () -> operator.descriptions(List.of(job)),
+            () -> operator.failingCalls(JOBS, 10),
+            () -> operator.retryCalls(JOBS, SPLIT),
+            () -> operator.retry(JOBS, SPLIT),
+            () -> operator.dryRun().cancel(JOBS, SPLIT),
+            () -> operator.cancel(exactly, SPLIT),
+            () -> operator.reschedule(JOBS, now, SPLIT),
+            () -> operator.resolve(JOBS, Evidence.notApplied(), SPLIT),
+            () -> operator.releaseAfterRestore(JOBS, SPLIT),
+            () -> operator.releaseAfterRotation(JOBS, SPLIT),
+            () -> operator.acknowledge(conflict, SPLIT),
+            () -> operator.disableScope(SCOPE, SPLIT),
+            () -> operator.dryRun().disableScope(SCOPE, SPLIT),
+            () -> operator.exportHistory(SCOPE, Instant.EPOCH, now, entry -> {}),
+            () -> operator.flow().resume(FlowTarget.ofScope(SCOPE), SPLIT),
+            () -> operator.schedules().runNow(SCOPE, "invoice", SPLIT),
+            () -> operator.schedules().delete(SCOPE, "invoice", SPLIT),
+            () -> operator.settlements().reconcile(report.inScope(SCOPE), Stream.empty(), SPLIT),
+            () ->
+                WorkStore.of(database.retention())
+                    .eraseWork(SCOPE, CHARGE.name(), "succeeded", "olga", "request"))
+        .forEach(call -> assertRefused(Problem.SCOPE_MOVED, call));
+    assertThatThrownBy(() -> Tenants.sql(database.runtime(), "SELECT durable.read_scope('moves')"))
+        .hasMessageContaining("DUR428");
+    try (Connection transaction = database.runtime().getConnection()) {
+      transaction.setAutoCommit(false);
+      assertRefused(Problem.SCOPE_MOVED, () -> queue.in(transaction).enqueue(request("new")));
+      assertRefused(Problem.SCOPE_MOVED, () -> queue.in(transaction).cancel(CHARGE, "delayed"));
+      assertRefused(Problem.SCOPE_MOVED, () -> queue.in(transaction).find(CHARGE, "delayed"));
+      queue.scope("other").in(transaction).enqueue(request("usable"));
+      transaction.rollback();
+    }
+
+    // Operations on all scopes skip it.
+    for (WorkFilter filter :
+        List.of(
+            WorkFilter.all(),
+            WorkFilter.byKey("delayed"),
+            WorkFilter.byId(job.workId()),
+            WorkFilter.all().withKeyPrefix("d"),
+            WorkFilter.all().withContract(CHARGE.name()),
+            WorkFilter.all().withReference(SCOPE + "/pending"),
+            WorkFilter.byState(WorkState.SUSPENDED))) {
+      assertThat(operator.list(filter, 10)).isEmpty();
+      assertThat(operator.cancel(filter, SPLIT).changed()).isZero();
+    }
+    operator
+        .settlements()
+        .reconcile(report, Stream.of(SettlementLine.applied(SCOPE + "/pending")), SPLIT);
+    assertThat(operator.counts()).isEmpty();
+    assertThat(operator.conflicts()).isEmpty();
+    assertThat(operator.scopes()).extracting(ScopeView::state).containsExactly(ScopeState.MOVED);
+    tenants.runOnce(owner);
+    database.execute("INSERT INTO durable.clock_advance VALUES (now(), '400 days')");
+    WorkStore.of(database.retention())
+        .purge(RetentionPolicy.of(Duration.ofHours(1), Duration.ofDays(7)), TIMEOUT);
+
+    assertThat(rows()).isEqualTo(before);
+  }
+
+  @Test
+  void dryRun_countsAndWritesNothing() {
+    queue.enqueueAllAndCommit(List.of(request("one"), request("two")));
+    String before = rows();
+
+    assertThat(operator.dryRun().markScopeMoved(SCOPE, SPLIT)).isEqualTo(2);
+    assertThat(operator.dryRun().unmarkScopeMoved(SCOPE, SPLIT)).isZero();
+    assertRefused(Problem.SCOPE_NOT_FOUND, () -> operator.dryRun().markScopeMoved("typo", SPLIT));
+    assertRefused(Problem.SCOPE_NOT_FOUND, () -> operator.markScopeMoved("typo", SPLIT));
+
+    assertThat(rows()).isEqualTo(before);
+  }
+
+  @Test
+  void commandId_neverReportsAMarkThatWasRemoved() {
+    queue.enqueueAndCommit(request("order"));
+    AuditInfo ticket = SPLIT.commandId("ticket-7");
+
+    assertThat(operator.markScopeMoved(SCOPE, ticket)).isOne();
+    assertThat(operator.markScopeMoved(SCOPE, ticket)).isOne();
+    assertThat(operator.markScopeMoved(SCOPE, SPLIT)).isZero();
+    assertThat(operator.unmarkScopeMoved(SCOPE, ticket)).isOne();
+
+    assertRefused(Problem.IDEMPOTENCY_CONFLICT, () -> operator.markScopeMoved(SCOPE, ticket));
+  }
+
+  @Test
+  @SuppressWarnings("try") // the worker only has to run
+  void runningJob_refusesTheMarkEvenAfterItsLeaseExpires() {
+    CompletableFuture<Void> response = new CompletableFuture<>();
+    tenants.onCharge = name -> response.join();
+    queue.enqueueAndCommit(request("order"));
+    try (Worker worker = tenants.worker(owner).start()) {
+      await().atMost(TIMEOUT).until(() -> !tenants.charges.isEmpty());
+      try {
+        assertRefused(Problem.SCOPE_RUNNING, () -> operator.dryRun().markScopeMoved(SCOPE, SPLIT));
+        assertRefused(Problem.SCOPE_RUNNING, () -> operator.markScopeMoved(SCOPE, SPLIT));
+        database.execute("UPDATE durable.dispatch SET lease_expires_at = now()");
+        assertRefused(Problem.SCOPE_RUNNING, () -> operator.markScopeMoved(SCOPE, SPLIT));
+        Waits.until(database, "(SELECT state = 'suspended' FROM durable.dispatch)");
+        assertRefused(Problem.SCOPE_RUNNING, () -> operator.markScopeMoved(SCOPE, SPLIT));
+      } finally {
+        response.complete(null);
+      }
+      await().atMost(TIMEOUT).until(() -> !tenants.callbacks.isEmpty());
+      assertThat(operator.markScopeMoved(SCOPE, SPLIT)).isZero();
+    }
+  }
+
+  @Test
+  @SuppressWarnings("try") // the worker only has to run
+  void runningCallback_commitsBeforeTheMark() {
+    CompletableFuture<Void> started = new CompletableFuture<>();
+    CompletableFuture<Void> proceed = new CompletableFuture<>();
+    tenants.onCallback =
+        name -> {
+          started.complete(null);
+          proceed.join();
+        };
+    queue.enqueueAndCommit(request("order"));
+    try (Worker worker = tenants.worker(owner).start()) {
+      started.join();
+      var mark = CompletableFuture.supplyAsync(() -> operator.markScopeMoved(SCOPE, SPLIT));
+      Waits.untilWaiting(database, 1);
+      proceed.complete(null);
+      assertThat(mark.join()).isZero();
+    }
+    operator.unmarkScopeMoved(SCOPE, SPLIT);
+    tenants.runOnce(owner);
+
+    assertThat(tenants.callbacks).isEqualTo(Map.of("moves/order", 1));
+  }
+
+  @Test
+  void rotationWhileMoved_stillHoldsTheJobs() {
+    queue.enqueueAndCommit(request("order"));
+    operator.markScopeMoved(SCOPE, SPLIT);
+    WorkStore.of(owner).rotateEpoch("olga", "restore", TIMEOUT);
+    assertThat(operator.releaseAfterRotation(WorkFilter.all(), SPLIT).changed()).isZero();
+
+    operator.unmarkScopeMoved(SCOPE, SPLIT);
+    tenants.runOnce(owner);
+
+    assertThat(tenants.charges).isEmpty();
+    assertThat(operator.releaseAfterRotation(WorkFilter.all(), SPLIT).changed()).isOne();
+  }
+
+  @Test
+  void disabledScope_canMoveAndStaysDisabled() {
+    queue.enqueueAndCommit(request("order"));
+    operator.disableScope(SCOPE, SPLIT);
+
+    operator.markScopeMoved(SCOPE, SPLIT);
+    tenants.runOnce(owner);
+    assertThat(tenants.callbacks).isEmpty();
+
+    operator.unmarkScopeMoved(SCOPE, SPLIT);
+    tenants.runOnce(owner);
+    assertThat(tenants.callbacks).isEqualTo(Map.of("moves/order", 1));
+    assertRefused(Problem.SCOPE_DISABLED, () -> queue.enqueueAndCommit(request("other")));
+  }
+
+  @Test
+  void erasedScope_neverAcceptsItsForgottenKeys() {
+    tenants.fill(owner, SCOPE);
+    operator.markScopeMoved(SCOPE, SPLIT);
+
+    assertThat(WorkStore.of(database.retention()).eraseScope(SCOPE, "olga", "split")).isEqualTo(11);
+
+    assertThat(operator.unmarkScopeMoved(SCOPE, SPLIT)).isZero();
+    assertRefused(Problem.SCOPE_DISABLED, () -> queue.enqueueAndCommit(request("succeeded")));
+    assertThat(WorkStore.of(owner).check()).isEmpty();
+  }
+
+  /** Returns all rows of the scope, from every table that has a scope key. */
+  private String rows() {
+    DSLContext db = DSL.using(database.superuser(), SQLDialect.POSTGRES);
+    String query =
+        db.fetchSingle(
+                """
+            SELECT string_agg(format('SELECT t::text FROM durable.%I t WHERE scope_key = %s', name, durable.scope_key('moves')), ' UNION ALL ')
+            FROM unnest(durable.tables_with('scope_key')) AS name
+            """)
+            .get(0, String.class);
+    return String.join("\n", db.fetch(query + " ORDER BY 1").getValues(0, String.class));
+  }
+}
