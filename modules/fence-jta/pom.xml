@@ -53,7 +53,7 @@
       <scope>provided</scope>
     </dependency>
 
-    <!-- The behavior is tested in internal/quarkus-tests. -->
+    <!-- Real transactions are tested in internal/quarkus-tests. -->
     <dependency>
       <groupId>dev.handofffence</groupId>
       <artifactId>test-support</artifactId>

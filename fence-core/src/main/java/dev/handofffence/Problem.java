@@ -305,7 +305,8 @@ public enum Problem {
       "DUR400",
       "The durable schema is missing.",
       "The migrations have not been applied to this database.",
-      "Call WorkStore.deploy(), or apply the library's Flyway migrations and grant the roles."),
+      "Check the JDBC URL. To create the schema, run `fence init`, call WorkStore.deploy(), or"
+          + " apply the library's Flyway migrations and grant the roles."),
   /** DUR401: The durable schema is too old for this library version. */
   SCHEMA_TOO_OLD(
       "DUR401",

@@ -20,6 +20,7 @@ import io.quarkus.test.junit.QuarkusTest;
 import jakarta.inject.Inject;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.LockModeType;
+import jakarta.transaction.Status;
 import jakarta.transaction.TransactionManager;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -268,6 +269,21 @@ class QuarkusJtaTest {
     assertThatThrownBy(
             () -> QuarkusTransaction.requiringNew().run(() -> queue.enqueueAndCommit(request)))
         .hasMessageContaining("DUR101");
+  }
+
+  @Test
+  void timedOutTransaction_commitsNothingSeparately() throws Exception {
+    var request = ChargeCard.CONTRACT.request(id, id);
+    QuarkusTransaction.begin(QuarkusTransaction.beginOptions().timeout(1));
+    try {
+      until(() -> manager.getStatus() == Status.STATUS_ROLLEDBACK);
+      assertThatThrownBy(() -> queue.enqueue(request)).hasMessageContaining("timeout");
+      assertThatThrownBy(() -> queue.enqueueAndCommit(request)).hasMessageContaining("timeout");
+    } finally {
+      QuarkusTransaction.rollback();
+    }
+
+    assertThat(queue.find(ChargeCard.CONTRACT, id)).isEmpty();
   }
 
   @Test

@@ -199,7 +199,7 @@ public interface WorkOperator {
    * Gives ready, suspended, failed or canceled jobs a new retry budget and at least one attempt. A
    * ready job becomes due immediately, even if its {@linkplain WorkView#notBefore() start time} is
    * in the future. A job in any other state still waits for its start time. The provider key does
-   * not change.
+   * not change. A {@linkplain WorkStatus#BLOCKED blocked} job stays blocked.
    *
    * <p>A canceled job needs {@link WorkFilter#includingCanceled()}, and a rejected job needs {@link
    * WorkFilter#includingRejected()}. No condition implies these options. A ready job with a future

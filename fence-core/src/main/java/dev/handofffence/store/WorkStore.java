@@ -219,7 +219,7 @@ public interface WorkStore {
    * reports workers and jobs that belong to an earlier epoch.
    *
    * <p>Connect as the owner or a superuser for a full report. Checks that the current role is not
-   * allowed to run are skipped.
+   * allowed to run are skipped. If the schema is missing, that is the only finding.
    *
    * @param maxTransactionAge the age, in whole seconds, at which an open transaction is reported
    * @return the problems found; empty if there are none

@@ -94,7 +94,11 @@ final class Doctor {
   }
 
   private List<Finding> diagnoseStore() throws SQLException {
-    List<Finding> schemaFindings = SchemaInspection.of(connection).findings();
+    SchemaInspection schema = SchemaInspection.of(connection);
+    List<Finding> schemaFindings = schema.findings();
+    if (schema.problem().orElse(null) == Problem.SCHEMA_MISSING) {
+      return schemaFindings; // this may be the wrong server, so its settings would only distract
+    }
     if (!schemaFindings.isEmpty()) {
       findings.addAll(0, schemaFindings);
       return List.copyOf(findings);

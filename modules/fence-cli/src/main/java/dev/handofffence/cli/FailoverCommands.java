@@ -2,8 +2,10 @@ package dev.handofffence.cli;
 
 import dev.handofffence.operator.FailoverView;
 import dev.handofffence.store.WorkStore;
+import java.io.PrintWriter;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -30,6 +32,16 @@ import picocli.CommandLine.Parameters;
 final class FailoverCommands {
   private FailoverCommands() {}
 
+  private static void warnAboutUnrecordedFailover(StoreCommand command) {
+    Optional<FailoverView.Kind> pending = command.operator().failovers().pending();
+    if (pending.isPresent()) {
+      PrintWriter err = command.err();
+      err.println("A failover or restore (" + pending.get() + ") has not been recorded yet.");
+      err.println(
+          "It will be listed once a worker starts, a job is enqueued, or an operator pauses or changes jobs.");
+    }
+  }
+
   @Command(name = "list", description = "Lists detected failovers and restores, newest first.")
   static final class ListFailovers extends StoreCommand {
     @Override
@@ -46,7 +58,7 @@ final class FailoverCommands {
               "actor",
               "reason");
 
-      operator().failovers().pending().ifPresent(this::warnAboutUnrecordedFailover);
+      warnAboutUnrecordedFailover(this);
       Map<Integer, Long> ambiguous = operator().failovers().ambiguousJobs();
       for (FailoverView failover : operator().failovers().list()) {
         rows.add(
@@ -62,13 +74,6 @@ final class FailoverCommands {
       }
       rows.print(out(), asJson);
       return ExitCode.OK;
-    }
-
-    private void warnAboutUnrecordedFailover(FailoverView.Kind kind) {
-      err().println("A failover or restore (" + kind + ") has not been recorded yet.");
-      err()
-          .println(
-              "It will be listed once a worker starts, a job is enqueued, or an operator pauses or changes jobs.");
     }
   }
 
@@ -86,8 +91,14 @@ final class FailoverCommands {
 
     @Override
     public Integer call() {
+      warnAboutUnrecordedFailover(this);
+      List<FailoverView> failovers = operator().failovers().list();
+      if (id == null && failovers.isEmpty()) {
+        out().println(asJson ? "[]" : "No failover has been recorded.");
+        return ExitCode.OK;
+      }
       FailoverView failover =
-          operator().failovers().list().stream()
+          failovers.stream()
               .filter(each -> id == null || each.id() == id)
               .findFirst()
               .orElseThrow(() -> usageError("No such failover. Run fence failover list."));

@@ -32,6 +32,9 @@ abstract class FilteredCommand extends StoreCommand {
    */
   abstract CommandResult execute(WorkOperator operator, WorkFilter filter, AuditInfo audit);
 
+  /** Prints what the number of changed jobs does not tell, after the command has succeeded. */
+  void printNotes(WorkOperator operator, WorkFilter filter) {}
+
   @Override
   public final Integer call() {
     if (!filters.hasCriteria() && !selectsAll) {
@@ -42,8 +45,13 @@ abstract class FilteredCommand extends StoreCommand {
     WorkFilter filter = filters.filter(operator);
     try {
       AuditInfo info = audit.toAuditInfo();
-      return confirmation.execute(
-          this, operator, filter, (target, jobs) -> execute(target, jobs, info));
+      int exitCode =
+          confirmation.execute(
+              this, operator, filter, (target, jobs) -> execute(target, jobs, info));
+      if (exitCode == ExitCode.OK) {
+        printNotes(operator, filter);
+      }
+      return exitCode;
     } catch (FenceException e) {
       if (e.problem() != Problem.SEVERAL_JOBS_MATCH) {
         throw e;

@@ -11,6 +11,7 @@ import dev.handofffence.operator.WorkDetails;
 import dev.handofffence.operator.WorkError;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.operator.WorkStatus;
 import dev.handofffence.operator.WorkView;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -284,6 +285,18 @@ final class WorkCommands {
       jobs = includesCanceled ? jobs.includingCanceled() : jobs;
       jobs = includesRejected ? jobs.includingRejected() : jobs;
       return operator.retry(jobs, audit);
+    }
+
+    @Override
+    void printNotes(WorkOperator operator, WorkFilter filter) {
+      if (filter.namesJobs()) { // the preview of a bulk command shows each status
+        for (WorkView job : operator.list(filter.withStatus(WorkStatus.BLOCKED), MAX_ROWS)) {
+          err()
+              .printf(
+                  "%s still waits for an earlier job with its ordering key. See fence work show.%n",
+                  Rows.escape(job.key()));
+        }
+      }
     }
   }
 

@@ -180,12 +180,18 @@ class DoctorCommandTest {
   }
 
   @Test
-  void missingSchema_isReported() {
-    try (Shell empty = new Shell()) {
-      Shell.Result result = empty.fence("doctor");
+  void missingSchema_isTheOnlyFinding() throws SQLException {
+    try (Shell empty = new Shell();
+        Connection oldTransaction = empty.connect()) {
+      oldTransaction.setAutoCommit(false);
+      oldTransaction.createStatement().execute("SELECT 1");
+
+      Shell.Result result = empty.fence("doctor", "--max-transaction-age", "0s");
 
       assertThat(result.exit()).isEqualTo(ExitCode.PROBLEMS_FOUND);
-      assertThat(result.out()).contains("The durable schema is missing");
+      assertThat(result.out())
+          .hasLineCount(2)
+          .contains("The durable schema is missing", "JDBC URL", "fence init");
     }
   }
 

@@ -45,6 +45,19 @@ class EffectCommandsTest {
   }
 
   @Test
+  void retryOfABlockedJob_saysThatItStillWaits() {
+    queue.enqueueAndCommit(CHARGE.request("first", "").orderingKey("account-1"));
+    queue.enqueueAndCommit(CHARGE.request("second", "").orderingKey("account-1"));
+
+    for (String selection : List.of("second", job("second").providerKey().toString())) {
+      Shell.Result result = change("retry " + selection);
+      assertThat(result.out()).startsWith("1 changed");
+      assertThat(result.err()).contains("second still waits for an earlier job");
+    }
+    assertThat(change("retry first").err()).isEmpty();
+  }
+
+  @Test
   void noFilterKeyOrId_retriesACanceledOrRejectedJob() {
     createCanceledAndRejectedJobs();
 

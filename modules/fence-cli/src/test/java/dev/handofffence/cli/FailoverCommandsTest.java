@@ -30,7 +30,6 @@ class FailoverCommandsTest {
   @Test
   void show_listsTheWitnessesAndExplainsTheEvidence() {
     initAndRestore();
-    assertThat(shell.fence("failover", "show").exit()).isEqualTo(ExitCode.USAGE);
     shell.sql(
         "INSERT INTO durable.witness VALUES (gen_random_uuid(), 7, now(), now(), 0, 'billing-1')");
     enqueue("order-1");
@@ -39,6 +38,23 @@ class FailoverCommandsTest {
     assertThat(shell.fence("failover", "show", "1").err())
         .contains("Sends may have been lost", "0 of 1", "No answer: billing-1", "restore");
     assertThat(shell.fence("failover", "show", "2").exit()).isEqualTo(ExitCode.USAGE);
+  }
+
+  @Test
+  void show_withoutAFailover_saysSo() {
+    assertThat(shell.init().exit()).isEqualTo(ExitCode.OK);
+
+    assertThat(run("show")).contains("No failover has been recorded.");
+    assertThat(run("show --json")).isEqualToIgnoringWhitespace("[]");
+    assertThat(shell.fence("failover", "show").err()).isEmpty();
+    assertThat(shell.fence("failover", "show", "1").exit()).isEqualTo(ExitCode.USAGE);
+  }
+
+  @Test
+  void show_reportsAnUnrecordedRestore() {
+    initAndRestore();
+
+    assertThat(shell.fence("failover", "show").err()).contains("RECOVERY", "not been recorded");
   }
 
   @Test

@@ -175,18 +175,26 @@ public final class JtaTransactions implements TransactionRunner {
   }
 
   /**
-   * {@return the current thread's JTA transaction, unless it is completing or has completed}
+   * {@return the current thread's JTA transaction, unless it has committed}
    *
-   * @throws FenceException DUR101 if the data source does not join the transaction
+   * @throws FenceException DUR101 if the transaction is completing or was rolled back, as after a
+   *     timeout, or if the data source does not join it
    */
   @Override
   public Optional<Configuration> current() {
     try {
       int status = manager.getStatus();
-      if (status == Status.STATUS_ACTIVE) {
+      if (status == Status.STATUS_NO_TRANSACTION || status == Status.STATUS_COMMITTED) {
+        return Optional.empty();
+      } else if (status == Status.STATUS_ACTIVE) {
         requireEnlisting();
       } else if (status != Status.STATUS_MARKED_ROLLBACK) {
-        return Optional.empty();
+        // A timeout rolls back from another thread. The caller still relies on the transaction.
+        throw new FenceException(
+            Problem.TRANSACTION_REQUIRED,
+            ("The JTA transaction is completing or was rolled back, for example by a timeout"
+                    + " (status %d). End it, or use a new transaction.")
+                .formatted(status));
       }
       return Optional.of(configuration(new DataSourceConnectionProvider(database)));
     } catch (SystemException | SQLException e) {

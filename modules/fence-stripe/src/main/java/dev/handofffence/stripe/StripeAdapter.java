@@ -74,7 +74,11 @@ record StripeAdapter<P>(
       return WorkExit.ambiguous("http_" + status);
     }
     String code = requireNonNullElse(error.getCode(), "http_" + status);
-    if (status == 429 || (status == 400 && code.equals("rate_limit"))) {
+    Operation operation = request.operationIn(error).orElse(null);
+    boolean isRateLimited = status == 429 || (status == 400 && code.equals("rate_limit"));
+    if (operation != null && (isRateLimited || status == 401 || status == 403)) {
+      return operation.exit(); // the request was processed, whatever the status suggests
+    } else if (isRateLimited) {
       // A lock timeout concerns one object, so the other jobs need not wait.
       return code.equals("lock_timeout")
           ? WorkExit.retryBeforeEffect(code)
@@ -85,7 +89,7 @@ record StripeAdapter<P>(
       return WorkExit.reconcile("idempotency_error");
     }
     return switch (status) {
-      case 400, 402, 404 -> refusal(status, code, request.operationIn(error).orElse(null));
+      case 400, 402, 404 -> refusal(status, code, operation);
       case 401, 403 -> WorkExit.retryBeforeEffect(code);
       default -> isStored(transport) ? WorkExit.reconcile(code) : WorkExit.ambiguous(code);
     };

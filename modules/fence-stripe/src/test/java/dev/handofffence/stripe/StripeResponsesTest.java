@@ -129,6 +129,40 @@ class StripeResponsesTest extends StripeFixture {
   }
 
   @ParameterizedTest
+  @CsvSource({
+    "400, rate_limit, processing, PENDING, UNKNOWN",
+    "401, api_key_expired, succeeded, SUCCEEDED, YES",
+    "401, api_key_expired, processing, PENDING, UNKNOWN",
+    "403, forbidden, succeeded, SUCCEEDED, YES",
+    "403, forbidden, canceled, FAILED, NO",
+    "429, rate_limit, succeeded, SUCCEEDED, YES",
+    "429, rate_limit, requires_payment_method, PENDING, UNKNOWN",
+    "429, lock_timeout, processing, PENDING, UNKNOWN"
+  })
+  void retryableErrorThatNamesAPayment_followsItsStatus(
+      int http, String code, String status, WorkState state, Effect effect) {
+    String body =
+        """
+        {"error": {"type": "invalid_request_error", "code": "%s",
+                   "payment_intent": {"id": "pi_7", "status": "%s"}}}""";
+    stripe.respondNext(http, body.formatted(code, status), Map.of());
+    pay("pm_card_visa");
+
+    assertJob(CHARGE, state, effect);
+    assertThat(job(CHARGE).reference()).contains("pi_7");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"401", "403", "429"})
+  void errorThatNamesAPaymentWithoutAStatus_provesNothing(int http) {
+    String body = "{\"error\": {\"type\": \"api_error\", \"payment_intent\": {\"id\": \"pi_7\"}}}";
+    stripe.respondNext(http, body, Map.of());
+    pay("pm_card_visa");
+
+    assertJob(CHARGE, READY, UNKNOWN);
+  }
+
+  @ParameterizedTest
   @CsvSource({"400, succeeded", "402, succeeded", "400, processing", "400, requires_capture"})
   void refundErrorThatNamesThePayment_doesNotFollowItsStatus(int code, String status) {
     String body =
