@@ -24,6 +24,15 @@ select durable.declarations_not_in_effect() as not_in_effect;
 -- DoctorSql.FIND_CONFLICT[1]: DoctorSql.ANY_CONFLICT
 -- DoctorSql.FIND_CONFLICT[2]: PlannerSql.RESTORE
 
+-- DoctorSql.LIVE_COPIES
+select distinct d.datname::text
+from pg_catalog.pg_locks l join pg_catalog.pg_database d on d.oid = l.database
+where l.locktype = 'advisory' and l.objsubid = 1 and d.datname <> current_database()
+  and ((l.classid::bigint << 32) | l.objid::bigint) = (select durable.scope_key('store ' || store_id) from durable.store)
+  and not exists (select from durable.all_scopes where moved_at is not null)
+order by 1
+;
+
 -- DoctorSql.OLD_TRANSACTIONS
 select t.name, t.seconds
 from (select 'session ' || a.pid || ' of ' || coalesce(a.usename, 'an unknown role') as name,
@@ -48,6 +57,7 @@ where (exists (select 1 as one
 from durable.dispatch_queue
 where (
   durable.dispatch_queue.state = cast('ready' as durable.dispatch_state)
+  and durable.dispatch_queue.epoch_no > 0
   and durable.dispatch_queue.epoch_no < durable.store.epoch_no
 )));
 

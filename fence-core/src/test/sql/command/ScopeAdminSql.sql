@@ -1,3 +1,28 @@
+-- ScopeAdminSql.COUNT
+select
+  cast(
+    count(*)
+    as bigint
+  ) as row_count,
+  cast(
+    count(*) filter (where (
+      (
+        durable.dispatch.state = cast('leased' as durable.dispatch_state)
+        and (
+          durable.dispatch.lease_expires_at > pg_catalog.clock_timestamp()
+          or durable.has_session(worker := durable.dispatch.lease_owner)
+        )
+      )
+      or (
+        durable.dispatch.awaited_worker is not null
+        and durable.has_session(worker := durable.dispatch.awaited_worker)
+      )
+    ))
+    as bigint
+  ) as running_count
+from durable.dispatch
+where durable.dispatch.scope_key = :scope_key;
+
 -- ScopeAdminSql.DISABLE[0]
 update durable.scope
 set
@@ -18,6 +43,32 @@ from durable.scope
 where durable.scope.scope_key = :scope_key
 for key share;
 
+-- ScopeAdminSql.MARK_MOVED[0]
+update durable.scope
+set
+  moved_at = pg_catalog.clock_timestamp(),
+  moved_by = :actor,
+  move_reason = :reason
+where durable.scope.scope_key = :scope_key;
+
+-- ScopeAdminSql.MARK_MOVED[1]
+update durable.dispatch
+set
+  epoch_no = -durable.dispatch.epoch_no
+where (
+  durable.dispatch.scope_key = :scope_key
+  and ((durable.dispatch.epoch_no > 0) is true)
+);
+
+-- ScopeAdminSql.MARK_MOVED[2]
+update durable.completion_event
+set
+  attempts = ~durable.completion_event.attempts
+where (
+  durable.completion_event.scope_key = :scope_key
+  and ((durable.completion_event.attempts >= 0) is true)
+);
+
 -- ScopeAdminSql.UNFINISHED
 select durable.dispatch.work_id
 from durable.dispatch
@@ -27,3 +78,29 @@ where (
 )
 order by durable.dispatch.work_id
 fetch next :limit rows only;
+
+-- ScopeAdminSql.UNMARK_MOVED[0]
+update durable.scope
+set
+  moved_at = null,
+  moved_by = null,
+  move_reason = null
+where durable.scope.scope_key = :scope_key;
+
+-- ScopeAdminSql.UNMARK_MOVED[1]
+update durable.dispatch
+set
+  epoch_no = -durable.dispatch.epoch_no
+where (
+  durable.dispatch.scope_key = :scope_key
+  and ((durable.dispatch.epoch_no < 0) is true)
+);
+
+-- ScopeAdminSql.UNMARK_MOVED[2]
+update durable.completion_event
+set
+  attempts = ~durable.completion_event.attempts
+where (
+  durable.completion_event.scope_key = :scope_key
+  and ((durable.completion_event.attempts < 0) is true)
+);

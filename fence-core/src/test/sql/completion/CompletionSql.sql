@@ -335,6 +335,7 @@ select pg_catalog.set_config(
         durable.completion_event.scope_key = :scope_key
         and durable.completion_event.work_id = job.work_id
         and durable.completion_event.revision <= event_revision
+        and ((durable.completion_event.attempts >= 0) is true)
       )
       for update
     ) as locked

@@ -7,6 +7,11 @@ select
     where durable.scope.scope_key = request.scope_key
   ) as is_disabled,
   (
+    select (durable.scope.moved_at is not null)
+    from durable.scope
+    where durable.scope.scope_key = request.scope_key
+  ) as is_moved,
+  (
     select (durable.scope.scope_id <> request.scope_id)
     from durable.scope
     where durable.scope.scope_key = request.scope_key

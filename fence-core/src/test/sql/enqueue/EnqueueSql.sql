@@ -65,6 +65,7 @@ with
         durable.scope.scope_key = :single_scope_key
         and durable.scope.scope_id = :single_scope_id
         and durable.scope.disabled_at is null
+        and durable.scope.moved_at is null
       )))
       and (exists (select 1 as one
       from durable.contract
@@ -466,6 +467,7 @@ with
         durable.scope.scope_key = :single_scope_key
         and durable.scope.scope_id = :single_scope_id
         and durable.scope.disabled_at is null
+        and durable.scope.moved_at is null
       )))
       and (exists (select 1 as one
       from durable.contract

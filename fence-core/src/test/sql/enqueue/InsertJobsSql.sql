@@ -122,6 +122,7 @@ with
           )
         )
         and durable.scope.disabled_at is null
+        and durable.scope.moved_at is null
       ))))
       and (request.contract_key = any (array (select durable.contract.contract_key
       from durable.contract

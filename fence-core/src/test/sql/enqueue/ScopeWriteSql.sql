@@ -33,6 +33,7 @@ select
   end;
 
 -- ScopeWriteSql.BEGIN[3]: StoreSql.READ
+-- ScopeWriteSql.BEGIN[4]: MovedScopeSql.READ
 
 -- ScopeWriteSql.BEGIN_SAVEPOINT[0]
 SAVEPOINT durable_write;
@@ -50,6 +51,7 @@ select pg_catalog.set_config(
 -- ScopeWriteSql.BEGIN_SAVEPOINT[2]: PlannerSql.OVERRIDE
 -- ScopeWriteSql.BEGIN_SAVEPOINT[3]: ScopeWriteSql.BEGIN[2]
 -- ScopeWriteSql.BEGIN_SAVEPOINT[4]: StoreSql.READ
+-- ScopeWriteSql.BEGIN_SAVEPOINT[5]: MovedScopeSql.READ
 
 -- ScopeWriteSql.BLOCKED_HANDOFFS
 select l.pid from pg_catalog.pg_locks l
@@ -74,6 +76,7 @@ RELEASE SAVEPOINT durable_write;
 
 -- ScopeWriteSql.LOCK[0]: ScopeWriteSql.BEGIN[2]
 -- ScopeWriteSql.LOCK[1]: StoreSql.READ
+-- ScopeWriteSql.LOCK[2]: MovedScopeSql.READ
 
 -- ScopeWriteSql.SAVEPOINT.release: ScopeWriteSql.END_SAVEPOINT[2]
 -- ScopeWriteSql.SAVEPOINT.rollback

@@ -40,7 +40,7 @@ select
   pg_catalog.set_config(
     'lock_timeout',
     coalesce(
-      nullif(:lock_timeout, '0'),
+      :lock_timeout,
       nullif(
         pg_catalog.current_setting('lock_timeout'),
         '0'
@@ -52,7 +52,7 @@ select
   pg_catalog.set_config(
     'statement_timeout',
     coalesce(
-      nullif(:statement_timeout, '0'),
+      :statement_timeout,
       nullif(
         pg_catalog.current_setting('statement_timeout'),
         '0'
@@ -64,7 +64,7 @@ select
   pg_catalog.set_config(
     'idle_in_transaction_session_timeout',
     coalesce(
-      nullif(:idle_in_transaction_session_timeout, '0'),
+      :idle_in_transaction_session_timeout,
       nullif(
         pg_catalog.current_setting('idle_in_transaction_session_timeout'),
         '0'
@@ -95,6 +95,7 @@ select pg_catalog.set_config('durable.handoff', :mark, true) as mark;
 -- HandoffEntrySql.LOCK_ROWS
 select
   case
+    when s.moved_at is not null then 'SCOPE_MOVED'
     when s.disabled_at is not null then 'SCOPE_DISABLED'
     when w.work_id is null then 'WORK_NOT_FOUND'
     when w.final_state is not null then 'WORK_FAILED_OR_CANCELED'
@@ -116,7 +117,7 @@ select
     true
   ) as seqscan
 from (
-  select durable.scope.disabled_at
+  select durable.scope.disabled_at, durable.scope.moved_at
   from durable.scope
   where (
     durable.scope.scope_key = :scope_key
@@ -129,7 +130,10 @@ from (
     where (
       durable.work.scope_key = :scope_key
       and durable.work.work_id = case
-        when s.disabled_at is null then cast(:work_id as uuid)
+        when (
+          s.disabled_at is null
+          and s.moved_at is null
+        ) then cast(:work_id as uuid)
       end
     )
     for no key update

@@ -9,7 +9,9 @@ select
       and coalesce(
         pg_catalog.current_setting('durable.scopes', true),
         ''
-      ) = :scopes
+      ) in (
+        :scopes, :plain_scopes
+      )
       and coalesce(
         pg_catalog.current_setting('durable.handoff', true),
         ''
@@ -30,7 +32,13 @@ select
   pg_catalog.set_config(
     'durable.scopes',
     :prior_scopes,
-    (:prior_scopes <> '')
+    (
+      :had_scopes
+      or coalesce(
+        pg_catalog.current_setting('durable.scopes', true),
+        ''
+      ) = :scopes
+    )
   ),
   pg_catalog.set_config('durable.handoff', :prior_marker, true),
   case
@@ -219,60 +227,61 @@ ROLLBACK TO SAVEPOINT durable_op;
 SAVEPOINT durable_check;
 
 -- HandoffExitSql.SHORT_CHECK
-select
-  (1 / case
-    when (
-      (
-        select (
-          durable.dispatch.lease_expires_at > pg_catalog.clock_timestamp()
-          and (
-            durable.dispatch.deadline_at is null
-            or durable.dispatch.deadline_at > pg_catalog.clock_timestamp()
-          )
-        )
-        from durable.dispatch
-        where (
-          durable.dispatch.scope_key = :scope_key
-          and durable.dispatch.work_id = cast(:work_id as uuid)
-        )
+select (1 / case
+  when (
+    (
+      select (least(durable.dispatch.lease_expires_at, durable.dispatch.deadline_at) > pg_catalog.clock_timestamp())
+      from durable.dispatch
+      where (
+        durable.dispatch.scope_key = :scope_key
+        and durable.dispatch.work_id = cast(:work_id as uuid)
       )
-      and coalesce(
-        pg_catalog.current_setting('durable.scopes', true),
-        ''
-      ) = :scopes
-      and coalesce(
-        pg_catalog.current_setting('durable.handoff', true),
-        ''
-      ) = :mark
-      and current_user = :user
-      and pg_catalog.current_setting('search_path') = :search_path
-      and pg_catalog.current_setting('transaction_read_only') = 'off'
-      and cast(
-        cast(
-          pg_catalog.pg_current_xact_id()
-          as varchar
-        )
-        as bigint
-      ) = :transaction_id
-    ) then 1
-    else 0
-  end),
-  pg_catalog.set_config(
-    'durable.scopes',
-    :prior_scopes,
-    (:prior_scopes <> '')
-  ),
-  pg_catalog.set_config(
-    'enable_seqscan',
-    coalesce(
-      pg_catalog.current_setting('durable.callers_seqscan', true),
+    )
+    and coalesce(
+      pg_catalog.current_setting('durable.scopes', true),
       ''
-    ),
-    true
-  ) as seqscan,
-  (case
-    when pg_catalog.current_setting('synchronous_commit') in (
-      'on', 'remote_apply'
-    ) then pg_catalog.current_setting('synchronous_commit')
-    else pg_catalog.set_config('synchronous_commit', 'on', true)
-  end || pg_catalog.set_config('client_min_messages', 'warning', true));
+    ) in (
+      :scopes, :plain_scopes
+    )
+    and coalesce(
+      pg_catalog.current_setting('durable.handoff', true),
+      ''
+    ) = :mark
+    and current_user = :user
+    and pg_catalog.current_setting('search_path') = :search_path
+    and pg_catalog.current_setting('transaction_read_only') = 'off'
+    and cast(
+      cast(
+        pg_catalog.pg_current_xact_id()
+        as varchar
+      )
+      as bigint
+    ) = :transaction_id
+    and pg_catalog.set_config(
+      'durable.scopes',
+      :prior_scopes,
+      (
+        :had_scopes
+        or coalesce(
+          pg_catalog.current_setting('durable.scopes', true),
+          ''
+        ) = :scopes
+      )
+    ) is not null
+    and pg_catalog.set_config(
+      'enable_seqscan',
+      coalesce(
+        pg_catalog.current_setting('durable.callers_seqscan', true),
+        ''
+      ),
+      true
+    ) is not null
+    and (case
+      when pg_catalog.current_setting('synchronous_commit') in (
+        'on', 'remote_apply'
+      ) then pg_catalog.current_setting('synchronous_commit')
+      else pg_catalog.set_config('synchronous_commit', 'on', true)
+    end || pg_catalog.set_config('client_min_messages', 'warning', true)) is not null
+  ) then 1
+  else 0
+end);

@@ -4,13 +4,8 @@ select
     pg_catalog.current_setting('durable.scopes', true),
     ''
   ) as scopes,
-  coalesce(
-    pg_catalog.current_setting('durable.handoff', true),
-    ''
-  ) as marker,
   current_user as role_name,
   pg_catalog.current_setting('search_path') as path,
-  pg_catalog.current_setting('transaction_read_only') as read_only,
   cast(
     cast(
       pg_catalog.pg_current_xact_id()
@@ -22,53 +17,53 @@ select
     when (
       pg_catalog.pg_try_advisory_xact_lock_shared(7521414230330205697)
       and pg_catalog.pg_try_advisory_xact_lock_shared(:scope_key)
+      and pg_catalog.set_config('durable.scopes', :scopes, true) is not null
+      and pg_catalog.set_config('durable.handoff', :mark, true) is not null
+      and pg_catalog.set_config(
+        'lock_timeout',
+        coalesce(
+          :lock_timeout,
+          nullif(
+            pg_catalog.current_setting('lock_timeout'),
+            '0'
+          ),
+          '10000'
+        ),
+        true
+      ) is not null
+      and pg_catalog.set_config(
+        'statement_timeout',
+        coalesce(
+          :statement_timeout,
+          nullif(
+            pg_catalog.current_setting('statement_timeout'),
+            '0'
+          ),
+          '30000'
+        ),
+        true
+      ) is not null
+      and pg_catalog.set_config(
+        'idle_in_transaction_session_timeout',
+        coalesce(
+          :idle_in_transaction_session_timeout,
+          nullif(
+            pg_catalog.current_setting('idle_in_transaction_session_timeout'),
+            '0'
+          ),
+          '60000'
+        ),
+        true
+      ) is not null
+      and pg_catalog.set_config(
+        'durable.callers_seqscan',
+        pg_catalog.current_setting('enable_seqscan'),
+        true
+      ) is not null
+      and pg_catalog.set_config('enable_seqscan', 'off', true) is not null
     ) then 1
     else 0
-  end) as locks,
-  pg_catalog.set_config('durable.scopes', :scopes, true) as work_scopes,
-  pg_catalog.set_config('durable.handoff', :mark, true) as mark,
-  pg_catalog.set_config(
-    'lock_timeout',
-    coalesce(
-      nullif(:lock_timeout, '0'),
-      nullif(
-        pg_catalog.current_setting('lock_timeout'),
-        '0'
-      ),
-      '10000'
-    ),
-    true
-  ),
-  pg_catalog.set_config(
-    'statement_timeout',
-    coalesce(
-      nullif(:statement_timeout, '0'),
-      nullif(
-        pg_catalog.current_setting('statement_timeout'),
-        '0'
-      ),
-      '30000'
-    ),
-    true
-  ),
-  pg_catalog.set_config(
-    'idle_in_transaction_session_timeout',
-    coalesce(
-      nullif(:idle_in_transaction_session_timeout, '0'),
-      nullif(
-        pg_catalog.current_setting('idle_in_transaction_session_timeout'),
-        '0'
-      ),
-      '60000'
-    ),
-    true
-  ),
-  pg_catalog.set_config(
-    'durable.callers_seqscan',
-    pg_catalog.current_setting('enable_seqscan'),
-    true
-  ),
-  pg_catalog.set_config('enable_seqscan', 'off', true);
+  end) as locks;
 
 -- ShortEntrySql.LOCK_AND_RECORD
 insert into durable.handoff (scope_key, work_id, lease_generation, handoff_id)
@@ -97,11 +92,7 @@ where (
     and durable.dispatch.cancel_requested_at is null
     and not (durable.dispatch.has_outcome)
     and durable.dispatch.may_send
-    and durable.dispatch.lease_expires_at > pg_catalog.clock_timestamp()
-    and (
-      durable.dispatch.deadline_at is null
-      or durable.dispatch.deadline_at > pg_catalog.clock_timestamp()
-    )
+    and least(durable.dispatch.lease_expires_at, durable.dispatch.deadline_at) > pg_catalog.clock_timestamp()
   )) is true)
 )
 for key share skip locked

@@ -20,13 +20,15 @@ using unnest(cast(
 where (
   (durable.completion_event.scope_key = any (array [bound.scope_key]))
   and durable.completion_event.work_id = bound.work_id
-  and (((bound.work_id = any ((select cast(
-    coalesce(
-      pg_catalog.current_setting('durable.accepted_jobs', true),
-      ''
-    )
-    as uuid[]
-  ))::uuid[]))) is true)
+  and ((bound.work_id in (
+    select pg_catalog.unnest(cast(
+      coalesce(
+        pg_catalog.current_setting('durable.accepted_jobs', true),
+        ''
+      )
+      as uuid[]
+    ))
+  )) is true)
 );
 
 -- JobSql.DELETE_CONFLICTS[0]
@@ -45,13 +47,15 @@ where (
   (durable.conflict.scope_key = any (array [bound.scope_key]))
   and durable.conflict.work_id = bound.work_id
   and durable.conflict.kind = bound.kind
-  and (((bound.work_id = any ((select cast(
-    coalesce(
-      pg_catalog.current_setting('durable.accepted_jobs', true),
-      ''
-    )
-    as uuid[]
-  ))::uuid[]))) is true)
+  and ((bound.work_id in (
+    select pg_catalog.unnest(cast(
+      coalesce(
+        pg_catalog.current_setting('durable.accepted_jobs', true),
+        ''
+      )
+      as uuid[]
+    ))
+  )) is true)
 );
 
 -- JobSql.DELETE_DISPATCH[0]
@@ -66,13 +70,15 @@ using unnest(cast(
 where (
   (durable.dispatch.scope_key = any (array [bound.scope_key]))
   and durable.dispatch.work_id = bound.work_id
-  and (((bound.work_id = any ((select cast(
-    coalesce(
-      pg_catalog.current_setting('durable.accepted_jobs', true),
-      ''
-    )
-    as uuid[]
-  ))::uuid[]))) is true)
+  and ((bound.work_id in (
+    select pg_catalog.unnest(cast(
+      coalesce(
+        pg_catalog.current_setting('durable.accepted_jobs', true),
+        ''
+      )
+      as uuid[]
+    ))
+  )) is true)
 );
 
 -- JobSql.DELETE_MATCHED[0]
@@ -90,13 +96,15 @@ using unnest(cast(
 where (
   (durable.unmatched_outcome.scope_key = any (array [bound.scope_key]))
   and durable.unmatched_outcome.id = bound.id
-  and (((bound.work_id = any ((select cast(
-    coalesce(
-      pg_catalog.current_setting('durable.accepted_jobs', true),
-      ''
-    )
-    as uuid[]
-  ))::uuid[]))) is true)
+  and ((bound.work_id in (
+    select pg_catalog.unnest(cast(
+      coalesce(
+        pg_catalog.current_setting('durable.accepted_jobs', true),
+        ''
+      )
+      as uuid[]
+    ))
+  )) is true)
 );
 
 -- JobSql.DROP_HANDED_OFF
@@ -161,13 +169,15 @@ from unnest(cast(
   revision,
   ordinality
 )
-where (((bound.work_id = any ((select cast(
-  coalesce(
-    pg_catalog.current_setting('durable.accepted_jobs', true),
-    ''
-  )
-  as uuid[]
-))::uuid[]))) is true);
+where ((bound.work_id in (
+  select pg_catalog.unnest(cast(
+    coalesce(
+      pg_catalog.current_setting('durable.accepted_jobs', true),
+      ''
+    )
+    as uuid[]
+  ))
+)) is true);
 
 -- JobSql.INSERT_CONFLICTS[0]
 insert into durable.conflict (scope_key, work_id, entry, kind)
@@ -191,13 +201,15 @@ from unnest(cast(
   kind,
   ordinality
 )
-where (((bound.work_id = any ((select cast(
-  coalesce(
-    pg_catalog.current_setting('durable.accepted_jobs', true),
-    ''
-  )
-  as uuid[]
-))::uuid[]))) is true)
+where ((bound.work_id in (
+  select pg_catalog.unnest(cast(
+    coalesce(
+      pg_catalog.current_setting('durable.accepted_jobs', true),
+      ''
+    )
+    as uuid[]
+  ))
+)) is true)
 on conflict
 do nothing;
 
@@ -461,13 +473,15 @@ from unnest(
   open_window_end,
   ordinality
 )
-where (((bound.work_id = any ((select cast(
-  coalesce(
-    pg_catalog.current_setting('durable.accepted_jobs', true),
-    ''
-  )
-  as uuid[]
-))::uuid[]))) is true);
+where ((bound.work_id in (
+  select pg_catalog.unnest(cast(
+    coalesce(
+      pg_catalog.current_setting('durable.accepted_jobs', true),
+      ''
+    )
+    as uuid[]
+  ))
+)) is true);
 
 -- JobSql.INSERT_EVENTS[0]
 insert into durable.work_event (
@@ -533,13 +547,15 @@ from unnest(
   reason,
   ordinality
 )
-where (((bound.work_id = any ((select cast(
-  coalesce(
-    pg_catalog.current_setting('durable.accepted_jobs', true),
-    ''
-  )
-  as uuid[]
-))::uuid[]))) is true);
+where ((bound.work_id in (
+  select pg_catalog.unnest(cast(
+    coalesce(
+      pg_catalog.current_setting('durable.accepted_jobs', true),
+      ''
+    )
+    as uuid[]
+  ))
+)) is true);
 
 -- JobSql.INSERT_OUTCOMES[0]
 insert into durable.outcome (
@@ -647,13 +663,15 @@ from unnest(
   window_end,
   ordinality
 )
-where (((bound.work_id = any ((select cast(
-  coalesce(
-    pg_catalog.current_setting('durable.accepted_jobs', true),
-    ''
-  )
-  as uuid[]
-))::uuid[]))) is true);
+where ((bound.work_id in (
+  select pg_catalog.unnest(cast(
+    coalesce(
+      pg_catalog.current_setting('durable.accepted_jobs', true),
+      ''
+    )
+    as uuid[]
+  ))
+)) is true);
 
 -- JobSql.INSERT_PERMITS[0]
 insert into durable.permit (
@@ -740,13 +758,15 @@ from unnest(
   attempt,
   ordinality
 )
-where (((bound.work_id = any ((select cast(
-  coalesce(
-    pg_catalog.current_setting('durable.accepted_jobs', true),
-    ''
-  )
-  as uuid[]
-))::uuid[]))) is true);
+where ((bound.work_id in (
+  select pg_catalog.unnest(cast(
+    coalesce(
+      pg_catalog.current_setting('durable.accepted_jobs', true),
+      ''
+    )
+    as uuid[]
+  ))
+)) is true);
 
 -- JobSql.LOCK_UNCHANGED[0]
 select pg_catalog.set_config(
@@ -865,13 +885,15 @@ from
           ordering_position,
           ordinality
         )
-        where (((bound.work_id = any ((select cast(
-          coalesce(
-            pg_catalog.current_setting('durable.accepted_jobs', true),
-            ''
-          )
-          as uuid[]
-        ))::uuid[]))) is true)
+        where ((bound.work_id in (
+          select pg_catalog.unnest(cast(
+            coalesce(
+              pg_catalog.current_setting('durable.accepted_jobs', true),
+              ''
+            )
+            as uuid[]
+          ))
+        )) is true)
       ) as released
     )) as job (contract_name)
     group by job.contract_name
@@ -1113,13 +1135,15 @@ from unnest(
 where (
   (durable.dispatch.scope_key = any (array [bound.scope_key]))
   and durable.dispatch.work_id = bound.work_id
-  and (((bound.work_id = any ((select cast(
-    coalesce(
-      pg_catalog.current_setting('durable.accepted_jobs', true),
-      ''
-    )
-    as uuid[]
-  ))::uuid[]))) is true)
+  and ((bound.work_id in (
+    select pg_catalog.unnest(cast(
+      coalesce(
+        pg_catalog.current_setting('durable.accepted_jobs', true),
+        ''
+      )
+      as uuid[]
+    ))
+  )) is true)
 );
 
 -- JobSql.UPDATE_PERMITS[0]
@@ -1199,13 +1223,15 @@ where (
   (durable.permit.scope_key = any (array [bound.scope_key]))
   and durable.permit.work_id = bound.work_id
   and durable.permit.lease_generation = bound.lease_generation
-  and (((bound.work_id = any ((select cast(
-    coalesce(
-      pg_catalog.current_setting('durable.accepted_jobs', true),
-      ''
-    )
-    as uuid[]
-  ))::uuid[]))) is true)
+  and ((bound.work_id in (
+    select pg_catalog.unnest(cast(
+      coalesce(
+        pg_catalog.current_setting('durable.accepted_jobs', true),
+        ''
+      )
+      as uuid[]
+    ))
+  )) is true)
 );
 
 -- JobSql.UPDATE_WORK[0]
@@ -1318,11 +1344,13 @@ from unnest(
 where (
   (durable.work.scope_key = any (array [bound.scope_key]))
   and durable.work.work_id = bound.work_id
-  and (((bound.work_id = any ((select cast(
-    coalesce(
-      pg_catalog.current_setting('durable.accepted_jobs', true),
-      ''
-    )
-    as uuid[]
-  ))::uuid[]))) is true)
+  and ((bound.work_id in (
+    select pg_catalog.unnest(cast(
+      coalesce(
+        pg_catalog.current_setting('durable.accepted_jobs', true),
+        ''
+      )
+      as uuid[]
+    ))
+  )) is true)
 );

@@ -82,6 +82,7 @@ select
     where (
       durable.scope.scope_key = :scope_key
       and durable.scope.disabled_at is null
+      and durable.scope.moved_at is null
     )
   ) as scope_id,
   (pg_catalog.clock_timestamp() + durable.schedule.clock_offset) as now,
@@ -143,6 +144,7 @@ select
     where (
       durable.scope.scope_key = :scope_key
       and durable.scope.disabled_at is null
+      and durable.scope.moved_at is null
     )
   ) as scope_id,
   (pg_catalog.clock_timestamp() + durable.schedule.clock_offset) as now
@@ -159,6 +161,7 @@ where (
     where (
       durable.scope.scope_key = :scope_key
       and durable.scope.disabled_at is null
+      and durable.scope.moved_at is null
     )
   ) is not null
   and ((durable.schedule.contract_name || '/') || durable.schedule.contract_version) = any (

@@ -20,8 +20,9 @@ select
   ),
   pg_catalog.set_config('enable_seqscan', 'off', true);
 
--- LookupSql.BY_KEY[1]: LookupSql.FIND
--- LookupSql.BY_KEY[2]
+-- LookupSql.BY_KEY[1]: MovedScopeSql.READ
+-- LookupSql.BY_KEY[2]: LookupSql.FIND
+-- LookupSql.BY_KEY[3]
 select
   pg_catalog.set_config(
     'durable.scopes',
