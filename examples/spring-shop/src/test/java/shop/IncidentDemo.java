@@ -54,7 +54,7 @@ final class IncidentDemo {
   }
 
   private static ConsoleServer serve(DataSource database) throws IOException {
-    ConsoleUser user = new ConsoleUser("on-call", Set.of(Permission.values()));
+    ConsoleUser user = ConsoleUser.of("on-call", Set.of(Permission.values()));
     return ConsoleServer.start(
         FenceConsole.of(database),
         new InetSocketAddress(InetAddress.getLoopbackAddress(), PORT),

@@ -1,6 +1,5 @@
 package dev.handofffence;
 
-import dev.handofffence.internal.validation.Arguments;
 import java.time.Duration;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -15,6 +14,9 @@ import org.jspecify.annotations.Nullable;
  * a-z 0-9 . _ : -}. Invalid codes are normalized rather than rejected: other characters become
  * {@code _}, long codes are truncated, and an empty code becomes {@code unspecified}.
  *
+ * <p>Create an exit with a static method, and inspect it with a type pattern such as {@code exit
+ * instanceof WorkExit.Rejected<?> rejected}. Exits are immutable and compared by value.
+ *
  * @param <R> the result type
  */
 public sealed interface WorkExit<R> {
@@ -28,7 +30,7 @@ public sealed interface WorkExit<R> {
    * @return the exit
    */
   static <R> WorkExit<R> succeeded(@Nullable R result) {
-    return new Succeeded<>(result, null);
+    return new WorkExits.Succeeded<>(result, null);
   }
 
   /**
@@ -42,7 +44,7 @@ public sealed interface WorkExit<R> {
    * @throws FenceException DUR100 if the reference is invalid
    */
   static <R> WorkExit<R> succeeded(@Nullable R result, String reference) {
-    return new Succeeded<>(result, Objects.requireNonNull(reference, "reference"));
+    return new WorkExits.Succeeded<>(result, Objects.requireNonNull(reference, "reference"));
   }
 
   /**
@@ -53,7 +55,7 @@ public sealed interface WorkExit<R> {
    * @return the exit
    */
   static <R> NoEffect<R> retryBeforeEffect(String code) {
-    return new RetryBeforeEffect<>(code);
+    return new WorkExits.RetryBeforeEffect<>(code);
   }
 
   /**
@@ -68,7 +70,7 @@ public sealed interface WorkExit<R> {
    * @return the exit
    */
   static <R> NoEffect<R> snooze(String code, Duration delay) {
-    return new Snooze<>(code, delay);
+    return new WorkExits.Snooze<>(code, delay);
   }
 
   /**
@@ -83,7 +85,7 @@ public sealed interface WorkExit<R> {
    * @return the exit
    */
   static <R> NoEffect<R> throttled(String code, Duration retryAfter) {
-    return new Throttled<>(code, retryAfter);
+    return new WorkExits.Throttled<>(code, retryAfter);
   }
 
   /**
@@ -94,7 +96,7 @@ public sealed interface WorkExit<R> {
    * @return the exit
    */
   static <R> NoEffect<R> failedWithoutEffect(String code) {
-    return new FailedWithoutEffect<>(code);
+    return new WorkExits.FailedWithoutEffect<>(code);
   }
 
   /**
@@ -106,7 +108,7 @@ public sealed interface WorkExit<R> {
    * @return the exit
    */
   static <R> WorkExit<R> ambiguous(String code) {
-    return new Ambiguous<>(code);
+    return new WorkExits.Ambiguous<>(code);
   }
 
   /**
@@ -121,7 +123,7 @@ public sealed interface WorkExit<R> {
    * @return the exit
    */
   static <R> WorkExit<R> rejected(String code) {
-    return new Rejected<>(code, null);
+    return new WorkExits.Rejected<>(code, null);
   }
 
   /**
@@ -134,7 +136,7 @@ public sealed interface WorkExit<R> {
    * @throws FenceException DUR100 if the reference is invalid
    */
   static <R> WorkExit<R> rejected(String code, String reference) {
-    return new Rejected<>(code, Objects.requireNonNull(reference, "reference"));
+    return new WorkExits.Rejected<>(code, Objects.requireNonNull(reference, "reference"));
   }
 
   /**
@@ -147,7 +149,7 @@ public sealed interface WorkExit<R> {
    * @return the exit
    */
   static <R> WorkExit<R> reconcile(String code) {
-    return new Reconcile<>(code);
+    return new WorkExits.Reconcile<>(code);
   }
 
   /**
@@ -163,7 +165,7 @@ public sealed interface WorkExit<R> {
    * @throws FenceException DUR100 if an argument is out of range
    */
   static <R> WorkExit<R> pending(String reference, Duration timeout) {
-    return new Pending<>(reference, timeout);
+    return new WorkExits.Pending<>(reference, timeout);
   }
 
   /**
@@ -174,198 +176,108 @@ public sealed interface WorkExit<R> {
   sealed interface NoEffect<R> extends WorkExit<R> {}
 
   /**
-   * The effect occurred.
+   * The effect occurred. {@code toString()} omits the result.
    *
    * @param <R> the result type
-   * @param result the provider's result, if any
-   * @param reference the provider's ID of the operation, if known
    */
-  record Succeeded<R>(@Nullable R result, @Nullable String reference) implements WorkExit<R> {
-    /**
-     * Creates the exit.
-     *
-     * @param result the provider's result, if any
-     * @param reference 1 to 255 characters, or null
-     */
-    public Succeeded {
-      if (reference != null) {
-        Arguments.reference(reference);
-      }
-    }
+  sealed interface Succeeded<R> extends WorkExit<R> permits WorkExits.Succeeded {
+    /** {@return the provider's result, if any} */
+    @Nullable R result();
 
-    /** Returns a description that omits the result. */
-    @Override
-    public String toString() {
-      return "Succeeded";
-    }
+    /** {@return the provider's ID of the operation, if known} */
+    @Nullable String reference();
   }
 
   /**
    * A temporary failure without an effect.
    *
    * @param <R> the result type
-   * @param code the reason to record in the job history
    */
-  record RetryBeforeEffect<R>(String code) implements NoEffect<R> {
-
-    /**
-     * Creates the exit and normalizes its code.
-     *
-     * @param code the reason to record in the job history
-     */
-    public RetryBeforeEffect {
-      code = ExitCodes.sanitize(code);
-    }
+  sealed interface RetryBeforeEffect<R> extends NoEffect<R> permits WorkExits.RetryBeforeEffect {
+    /** {@return the reason to record in the job history} */
+    String code();
   }
 
   /**
    * A delay that the executor requested, without an effect.
    *
    * @param <R> the result type
-   * @param code the reason to record in the job history
-   * @param delay the time until the next attempt
    */
-  record Snooze<R>(String code, Duration delay) implements NoEffect<R> {
+  sealed interface Snooze<R> extends NoEffect<R> permits WorkExits.Snooze {
+    /** {@return the reason to record in the job history} */
+    String code();
 
-    /**
-     * Creates the exit and normalizes its code and delay.
-     *
-     * @param code the reason to record in the job history
-     * @param delay the time until the next attempt
-     */
-    public Snooze {
-      code = ExitCodes.sanitize(code);
-      delay = ExitCodes.clamp(delay);
-    }
+    /** {@return the time until the next attempt} */
+    Duration delay();
   }
 
   /**
    * A delay that the provider requested, without an effect.
    *
    * @param <R> the result type
-   * @param code the reason to record in the job history
-   * @param delay the time until the next attempt
    */
-  record Throttled<R>(String code, Duration delay) implements NoEffect<R> {
+  sealed interface Throttled<R> extends NoEffect<R> permits WorkExits.Throttled {
+    /** {@return the reason to record in the job history} */
+    String code();
 
-    /**
-     * Creates the exit and normalizes its code and delay.
-     *
-     * @param code the reason to record in the job history
-     * @param delay the time until the next attempt
-     */
-    public Throttled {
-      code = ExitCodes.sanitize(code);
-      delay = ExitCodes.clamp(delay);
-    }
+    /** {@return the time until the next attempt} */
+    Duration delay();
   }
 
   /**
    * A permanent failure without an effect.
    *
    * @param <R> the result type
-   * @param code the reason to record in the job history
    */
-  record FailedWithoutEffect<R>(String code) implements NoEffect<R> {
-
-    /**
-     * Creates the exit and normalizes its code.
-     *
-     * @param code the reason to record in the job history
-     */
-    public FailedWithoutEffect {
-      code = ExitCodes.sanitize(code);
-    }
+  sealed interface FailedWithoutEffect<R> extends NoEffect<R>
+      permits WorkExits.FailedWithoutEffect {
+    /** {@return the reason to record in the job history} */
+    String code();
   }
 
   /**
    * The effect may have occurred.
    *
    * @param <R> the result type
-   * @param code the reason to record in the job history
    */
-  record Ambiguous<R>(String code) implements WorkExit<R> {
-
-    /**
-     * Creates the exit and normalizes its code.
-     *
-     * @param code the reason to record in the job history
-     */
-    public Ambiguous {
-      code = ExitCodes.sanitize(code);
-    }
+  sealed interface Ambiguous<R> extends WorkExit<R> permits WorkExits.Ambiguous {
+    /** {@return the reason to record in the job history} */
+    String code();
   }
 
   /**
-   * The provider's final rejection.
+   * The provider's final rejection. {@code toString()} omits the reference.
    *
    * @param <R> the result type
-   * @param code the reason to record in the job history
-   * @param reference the provider's ID of the operation, if known
    */
-  record Rejected<R>(String code, @Nullable String reference) implements WorkExit<R> {
-    /**
-     * Creates the exit and normalizes its code.
-     *
-     * @param code the reason to record in the job history
-     * @param reference 1 to 255 characters, or null
-     */
-    public Rejected {
-      code = ExitCodes.sanitize(code);
-      if (reference != null) {
-        Arguments.reference(reference);
-      }
-    }
+  sealed interface Rejected<R> extends WorkExit<R> permits WorkExits.Rejected {
+    /** {@return the reason to record in the job history} */
+    String code();
 
-    /** Returns a description that omits the reference. */
-    @Override
-    public String toString() {
-      return "Rejected[code=" + code + "]";
-    }
+    /** {@return the provider's ID of the operation, if known} */
+    @Nullable String reference();
   }
 
   /**
    * An ambiguous outcome that must not be retried.
    *
    * @param <R> the result type
-   * @param code the reason to record in the job history
    */
-  record Reconcile<R>(String code) implements WorkExit<R> {
-
-    /**
-     * Creates the exit and normalizes its code.
-     *
-     * @param code the reason to record in the job history
-     */
-    public Reconcile {
-      code = ExitCodes.sanitize(code);
-    }
+  sealed interface Reconcile<R> extends WorkExit<R> permits WorkExits.Reconcile {
+    /** {@return the reason to record in the job history} */
+    String code();
   }
 
   /**
-   * The provider will report the outcome later.
+   * The provider will report the outcome later. {@code toString()} omits the reference.
    *
    * @param <R> the result type
-   * @param reference the provider's ID of the operation
-   * @param timeout how long to wait for the outcome
    */
-  record Pending<R>(String reference, Duration timeout) implements WorkExit<R> {
+  sealed interface Pending<R> extends WorkExit<R> permits WorkExits.Pending {
+    /** {@return the provider's ID of the operation} */
+    String reference();
 
-    /**
-     * Creates the exit.
-     *
-     * @param reference 1 to 255 characters
-     * @param timeout 1 second to 366 days
-     */
-    public Pending {
-      Arguments.reference(reference);
-      Arguments.between("timeout", timeout, Duration.ofSeconds(1), Duration.ofDays(366));
-    }
-
-    /** Returns a description that omits the reference. */
-    @Override
-    public String toString() {
-      return "Pending[timeout=" + timeout + "]";
-    }
+    /** {@return how long to wait for the outcome} */
+    Duration timeout();
   }
 }

@@ -2,6 +2,7 @@ package dev.handofffence;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.tuple;
 
 import com.zaxxer.hikari.HikariDataSource;
 import dev.handofffence.fixture.Application;
@@ -237,7 +238,9 @@ class CallFailuresTest {
     assertThat(failingCalls(work).get(0).dueAt()).isAfter(errors(work).get(0).recordedAt());
     assertThat(published).isNotEmpty();
     assertThat(operator.failingCallCounts())
-        .contains(new FailingCall.Count(handler.contract.name(), ErrorSource.CALLBACK, 1));
+        .extracting(
+            FailingCall.Count::contract, FailingCall.Count::source, FailingCall.Count::count)
+        .contains(tuple(handler.contract.name(), ErrorSource.CALLBACK, 1L));
 
     divisor.set(1);
     store.change("completion_event", work, "due_at = now() + interval '15 minutes'");

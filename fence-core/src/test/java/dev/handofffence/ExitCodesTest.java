@@ -19,19 +19,19 @@ class ExitCodesTest {
     "größe, gr__e",
   })
   void invalidCharacters_becomeUnderscores(String code, String expected) {
-    assertThat(WorkExit.retryBeforeEffect(code))
-        .isEqualTo(new WorkExit.RetryBeforeEffect<>(expected));
-    assertThat(WorkExit.failedWithoutEffect(code))
-        .isEqualTo(new WorkExit.FailedWithoutEffect<>(expected));
-    assertThat(WorkExit.ambiguous(code)).isEqualTo(new WorkExit.Ambiguous<>(expected));
-    assertThat(new WorkExit.RetryBeforeEffect<String>(code).code()).isEqualTo(expected);
+    assertThat(((WorkExit.RetryBeforeEffect<?>) WorkExit.retryBeforeEffect(code)).code())
+        .isEqualTo(expected);
+    assertThat(((WorkExit.FailedWithoutEffect<?>) WorkExit.failedWithoutEffect(code)).code())
+        .isEqualTo(expected);
+    assertThat(((WorkExit.Ambiguous<?>) WorkExit.ambiguous(code)).code()).isEqualTo(expected);
+    assertThat(WorkExit.ambiguous(code)).isEqualTo(WorkExit.ambiguous(expected));
     assertThat(Evidence.rejected(code).rejectionCode()).contains(expected);
   }
 
   @ParameterizedTest
   @CsvSource({"200, 200", "201, 200", "5000, 200"})
   void longCode_isTruncated(int length, int expected) {
-    assertThat(new WorkExit.Ambiguous<String>("x".repeat(length)).code())
+    assertThat(((WorkExit.Ambiguous<?>) WorkExit.ambiguous("x".repeat(length))).code())
         .isEqualTo("x".repeat(expected));
   }
 
@@ -39,6 +39,7 @@ class ExitCodesTest {
   @NullAndEmptySource
   @SuppressWarnings("NullAway") // simulates an application without null checks
   void missingCode_becomesUnspecified(String code) {
-    assertThat(new WorkExit.FailedWithoutEffect<String>(code).code()).isEqualTo("unspecified");
+    assertThat(((WorkExit.FailedWithoutEffect<?>) WorkExit.failedWithoutEffect(code)).code())
+        .isEqualTo("unspecified");
   }
 }

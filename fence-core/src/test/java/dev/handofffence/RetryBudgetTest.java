@@ -140,8 +140,9 @@ class RetryBudgetTest {
 
   @Test
   void snoozeOutOfRange_isClamped() {
-    assertThat(new WorkExit.Snooze<>("c", ofDays(-1)).delay()).hasMillis(100);
-    assertThat(new WorkExit.Throttled<>("c", ofDays(1_000_000)).delay()).hasDays(3_660);
+    assertThat(((WorkExit.Snooze<?>) WorkExit.snooze("c", ofDays(-1))).delay()).hasMillis(100);
+    assertThat(((WorkExit.Throttled<?>) WorkExit.throttled("c", ofDays(1_000_000))).delay())
+        .hasDays(3_660);
   }
 
   private void enqueue() {

@@ -28,7 +28,7 @@ public final class CommandResult {
    * @return the result
    */
   public static CommandResult of(long changed, Map<Problem, Long> refused) {
-    return new CommandResult(changed, refused, new Preview(List.of(), Map.of(), Map.of()));
+    return new CommandResult(changed, refused, Preview.of(List.of(), Map.of(), Map.of()));
   }
 
   /**

@@ -2,16 +2,24 @@ package dev.handofffence.operator;
 
 import dev.handofffence.Problem;
 import java.time.Instant;
+import java.util.Objects;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Why a job has its {@linkplain WorkView#status() status}, and how long it waits.
  *
- * @param text an English phrase for display; the wording may change in any release
- * @param until when the wait ends, by the database clock; empty if the job is not waiting or the
- *     end is unknown
+ * <p>Immutable, and compared by value.
  */
-public record Explanation(String text, Optional<Instant> until) {
+public final class Explanation {
+
+  private final String text;
+  private final Optional<Instant> until;
+
+  private Explanation(String text, Optional<Instant> until) {
+    this.text = text;
+    this.until = until;
+  }
 
   /**
    * Explains the status of a job. If the job waits for both its due time and flow control, the
@@ -43,6 +51,34 @@ public record Explanation(String text, Optional<Instant> until) {
           case CONCURRENCY_LIMIT -> "At the concurrency limit until a running job finishes";
         };
     return new Explanation(text, wait.until());
+  }
+
+  /** {@return an English phrase for display; the wording may change in any release} */
+  public String text() {
+    return text;
+  }
+
+  /**
+   * {@return when the wait ends, by the database clock; empty if the job is not waiting or the end
+   * is unknown}
+   */
+  public Optional<Instant> until() {
+    return until;
+  }
+
+  @Override
+  public boolean equals(@Nullable Object other) {
+    return other instanceof Explanation that && text.equals(that.text) && until.equals(that.until);
+  }
+
+  @Override
+  public int hashCode() {
+    return Objects.hash(text, until);
+  }
+
+  @Override
+  public String toString() {
+    return "Explanation[text=%s, until=%s]".formatted(text, until);
   }
 
   /**

@@ -8,21 +8,39 @@ import java.util.Optional;
  * callback also counts as failing if workers have claimed it three times without completing it, or
  * if it is still waiting five minutes after it became due.
  *
- * @param work the job
- * @param source {@link ErrorSource#CALLBACK} or {@link ErrorSource#RECONCILER}
- * @param calls how many times workers have claimed this callback or reconciler in order to run it
- * @param dueAt when the next call is due, by the database clock
- * @param exceptionClass the class of the last exception; empty if no worker has reported one
+ * <p>Immutable, and compared by value. Methods may be added to this interface in any release.
  */
-public record FailingCall(
-    WorkView work, ErrorSource source, int calls, Instant dueAt, Optional<String> exceptionClass) {
+public interface FailingCall {
+  /** {@return the job} */
+  WorkView work();
+
+  /** {@return {@link ErrorSource#CALLBACK} or {@link ErrorSource#RECONCILER}} */
+  ErrorSource source();
+
+  /**
+   * {@return how many times workers have claimed this callback or reconciler in order to run it}
+   */
+  int calls();
+
+  /** {@return when the next call is due, by the database clock} */
+  Instant dueAt();
+
+  /** {@return the class of the last exception; empty if no worker has reported one} */
+  Optional<String> exceptionClass();
 
   /**
    * The number of failing calls with the same contract and source.
    *
-   * @param contract the contract name
-   * @param source {@link ErrorSource#CALLBACK} or {@link ErrorSource#RECONCILER}
-   * @param count the number of jobs
+   * <p>Immutable, and compared by value. Methods may be added to this interface in any release.
    */
-  public record Count(String contract, ErrorSource source, long count) {}
+  interface Count {
+    /** {@return the contract name} */
+    String contract();
+
+    /** {@return {@link ErrorSource#CALLBACK} or {@link ErrorSource#RECONCILER}} */
+    ErrorSource source();
+
+    /** {@return the number of jobs} */
+    long count();
+  }
 }

@@ -60,12 +60,21 @@ public interface FailoverView {
   /**
    * A worker's answer to whether its own commits have survived a failover.
    *
-   * @param workerId the worker's ID; all zeros for the entry that stands for every {@code runOnce}
-   * @param name the worker's name
-   * @param lastSeenAt when the worker stored the last marker that survived; empty if none did
-   * @param answer the answer so far
+   * <p>Immutable, and compared by value. Methods may be added to this interface in any release.
    */
-  record Witness(UUID workerId, String name, Optional<Instant> lastSeenAt, Answer answer) {}
+  interface Witness {
+    /** {@return the worker's ID; all zeros for the entry that stands for every {@code runOnce}} */
+    UUID workerId();
+
+    /** {@return the worker's name} */
+    String name();
+
+    /** {@return when the worker stored the last marker that survived; empty if none did} */
+    Optional<Instant> lastSeenAt();
+
+    /** {@return the answer so far} */
+    Answer answer();
+  }
 
   /** The answer of a {@link Witness}. */
   enum Answer {

@@ -3,29 +3,23 @@ package dev.handofffence.operator;
 import dev.handofffence.FenceException;
 import dev.handofffence.internal.store.Identifiers;
 import dev.handofffence.internal.validation.Arguments;
+import java.util.Objects;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The jobs that a pause or a limit applies to. A target selects the jobs of a provider, a contract
  * or a scope. A target for a provider or contract can also be restricted to one scope.
  *
- * @param provider the provider name, or empty for any
- * @param contract the contract name, or empty for any
- * @param scope the scope, or empty for all scopes
+ * <p>Immutable, and compared by value.
  */
-public record FlowTarget(
-    Optional<String> provider, Optional<String> contract, Optional<String> scope) {
+public final class FlowTarget {
 
-  /**
-   * Creates a target.
-   *
-   * @param provider the provider name
-   * @param contract the contract name
-   * @param scope the scope
-   * @throws FenceException DUR100 if a name is invalid, if all three arguments are empty, or if
-   *     both a provider and a contract are given
-   */
-  public FlowTarget {
+  private final Optional<String> provider;
+  private final Optional<String> contract;
+  private final Optional<String> scope;
+
+  private FlowTarget(Optional<String> provider, Optional<String> contract, Optional<String> scope) {
     provider.ifPresent(name -> Identifiers.check("provider name", name));
     contract.ifPresent(name -> Identifiers.check("contract name", name));
     scope.ifPresent(name -> Identifiers.check("scope id", name));
@@ -34,6 +28,9 @@ public record FlowTarget(
     } else if (provider.isEmpty() && contract.isEmpty() && scope.isEmpty()) {
       throw Arguments.invalid("specify a provider, a contract or a scope");
     }
+    this.provider = provider;
+    this.contract = contract;
+    this.scope = scope;
   }
 
   /**
@@ -71,6 +68,21 @@ public record FlowTarget(
   }
 
   /**
+   * Selects jobs by optional names, such as the fields of a form.
+   *
+   * @param provider the provider name, or empty for any
+   * @param contract the contract name, or empty for any
+   * @param scope the scope, or empty for all scopes
+   * @return the target
+   * @throws FenceException DUR100 if a name is invalid, if all three arguments are empty, or if
+   *     both a provider and a contract are given
+   */
+  public static FlowTarget of(
+      Optional<String> provider, Optional<String> contract, Optional<String> scope) {
+    return new FlowTarget(provider, contract, scope);
+  }
+
+  /**
    * Restricts this target to one scope.
    *
    * @param name the scope name
@@ -79,6 +91,34 @@ public record FlowTarget(
    */
   public FlowTarget inScope(String name) {
     return new FlowTarget(provider, contract, Optional.of(name));
+  }
+
+  /** {@return the provider name, or empty for any} */
+  public Optional<String> provider() {
+    return provider;
+  }
+
+  /** {@return the contract name, or empty for any} */
+  public Optional<String> contract() {
+    return contract;
+  }
+
+  /** {@return the scope, or empty for all scopes} */
+  public Optional<String> scope() {
+    return scope;
+  }
+
+  @Override
+  public boolean equals(@Nullable Object other) {
+    return other instanceof FlowTarget that
+        && provider.equals(that.provider)
+        && contract.equals(that.contract)
+        && scope.equals(that.scope);
+  }
+
+  @Override
+  public int hashCode() {
+    return Objects.hash(provider, contract, scope);
   }
 
   /** Omits the scope, which may identify a customer. */

@@ -6,13 +6,17 @@ import java.util.Optional;
 /**
  * Why flow control prevents jobs from being claimed.
  *
- * @param reason the cause of the wait
- * @param until when the next job can be claimed; empty for a pause or a concurrency limit
+ * <p>Immutable, and compared by value. Methods may be added to this interface in any release.
  */
-public record FlowWait(Reason reason, Optional<Instant> until) {
+public interface FlowWait {
+  /** {@return the cause of the wait} */
+  Reason reason();
+
+  /** {@return when the next job can be claimed; empty for a pause or a concurrency limit} */
+  Optional<Instant> until();
 
   /** The cause of a wait. */
-  public enum Reason {
+  enum Reason {
     /** An operator has paused the provider, contract or scope. */
     PAUSED,
     /** The circuit breaker is open. */

@@ -9,22 +9,22 @@ import java.util.UUID;
  * A conflict without a job: an operation that a settlement report lists as applied, but that
  * matches no job.
  *
- * @param reference the provider's ID of the operation
- * @param providerKey the provider key in the report, if any
- * @param scope the scope of the report, or empty if it covered all scopes
- * @param contracts the names of the contracts that the report covered, sorted
- * @param recordedAt when the operation was first reported, by the database clock
+ * <p>Immutable, and compared by value. {@code toString()} omits the values that may identify a
+ * customer. Methods may be added to this interface in any release.
  */
-public record ForeignOperation(
-    String reference,
-    Optional<UUID> providerKey,
-    Optional<String> scope,
-    List<String> contracts,
-    Instant recordedAt) {
+public interface ForeignOperation {
+  /** {@return the provider's ID of the operation} */
+  String reference();
 
-  /** Omits the values that may identify a customer. */
-  @Override
-  public String toString() {
-    return "ForeignOperation[" + recordedAt + "]";
-  }
+  /** {@return the provider key in the report, if any} */
+  Optional<UUID> providerKey();
+
+  /** {@return the scope of the report, or empty if it covered all scopes} */
+  Optional<String> scope();
+
+  /** {@return the names of the contracts that the report covered, sorted} */
+  List<String> contracts();
+
+  /** {@return when the operation was first reported, by the database clock} */
+  Instant recordedAt();
 }

@@ -5,16 +5,19 @@ import java.time.Instant;
 /**
  * An active pause.
  *
- * @param target the paused jobs; pass it to {@link FlowAdmin#resume(FlowTarget, AuditInfo)}
- * @param pausedAt when the pause began
- * @param actor who paused the jobs
- * @param reason the reason that was given
+ * <p>Immutable, and compared by value. {@code toString()} omits the actor and reason, which may
+ * contain personal data. Methods may be added to this interface in any release.
  */
-public record PauseView(FlowTarget target, Instant pausedAt, String actor, String reason) {
+public interface PauseView {
+  /** {@return the paused jobs; pass it to {@link FlowAdmin#resume(FlowTarget, AuditInfo)}} */
+  FlowTarget target();
 
-  /** Omits the actor and reason, which may contain personal data. */
-  @Override
-  public String toString() {
-    return target + " paused at " + pausedAt;
-  }
+  /** {@return when the pause began} */
+  Instant pausedAt();
+
+  /** {@return who paused the jobs} */
+  String actor();
+
+  /** {@return the reason that was given} */
+  String reason();
 }

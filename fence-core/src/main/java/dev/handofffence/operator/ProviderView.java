@@ -7,23 +7,29 @@ import java.util.Optional;
 /**
  * A snapshot of a provider's flow control state, either for all scopes together or for one scope.
  *
- * @param target the provider name, and the scope if this snapshot describes a single scope
- * @param contracts the names of the provider's contracts
- * @param limit the concurrency and rate limit that currently applies to the target
- * @param overridden whether an operator has overridden the limit that the application declares
- * @param running the number of leased jobs
- * @param waiting why flow control is blocking the target's jobs; empty if they can be claimed
+ * <p>Immutable, and compared by value. Methods may be added to this interface in any release.
  */
-public record ProviderView(
-    FlowTarget target,
-    List<String> contracts,
-    Limit limit,
-    boolean overridden,
-    int running,
-    Optional<FlowWait> waiting) {
+public interface ProviderView {
+  /** {@return the provider name, and the scope if this snapshot describes a single scope} */
+  FlowTarget target();
+
+  /** {@return the names of the provider's contracts} */
+  List<String> contracts();
+
+  /** {@return the concurrency and rate limit that currently applies to the target} */
+  Limit limit();
+
+  /** {@return whether an operator has overridden the limit that the application declares} */
+  boolean overridden();
+
+  /** {@return the number of leased jobs} */
+  int running();
+
+  /** {@return why flow control is blocking the target's jobs; empty if they can be claimed} */
+  Optional<FlowWait> waiting();
 
   /** {@return the provider name} */
-  public String name() {
-    return target.provider().orElseThrow();
+  default String name() {
+    return target().provider().orElseThrow();
   }
 }

@@ -7,40 +7,61 @@ import java.util.UUID;
 /**
  * A snapshot of a schedule.
  *
- * @param scope the scope
- * @param name the name
- * @param contract the contract of its jobs
- * @param timing the calendar rule or cron expression with its time zone, or the interval
- * @param declared true if the schedule is declared in code on a worker; false if the application
- *     stored it with {@code WorkQueue.schedule}
- * @param status the current status
- * @param nextRunAt the next planned time
- * @param lastRunAt the planned time of the last job
- * @param lastWorkId the ID of the last job
- * @param skippedRuns the total number of runs that were skipped because the schedule was paused,
- *     the planned time was missed ({@code Schedule.CatchUp}), the previous job was unfinished
- *     ({@code Schedule.Overlap}), or no worker declared the schedule
- * @param lastSkippedAt the planned time of the last skipped run
- * @param error the code or exception class with which the schedule is failing
- * @param warning the last change of the timing, or the last missed runs, that may have added or
- *     dropped a run (DUR172)
+ * <p>Immutable, and compared by value. {@code toString()} omits the scope and name, which may
+ * identify a customer. Methods may be added to this interface in any release.
  */
-public record ScheduleView(
-    String scope,
-    String name,
-    String contract,
-    String timing,
-    boolean declared,
-    Status status,
-    Instant nextRunAt,
-    Optional<Instant> lastRunAt,
-    Optional<UUID> lastWorkId,
-    long skippedRuns,
-    Optional<Instant> lastSkippedAt,
-    Optional<String> error,
-    Optional<String> warning) {
+public interface ScheduleView {
+  /** {@return the scope} */
+  String scope();
+
+  /** {@return the name} */
+  String name();
+
+  /** {@return the contract of its jobs} */
+  String contract();
+
+  /** {@return the calendar rule or cron expression with its time zone, or the interval} */
+  String timing();
+
+  /**
+   * {@return true if the schedule is declared in code on a worker; false if the application stored
+   * it with {@code WorkQueue.schedule}}
+   */
+  boolean declared();
+
+  /** {@return the current status} */
+  Status status();
+
+  /** {@return the next planned time} */
+  Instant nextRunAt();
+
+  /** {@return the planned time of the last job} */
+  Optional<Instant> lastRunAt();
+
+  /** {@return the ID of the last job} */
+  Optional<UUID> lastWorkId();
+
+  /**
+   * {@return the total number of runs that were skipped because the schedule was paused, the
+   * planned time was missed ({@code Schedule.CatchUp}), the previous job was unfinished ({@code
+   * Schedule.Overlap}), or no worker declared the schedule}
+   */
+  long skippedRuns();
+
+  /** {@return the planned time of the last skipped run} */
+  Optional<Instant> lastSkippedAt();
+
+  /** {@return the code or exception class with which the schedule is failing} */
+  Optional<String> error();
+
+  /**
+   * {@return the last change of the timing, or the last missed runs, that may have added or dropped
+   * a run (DUR172)}
+   */
+  Optional<String> warning();
+
   /** Whether a schedule is firing. */
-  public enum Status {
+  enum Status {
     /** The schedule is waiting for its next run. */
     ACTIVE,
     /** An operator has paused the schedule. */
@@ -57,16 +78,19 @@ public record ScheduleView(
   /**
    * The number of schedules with one contract and status.
    *
-   * @param contract the contract name
-   * @param status the status
-   * @param count the number of schedules
-   * @param skippedRuns their total number of skipped runs
+   * <p>Immutable, and compared by value. Methods may be added to this interface in any release.
    */
-  public record Count(String contract, Status status, long count, long skippedRuns) {}
+  interface Count {
+    /** {@return the contract name} */
+    String contract();
 
-  /** Omits the scope and name, which may identify a customer. */
-  @Override
-  public String toString() {
-    return "ScheduleView[" + contract + ", " + timing + ", " + status + "]";
+    /** {@return the status} */
+    Status status();
+
+    /** {@return the number of schedules} */
+    long count();
+
+    /** {@return their total number of skipped runs} */
+    long skippedRuns();
   }
 }

@@ -6,22 +6,22 @@ import java.util.Optional;
 /**
  * A snapshot of a scope.
  *
- * @param scope the name of the scope
- * @param state whether it is active or disabled
- * @param changedAt when it was disabled, or otherwise when it was first used
- * @param changedBy who disabled it; empty if it is active
- * @param changeReason why it was disabled; empty if it is active
+ * <p>Immutable, and compared by value. {@code toString()} omits the scope, actor and reason, which
+ * may contain personal data. Methods may be added to this interface in any release.
  */
-public record ScopeView(
-    String scope,
-    ScopeState state,
-    Instant changedAt,
-    Optional<String> changedBy,
-    Optional<String> changeReason) {
+public interface ScopeView {
+  /** {@return the name of the scope} */
+  String scope();
 
-  /** Omits the scope, actor and reason, which may contain personal data. */
-  @Override
-  public String toString() {
-    return "ScopeView[state=" + state + "]";
-  }
+  /** {@return whether it is active or disabled} */
+  ScopeState state();
+
+  /** {@return when it was disabled, or otherwise when it was first used} */
+  Instant changedAt();
+
+  /** {@return who disabled it; empty if it is active} */
+  Optional<String> changedBy();
+
+  /** {@return why it was disabled; empty if it is active} */
+  Optional<String> changeReason();
 }

@@ -6,31 +6,25 @@ import dev.handofffence.internal.validation.Arguments;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One operation in a provider's settlement report. It counts like a webhook without a result.
  *
- * @param reference the provider's ID of the operation, 1 to 255 printable characters
- * @param providerKey the key that was sent with the request. Without it, the line finds its job
- *     only if the reference is already stored for the job
- * @param rejectionCode the provider's reason if it has definitively rejected the operation, as in
- *     {@link Evidence#rejected}; empty if the operation was applied
+ * <p>Immutable, and compared by value.
  */
-public record SettlementLine(
-    String reference, Optional<UUID> providerKey, Optional<String> rejectionCode) {
+public final class SettlementLine {
 
-  /**
-   * Validates the values.
-   *
-   * @param reference the provider's ID of the operation
-   * @param providerKey the provider key, if the report has it
-   * @param rejectionCode the reason for a rejection
-   * @throws FenceException DUR100 if the reference is invalid
-   */
-  public SettlementLine {
+  private final String reference;
+  private final Optional<UUID> providerKey;
+  private final Optional<String> rejectionCode;
+
+  private SettlementLine(
+      String reference, Optional<UUID> providerKey, Optional<String> rejectionCode) {
     Arguments.reference(reference);
-    Objects.requireNonNull(providerKey, "providerKey");
-    rejectionCode = rejectionCode.flatMap(code -> Evidence.rejected(code).rejectionCode());
+    this.rejectionCode = rejectionCode.flatMap(code -> Evidence.rejected(code).rejectionCode());
+    this.reference = reference;
+    this.providerKey = providerKey;
   }
 
   /**
@@ -64,6 +58,40 @@ public record SettlementLine(
    */
   public SettlementLine withProviderKey(UUID key) {
     return new SettlementLine(reference, Optional.of(key), rejectionCode);
+  }
+
+  /** {@return the provider's ID of the operation, 1 to 255 printable characters} */
+  public String reference() {
+    return reference;
+  }
+
+  /**
+   * {@return the key that was sent with the request} Without it, the line finds its job only if the
+   * reference is already stored for the job.
+   */
+  public Optional<UUID> providerKey() {
+    return providerKey;
+  }
+
+  /**
+   * {@return the provider's reason if it has definitively rejected the operation, as in {@link
+   * Evidence#rejected}; empty if the operation was applied}
+   */
+  public Optional<String> rejectionCode() {
+    return rejectionCode;
+  }
+
+  @Override
+  public boolean equals(@Nullable Object other) {
+    return other instanceof SettlementLine that
+        && reference.equals(that.reference)
+        && providerKey.equals(that.providerKey)
+        && rejectionCode.equals(that.rejectionCode);
+  }
+
+  @Override
+  public int hashCode() {
+    return Objects.hash(reference, providerKey, rejectionCode);
   }
 
   /** Omits the reference and the provider key. */

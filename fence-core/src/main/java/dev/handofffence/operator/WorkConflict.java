@@ -6,26 +6,36 @@ import java.util.Optional;
 /**
  * An outcome that contradicts what the store has recorded for the job (protocol section 5).
  *
- * @param work a current snapshot of the job
- * @param number identifies the conflict within the job
- * @param kind the contradiction
- * @param recordedAt when the outcome arrived, by the database clock
- * @param source who reported the outcome: {@code worker}, {@code reconciler}, {@code application}
- *     or {@code settlement}
- * @param reference the provider's ID of the operation, if it was reported
- * @param result the reported result, decoded as UTF-8; this is application data
+ * <p>Immutable, and compared by value. {@code toString()} omits the reference and result. Methods
+ * may be added to this interface in any release.
  */
-public record WorkConflict(
-    WorkView work,
-    int number,
-    Kind kind,
-    Instant recordedAt,
-    String source,
-    Optional<String> reference,
-    Optional<String> result) {
+public interface WorkConflict {
+  /** {@return a current snapshot of the job} */
+  WorkView work();
+
+  /** {@return identifies the conflict within the job} */
+  int number();
+
+  /** {@return the contradiction} */
+  Kind kind();
+
+  /** {@return when the outcome arrived, by the database clock} */
+  Instant recordedAt();
+
+  /**
+   * {@return who reported the outcome: {@code worker}, {@code reconciler}, {@code application} or
+   * {@code settlement}}
+   */
+  String source();
+
+  /** {@return the provider's ID of the operation, if it was reported} */
+  Optional<String> reference();
+
+  /** {@return the reported result, decoded as UTF-8; this is application data} */
+  Optional<String> result();
 
   /** The type of contradiction. */
-  public enum Kind {
+  enum Kind {
     /**
      * The provider applied or accepted a request that was recorded as having no effect, or that no
      * attempt can have sent.
@@ -42,11 +52,5 @@ public record WorkConflict(
      * by itself if another report does.
      */
     MISSING_EFFECT
-  }
-
-  /** Omits the reference and result. */
-  @Override
-  public String toString() {
-    return "WorkConflict[" + work.workId() + " " + kind + "]";
   }
 }

@@ -7,26 +7,31 @@ import java.time.Instant;
  * the application has configured an {@link dev.handofffence.ErrorRedactor}, messages are redacted
  * before they are stored.
  *
- * @param recordedAt when it was stored, by the database clock
- * @param source the kind of component that threw it
- * @param number identifies the failed call. For an attempt, this is its lease generation. Calls of
- *     a completion callback or reconciler are numbered from 1
- * @param exceptionClass the fully qualified class name
- * @param message the redacted message, up to 1,000 characters; empty if there is none
- * @param stackTrace the redacted stack trace with causes: up to 30 lines per exception and 16,000
- *     characters in total
+ * <p>Immutable, and compared by value. {@code toString()} omits application data. Methods may be
+ * added to this interface in any release.
  */
-public record WorkError(
-    Instant recordedAt,
-    ErrorSource source,
-    int number,
-    String exceptionClass,
-    String message,
-    String stackTrace) {
+public interface WorkError {
+  /** {@return when it was stored, by the database clock} */
+  Instant recordedAt();
 
-  /** Omits application data. */
-  @Override
-  public String toString() {
-    return "WorkError[" + source + " " + number + ", " + exceptionClass + "]";
-  }
+  /** {@return the kind of component that threw it} */
+  ErrorSource source();
+
+  /**
+   * {@return identifies the failed call} For an attempt, this is its lease generation. Calls of a
+   * completion callback or reconciler are numbered from 1.
+   */
+  int number();
+
+  /** {@return the fully qualified class name} */
+  String exceptionClass();
+
+  /** {@return the redacted message, up to 1,000 characters; empty if there is none} */
+  String message();
+
+  /**
+   * {@return the redacted stack trace with causes: up to 30 lines per exception and 16,000
+   * characters in total}
+   */
+  String stackTrace();
 }

@@ -7,24 +7,27 @@ import java.util.Optional;
  * An entry in a job's history: a state change, an operator command, a webhook outcome, a late
  * outcome or a conflict.
  *
- * @param recordedAt when the event occurred, by the database clock
- * @param event the event type, such as {@code claimed}
- * @param leaseGeneration the lease generation at that time; zero before the first claim
- * @param code the outcome code, the suspend reason, or the code for a limit that the job exceeded
- * @param actor who issued the command; empty for other events
- * @param reason the reason for the command or suspension, if any
+ * <p>Immutable, and compared by value. {@code toString()} omits the actor and reason, which may
+ * contain personal data. Methods may be added to this interface in any release.
  */
-public record WorkHistoryEntry(
-    Instant recordedAt,
-    String event,
-    int leaseGeneration,
-    Optional<String> code,
-    Optional<String> actor,
-    Optional<String> reason) {
+public interface WorkHistoryEntry {
+  /** {@return when the event occurred, by the database clock} */
+  Instant recordedAt();
 
-  /** Omits the actor and reason, which may contain personal data. */
-  @Override
-  public String toString() {
-    return "WorkHistoryEntry[" + event + code.map(text -> ":" + text).orElse("") + "]";
-  }
+  /** {@return the event type, such as {@code claimed}} */
+  String event();
+
+  /** {@return the lease generation at that time; zero before the first claim} */
+  int leaseGeneration();
+
+  /**
+   * {@return the outcome code, the suspend reason, or the code for a limit that the job exceeded}
+   */
+  Optional<String> code();
+
+  /** {@return who issued the command; empty for other events} */
+  Optional<String> actor();
+
+  /** {@return the reason for the command or suspension, if any} */
+  Optional<String> reason();
 }

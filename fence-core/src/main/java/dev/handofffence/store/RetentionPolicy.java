@@ -7,7 +7,9 @@ import java.time.Duration;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Specifies what {@link WorkStore#purge} keeps. Ages are measured by the database clock.
@@ -16,15 +18,10 @@ import java.util.Set;
  * removed, enqueueing it again creates a new job with a new effect, so retain keys for as long as
  * any client might repeat a request.
  *
- * @param work how long a finished job is kept after its last history entry; at least one hour. A
- *     worker's record is kept for the same time after its last heartbeat
- * @param keys how long a job's key is kept after the job finishes; at least seven days, and longer
- *     than {@code work}
- * @param states the final states of the jobs to remove
- * @param contracts the policies that replace this one for individual contracts, by contract name
+ * <p>Immutable, and compared by value.
  */
-public record RetentionPolicy(
-    Duration work, Duration keys, Set<WorkState> states, Map<String, RetentionPolicy> contracts) {
+public final class RetentionPolicy {
+
   /** The minimum retention for jobs: one hour, so that late outcomes can still be recorded. */
   public static final Duration MIN_WORK_TTL = Duration.ofHours(1);
 
@@ -34,18 +31,13 @@ public record RetentionPolicy(
   /** The maximum retention: 36,500 days. */
   public static final Duration MAX_TTL = Duration.ofDays(36_500);
 
-  /**
-   * Creates a policy.
-   *
-   * @param work the retention for finished jobs
-   * @param keys the retention period for job keys
-   * @param states the final states of the jobs to remove
-   * @param contracts the policies of individual contracts
-   * @throws FenceException DUR100 if a duration is too short or exceeds {@link #MAX_TTL}, if {@code
-   *     states} is empty or contains a state that is not final, or if a contract has an invalid
-   *     name or a policy with contracts of its own
-   */
-  public RetentionPolicy {
+  private final Duration work;
+  private final Duration keys;
+  private final Set<WorkState> states;
+  private final Map<String, RetentionPolicy> contracts;
+
+  private RetentionPolicy(
+      Duration work, Duration keys, Set<WorkState> states, Map<String, RetentionPolicy> contracts) {
     states = Set.copyOf(states);
     contracts = Map.copyOf(contracts);
     for (Map.Entry<String, RetentionPolicy> each : contracts.entrySet()) {
@@ -72,6 +64,10 @@ public record RetentionPolicy(
       throw Arguments.invalid(
           "states must be one or more of SUCCEEDED, FAILED and CANCELED, but was " + states);
     }
+    this.work = work;
+    this.keys = keys;
+    this.states = states;
+    this.contracts = contracts;
   }
 
   /**
@@ -115,5 +111,51 @@ public record RetentionPolicy(
     Map<String, RetentionPolicy> all = new HashMap<>(contracts);
     all.put(contract, policy);
     return new RetentionPolicy(work, keys, states, all);
+  }
+
+  /**
+   * {@return how long a finished job is kept after its last history entry; at least one hour} A
+   * worker's record is kept for the same time after its last heartbeat.
+   */
+  public Duration work() {
+    return work;
+  }
+
+  /**
+   * {@return how long a job's key is kept after the job finishes; at least seven days, and longer
+   * than {@code work}}
+   */
+  public Duration keys() {
+    return keys;
+  }
+
+  /** {@return the final states of the jobs to remove} */
+  public Set<WorkState> states() {
+    return states;
+  }
+
+  /** {@return the policies that replace this one for individual contracts, by contract name} */
+  public Map<String, RetentionPolicy> contracts() {
+    return contracts;
+  }
+
+  @Override
+  public boolean equals(@Nullable Object other) {
+    return other instanceof RetentionPolicy that
+        && work.equals(that.work)
+        && keys.equals(that.keys)
+        && states.equals(that.states)
+        && contracts.equals(that.contracts);
+  }
+
+  @Override
+  public int hashCode() {
+    return Objects.hash(work, keys, states, contracts);
+  }
+
+  @Override
+  public String toString() {
+    return "RetentionPolicy[work=%s, keys=%s, states=%s, contracts=%s]"
+        .formatted(work, keys, states, contracts);
   }
 }

@@ -3,17 +3,24 @@ package dev.handofffence.store;
 /**
  * The result of one call to {@link WorkStore#purge}.
  *
- * @param examined the number of jobs and keys that were considered for removal
- * @param removedWork the number of jobs whose payload, result and history were removed
- * @param removedKeys the number of job keys removed
- * @param removedCommands the number of operator command records removed
- * @param removedWorkers the number of inactive workers whose records were removed
- * @param complete false if the purge stopped early and should be called again
+ * <p>Immutable, and compared by value. Methods may be added to this interface in any release.
  */
-public record RetentionResult(
-    long examined,
-    long removedWork,
-    long removedKeys,
-    long removedCommands,
-    long removedWorkers,
-    boolean complete) {}
+public interface RetentionResult {
+  /** {@return the number of jobs and keys that were considered for removal} */
+  long examined();
+
+  /** {@return the number of jobs whose payload, result and history were removed} */
+  long removedWork();
+
+  /** {@return the number of job keys removed} */
+  long removedKeys();
+
+  /** {@return the number of operator command records removed} */
+  long removedCommands();
+
+  /** {@return the number of inactive workers whose records were removed} */
+  long removedWorkers();
+
+  /** {@return false if the purge stopped early and should be called again} */
+  boolean complete();
+}

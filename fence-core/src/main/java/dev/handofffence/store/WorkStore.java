@@ -229,8 +229,13 @@ public interface WorkStore {
   /**
    * A problem with the store or its environment.
    *
-   * @param message a description of the problem
-   * @param fix how to correct it
+   * <p>Immutable, and compared by value. Methods may be added to this interface in any release.
    */
-  record Finding(String message, String fix) {}
+  interface Finding {
+    /** {@return a description of the problem} */
+    String message();
+
+    /** {@return how to correct it} */
+    String fix();
+  }
 }

@@ -67,7 +67,9 @@ class PauseTest {
           assertThat(flow.run(debit, OK).toString() + flow.run(credit, OK))
               .as("%s", target)
               .isEqualTo(expected);
-          assertThat(flow.waiting(debit)).isEqualTo(new FlowWait(Reason.PAUSED, Optional.empty()));
+          assertThat(flow.waiting(debit))
+              .returns(Reason.PAUSED, FlowWait::reason)
+              .returns(Optional.empty(), FlowWait::until);
           assertThat(flow.operator.flow().pauses()).extracting(PauseView::target).contains(target);
 
           assertThat(flow.operator.flow().resume(target, AUDIT)).isTrue();
@@ -171,9 +173,9 @@ class PauseTest {
     assertThatThrownBy(() -> flow.operator.flow().pause(FlowTarget.ofScope("none"), AUDIT))
         .hasMessageContaining("DUR113");
 
-    assertThatThrownBy(() -> new FlowTarget(Optional.of("a"), Optional.of("b"), Optional.empty()))
+    assertThatThrownBy(() -> FlowTarget.of(Optional.of("a"), Optional.of("b"), Optional.empty()))
         .hasMessageContaining("not both");
-    assertThatThrownBy(() -> new FlowTarget(Optional.empty(), Optional.empty(), Optional.empty()))
+    assertThatThrownBy(() -> FlowTarget.of(Optional.empty(), Optional.empty(), Optional.empty()))
         .hasMessageContaining("specify");
   }
 

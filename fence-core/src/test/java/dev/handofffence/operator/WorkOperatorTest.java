@@ -118,7 +118,7 @@ class WorkOperatorTest {
         .doesNotHaveDuplicates();
     assertThat(
             Stream.of(FlowWait.Reason.values())
-                .map(reason -> Explanation.of(new FlowWait(reason, Optional.empty()))))
+                .map(reason -> Explanation.of(new Wait(reason, Optional.empty()))))
         .doesNotHaveDuplicates();
   }
 
@@ -406,4 +406,6 @@ class WorkOperatorTest {
       WorkContract<?, ?> contract, WorkState state, String code, long count) {
     return org.assertj.core.groups.Tuple.tuple(contract.name(), state, code, count);
   }
+
+  private record Wait(FlowWait.Reason reason, Optional<Instant> until) implements FlowWait {}
 }

@@ -2,6 +2,7 @@ package dev.handofffence.schedule;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
 
 import dev.handofffence.Evidence;
@@ -83,7 +84,12 @@ class ScheduleTest {
         .extracting(ScheduleView::skippedRuns)
         .containsExactly(3L);
     assertThat(operator.schedules().counts())
-        .containsExactly(new ScheduleView.Count(contract.name(), Status.ACTIVE, 3, 5));
+        .extracting(
+            ScheduleView.Count::contract,
+            ScheduleView.Count::status,
+            ScheduleView.Count::count,
+            ScheduleView.Count::skippedRuns)
+        .containsExactly(tuple(contract.name(), Status.ACTIVE, 3L, 5L));
   }
 
   @Test

@@ -61,7 +61,7 @@ public final class Main {
   }
 
   static ConsoleServer serveConsole(Harness harness) throws IOException {
-    ConsoleUser user = new ConsoleUser("you", EnumSet.allOf(ConsoleUser.Permission.class));
+    ConsoleUser user = ConsoleUser.of("you", EnumSet.allOf(ConsoleUser.Permission.class));
     return ConsoleServer.start(
         FenceConsole.of(harness.dataSource()),
         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),

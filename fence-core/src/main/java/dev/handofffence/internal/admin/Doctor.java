@@ -9,6 +9,7 @@ import dev.handofffence.internal.jdbc.ServiceRolesSql.Role;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.view.Views;
 import dev.handofffence.store.WorkStore.Finding;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -79,7 +80,7 @@ final class Doctor {
         throw e;
       }
       String fix = "Remove this setting from the JDBC URL or the pool.";
-      findings.add(new Finding(String.valueOf(e.getMessage()), fix));
+      findings.add(new Views.Finding(String.valueOf(e.getMessage()), fix));
       return List.copyOf(findings);
     }
   }
@@ -125,7 +126,7 @@ final class Doctor {
   }
 
   private void add(String message, String fix) {
-    findings.add(new Finding(message, fix));
+    findings.add(new Views.Finding(message, fix));
   }
 
   private void checkServer() throws SQLException {

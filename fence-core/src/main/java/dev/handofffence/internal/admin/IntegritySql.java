@@ -10,6 +10,7 @@ import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.view.Views;
 import dev.handofffence.store.WorkStore.Finding;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -47,7 +48,8 @@ public final class IntegritySql {
   /** Checks the system catalog and all jobs. */
   static List<Finding> findings(Connection connection) throws SQLException {
     return problems(connection, true).stream()
-        .map(problem -> new Finding(problem, problem.startsWith("Citus:") ? CITUS_FIX : FIX))
+        .<Finding>map(
+            problem -> new Views.Finding(problem, problem.startsWith("Citus:") ? CITUS_FIX : FIX))
         .toList();
   }
 

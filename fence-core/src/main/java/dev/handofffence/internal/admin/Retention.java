@@ -11,6 +11,7 @@ import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.validation.Arguments;
+import dev.handofffence.internal.view.Views;
 import dev.handofffence.store.RetentionPolicy;
 import dev.handofffence.store.RetentionResult;
 import java.sql.Connection;
@@ -128,7 +129,7 @@ final class Retention {
       if (!complete) {
         cursors.put(policy, cursor);
       }
-      return new RetentionResult(examined, jobs, keys, commands, workers, complete);
+      return new Views.RetentionResult(examined, jobs, keys, commands, workers, complete);
     }
 
     private Cursor removeWorkers(Cursor cursor) throws SQLException {

@@ -7,6 +7,7 @@ import dev.handofffence.generated.tables.records.StoreRecord;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.store.StoreCheck;
 import dev.handofffence.internal.store.StoreSql;
+import dev.handofffence.internal.view.Views;
 import dev.handofffence.store.WorkStore.Finding;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -67,8 +68,10 @@ record SchemaInspection(
 
   List<Finding> findings() {
     return Stream.concat(
-            problem.stream().map(found -> new Finding(found.message(), found.fix())),
-            details.stream().map(detail -> new Finding(detail, Problem.SCHEMA_INCONSISTENT.fix())))
+            problem.stream().<Finding>map(found -> new Views.Finding(found.message(), found.fix())),
+            details.stream()
+                .<Finding>map(
+                    detail -> new Views.Finding(detail, Problem.SCHEMA_INCONSISTENT.fix())))
         .toList();
   }
 

@@ -103,7 +103,7 @@ public final class BulkCommand {
       search.forEachPage(jobs -> apply(jobs, action));
     }
     if (context.dryRun()) {
-      return total.withPreview(new Preview(previewJobs, previewCounts, consequences));
+      return total.withPreview(Preview.of(previewJobs, previewCounts, consequences));
     }
     return audit.commandId().isEmpty()
         ? total

@@ -90,7 +90,7 @@ public record CommandBatch(
         change ->
             eligible.accept(
                 new Previewed(
-                    new WorkRevision(scope, change.workId(), change.previousRevision()),
+                    WorkRevision.of(scope, change.workId(), change.previousRevision()),
                     labels.getOrDefault(change.workId(), ""),
                     change.consequence())));
   }

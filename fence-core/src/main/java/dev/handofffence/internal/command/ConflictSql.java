@@ -26,6 +26,7 @@ import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.StoreCipher;
 import dev.handofffence.internal.store.StoreCipher.Content;
 import dev.handofffence.internal.store.StoreSql;
+import dev.handofffence.internal.view.Views;
 import dev.handofffence.operator.WorkConflict;
 import java.util.Optional;
 import java.util.UUID;
@@ -118,7 +119,7 @@ public final class ConflictSql {
   }
 
   public static WorkConflict read(Row row, StoreCipher cipher) {
-    return new WorkConflict(
+    return new Views.WorkConflict(
         WorkViewSql.view(row),
         row.get(CONFLICT.ENTRY),
         Enums.of(WorkConflict.Kind.class, row.get(CONFLICT.KIND)),

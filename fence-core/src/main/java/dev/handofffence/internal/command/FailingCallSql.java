@@ -20,6 +20,7 @@ import dev.handofffence.internal.sql.Conditions;
 import dev.handofffence.internal.sql.Enums;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.view.Views;
 import dev.handofffence.operator.ErrorSource;
 import dev.handofffence.operator.FailingCall;
 import dev.handofffence.operator.WorkView;
@@ -110,7 +111,7 @@ public final class FailingCallSql {
   }
 
   static FailingCall readCall(WorkView work, Row row) {
-    return new FailingCall(
+    return new Views.FailingCall(
         work,
         source(row),
         row.get(FAILING_CALL.CALLS),

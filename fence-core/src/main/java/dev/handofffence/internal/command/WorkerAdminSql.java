@@ -15,6 +15,7 @@ import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.StoreSql;
+import dev.handofffence.internal.view.Views;
 import dev.handofffence.operator.WorkerView;
 import java.time.Duration;
 import java.util.Optional;
@@ -55,7 +56,7 @@ final class WorkerAdminSql {
 
   static WorkerView view(Row row) {
     WorkerRecord worker = row.into(new WorkerRecord());
-    return new WorkerView(
+    return new Views.WorkerView(
         worker.getWorkerId(),
         worker.getDisplayName(),
         worker.getEpoch(),

@@ -5,6 +5,7 @@ import static dev.handofffence.generated.Tables.TESTIMONY;
 
 import dev.handofffence.internal.sql.Enums;
 import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.view.Views;
 import dev.handofffence.operator.FailoverView;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -48,7 +49,7 @@ record StoredFailover(
   }
 
   private static Witness witness(Row row) {
-    return new Witness(
+    return new Views.Witness(
         row.get(TESTIMONY.WORKER_ID),
         row.get(TESTIMONY.DISPLAY_NAME),
         Optional.ofNullable(row.get(TESTIMONY.MARKED_AT)),

@@ -28,6 +28,7 @@ import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.StoreSql;
+import dev.handofffence.internal.view.Views;
 import dev.handofffence.operator.FlowTarget;
 import dev.handofffence.operator.FlowWait;
 import dev.handofffence.operator.PauseView;
@@ -177,8 +178,8 @@ final class FlowSql {
   }
 
   static PauseView pause(Row row) {
-    return new PauseView(
-        new FlowTarget(
+    return new Views.PauseView(
+        FlowTarget.of(
             Optional.ofNullable(row.get(ALL_PAUSES.PROVIDER)),
             Optional.ofNullable(row.get(ALL_PAUSES.CONTRACT_NAME)),
             Optional.ofNullable(row.get(ALL_PAUSES.SCOPE_ID))),
@@ -191,8 +192,8 @@ final class FlowSql {
     int concurrency = row.get(LIST_PROVIDERS.CONCURRENCY);
     int rate = row.get(LIST_PROVIDERS.RATE);
     Limit limit = concurrency == 0 ? Limit.none() : Limit.concurrency(concurrency);
-    return new ProviderView(
-        new FlowTarget(
+    return new Views.ProviderView(
+        FlowTarget.of(
             Optional.of(row.get(LIST_PROVIDERS.PROVIDER)),
             Optional.empty(),
             Optional.ofNullable(row.get(LIST_PROVIDERS.SCOPE_ID))),
@@ -210,6 +211,6 @@ final class FlowSql {
   private static Optional<FlowWait> waiting(@Nullable String reason, @Nullable Instant until) {
     return Optional.ofNullable(reason)
         .map(text -> Enums.of(FlowWait.Reason.class, text))
-        .map(cause -> new FlowWait(cause, Optional.ofNullable(until)));
+        .map(cause -> new Views.FlowWait(cause, Optional.ofNullable(until)));
   }
 }

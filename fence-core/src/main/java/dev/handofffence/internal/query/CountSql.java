@@ -14,6 +14,7 @@ import dev.handofffence.internal.sql.Enums;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.view.Views;
 import dev.handofffence.operator.ErrorSource;
 import dev.handofffence.operator.FailingCall;
 import dev.handofffence.operator.WorkCount;
@@ -65,9 +66,9 @@ public final class CountSql {
    */
   public static List<WorkCount> jobs(Stream<Row> rows, Table<?> source) {
     return rows.filter(row -> row.get(sameColumn(source, COUNT_JOBS.JOBS)) != null)
-        .map(
+        .<WorkCount>map(
             row ->
-                new WorkCount(
+                new Views.WorkCount(
                     row.get(sameColumn(source, COUNT_JOBS.CONTRACT_NAME)),
                     Enums.of(WorkStatus.class, row.get(sameColumn(source, COUNT_JOBS.STATUS))),
                     Optional.ofNullable(row.get(sameColumn(source, COUNT_JOBS.CODE))),
@@ -83,9 +84,9 @@ public final class CountSql {
   /** Like {@link #jobs}, for the rows that count failing calls. */
   public static List<FailingCall.Count> calls(Stream<Row> rows, Table<?> source) {
     return rows.filter(row -> row.get(sameColumn(source, COUNT_FAILING_CALLS.CALLS)) != null)
-        .map(
+        .<FailingCall.Count>map(
             row ->
-                new FailingCall.Count(
+                new Views.FailingCall.Count(
                     row.get(sameColumn(source, COUNT_FAILING_CALLS.CONTRACT_NAME)),
                     Enums.of(
                         ErrorSource.class, row.get(sameColumn(source, COUNT_FAILING_CALLS.SOURCE))),

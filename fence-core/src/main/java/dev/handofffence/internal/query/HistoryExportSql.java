@@ -28,6 +28,7 @@ import static org.jooq.impl.DSL.when;
 import dev.handofffence.internal.sql.Conditions;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.view.Views;
 import dev.handofffence.operator.AuditEntry;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -95,13 +96,13 @@ final class HistoryExportSql {
         Optional.ofNullable(row.get(WORK.WORK_ID))
             .map(
                 id ->
-                    new AuditEntry.Job(
+                    new Views.AuditEntry.Job(
                         id,
                         row.get(WORK.CONTRACT_NAME),
                         row.get(WORK.IDEMPOTENCY_KEY),
                         row.get(WORK.PROVIDER_KEY)));
     return Optional.of(
-        new AuditEntry(
+        new Views.AuditEntry(
             row.get(TIME),
             row.get(EVENT),
             Optional.ofNullable(scope),

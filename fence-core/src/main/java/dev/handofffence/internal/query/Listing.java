@@ -7,6 +7,7 @@ import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.validation.Arguments;
+import dev.handofffence.internal.view.Views;
 import dev.handofffence.operator.SearchResult;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkStatus;
@@ -96,8 +97,9 @@ public final class Listing {
       size = (int) Math.min(Math.min(4 * size, MAX_PAGE_SIZE), remaining);
     }
     return found.size() > limit
-        ? new SearchResult(found.subList(0, limit), Optional.of(found.get(limit - 1).workId()))
-        : new SearchResult(found, Optional.ofNullable(cursor));
+        ? new Views.SearchResult(
+            found.subList(0, limit), Optional.of(found.get(limit - 1).workId()))
+        : new Views.SearchResult(found, Optional.ofNullable(cursor));
   }
 
   private static Candidates candidates(WorkFilter filter, Candidates defaults) {

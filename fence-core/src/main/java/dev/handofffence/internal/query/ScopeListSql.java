@@ -7,6 +7,7 @@ import static org.jooq.impl.DSL.select;
 
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.view.Views;
 import dev.handofffence.operator.ScopeState;
 import dev.handofffence.operator.ScopeView;
 import java.time.Instant;
@@ -30,7 +31,7 @@ final class ScopeListSql {
 
   static ScopeView view(Row row) {
     Optional<Instant> disabledAt = Optional.ofNullable(row.get(ALL_SCOPES.DISABLED_AT));
-    return new ScopeView(
+    return new Views.ScopeView(
         row.get(ALL_SCOPES.SCOPE_ID),
         disabledAt.isPresent() ? ScopeState.DISABLED : ScopeState.ACTIVE,
         disabledAt.orElse(row.get(ALL_SCOPES.CREATED_AT)),

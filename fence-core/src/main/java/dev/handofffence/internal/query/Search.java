@@ -142,6 +142,6 @@ public record Search(
   }
 
   static WorkRevision toRevision(WorkView work) {
-    return new WorkRevision(work.scope(), work.workId(), work.revision());
+    return WorkRevision.of(work.scope(), work.workId(), work.revision());
   }
 }

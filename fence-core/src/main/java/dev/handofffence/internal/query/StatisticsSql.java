@@ -25,6 +25,7 @@ import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.sql.Times;
+import dev.handofffence.internal.view.Views;
 import dev.handofffence.operator.ErrorGroup;
 import dev.handofffence.operator.WorkStatistics;
 import dev.handofffence.operator.WorkStatistics.Bucket;
@@ -136,7 +137,7 @@ public final class StatisticsSql {
     Rows counts = results.of(CountSql.RECENT);
     Predicate<String> isSelected = name -> contract.equals(ALL_CONTRACTS) || contract.equals(name);
     Instant now = results.of(CLOCK).single().get(READ_AT);
-    return new WorkStatistics(
+    return new Views.WorkStatistics(
         now,
         buckets(results, Resolution.of(period), now),
         results.of(CAUSES).map(StatisticsSql::cause),
@@ -166,14 +167,15 @@ public final class StatisticsSql {
       Row row = attempts.get(start);
       buckets.add(
           row == null
-              ? new Bucket(start, 0, 0, 0, backlog)
-              : new Bucket(start, row.get(SUCCEEDED), row.get(ERRORS), row.get(DECLINED), backlog));
+              ? new Views.WorkStatistics.Bucket(start, 0, 0, 0, backlog)
+              : new Views.WorkStatistics.Bucket(
+                  start, row.get(SUCCEEDED), row.get(ERRORS), row.get(DECLINED), backlog));
     }
     return buckets;
   }
 
   private static ErrorGroup cause(Row row) {
-    return new ErrorGroup(
+    return new Views.ErrorGroup(
         row.get(ATTEMPT_ROLLUP.CONTRACT_NAME),
         row.get(ATTEMPT_ROLLUP.CODE),
         Optional.of(row.get(ATTEMPT_ROLLUP.EXCEPTION_CLASS)).filter(name -> !name.isEmpty()),

@@ -28,6 +28,7 @@ import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.StoreCipher;
 import dev.handofffence.internal.store.StoreCipher.Content;
+import dev.handofffence.internal.view.Views;
 import dev.handofffence.operator.ErrorSource;
 import dev.handofffence.operator.PermitState;
 import dev.handofffence.operator.PermitView;
@@ -134,7 +135,7 @@ public final class WorkDetailsSql {
   }
 
   public static WorkError error(Row row, StoreCipher cipher) {
-    return new WorkError(
+    return new Views.WorkError(
         row.get(ATTEMPT_ERROR.RECORDED_AT),
         Enums.of(ErrorSource.class, row.get(ATTEMPT_ERROR.SOURCE)),
         row.get(ATTEMPT_ERROR.NUMBER),
@@ -145,7 +146,7 @@ public final class WorkDetailsSql {
 
   public static WorkDetails details(WorkView work, Results results) {
     Optional<Row> job = results.of(JOB).optional();
-    return new WorkDetails(
+    return new Views.WorkDetails(
         work,
         oldestFirst(results.of(PERMITS), WorkDetailsSql::permit),
         oldestFirst(results.of(HISTORY), WorkDetailsSql::entry),
@@ -162,7 +163,7 @@ public final class WorkDetailsSql {
   }
 
   private static PermitView permit(Row row) {
-    return new PermitView(
+    return new Views.PermitView(
         row.get(ATTEMPT_NUMBER),
         row.get(PERMIT.LEASE_GENERATION),
         Enums.of(PermitState.class, row.get(PERMIT.STATE).name()),
@@ -175,7 +176,7 @@ public final class WorkDetailsSql {
   }
 
   private static WorkHistoryEntry entry(Row row) {
-    return new WorkHistoryEntry(
+    return new Views.WorkHistoryEntry(
         row.get(WORK_HISTORY.RECORDED_AT),
         row.get(WORK_HISTORY.EVENT),
         row.get(WORK_HISTORY.LEASE_GENERATION),

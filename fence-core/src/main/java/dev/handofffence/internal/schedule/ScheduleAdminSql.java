@@ -22,6 +22,7 @@ import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.validation.Arguments;
+import dev.handofffence.internal.view.Views;
 import dev.handofffence.operator.ScheduleView;
 import java.time.Duration;
 import java.time.Instant;
@@ -123,7 +124,7 @@ final class ScheduleAdminSql {
   static ScheduleView view(Row row) {
     String expression = row.get(ALL_SCHEDULES.EXPRESSION);
     String zone = row.get(ALL_SCHEDULES.ZONE);
-    return new ScheduleView(
+    return new Views.ScheduleView(
         row.get(ALL_SCHEDULES.SCOPE_ID),
         row.get(ALL_SCHEDULES.NAME),
         row.get(ALL_SCHEDULES.CONTRACT_NAME),
@@ -142,7 +143,7 @@ final class ScheduleAdminSql {
   }
 
   static ScheduleView.Count count(Row row) {
-    return new ScheduleView.Count(
+    return new Views.ScheduleView.Count(
         row.get(ALL_SCHEDULES.CONTRACT_NAME),
         ScheduleView.Status.valueOf(row.get(STATUS)),
         row.get(ROW_COUNT),

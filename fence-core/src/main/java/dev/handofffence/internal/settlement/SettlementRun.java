@@ -31,6 +31,7 @@ import dev.handofffence.internal.store.ScopeKey;
 import dev.handofffence.internal.store.StoreCheck;
 import dev.handofffence.internal.store.StoreSql;
 import dev.handofffence.internal.validation.Arguments;
+import dev.handofffence.internal.view.Views;
 import dev.handofffence.operator.ScopeView;
 import dev.handofffence.operator.Settlement;
 import dev.handofffence.operator.SettlementLine;
@@ -125,7 +126,8 @@ final class SettlementRun {
             SettlementSql.LINES.bind(binds(), part));
       }
     }
-    return new SettlementResult(lineCount, resolved, duplicates, foreign, missing, contradicted);
+    return new Views.SettlementResult(
+        lineCount, resolved, duplicates, foreign, missing, contradicted);
   }
 
   /** With a misspelled name, every line would look foreign. */
@@ -326,7 +328,7 @@ final class SettlementRun {
               .sorted()
               .toList();
       finding.list.add(
-          new SettlementResult.Job(
+          new Views.SettlementResult.Job(
               scope,
               row.get(WORK_STATE.CONTRACT_NAME),
               row.get(WORK_STATE.IDEMPOTENCY_KEY),

@@ -39,6 +39,7 @@ import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.StoreSql;
+import dev.handofffence.internal.view.Views;
 import dev.handofffence.operator.ForeignOperation;
 import dev.handofffence.operator.SettlementLine;
 import java.time.Instant;
@@ -145,7 +146,7 @@ final class SettlementSql {
 
   static ForeignOperation foreignOperation(Row row) {
     var foreign = OPEN_FOREIGN_OPERATION;
-    return new ForeignOperation(
+    return new Views.ForeignOperation(
         row.get(foreign.REFERENCE),
         Optional.ofNullable(row.get(foreign.PROVIDER_KEY)),
         Optional.ofNullable(row.get(foreign.SCOPE_ID)),

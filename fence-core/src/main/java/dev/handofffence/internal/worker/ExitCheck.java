@@ -40,7 +40,8 @@ final class ExitCheck {
     } else if (exit instanceof WorkExit.Succeeded<R> success
         && success.reference() == null
         && observed instanceof WorkExit.Succeeded<?> sent) {
-      return new WorkExit.Succeeded<>(success.result(), sent.reference());
+      String reference = sent.reference();
+      return reference == null ? exit : WorkExit.succeeded(success.result(), reference);
     } else if (observed == null || !contradicts(exit, observed)) {
       return exit;
     }

@@ -74,7 +74,7 @@ final class ConsoleCommand extends StoreCommand {
       permissions.add(Permission.READ_PAYLOADS);
     }
     ConsoleUser user =
-        new ConsoleUser(actor == null ? System.getProperty("user.name") : actor, permissions);
+        ConsoleUser.of(actor == null ? System.getProperty("user.name") : actor, permissions);
     FenceConsole console = FenceConsole.of(pool);
     return ConsoleServer.start(
         database.keys().map(console::encryption).orElse(console),

@@ -106,7 +106,7 @@ final class FlowCommands {
       FlowTarget target =
           parseOptions(
               () ->
-                  new FlowTarget(
+                  FlowTarget.of(
                       Optional.ofNullable(provider),
                       Optional.ofNullable(contract),
                       Optional.ofNullable(scope)));

@@ -7,7 +7,6 @@ import dev.handofffence.operator.WorkOperator;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -69,8 +68,8 @@ final class ReconcileCommand extends StoreCommand {
   }
 
   private SettlementResult reconcile(WorkOperator operator) {
-    Settlement settlement =
-        new Settlement(contracts, period.from, period.to, Optional.ofNullable(scope));
+    Settlement allScopes = Settlement.of(contracts, period.from, period.to);
+    Settlement settlement = scope == null ? allScopes : allScopes.inScope(scope);
     return SettlementFile.read(
         file, lines -> operator.settlements().reconcile(settlement, lines, audit.toAuditInfo()));
   }

@@ -107,12 +107,11 @@ final class SettlementFile {
     }
     Optional<UUID> key = providerKey(number, field(record, PROVIDER_KEY, ""));
     try {
-      return new SettlementLine(
-          reference,
-          key,
+      SettlementLine line =
           status.equals("applied")
-              ? Optional.empty()
-              : Optional.of(code.isEmpty() ? status : code));
+              ? SettlementLine.applied(reference)
+              : SettlementLine.rejected(reference, code.isEmpty() ? status : code);
+      return key.map(line::withProviderKey).orElse(line);
     } catch (FenceException e) {
       throw malformed(number, "reference must have 1 to 255 printable characters");
     }

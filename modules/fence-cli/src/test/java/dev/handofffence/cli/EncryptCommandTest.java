@@ -99,7 +99,7 @@ class EncryptCommandTest {
   }
 
   private static String page(FenceConsole console, UUID job) throws Exception {
-    ConsoleUser user = new ConsoleUser("olga", Set.of(ConsoleUser.Permission.READ_PAYLOADS));
+    ConsoleUser user = ConsoleUser.of("olga", Set.of(ConsoleUser.Permission.READ_PAYLOADS));
     InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     try (ConsoleServer server =
             ConsoleServer.start(console, address, "/fence", headers -> Optional.of(user));

@@ -40,7 +40,7 @@ final class BulkActionPage {
         "<input type=\"checkbox\" form=\"actions\" name=\"{}\" value=\"{}\" aria-label=\"Select {}\"{}>",
         ROW_FIELD_PREFIX + work.workId(),
         PreviewedJobs.encode(
-            List.of(new WorkRevision(work.scope(), work.workId(), work.revision()))),
+            List.of(WorkRevision.of(work.scope(), work.workId(), work.revision()))),
         work.key(),
         Action.anyMayApplyTo(work) ? Html.EMPTY : Html.of(" disabled"));
   }

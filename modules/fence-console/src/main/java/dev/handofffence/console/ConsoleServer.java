@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * response.
  *
  * <pre>{@code
- * ConsoleUser admin = new ConsoleUser("admin", Set.of(Permission.OPERATE));
+ * ConsoleUser admin = ConsoleUser.of("admin", Set.of(Permission.OPERATE));
  * ConsoleServer server = ConsoleServer.start(
  *     FenceConsole.of(dataSource), new InetSocketAddress("127.0.0.1", 7077), "/fence",
  *     headers -> Optional.of(admin));
@@ -151,14 +151,13 @@ public final class ConsoleServer implements AutoCloseable {
     addParameters(parameters, new String(form, StandardCharsets.UTF_8));
     ConsoleResponse response =
         console.apply(
-            new ConsoleRequest(
-                exchange.getRequestMethod(),
-                basePath,
-                uri.getPath().substring(basePath.length()),
-                headers,
-                parameters,
-                Map.of(),
-                user.get()));
+            ConsoleRequest.of(
+                    exchange.getRequestMethod(),
+                    basePath,
+                    uri.getPath().substring(basePath.length()),
+                    user.get())
+                .withHeaders(headers)
+                .withParameters(parameters));
     response.headers().forEach(exchange.getResponseHeaders()::set);
     send(exchange, response.status(), response.body());
   }

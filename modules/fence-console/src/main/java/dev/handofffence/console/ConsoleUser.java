@@ -1,23 +1,22 @@
 package dev.handofffence.console;
 
+import java.util.Objects;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A user who was authenticated by the application or a proxy. Every user can view the pages.
  *
- * @param name the actor recorded for each action, 1 to 200 characters
- * @param permissions the user's additional permissions
+ * <p>Immutable, and compared by value.
  */
-public record ConsoleUser(String name, Set<Permission> permissions) {
+public final class ConsoleUser {
 
-  /**
-   * Creates a user.
-   *
-   * @param name the user's name
-   * @param permissions the permissions; copied
-   */
-  public ConsoleUser {
-    permissions = Set.copyOf(permissions);
+  private final String name;
+  private final Set<Permission> permissions;
+
+  private ConsoleUser(String name, Set<Permission> permissions) {
+    this.permissions = Set.copyOf(permissions);
+    this.name = name;
   }
 
   /**
@@ -30,6 +29,48 @@ public record ConsoleUser(String name, Set<Permission> permissions) {
     return new ConsoleUser(name, Set.of());
   }
 
+  /**
+   * Creates a user.
+   *
+   * @param name the user's name
+   * @param permissions the permissions in addition to viewing pages; copied
+   * @return the user
+   */
+  public static ConsoleUser of(String name, Set<Permission> permissions) {
+    return new ConsoleUser(name, permissions);
+  }
+
+  boolean has(Permission permission) {
+    return permissions.contains(permission);
+  }
+
+  /** {@return the actor recorded for each action, 1 to 200 characters} */
+  public String name() {
+    return name;
+  }
+
+  /** {@return the user's additional permissions} */
+  public Set<Permission> permissions() {
+    return permissions;
+  }
+
+  @Override
+  public boolean equals(@Nullable Object other) {
+    return other instanceof ConsoleUser that
+        && name.equals(that.name)
+        && permissions.equals(that.permissions);
+  }
+
+  @Override
+  public int hashCode() {
+    return Objects.hash(name, permissions);
+  }
+
+  @Override
+  public String toString() {
+    return "ConsoleUser[name=%s, permissions=%s]".formatted(name, permissions);
+  }
+
   /** A permission in addition to viewing pages. */
   public enum Permission {
     /** Change jobs, schedules, pauses, limits and workers; acknowledge conflicts and failovers. */
@@ -39,9 +80,5 @@ public record ConsoleUser(String name, Set<Permission> permissions) {
      * and search by label.
      */
     READ_PAYLOADS
-  }
-
-  boolean has(Permission permission) {
-    return permissions.contains(permission);
   }
 }

@@ -55,7 +55,7 @@ final class PreviewedJobs {
       }
       String[] parts = job.split("[*]", 3);
       scope = parts[2].isEmpty() ? scope : parts[2];
-      jobs.add(new WorkRevision(scope, UUID.fromString(parts[0]), Long.parseLong(parts[1])));
+      jobs.add(WorkRevision.of(scope, UUID.fromString(parts[0]), Long.parseLong(parts[1])));
     }
     return jobs;
   }

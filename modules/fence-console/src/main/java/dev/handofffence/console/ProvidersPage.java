@@ -14,6 +14,7 @@ import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkStatistics;
 import dev.handofffence.operator.WorkStatus;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -30,6 +31,18 @@ final class ProvidersPage {
   private static final String PROVIDER_PREFIX = "provider:";
   private static final String CONTRACT_PREFIX = "contract:";
   private static final String UNCHANGED = "Nothing changed.";
+
+  /** The provider of a contract that declares none. */
+  private record ImplicitProvider(
+      FlowTarget target,
+      List<String> contracts,
+      Limit limit,
+      boolean overridden,
+      int running,
+      Optional<FlowWait> waiting)
+      implements ProviderView {}
+
+  private record Wait(FlowWait.Reason reason, Optional<Instant> until) implements FlowWait {}
 
   private final PageContext context;
 
@@ -87,9 +100,9 @@ final class ProvidersPage {
               .map(PauseView::target)
               .filter(Set.of(target, FlowTarget.ofContract(contract))::contains)
               .findAny()
-              .map(pause -> new FlowWait(FlowWait.Reason.PAUSED, Optional.empty()));
+              .map(pause -> new Wait(FlowWait.Reason.PAUSED, Optional.empty()));
       providers.add(
-          new ProviderView(
+          new ImplicitProvider(
               target,
               List.of(contract),
               Limit.none(),
@@ -260,7 +273,7 @@ final class ProvidersPage {
 
   private String execute() {
     FlowTarget target =
-        new FlowTarget(
+        FlowTarget.of(
             selected(PROVIDER_PREFIX),
             selected(CONTRACT_PREFIX),
             context.request().parameter("scope"));

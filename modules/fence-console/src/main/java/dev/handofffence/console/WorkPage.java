@@ -316,7 +316,7 @@ final class WorkPage {
     fields.put(ActionInput.INCLUDE_REJECTED, ActionInput.CHECKED);
     return action.execute(
         context.operator().dryRun(),
-        WorkFilter.exactly(List.of(new WorkRevision(work.scope(), work.workId(), work.revision()))),
+        WorkFilter.exactly(List.of(WorkRevision.of(work.scope(), work.workId(), work.revision()))),
         new ActionInput(fields),
         AuditInfo.reason("-").actor("-"));
   }

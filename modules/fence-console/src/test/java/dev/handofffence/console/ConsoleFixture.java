@@ -121,9 +121,9 @@ final class ConsoleFixture implements AutoCloseable {
 
   private static Optional<ConsoleUser> user(String name) {
     return switch (name) {
-      case "anna" -> Optional.of(new ConsoleUser(name, Set.of(Permission.OPERATE)));
+      case "anna" -> Optional.of(ConsoleUser.of(name, Set.of(Permission.OPERATE)));
       case "olga" ->
-          Optional.of(new ConsoleUser(name, Set.of(Permission.OPERATE, Permission.READ_PAYLOADS)));
+          Optional.of(ConsoleUser.of(name, Set.of(Permission.OPERATE, Permission.READ_PAYLOADS)));
       case "vera" -> Optional.of(ConsoleUser.viewer(name));
       default -> Optional.empty();
     };

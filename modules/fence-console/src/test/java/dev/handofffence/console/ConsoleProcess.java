@@ -31,7 +31,7 @@ record ConsoleProcess(Process process, int port) implements AutoCloseable {
             FenceConsole.of(operator).secret(SECRET),
             new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
             ConsoleFixture.BASE,
-            headers -> Optional.of(new ConsoleUser("anna", Set.of(Permission.OPERATE))));
+            headers -> Optional.of(ConsoleUser.of("anna", Set.of(Permission.OPERATE))));
     System.out.println(server.address().getPort());
   }
 

@@ -55,7 +55,7 @@ class ConsoleAutoConfiguration {
       permissions.add(Permission.READ_PAYLOADS);
     }
     return principal != null && (!permissions.isEmpty() || hasAnyRole(roles.view(), request))
-        ? Optional.of(new ConsoleUser(principal.getName(), permissions))
+        ? Optional.of(ConsoleUser.of(principal.getName(), permissions))
         : Optional.empty();
   }
 

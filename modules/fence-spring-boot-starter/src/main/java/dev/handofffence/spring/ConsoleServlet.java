@@ -42,14 +42,14 @@ final class ConsoleServlet extends HttpServlet {
     }
     ConsoleResponse result =
         console.handle(
-            new ConsoleRequest(
-                request.getMethod(),
-                request.getContextPath() + request.getServletPath(),
-                Objects.requireNonNullElse(request.getPathInfo(), "/"),
-                headers(request),
-                parameters(request),
-                csrfToken(request),
-                user.get()));
+            ConsoleRequest.of(
+                    request.getMethod(),
+                    request.getContextPath() + request.getServletPath(),
+                    Objects.requireNonNullElse(request.getPathInfo(), "/"),
+                    user.get())
+                .withHeaders(headers(request))
+                .withParameters(parameters(request))
+                .withFormFields(csrfToken(request)));
     response.setStatus(result.status());
     result.headers().forEach(response::setHeader);
     if (!request.getMethod().equals("HEAD")) {

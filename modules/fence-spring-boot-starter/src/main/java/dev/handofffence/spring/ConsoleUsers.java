@@ -13,7 +13,7 @@ import java.util.Optional;
  * ConsoleUsers consoleUsers() {
  *   return request -&gt; Optional.ofNullable(request.getRemoteUser())
  *       .filter(onCall::contains)
- *       .map(name -&gt; new ConsoleUser(name, Set.of(Permission.OPERATE)));
+ *       .map(name -&gt; ConsoleUser.of(name, Set.of(Permission.OPERATE)));
  * }
  * </code></pre>
  */

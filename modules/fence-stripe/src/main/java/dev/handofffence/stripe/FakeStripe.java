@@ -192,7 +192,7 @@ public final class FakeStripe implements AutoCloseable {
     if (old == null) {
       throw new IllegalArgumentException(id + " is not one of " + created.keySet());
     }
-    Created updated = new Created(id, status, old.amount(), old.params());
+    Created updated = new Views.Created(id, status, old.amount(), old.params());
     created.put(id, updated);
     String type =
         typeOf(updated).equals(REFUND)
@@ -214,7 +214,7 @@ public final class FakeStripe implements AutoCloseable {
     long seconds = time.getEpochSecond();
     try {
       String mac = Webhook.Util.computeHmacSha256(WEBHOOK_SECRET, seconds + "." + body);
-      return new Event(body, "t=" + seconds + ",v1=" + mac);
+      return new Views.Event(body, "t=" + seconds + ",v1=" + mac);
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException(e);
     }
@@ -324,7 +324,8 @@ public final class FakeStripe implements AutoCloseable {
 
   private Created create(String type, String status, long amount, Map<String, String> params) {
     String id = (type.equals(REFUND) ? "re_" : "pi_") + (all(type).size() + 1);
-    Created object = new Created(id, nextStatus == null ? status : nextStatus, amount, params);
+    Created object =
+        new Views.Created(id, nextStatus == null ? status : nextStatus, amount, params);
     nextStatus = null;
     created.put(id, object);
     return object;
@@ -433,18 +434,32 @@ public final class FakeStripe implements AutoCloseable {
   /**
    * A payment or refund.
    *
-   * @param id Stripe's ID
-   * @param status Stripe's status
-   * @param amount in the currency's smallest unit
-   * @param params the form parameters of the request, such as {@code customer}
+   * <p>Immutable, and compared by value. Methods may be added to this interface in any release.
    */
-  public record Created(String id, String status, long amount, Map<String, String> params) {}
+  public interface Created {
+    /** {@return Stripe's ID} */
+    String id();
+
+    /** {@return Stripe's status} */
+    String status();
+
+    /** {@return in the currency's smallest unit} */
+    long amount();
+
+    /** {@return the form parameters of the request, such as {@code customer}} */
+    Map<String, String> params();
+  }
 
   /**
    * A webhook delivery.
    *
-   * @param body the request body, in JSON
-   * @param signature the {@code Stripe-Signature} header
+   * <p>Immutable, and compared by value. Methods may be added to this interface in any release.
    */
-  public record Event(String body, String signature) {}
+  public interface Event {
+    /** {@return the request body, in JSON} */
+    String body();
+
+    /** {@return the {@code Stripe-Signature} header} */
+    String signature();
+  }
 }

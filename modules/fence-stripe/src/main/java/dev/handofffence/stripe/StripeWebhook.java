@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StripeWebhook {
 
-  private static final Response INVALID = new Response(400, "INVALID_SIGNATURE");
-  private static final Response IGNORED = new Response(200, "IGNORED");
+  private static final Response INVALID = new Views.Response(400, "INVALID_SIGNATURE");
+  private static final Response IGNORED = new Views.Response(200, "IGNORED");
 
   private final WorkQueue queue;
   private final String secret;
@@ -82,7 +82,7 @@ public final class StripeWebhook {
         : at(event, "data", "object")
             .flatMap(StripeWebhook::operation)
             .flatMap(this::report)
-            .map(status -> new Response(200, status.name()))
+            .<Response>map(status -> new Views.Response(200, status.name()))
             .orElse(IGNORED);
   }
 
@@ -149,9 +149,16 @@ public final class StripeWebhook {
   /**
    * The HTTP response to a delivery.
    *
-   * @param status 400 if the signature is missing, wrong or more than five minutes old, else 200
-   * @param body {@code INVALID_SIGNATURE}; {@code IGNORED} for an event without an outcome of a
-   *     listed contract; or the name of an {@link OutcomeStatus}
+   * <p>Immutable, and compared by value. Methods may be added to this interface in any release.
    */
-  public record Response(int status, String body) {}
+  public interface Response {
+    /** {@return 400 if the signature is missing, wrong or more than five minutes old, else 200} */
+    int status();
+
+    /**
+     * {@return {@code INVALID_SIGNATURE}; {@code IGNORED} for an event without an outcome of a
+     * listed contract; or the name of an {@link OutcomeStatus}}
+     */
+    String body();
+  }
 }

@@ -7,14 +7,10 @@ import dev.handofffence.Limit;
 import dev.handofffence.Problem;
 import dev.handofffence.WorkState;
 import dev.handofffence.operator.ErrorSource;
-import dev.handofffence.operator.FailingCall;
 import dev.handofffence.operator.FlowTarget;
 import dev.handofffence.operator.FlowWait;
-import dev.handofffence.operator.PauseView;
-import dev.handofffence.operator.ProviderView;
 import dev.handofffence.operator.ScheduleView;
 import dev.handofffence.operator.WorkConflict;
-import dev.handofffence.operator.WorkCount;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkStatus;
 import dev.handofffence.operator.WorkView;
@@ -106,11 +102,13 @@ class WorkMetricsTest {
 
   private void emitAllEvents() {
     FlowTarget stripe = FlowTarget.ofProvider("stripe");
-    FlowWait open = new FlowWait(FlowWait.Reason.CIRCUIT_OPEN, Optional.empty());
+    FlowWait open = new StubViews.Wait(FlowWait.Reason.CIRCUIT_OPEN, Optional.empty());
     new FlowGauges(registry)
         .update(
-            List.of(new ProviderView(stripe, List.of(), Limit.none(), false, 2, Optional.of(open))),
-            List.of(new PauseView(stripe, Instant.EPOCH, "anna", "outage")));
+            List.of(
+                new StubViews.ProviderState(
+                    stripe, List.of(), Limit.none(), false, 2, Optional.of(open))),
+            List.of(new StubViews.Pause(stripe, Instant.EPOCH, "anna", "outage")));
     metrics.watch(new StubWorker());
     metrics.onAttemptStarted(StubEvent.success());
     metrics.onHandoff(StubEvent.failure("prepared"));
@@ -124,12 +122,12 @@ class WorkMetricsTest {
       store.updateFailovers(List.of());
       store.updateConflicts(List.of(conflict()), List.of());
       store.updateSchedules(
-          List.of(new ScheduleView.Count("charge-card", ScheduleView.Status.OVERDUE, 1, 0)));
+          List.of(new StubViews.Schedules("charge-card", ScheduleView.Status.OVERDUE, 1, 0)));
       store.updateFailingCalls(
-          List.of(new FailingCall.Count("charge-card", ErrorSource.CALLBACK, 4)));
+          List.of(new StubViews.Calls("charge-card", ErrorSource.CALLBACK, 4)));
       store.update(
           List.of(
-              new WorkCount(
+              new StubViews.Jobs(
                   "charge-card",
                   WorkStatus.QUEUED,
                   Optional.empty(),
@@ -138,7 +136,7 @@ class WorkMetricsTest {
                   Duration.ofSeconds(90),
                   Duration.ofSeconds(2),
                   Duration.ZERO),
-              new WorkCount(
+              new StubViews.Jobs(
                   "charge-card",
                   WorkStatus.RETRYING,
                   Optional.of("provider_503"),
@@ -147,7 +145,7 @@ class WorkMetricsTest {
                   Duration.ofSeconds(5),
                   Duration.ofSeconds(2),
                   Duration.ZERO),
-              new WorkCount(
+              new StubViews.Jobs(
                   "charge-card",
                   WorkStatus.RETRYING,
                   Optional.of("provider_503"),
@@ -156,7 +154,7 @@ class WorkMetricsTest {
                   Duration.ofSeconds(5),
                   Duration.ofSeconds(2),
                   Duration.ZERO),
-              new WorkCount(
+              new StubViews.Jobs(
                   "charge-card",
                   WorkStatus.NEEDS_ATTENTION,
                   Optional.of("ambiguous_outcome"),
@@ -165,7 +163,7 @@ class WorkMetricsTest {
                   Duration.ofDays(1),
                   Duration.ofSeconds(2),
                   Duration.ZERO),
-              new WorkCount(
+              new StubViews.Jobs(
                   "charge-card",
                   WorkStatus.BLOCKED,
                   Optional.empty(),
@@ -174,7 +172,7 @@ class WorkMetricsTest {
                   Duration.ofHours(1),
                   Duration.ofHours(1),
                   Duration.ZERO),
-              new WorkCount(
+              new StubViews.Jobs(
                   "charge-card",
                   WorkStatus.FAILED,
                   Optional.of("declined"),
@@ -318,7 +316,7 @@ class WorkMetricsTest {
                 WorkView.class.getClassLoader(),
                 new Class<?>[] {WorkView.class},
                 (proxy, method, arguments) -> "charge-card");
-    return new WorkConflict(
+    return new StubViews.Conflict(
         job,
         1,
         WorkConflict.Kind.UNEXPECTED_EFFECT,

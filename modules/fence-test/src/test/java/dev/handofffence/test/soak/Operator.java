@@ -105,7 +105,7 @@ final class Operator {
   }
 
   private static WorkRevision revision(WorkView job) {
-    return new WorkRevision(job.scope(), job.workId(), job.revision());
+    return WorkRevision.of(job.scope(), job.workId(), job.revision());
   }
 
   /**

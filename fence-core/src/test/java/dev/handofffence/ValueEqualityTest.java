@@ -1,0 +1,82 @@
+package dev.handofffence;
+
+import static java.time.Duration.ofDays;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.operator.Consequence;
+import dev.handofffence.operator.Explanation;
+import dev.handofffence.operator.FlowTarget;
+import dev.handofffence.operator.FlowWait;
+import dev.handofffence.operator.Preview;
+import dev.handofffence.operator.Settlement;
+import dev.handofffence.operator.SettlementLine;
+import dev.handofffence.operator.WorkRevision;
+import dev.handofffence.store.RetentionPolicy;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+/** Tests the value classes that implement {@code equals} and {@code hashCode} themselves. */
+class ValueEqualityTest {
+
+  private static final UUID ID = new UUID(0, 1);
+  private static final Instant FIRST = Instant.parse("2026-01-01T00:00:00Z");
+  private static final Instant SECOND = FIRST.plus(ofDays(1));
+  private static final Instant THIRD = FIRST.plus(ofDays(2));
+
+  private record Wait(FlowWait.Reason reason, Optional<Instant> until) implements FlowWait {}
+
+  @Test
+  void values_areEqualOnlyIfAllFieldsAre() {
+    List<Object> values = values();
+    List<Object> copies = values();
+
+    for (int i = 0; i < values.size(); i++) {
+      Object value = values.get(i);
+      assertThat(copies.stream().filter(value::equals))
+          .singleElement()
+          .isSameAs(copies.get(i))
+          .hasSameHashCodeAs(value)
+          .hasToString(value.toString());
+    }
+  }
+
+  /** For each field of each class, returns two values that differ only in that field. */
+  private static List<Object> values() {
+    RetentionPolicy policy = RetentionPolicy.of(ofDays(1), ofDays(7));
+    return List.of(
+        FlowTarget.ofScope("a"),
+        FlowTarget.ofScope("b"),
+        FlowTarget.ofProvider("a").inScope("a"),
+        FlowTarget.ofContract("a").inScope("a"),
+        Settlement.of("a", FIRST, THIRD),
+        Settlement.of(Set.of("a", "b"), FIRST, THIRD),
+        Settlement.of("a", SECOND, THIRD),
+        Settlement.of("a", FIRST, SECOND),
+        Settlement.of("a", FIRST, THIRD).inScope("a"),
+        SettlementLine.applied("a"),
+        SettlementLine.applied("b"),
+        SettlementLine.applied("a").withProviderKey(ID),
+        SettlementLine.rejected("a", "declined"),
+        WorkRevision.of("a", ID, 1),
+        WorkRevision.of("b", ID, 1),
+        WorkRevision.of("a", new UUID(0, 2), 1),
+        WorkRevision.of("a", ID, 2),
+        Preview.of(List.of(), Map.of(), Map.of()),
+        Preview.of(List.of(WorkRevision.of("a", ID, 1)), Map.of(), Map.of()),
+        Preview.of(List.of(), Map.of("a", 1L), Map.of()),
+        Preview.of(List.of(), Map.of(), Map.of(Consequence.values()[0], 1L)),
+        Explanation.of(new Wait(FlowWait.Reason.THROTTLED, Optional.of(FIRST))),
+        Explanation.of(new Wait(FlowWait.Reason.RATE_LIMIT, Optional.of(FIRST))),
+        Explanation.of(new Wait(FlowWait.Reason.THROTTLED, Optional.of(SECOND))),
+        policy,
+        RetentionPolicy.of(ofDays(2), ofDays(7)),
+        RetentionPolicy.of(ofDays(1), ofDays(8)),
+        policy.onlyStates(Set.of(WorkState.FAILED)),
+        policy.forContract("a", policy));
+  }
+}

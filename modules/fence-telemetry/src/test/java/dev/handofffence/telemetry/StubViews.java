@@ -1,0 +1,65 @@
+package dev.handofffence.telemetry;
+
+import dev.handofffence.Effect;
+import dev.handofffence.Limit;
+import dev.handofffence.operator.ErrorSource;
+import dev.handofffence.operator.FailingCall;
+import dev.handofffence.operator.FlowTarget;
+import dev.handofffence.operator.FlowWait;
+import dev.handofffence.operator.PauseView;
+import dev.handofffence.operator.ProviderView;
+import dev.handofffence.operator.ScheduleView;
+import dev.handofffence.operator.WorkConflict;
+import dev.handofffence.operator.WorkCount;
+import dev.handofffence.operator.WorkStatus;
+import dev.handofffence.operator.WorkView;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+/** The values that the gauges read from an operator. */
+final class StubViews {
+
+  private StubViews() {}
+
+  record Wait(FlowWait.Reason reason, Optional<Instant> until) implements FlowWait {}
+
+  record ProviderState(
+      FlowTarget target,
+      List<String> contracts,
+      Limit limit,
+      boolean overridden,
+      int running,
+      Optional<FlowWait> waiting)
+      implements ProviderView {}
+
+  record Pause(FlowTarget target, Instant pausedAt, String actor, String reason)
+      implements PauseView {}
+
+  record Jobs(
+      String contract,
+      WorkStatus status,
+      Optional<String> code,
+      Effect effect,
+      long count,
+      Duration age,
+      Duration unpausedAge,
+      Duration failingFor)
+      implements WorkCount {}
+
+  record Conflict(
+      WorkView work,
+      int number,
+      WorkConflict.Kind kind,
+      Instant recordedAt,
+      String source,
+      Optional<String> reference,
+      Optional<String> result)
+      implements WorkConflict {}
+
+  record Schedules(String contract, ScheduleView.Status status, long count, long skippedRuns)
+      implements ScheduleView.Count {}
+
+  record Calls(String contract, ErrorSource source, long count) implements FailingCall.Count {}
+}
