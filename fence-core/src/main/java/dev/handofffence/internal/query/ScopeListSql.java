@@ -9,6 +9,7 @@ import static org.jooq.impl.DSL.select;
 
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.view.Views;
 import dev.handofffence.operator.ScopeState;
 import dev.handofffence.operator.ScopeView;
 import java.time.Instant;
@@ -55,7 +56,7 @@ final class ScopeListSql {
           Optional.of(row.get(ALL_SCOPES.MOVE_REASON)));
     }
     Optional<Instant> disabledAt = Optional.ofNullable(row.get(ALL_SCOPES.DISABLED_AT));
-    return new ScopeView(
+    return new Views.ScopeView(
         row.get(ALL_SCOPES.SCOPE_ID),
         disabledAt.isPresent() ? ScopeState.DISABLED : ScopeState.ACTIVE,
         disabledAt.orElse(row.get(ALL_SCOPES.CREATED_AT)),
