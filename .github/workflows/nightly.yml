@@ -52,7 +52,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        arguments: ["-Pscale test", "-Psoak -pl modules/fence-test -am"]
+        arguments: ["-Pscale test", "-Psoak -pl modules/fence-test -am", "-Pcitus -pl consumer-it -am"]
     steps:
       - uses: actions/checkout@v4
       - uses: ./.github/actions/setup

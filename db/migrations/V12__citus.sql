@@ -26,8 +26,13 @@ END
 $$;
 
 -- Records the shard placements before a handoff callback or completion callback, so that citus_check_locks() can detect a
--- change. It stores the highest placement ID and the sum of all IDs. Moving or splitting a shard replaces its placement with
--- new ones that have higher IDs. The sum of the IDs up to the recorded maximum then changes.
+-- change. It stores a version, the highest placement ID and the sum of all IDs. Moving or splitting a shard replaces its
+-- placement with new ones that have higher IDs. The sum of the IDs up to the recorded maximum then changes.
+--
+-- Computing the sum reads every placement, so both functions skip it while the version stays the same. The version consists of
+-- the sequence of placement IDs, which every move and split advances, and the row versions of pg_dist_node, because removing a
+-- node removes its copies of reference tables. Dropping a table needs no detection: it waits for the callbacks that use the table.
+--
 -- The statement that fires this trigger may disable sequential scans, whose estimated cost would then cause JIT compilation.
 CREATE FUNCTION durable.citus_record_placements() RETURNS trigger
     LANGUAGE plpgsql
@@ -36,22 +41,30 @@ CREATE FUNCTION durable.citus_record_placements() RETURNS trigger
 AS
 $$
 DECLARE
-    placements text;
+    recorded text[];
+    version  text;
 BEGIN
     IF current_setting('durable.placements', true) <> '' THEN
         RETURN NULL;
     END IF;
-    SELECT ARRAY [max(p.placementid), sum(p.placementid)]::text INTO placements FROM pg_dist_placement p;
-    -- Fail if a shard move has committed but still holds its locks, because queries are still routed to the old placement.
-    -- Reading pg_locks is expensive, so a session repeats this check only when the placements change.
-    IF placements IS DISTINCT FROM current_setting('durable.checked_placements', true) THEN
+    recorded := nullif(current_setting('durable.checked_placements', true), '');
+    SELECT concat(s.last_value, s.is_called, ARRAY(SELECT n.xmin FROM pg_dist_node n)) INTO version FROM pg_dist_placement_placementid_seq s;
+    IF version IS DISTINCT FROM recorded[1] THEN
+        -- A transaction that has taken a placement ID locks the sequence until it ends. Its commit will not change the version
+        -- again, so the version is unusable until then.
+        IF EXISTS (SELECT FROM pg_locks l JOIN pg_database d ON d.oid = l.database AND d.datname = current_database()
+                   WHERE l.relation = 'pg_dist_placement_placementid_seq'::regclass AND l.mode = 'RowExclusiveLock') THEN
+            version := NULL;
+        END IF;
+        SELECT ARRAY [version, max(p.placementid)::text, sum(p.placementid)::text] INTO recorded FROM pg_dist_placement p;
+        -- Fail if a shard move has committed but still holds its locks, because queries are still routed to the old placement.
         IF EXISTS (SELECT FROM pg_locks l JOIN pg_dist_placement p ON p.xmin = l.transactionid WHERE l.pid <> pg_backend_pid()) THEN
             RAISE EXCEPTION 'A change of Citus shard placements is still committing'
                 USING ERRCODE = 'serialization_failure', HINT = 'Retry the transaction.';
         END IF;
-        PERFORM set_config('durable.checked_placements', placements, false);
+        PERFORM set_config('durable.checked_placements', recorded::text, false);
     END IF;
-    PERFORM set_config('durable.placements', placements, true);
+    PERFORM set_config('durable.placements', recorded::text, true);
     RETURN NULL;
 END
 $$;
@@ -61,10 +74,11 @@ $$;
 CREATE FUNCTION durable.citus_check_locks() RETURNS trigger
     LANGUAGE plpgsql
     SET search_path = pg_catalog, pg_temp
+    SET enable_seqscan = on
 AS
 $$
 DECLARE
-    recorded constant bigint[] := nullif(current_setting('durable.placements', true), '');
+    recorded constant text[] := nullif(current_setting('durable.placements', true), '');
 BEGIN
     IF recorded IS NULL THEN
         RETURN NULL; -- already checked for another row
@@ -76,7 +90,10 @@ BEGIN
     EXCEPTION
         WHEN connection_failure THEN RAISE;
     END;
-    IF recorded[2] IS DISTINCT FROM (SELECT sum(p.placementid) FROM pg_dist_placement p WHERE p.placementid <= recorded[1]) THEN
+    IF recorded[1] = (SELECT concat(s.last_value, s.is_called, ARRAY(SELECT n.xmin FROM pg_dist_node n)) FROM pg_dist_placement_placementid_seq s) THEN
+        RETURN NULL;
+    END IF;
+    IF recorded[3]::numeric IS DISTINCT FROM (SELECT sum(p.placementid) FROM pg_dist_placement p WHERE p.placementid <= recorded[2]::bigint) THEN
         RAISE EXCEPTION 'A Citus shard was moved, split or dropped during the callback, so its row locks may be lost'
             USING ERRCODE = 'serialization_failure', HINT = 'Retry the transaction.';
     END IF;

@@ -9,6 +9,12 @@ $$
                 USING ERRCODE = 'feature_not_supported',
                     HINT = 'Use a newer server. For embedded-postgres in tests, import io.zonky.test.postgres:embedded-postgres-binaries-bom';
         END IF;
+        IF to_regclass('pg_catalog.pg_dist_local_group') IS NOT NULL THEN
+            IF EXISTS (SELECT FROM pg_catalog.pg_dist_local_group g WHERE g.groupid <> 0) THEN
+                RAISE EXCEPTION 'DUR430 This server is a Citus data node. Connect to the coordinator'
+                    USING ERRCODE = 'object_not_in_prerequisite_state';
+            END IF;
+        END IF;
         IF to_regclass('durable.store') IS NOT NULL THEN
             RAISE EXCEPTION 'Schema durable is already migrated, but not with this Flyway history table'
                 USING ERRCODE = 'duplicate_schema',

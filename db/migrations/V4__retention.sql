@@ -31,7 +31,11 @@ COMMENT ON TABLE durable.clock_advance IS 'The time that the test kit has simula
 
 CREATE FUNCTION durable.simulated_since(instant timestamptz) RETURNS interval
     LANGUAGE sql STABLE
-    RETURN (SELECT coalesce(sum(a.amount), '0') FROM durable.clock_advance a WHERE a.advanced_at >= instant);
+    SET search_path = pg_catalog, pg_temp
+AS
+$$
+SELECT coalesce(sum(a.amount), '0') FROM durable.clock_advance a WHERE a.advanced_at >= instant
+$$;
 
 -- Validates the arguments of the retention functions.
 CREATE FUNCTION durable.check_retention(ttl_seconds bigint, min_seconds bigint, max_rows integer) RETURNS void

@@ -102,20 +102,23 @@ CREATE FUNCTION durable.pause_matches(paused_provider text, paused_contract text
     LANGUAGE sql IMMUTABLE
     RETURN (paused_provider IN ('', coalesce(of_provider, of_contract)) AND paused_contract IN ('', of_contract)) IS TRUE;
 
+-- This function and the next set no search_path, which would keep the planner from inlining them into claims. Their callers set it.
 CREATE FUNCTION durable.matching_pauses(of_provider text, of_contract text, of_scope bigint) RETURNS TABLE (scope_key bigint)
     LANGUAGE sql STABLE
-BEGIN ATOMIC
+AS
+$$
     SELECT p.scope_key
     FROM durable.pause p
     WHERE p.scope_key IN (0, of_scope)
-      AND durable.pause_matches(p.provider, p.contract_name, of_provider, of_contract);
-END;
+      AND durable.pause_matches(p.provider, p.contract_name, of_provider, of_contract)
+$$;
 
 -- Returns the leased jobs and running lookups of a provider. Concurrency limits count these rows, because a separate counter could
 -- be wrong after a crash. OFFSET 0 keeps the planner from reordering the join.
 CREATE FUNCTION durable.provider_leases(of_provider text) RETURNS TABLE (scope_key bigint, work_id uuid, written_by xid)
     LANGUAGE sql STABLE
-BEGIN ATOMIC
+AS
+$$
     SELECT d.scope_key, d.work_id, d.written_by
     FROM durable.provider_contract m
              JOIN durable.contract c ON c.name = m.contract_name,
@@ -129,8 +132,8 @@ BEGIN ATOMIC
                   WHERE x.lookup_until > pg_catalog.statement_timestamp() AND x.contract_key = c.contract_key
                     AND (x.state = 'suspended') IS TRUE
                   OFFSET 0) d
-    WHERE m.provider = of_provider;
-END;
+    WHERE m.provider = of_provider
+$$;
 
 CREATE INDEX provider_contract_provider_idx ON durable.provider_contract (provider);
 
@@ -493,10 +496,14 @@ $$;
 -- Returns the stored declaration of a provider, or of a contract's provider. A contract without a provider has the definition "-".
 CREATE FUNCTION durable.stored_flow_declaration(kind text, subject text) RETURNS text
     LANGUAGE sql STABLE
-    RETURN CASE kind
-        WHEN 'provider' THEN (SELECT p.declaration FROM durable.provider p WHERE p.provider = subject)
-        WHEN 'contract' THEN coalesce((SELECT m.declaration FROM durable.provider_contract m WHERE m.contract_name = subject),
-                                      'contract ' || subject || ' -') END;
+    SET search_path = pg_catalog, pg_temp
+AS
+$$
+SELECT CASE kind
+           WHEN 'provider' THEN (SELECT p.declaration FROM durable.provider p WHERE p.provider = subject)
+           WHEN 'contract' THEN coalesce((SELECT m.declaration FROM durable.provider_contract m WHERE m.contract_name = subject),
+                                         'contract ' || subject || ' -') END
+$$;
 
 -- Stores a worker's providers and assigns its contracts to them, unless a live worker holds what is stored. Returns the
 -- declarations that are not in effect. A provider's definition is its row as JSON, and a contract's is the name of its provider.
@@ -566,8 +573,12 @@ $$;
 -- committed before the caller acquired the claim lock.
 CREATE FUNCTION durable.has_operator_setting(of_provider text) RETURNS boolean
     LANGUAGE sql VOLATILE
-    RETURN EXISTS (SELECT FROM durable.pause x WHERE x.provider = of_provider)
-        OR EXISTS (SELECT FROM durable.provider_state s WHERE s.provider = of_provider AND s.rate IS NOT NULL);
+    SET search_path = pg_catalog, pg_temp
+AS
+$$
+SELECT EXISTS (SELECT FROM durable.pause x WHERE x.provider = of_provider)
+           OR EXISTS (SELECT FROM durable.provider_state s WHERE s.provider = of_provider AND s.rate IS NOT NULL)
+$$;
 
 -- Updates holds and circuit breakers from a batch of provider responses. The worker calls it before recording the outcomes,
 -- because responses of ended claims are ignored. Each response is a success, a failure or a Retry-After delay. Successes of a

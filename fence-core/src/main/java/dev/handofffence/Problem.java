@@ -381,6 +381,12 @@ public enum Problem {
       "The scope name collides with another scope.",
       "The name has the same 64-bit hash as an existing scope. An accidental collision is very unlikely.",
       "Use a different scope name."),
+  /** DUR430: This server is a Citus data node. */
+  CITUS_DATA_NODE(
+      "DUR430",
+      "This server is a Citus data node.",
+      "A data source connects to a data node of a Citus cluster. The store exists only on the coordinator.",
+      "Connect to the coordinator. Do not deploy on a data node or change its durable schema."),
   /** DUR435: An encryption key is missing. */
   ENCRYPTION_KEY_MISSING(
       "DUR435",

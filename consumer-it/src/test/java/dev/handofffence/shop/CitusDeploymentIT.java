@@ -4,11 +4,21 @@ import static dev.handofffence.testing.CitusNode.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
+import dev.handofffence.WorkQueue;
+import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.store.WorkStore;
+import dev.handofffence.testing.CitusNode;
 import dev.handofffence.worker.Worker;
 import dev.handofffence.worker.WorkerHealth;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
 import java.util.UUID;
+import javax.sql.DataSource;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.flywaydb.core.Flyway;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -31,12 +41,7 @@ class CitusDeploymentIT {
   void plainFlyway_configuresTheStore_andNodesCanBeAdded() {
     shop.installCitus(1);
 
-    Flyway.configure()
-        .dataSource(shop.dataSource("owner"))
-        .locations("classpath:durable/migration")
-        .schemas("durable")
-        .load()
-        .migrate();
+    flyway(shop.dataSource("owner")).migrate();
 
     assertThat(WorkStore.of(shop.dataSource("owner")).check()).isEmpty();
     shop.store.deploy();
@@ -107,6 +112,86 @@ class CitusDeploymentIT {
 
     shop.admin.execute("SELECT undistribute_table('durable.worker')");
     assertThat(shop.store.deploy().check()).isEmpty();
+  }
+
+  @Test
+  void undistributingTables_asTheDoctorAdvises_keepsTheStoreIntact() {
+    shop.deploy();
+    String functions = "pg_proc WHERE pronamespace = 'durable'::regnamespace";
+    int expected = shop.count(functions);
+    // Citus refuses the tables of a scope's rows, because of their row-level security policies.
+    List<String> tables = List.of("provider", "provider_contract", "contract", "clock_advance");
+    tables.forEach(t -> shop.admin.execute("SELECT create_reference_table('durable." + t + "')"));
+    assertThat(diagnosis()).contains("undistribute_table()", "Deploy again");
+
+    tables.forEach(t -> shop.admin.execute("SELECT undistribute_table('durable." + t + "')"));
+    shop.store.deploy();
+
+    assertThat(shop.count(functions)).isEqualTo(expected);
+    shop.order();
+    assertOrderIsPaid();
+  }
+
+  @Test
+  void dataNode_isNamedByEveryEntryPoint() throws SQLException {
+    shop.deploy();
+    CitusNode node = shop.cluster.dataNodes().get(0);
+    DataSource owner = node.dataSource(shop.name, shop.role("owner"));
+    var request = ChargeCard.CONTRACT.request("order", new Charge(UUID.randomUUID(), 1, 1999));
+
+    // The roles differ in their privileges on the data node's copy of the schema.
+    for (DataSource source :
+        List.of(
+            node.superuser(shop.name), owner, node.dataSource(shop.name, shop.role("runtime")))) {
+      WorkStore store = WorkStore.of(source);
+      WorkQueue queue =
+          WorkQueue.builder(source)
+              .storeId(shop.store.storeId())
+              .epoch(shop.store.epoch().orElseThrow())
+              .build();
+      assertNamesDataNode(store::deploy);
+      assertNamesDataNode(store::storeId);
+      assertNamesDataNode(store::epoch);
+      assertNamesDataNode(() -> store.eraseScope("default", "test", "test"));
+      assertNamesDataNode(() -> WorkQueue.of(source));
+      assertNamesDataNode(() -> queue.enqueueAndCommit(request));
+      assertNamesDataNode(() -> queue.find(ChargeCard.CONTRACT, "order"));
+      assertNamesDataNode(() -> WorkOperator.of(source).counts());
+      assertNamesDataNode(
+          () -> Worker.builder(queue).register(shop.chargeCard).runOnce(1, Duration.ofMinutes(5)));
+      try (Connection transaction = source.getConnection()) {
+        transaction.setAutoCommit(false);
+        assertNamesDataNode(() -> shop.queue().in(transaction).enqueue(request));
+      }
+      assertThat(List.of(store.check().toString(), store.diagnose(Duration.ofHours(1)).toString()))
+          .allSatisfy(
+              findings ->
+                  assertThat(findings)
+                      .contains("Citus data node", "Connect to the coordinator")
+                      .doesNotContain("deploy()"));
+    }
+    assertThatThrownBy(() -> flyway(owner).migrate()).hasMessageContaining("Citus data node");
+    try (Worker worker =
+        Worker.builder(shop.queue())
+            .dispatcher(node.dataSource(shop.name, shop.role("dispatcher")))
+            .register(shop.chargeCard)
+            .start()) {
+      await("the worker to fail", () -> worker.health().problem().isPresent());
+      assertThat(worker.health().problem()).contains(Problem.CITUS_DATA_NODE);
+      assertThat(worker.health().state()).isEqualTo(WorkerHealth.State.INCOMPATIBLE);
+    }
+  }
+
+  private static void assertNamesDataNode(ThrowingCallable call) {
+    assertThatThrownBy(call).isInstanceOf(FenceException.class).hasMessageContaining("DUR430");
+  }
+
+  private static Flyway flyway(DataSource owner) {
+    return Flyway.configure()
+        .dataSource(owner)
+        .locations("classpath:durable/migration")
+        .schemas("durable")
+        .load();
   }
 
   @Test

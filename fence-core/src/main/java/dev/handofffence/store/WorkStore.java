@@ -59,7 +59,7 @@ public interface WorkStore {
    *
    * @return this store
    * @throws FenceException DUR401 if the schema is too old and has no Flyway history table; DUR402
-   *     if the schema is too new for this library
+   *     if the schema is too new for this library; DUR430 if the server is a Citus data node
    * @throws org.jooq.exception.DataAccessException if a role does not exist or could bypass
    *     row-level security; no privileges are changed
    * @throws IllegalStateException if Flyway is not on the class path
@@ -73,7 +73,11 @@ public interface WorkStore {
    */
   UUID storeId();
 
-  /** {@return the active epoch, or empty before the first deployment} */
+  /**
+   * {@return the active epoch, or empty before the first deployment}
+   *
+   * @throws FenceException DUR430 if the server is a Citus data node
+   */
   Optional<UUID> epoch();
 
   /**

@@ -89,6 +89,7 @@ class EveryProblemTest {
               "UPDATE durable.store SET schema_version = 1000, min_writer_version = 1000");
       case SCHEMA_INCONSISTENT ->
           fixture.schemaAfter("ALTER TABLE durable.work DISABLE ROW LEVEL SECURITY");
+      case CITUS_DATA_NODE -> fixture.catalogOfACitusDataNode();
       case WORKER_STALLED -> fixture.workerWhosePollHangs();
       case FAILOVER_DETECTED -> fixture.workerAfterAFailover();
       case COMMITS_LOST -> fixture.noDataLossAgainstAWitness();

@@ -405,6 +405,17 @@ final class ProblemFixture implements AutoCloseable {
     return thrownBy(WorkStore.of(database.owner())::storeId);
   }
 
+  /** Imitates a data node. {@code CitusDeploymentIT} connects to a real one. */
+  Problem catalogOfACitusDataNode() {
+    database.execute(
+        """
+        SET allow_system_table_mods = on;
+        CREATE TABLE pg_catalog.pg_dist_local_group AS SELECT 1 AS groupid;
+        GRANT SELECT ON pg_catalog.pg_dist_local_group TO PUBLIC
+        """);
+    return thrownBy(WorkStore.of(database.owner())::deploy);
+  }
+
   Problem workerWhosePollHangs() {
     GatedConnections dispatcher = new GatedConnections(database.dispatcher(), name -> true);
     dispatcher.hold();

@@ -160,26 +160,6 @@ class RowLevelSecurityTest {
   }
 
   /**
-   * If a table has a {@code scope_key} column, its primary, unique and foreign keys must start with
-   * that column. The only exception is the unique constraint on a scope's name.
-   */
-  @Test
-  void scopeKey_isTheFirstColumnOfEveryScopedKey() {
-    assertThat(
-            database.queryValue(
-                """
-                SELECT coalesce(string_agg(k.conname, ' '), 'none')
-                FROM pg_constraint k
-                  JOIN pg_attribute first ON first.attrelid = k.conrelid AND first.attnum = k.conkey[1]
-                WHERE k.connamespace = 'durable'::regnamespace AND k.contype IN ('p', 'u', 'f')
-                  AND EXISTS (SELECT FROM pg_attribute a
-                              WHERE a.attrelid = k.conrelid AND a.attname = 'scope_key')
-                  AND first.attname <> 'scope_key'
-                """))
-        .isEqualTo("scope_scope_id_key");
-  }
-
-  /**
    * Asserts that the rows of the scope "other" can be neither read nor written while {@code
    * durable.scopes} lists the given scope keys.
    */

@@ -1,6 +1,9 @@
 package dev.handofffence.internal.admin;
 
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
 import dev.handofffence.generated.routines.ConfigureCitus;
+import dev.handofffence.internal.jdbc.DataNodeSql;
 import dev.handofffence.internal.sql.FunctionCall;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Statement;
@@ -21,6 +24,12 @@ final class CitusSql {
           DSL.select(new FunctionCall(new ConfigureCitus()).build().cast(SQLDataType.CLOB)));
 
   private CitusSql() {}
+
+  static void rejectDataNode(DataSource owner) {
+    if (OwnerConnection.with(owner, "Inspecting the server", DataNodeSql::isDataNode)) {
+      throw new FenceException(Problem.CITUS_DATA_NODE, null);
+    }
+  }
 
   static void configure(DataSource owner) {
     OwnerConnection.with(owner, OPERATION, connection -> RoundTrip.query(connection, CONFIGURE));

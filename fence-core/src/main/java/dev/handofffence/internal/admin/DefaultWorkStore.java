@@ -33,6 +33,7 @@ public final class DefaultWorkStore implements WorkStore {
 
   @Override
   public WorkStore deploy() {
+    CitusSql.rejectDataNode(dataSource);
     MigrationHistorySql.find(dataSource)
         .ifPresentOrElse(this::migrate, () -> SchemaInspection.of(dataSource).requireUsable());
     CitusSql.configure(dataSource);
@@ -63,6 +64,7 @@ public final class DefaultWorkStore implements WorkStore {
 
   @Override
   public Optional<UUID> epoch() {
+    CitusSql.rejectDataNode(dataSource);
     return SchemaInspection.of(dataSource).store().map(StoreRecord::getActiveEpoch);
   }
 

@@ -1,6 +1,7 @@
 package dev.handofffence.internal.admin;
 
 import dev.handofffence.internal.jdbc.AutocommitConnection;
+import dev.handofffence.internal.jdbc.DataNodeSql;
 import dev.handofffence.internal.jdbc.FailureKind;
 import dev.handofffence.internal.jdbc.SqlFunction;
 import dev.handofffence.internal.sql.SqlFailure;
@@ -28,6 +29,7 @@ final class OwnerConnection {
           try {
             return action.apply(connection);
           } catch (SQLException e) {
+            DataNodeSql.throwIfExplains(connection, e);
             throw isPermissionDenied(e)
                 ? SqlFailure.ofNonOwner(operation, e)
                 : SqlFailure.ofScript(operation, e);

@@ -4,6 +4,7 @@ import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.generated.Durable;
 import dev.handofffence.generated.tables.records.StoreRecord;
+import dev.handofffence.internal.jdbc.DataNodeSql;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.store.StoreCheck;
 import dev.handofffence.internal.store.StoreSql;
@@ -33,6 +34,9 @@ record SchemaInspection(
   }
 
   static SchemaInspection of(Connection connection) throws SQLException {
+    if (DataNodeSql.isDataNode(connection)) {
+      return unreadable(Problem.CITUS_DATA_NODE, List.of());
+    }
     Set<String> columns =
         Set.copyOf(CatalogSql.values(RoundTrip.query(connection, CatalogSql.COLUMNS)));
     if (tables().noneMatch(table -> hasTable(columns, table))) {

@@ -4,6 +4,7 @@ import dev.handofffence.OperationResult;
 import dev.handofffence.Problem;
 import dev.handofffence.WorkState;
 import dev.handofffence.generated.tables.records.StoreRecord;
+import dev.handofffence.internal.jdbc.DataNodeSql;
 import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.SqlFailure;
@@ -69,10 +70,13 @@ final class EnqueueCall {
       }
       rejectAll(Problem.COMMAND_IN_PROGRESS);
     } catch (SQLException e) {
-      if (!SqlFailure.isSchemaMissing(e)) {
+      if (DataNodeSql.explains(connection, e)) {
+        rejectAll(Problem.CITUS_DATA_NODE);
+      } else if (SqlFailure.isSchemaMissing(e)) {
+        rejectAll(Problem.SCHEMA_MISSING);
+      } else {
         throw e;
       }
-      rejectAll(Problem.SCHEMA_MISSING);
     }
     return results;
   }

@@ -59,6 +59,7 @@ public final class AutocommitConnection {
       return action.apply(connection);
     } catch (SQLException e) {
       StoreConnection.abortIfUnavailable(connection, e);
+      DataNodeSql.throwIfExplains(connection, e);
       throw failure(connection, operation, e);
     } catch (RuntimeException e) {
       StoreConnection.abortIfUnavailable(connection, e);

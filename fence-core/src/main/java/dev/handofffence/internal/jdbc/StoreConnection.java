@@ -153,8 +153,14 @@ public final class StoreConnection implements AutoCloseable {
       return statements.apply(driverConnection(current));
     } catch (SQLException | RuntimeException failure) {
       if (FailureKind.mayConcernTheSession(failure)) {
+        boolean isDataNode = DataNodeSql.explains(current, failure);
         abort(current);
         close();
+        if (isDataNode) {
+          throw new UnusableStoreException(
+              Problem.CITUS_DATA_NODE,
+              "this server is a Citus data node; connect to the coordinator");
+        }
       } else if (FailureKind.of(failure) == FailureKind.OTHER) {
         close();
       }

@@ -4,6 +4,7 @@ import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.generated.tables.records.StoreRecord;
 import dev.handofffence.internal.jdbc.AutocommitConnection;
+import dev.handofffence.internal.jdbc.DataNodeSql;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.SqlFailure;
 import java.sql.Connection;
@@ -45,7 +46,7 @@ public final class ActiveStore {
       }
       return row;
     } catch (SQLException e) {
-      if (SqlFailure.isSchemaMissing(e)) {
+      if (SqlFailure.isSchemaMissing(e) && !DataNodeSql.explains(connection, e)) {
         throw new FenceException(Problem.SCHEMA_MISSING, null, e);
       }
       throw e;

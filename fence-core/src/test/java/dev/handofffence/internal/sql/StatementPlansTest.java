@@ -64,6 +64,7 @@ class StatementPlansTest {
   private static final Map<String, String> NOT_EXECUTED =
       Map.ofEntries(
           entry("WitnessSql.UNRECEIVED", "follows a claim that failed, and reads only leased jobs"),
+          entry("DataNodeSql.IS_DATA_NODE", "reads one row of the catalog, and only on Citus"),
           entry("CitusSql.CONFIGURE", "creates triggers during deployment, and only on Citus"));
 
   @AutoClose private final DurableDatabase database = DurableDatabase.create();

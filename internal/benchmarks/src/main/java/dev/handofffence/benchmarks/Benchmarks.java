@@ -26,10 +26,13 @@ public final class Benchmarks {
   private final double scale = Double.parseDouble(option("scale", shortMode ? "0.02" : "1"));
   private final String page = option("page", "");
   private final List<String> selection;
-  private final Report report = new Report();
+  private final Database database;
+  private final Report report;
 
-  private Benchmarks(List<String> selection) {
+  private Benchmarks(List<String> selection, Database database) {
     this.selection = selection;
+    this.database = database;
+    this.report = new Report(database.isCitus());
     List<String> validNames =
         Stream.concat(
                 Stream.of("all", "throughput", "workers", "heap"),
@@ -42,37 +45,40 @@ public final class Benchmarks {
       throw new IllegalArgumentException("bench.rounds and bench.scale must be positive");
     } else if (shortMode && !page.isEmpty()) {
       throw new IllegalArgumentException("bench.short is a smoke test and cannot write bench.page");
+    } else if (Stream.of(Workload.values())
+        .anyMatch(w -> selection.contains(w.key()) && !canRun(w))) {
+      throw new IllegalArgumentException("A workload in " + selection + " does not run on Citus");
     }
   }
 
   /** Runs the workloads in the first argument, a comma-separated list. */
   public static void main(String[] arguments) throws Exception {
-    var benchmarks =
-        new Benchmarks(List.of((arguments.length == 0 ? "all" : arguments[0]).split(",", -1)));
+    List<String> selection = List.of((arguments.length == 0 ? "all" : arguments[0]).split(",", -1));
     String url = System.getenv(URL_VARIABLE);
     if (url != null) {
-      benchmarks.run(url);
+      new Benchmarks(selection, new Database(url)).run();
       return;
     }
     try (var server = PostgresServer.startDurable()) {
       DSL.using(server.superuser("postgres"), SQLDialect.POSTGRES)
           .execute("ALTER SYSTEM SET shared_preload_libraries = pg_stat_statements");
       server.restartGracefully();
+      var benchmarks = new Benchmarks(selection, new Database(server.superuserUrl()));
       benchmarks.report.addNote(
           "The embedded server is not an optimized build. Set `"
               + URL_VARIABLE
               + "` for representative results.");
-      benchmarks.run(server.superuserUrl());
+      benchmarks.run();
     }
   }
 
-  private void run(String url) throws Exception {
+  private void run() throws Exception {
     Files.createDirectories(OUTPUT);
-    try (var database = new Database(url)) {
+    try (database) {
       database.create();
       report.addNote(
           Report.format(
-              "Measured on %d cores (load average %.1f at the start), JDK %d, %s, with:",
+              "Measured on %d cores (load average %.1f at the start), JDK %d,%n%s, with:",
               Runtime.getRuntime().availableProcessors(),
               ManagementFactory.getOperatingSystemMXBean().getSystemLoadAverage(),
               Runtime.version().feature(),
@@ -81,7 +87,7 @@ public final class Benchmarks {
           Report.format(
               "`mvn -q -T1 -Pbenchmarks -Dbench=%s -Dbench.rounds=%d -Dbench.scale=%s%s`",
               String.join(",", selection), rounds, scale, shortMode ? " -Dbench.short" : ""));
-      runRounds(database);
+      runRounds();
       if (isSelected("workers")) {
         report.addNote(ManyWorkers.run(database, scaled(200)));
         save();
@@ -94,17 +100,18 @@ public final class Benchmarks {
     save();
   }
 
-  private void runRounds(Database database) throws Exception {
+  private void runRounds() throws Exception {
     try (var pool = Database.pool(database.url(), Database.POOL_SIZE);
         var runtime = Database.pool(database.url(database.roles.runtime()), Database.POOL_SIZE);
         var dispatcher = Database.pool(database.url(database.roles.dispatcher()), 4)) {
       Pools restricted = new Pools(pool, runtime, dispatcher);
       for (int round = shortMode ? 1 : 0; round <= rounds; round++) {
         for (Workload workload : Workload.values()) {
-          if (isSelected(workload.key())
-              || (isSelected("throughput") && workload.measuresThroughput())) {
+          if (canRun(workload)
+              && (isSelected(workload.key())
+                  || (isSelected("throughput") && workload.measuresThroughput()))) {
             Pools pools = workload == Workload.RESTRICTED_ROLE ? restricted : Pools.of(pool);
-            compare(database, pools, workload, round);
+            compare(pools, workload, round);
           }
         }
       }
@@ -116,8 +123,7 @@ public final class Benchmarks {
    * The order of the libraries changes from round to round. Round 0 is the warm-up and is left out
    * of the report.
    */
-  private void compare(Database database, Pools pools, Workload workload, int round)
-      throws Exception {
+  private void compare(Pools pools, Workload workload, int round) throws Exception {
     List<Library> order = new ArrayList<>(workload.libraries());
     Collections.rotate(order, round);
     Map<Library, Sample> samples = new EnumMap<>(Library.class);
@@ -142,6 +148,10 @@ public final class Benchmarks {
 
   private void save() throws IOException {
     report.write(page.isEmpty() ? OUTPUT.resolve("results.md") : Path.of(page));
+  }
+
+  private boolean canRun(Workload workload) {
+    return !database.isCitus() || workload.runsOnCitus();
   }
 
   private boolean isSelected(String key) {

@@ -13,18 +13,34 @@ import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 import org.postgresql.ds.PGSimpleDataSource;
 
-/** A temporary database and its roles on the server under measurement. */
+/**
+ * A temporary database and its roles on the server under measurement. If that server is a Citus
+ * coordinator, they are created on every node of its cluster.
+ */
 final class Database implements AutoCloseable {
 
   static final int POOL_SIZE = 40;
 
-  private static final String SCHEMA =
+  private static final String SHOP_TABLES =
       """
       CREATE TABLE customer (id int PRIMARY KEY, active boolean DEFAULT true);
-      INSERT INTO customer SELECT generate_series(0, 999);
-      ANALYZE customer;
       CREATE TABLE orders (id int PRIMARY KEY, paid boolean DEFAULT false);
       CREATE TABLE ledger (order_id int PRIMARY KEY);
+      """;
+
+  /** All rows of a customer are on one data node. The queues' tables stay on the coordinator. */
+  private static final String DISTRIBUTED_SHOP_TABLES =
+      """
+      CREATE TABLE customer (id int PRIMARY KEY, active boolean DEFAULT true);
+      CREATE TABLE orders (customer_id int, id int, paid boolean DEFAULT false, PRIMARY KEY (customer_id, id));
+      CREATE TABLE ledger (customer_id int, order_id int, PRIMARY KEY (customer_id, order_id));
+      SELECT create_distributed_table('customer', 'id');
+      SELECT create_distributed_table('orders', 'customer_id', colocate_with => 'customer');
+      SELECT create_distributed_table('ledger', 'customer_id', colocate_with => 'customer');
+      """;
+
+  private static final String DB_SCHEDULER_TABLE =
+      """
       CREATE TABLE scheduled_tasks (
         task_name text, task_instance text, task_data bytea, execution_time timestamptz,
         picked boolean, picked_by text, last_success timestamptz, last_failure timestamptz,
@@ -44,20 +60,58 @@ final class Database implements AutoCloseable {
   private final String serverUrl;
   private final DSLContext admin;
 
+  /** The nodes of the Citus cluster, with the coordinator first. Empty without Citus. */
+  private final List<Node> nodes;
+
+  private record Node(String host, int port) {}
+
   Database(String serverUrl) {
     this.serverUrl = serverUrl;
-    this.admin = DSL.using(superuser("postgres"), SQLDialect.POSTGRES);
+    this.admin = DSL.using(superuser(), SQLDialect.POSTGRES);
+    this.nodes = hasCitus(admin) ? findNodes(admin) : List.of();
+  }
+
+  static boolean hasCitus(DSLContext db) {
+    return db.fetchOptional("SELECT 1 FROM pg_extension WHERE extname = 'citus'").isPresent();
+  }
+
+  private static List<Node> findNodes(DSLContext admin) {
+    var rows =
+        admin.fetch(
+            "SELECT nodename, nodeport, groupid FROM pg_dist_node WHERE noderole = 'primary' ORDER BY groupid");
+    if (rows.size() < 2
+        || rows.get(0).get(2, int.class) != 0
+        || !admin.fetchSingle("SELECT citus_is_coordinator()").get(0, boolean.class)) {
+      throw new IllegalArgumentException(
+          "On Citus, "
+              + Benchmarks.URL_VARIABLE
+              + " must name a registered coordinator that has data nodes. See docs/citus.md.");
+    }
+    return rows.map(row -> new Node(row.get(0, String.class), row.get(1, int.class)));
+  }
+
+  boolean isCitus() {
+    return !nodes.isEmpty();
   }
 
   void create() {
     for (String role : roleNames) {
-      admin.execute("CREATE ROLE %s LOGIN PASSWORD '%s'".formatted(role, password));
+      onEachServer("postgres", "CREATE ROLE %s LOGIN PASSWORD '%s'".formatted(role, password));
     }
-    admin.execute("CREATE DATABASE %1$s OWNER %1$s".formatted(name));
-    DSL.using(superuser(name), SQLDialect.POSTGRES).execute("CREATE EXTENSION pg_stat_statements");
+    onEachServer("postgres", "CREATE DATABASE %1$s OWNER %1$s".formatted(name));
+    DSLContext db = DSL.using(superuser(name), SQLDialect.POSTGRES);
+    db.execute("CREATE EXTENSION pg_stat_statements");
+    if (isCitus()) {
+      onEachServer(name, "CREATE EXTENSION citus");
+      db.fetch("SELECT citus_set_coordinator_host(?, ?)", nodes.get(0).host, nodes.get(0).port);
+      dataNodes().forEach(node -> db.fetch("SELECT citus_add_node(?, ?)", node.host, node.port));
+    }
     WorkStore.of(login(name)).roles(roles).deploy();
     DSLContext owner = DSL.using(login(name), SQLDialect.POSTGRES);
-    owner.execute(SCHEMA);
+    owner.execute(isCitus() ? DISTRIBUTED_SHOP_TABLES : SHOP_TABLES);
+    owner.execute("INSERT INTO customer SELECT generate_series(0, ? - 1)", Shop.CUSTOMERS);
+    owner.execute("ANALYZE customer");
+    owner.execute(DB_SCHEDULER_TABLE);
     owner.execute(
         "GRANT SELECT, INSERT, UPDATE, DELETE ON customer, orders, ledger, scheduled_tasks TO "
             + roles.runtime());
@@ -71,8 +125,8 @@ final class Database implements AutoCloseable {
     DSL.using(superuser(name), SQLDialect.POSTGRES)
         .execute(
             """
+        TRUNCATE orders, ledger, scheduled_tasks; -- Citus needs its triggers for this
         SET session_replication_role = replica;
-        TRUNCATE orders, ledger, scheduled_tasks;
         DO $$ BEGIN EXECUTE (
           SELECT 'TRUNCATE ' || string_agg(c.oid::regclass::text, ', ')
           FROM pg_class c JOIN pg_attribute a ON a.attrelid = c.oid
@@ -83,6 +137,17 @@ final class Database implements AutoCloseable {
   }
 
   String describe() {
+    return isCitus() ? describeCitus() + ", " + describeServer() : describeServer();
+  }
+
+  private String describeCitus() {
+    String version = admin.fetchSingle("SHOW citus.version").get(0, String.class);
+    boolean oneHost = nodes.stream().map(Node::host).distinct().count() == 1;
+    return "Citus %s with %d data nodes%s"
+        .formatted(version, dataNodes().size(), oneHost ? " on the coordinator's host" : "");
+  }
+
+  private String describeServer() {
     return admin
         .fetchSingle(
             """
@@ -121,11 +186,37 @@ final class Database implements AutoCloseable {
     return pool;
   }
 
-  private PGSimpleDataSource superuser(String database) {
+  private List<Node> dataNodes() {
+    return nodes.stream().skip(1).toList();
+  }
+
+  /** Executes a statement on the server and, separately, on each of its data nodes. */
+  private void onEachServer(String database, String sql) {
+    List<PGSimpleDataSource> servers = new ArrayList<>(List.of(superuser(database)));
+    for (Node node : dataNodes()) {
+      PGSimpleDataSource source = superuser(database);
+      source.setServerNames(new String[] {node.host});
+      source.setPortNumbers(new int[] {node.port});
+      servers.add(source);
+    }
+    for (PGSimpleDataSource server : servers) {
+      if (isCitus()) {
+        server.setOptions("-c citus.enable_ddl_propagation=off");
+      }
+      DSL.using(server, SQLDialect.POSTGRES).execute(sql);
+    }
+  }
+
+  private PGSimpleDataSource superuser() {
     var source = new PGSimpleDataSource();
     source.setUrl(serverUrl);
-    source.setDatabaseName(database);
     source.setApplicationName("benchmarks");
+    return source;
+  }
+
+  private PGSimpleDataSource superuser(String database) {
+    PGSimpleDataSource source = superuser();
+    source.setDatabaseName(database);
     return source;
   }
 
@@ -138,7 +229,7 @@ final class Database implements AutoCloseable {
 
   @Override
   public void close() {
-    admin.execute("DROP DATABASE IF EXISTS " + name + " WITH (FORCE)");
-    admin.execute("DROP ROLE IF EXISTS " + String.join(", ", roleNames));
+    onEachServer("postgres", "DROP DATABASE IF EXISTS " + name + " WITH (FORCE)");
+    onEachServer("postgres", "DROP ROLE IF EXISTS " + String.join(", ", roleNames));
   }
 }

@@ -37,7 +37,7 @@ final class JpaPayments implements AutoCloseable {
   }
 
   void authorize(int order) {
-    entities.find(Customer.class, order % 1000, LockModeType.PESSIMISTIC_WRITE);
+    entities.find(Customer.class, order % Shop.CUSTOMERS, LockModeType.PESSIMISTIC_WRITE);
     var row = new LedgerRow();
     row.order = order;
     entities.persist(row);

@@ -18,10 +18,18 @@ final class Report {
 
   static final String START = "<!-- results:start -->";
   static final String END = "<!-- results:end -->";
-  private static final String CHART = "images/throughput.svg";
 
   private final Map<Workload, List<Map<Library, Sample>>> rounds = new EnumMap<>(Workload.class);
   private final List<String> notes = new ArrayList<>();
+
+  private final String chart;
+  private final String server;
+
+  /** A report on Citus has a chart of its own, and its server is the coordinator. */
+  Report(boolean isCitus) {
+    this.chart = isCitus ? "images/throughput-citus.svg" : "images/throughput.svg";
+    this.server = isCitus ? "Coordinator" : "Server";
+  }
 
   void addRound(Workload workload, Map<Library, Sample> samples) {
     rounds.computeIfAbsent(workload, key -> new ArrayList<>()).add(samples);
@@ -45,7 +53,7 @@ final class Report {
         workloads().isEmpty()
             ? ""
             : "![Jobs per second by workload and library]("
-                + CHART
+                + chart
                 + ")\n\n"
                 + ratios()
                 + "\n"
@@ -67,7 +75,7 @@ final class Report {
       throw new IllegalArgumentException(page + " must contain " + START + " and " + END);
     }
     Files.createDirectories(page.resolveSibling("images"));
-    Files.writeString(page.resolveSibling(CHART), Chart.svg(this));
+    Files.writeString(page.resolveSibling(chart), Chart.svg(this));
     Files.writeString(
         page, text.substring(0, start) + START + "\n\n" + markdown() + "\n" + text.substring(end));
   }
@@ -96,9 +104,10 @@ final class Report {
     var table =
         new StringBuilder(
             """
-        | Workload | Library | Jobs/s | p99 (ms) | JVM CPU (ms/job) | Server CPU (ms/job) | Statements/job | Peak heap (MB) |
+        | Workload | Library | Jobs/s | p99 (ms) | JVM CPU (ms/job) | %s CPU (ms/job) | Statements/job | Peak heap (MB) |
         | --- | --- | ---: | ---: | ---: | ---: | ---: | ---: |
-        """);
+        """
+                .formatted(server));
     for (Workload workload : workloads()) {
       for (Library library : workload.libraries()) {
         table.append(
@@ -124,7 +133,9 @@ final class Report {
     }
     var table = new StringBuilder("| " + workload.title);
     table.append(
-        " | Statements/job | Commits/job | JVM CPU (ms/job) | Server CPU (ms/job) | Rounds |\n");
+        " | Statements/job | Commits/job | JVM CPU (ms/job) | "
+            + server
+            + " CPU (ms/job) | Rounds |\n");
     table.append("| --- | ---: | ---: | ---: | ---: | ---: |\n");
     for (Library library : workload.libraries()) {
       table.append(

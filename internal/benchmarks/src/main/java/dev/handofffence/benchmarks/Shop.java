@@ -25,6 +25,8 @@ import org.springframework.transaction.support.TransactionTemplate;
  */
 final class Shop implements AutoCloseable {
 
+  static final int CUSTOMERS = 1000;
+
   private static final int STEADY_JOBS_PER_SECOND = 5;
 
   final Pools pools;
@@ -33,6 +35,10 @@ final class Shop implements AutoCloseable {
   final PlatformTransactionManager transactionManager;
   private final DSLContext db;
   private final DSLContext owner;
+
+  /** On Citus, each statement names the customer, so that it runs on one data node. */
+  private final boolean isDistributed;
+
   private final @Nullable JpaPayments jpa;
   private final TransactionTemplate springTransactions;
   private final CountDownLatch firstJob = new CountDownLatch(1);
@@ -50,6 +56,7 @@ final class Shop implements AutoCloseable {
     this.workload = workload;
     this.db = DSL.using(pool, SQLDialect.POSTGRES);
     this.owner = DSL.using(pools.owner(), SQLDialect.POSTGRES);
+    this.isDistributed = Database.hasCitus(owner);
     this.jpa = workload == Workload.JPA_PAYMENT ? new JpaPayments(pool) : null;
     this.transactionManager =
         jpa == null ? new DataSourceTransactionManager(pool) : jpa.transactionManager;
@@ -58,7 +65,9 @@ final class Shop implements AutoCloseable {
   }
 
   void createOrders(int count) {
-    owner.execute("INSERT INTO orders SELECT generate_series(0, ? - 1)", count);
+    String columns = isDistributed ? "n % " + CUSTOMERS + ", n" : "n";
+    owner.execute(
+        "INSERT INTO orders SELECT " + columns + " FROM generate_series(0, ? - 1) n", count);
     owner.execute("ANALYZE orders");
   }
 
@@ -80,7 +89,11 @@ final class Shop implements AutoCloseable {
   private void placeOrder(JobQueue queue, int order) {
     inTransaction(
         connection -> {
-          execute(connection, "INSERT INTO orders VALUES (?)", order);
+          if (isDistributed) {
+            execute(connection, "INSERT INTO orders VALUES (?, ?)", order % CUSTOMERS, order);
+          } else {
+            execute(connection, "INSERT INTO orders VALUES (?)", order);
+          }
           queue.enqueue(connection, order);
         });
   }
@@ -122,8 +135,14 @@ final class Shop implements AutoCloseable {
       jpa.authorize(order);
       return;
     }
-    execute(connection, "SELECT active FROM customer WHERE id = ? % 1000 FOR UPDATE", order);
-    execute(connection, "INSERT INTO ledger VALUES (?) ON CONFLICT DO NOTHING", order);
+    int customer = order % CUSTOMERS;
+    execute(connection, "SELECT active FROM customer WHERE id = ? FOR UPDATE", customer);
+    if (isDistributed) {
+      execute(
+          connection, "INSERT INTO ledger VALUES (?, ?) ON CONFLICT DO NOTHING", customer, order);
+    } else {
+      execute(connection, "INSERT INTO ledger VALUES (?) ON CONFLICT DO NOTHING", order);
+    }
   }
 
   String charge(int order) {
@@ -141,6 +160,12 @@ final class Shop implements AutoCloseable {
     stopTimer(order);
     if (jpa != null) {
       jpa.markPaid(order);
+    } else if (isDistributed) {
+      execute(
+          connection,
+          "UPDATE orders SET paid = true WHERE customer_id = ? AND id = ?",
+          order % CUSTOMERS,
+          order);
     } else {
       execute(connection, "UPDATE orders SET paid = true WHERE id = ?", order);
     }
@@ -232,9 +257,12 @@ final class Shop implements AutoCloseable {
     }
   }
 
-  private static void execute(Connection connection, String sql, int order) throws SQLException {
+  private static void execute(Connection connection, String sql, int... values)
+      throws SQLException {
     try (var statement = connection.prepareStatement(sql)) {
-      statement.setInt(1, order);
+      for (int i = 0; i < values.length; i++) {
+        statement.setInt(i + 1, values[i]);
+      }
       statement.execute();
     }
   }

@@ -53,6 +53,11 @@ enum Workload {
     return this != STEADY;
   }
 
+  /** The JPA entities lack the distribution column. */
+  boolean runsOnCitus() {
+    return this != JPA_PAYMENT;
+  }
+
   int scopes() {
     return this == MANY_SCOPES ? 1000 : 1;
   }

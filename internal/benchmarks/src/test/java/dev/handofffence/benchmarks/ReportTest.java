@@ -13,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests how the benchmark report computes its figures and updates a Markdown page. */
 class ReportTest {
 
-  private final Report report = new Report();
+  private final Report report = new Report(false);
 
   @Test
   void relativeThroughput_isTheMedianOfPerRoundRatios() {
@@ -60,6 +60,25 @@ class ReportTest {
     assertThat(directory.resolve("images/throughput.svg"))
         .content()
         .contains("width=\"120\"", "width=\"480\"");
+  }
+
+  @Test
+  void citusReport_namesTheCoordinatorAndKeepsTheOtherChart(@TempDir Path directory)
+      throws IOException {
+    addRound(100, 400);
+    report.write(directory.resolve("performance.md"));
+    String chart = Files.readString(directory.resolve("images/throughput.svg"));
+    var citus = new Report(true);
+    citus.addRound(
+        Workload.HANDOFF, Map.of(Library.FENCE, sample(1), Library.DB_SCHEDULER, sample(2)));
+
+    citus.write(directory.resolve("citus.md"));
+
+    assertThat(directory.resolve("citus.md"))
+        .content()
+        .contains("throughput-citus.svg", "Coordinator CPU");
+    assertThat(directory.resolve("images/throughput-citus.svg")).exists();
+    assertThat(directory.resolve("images/throughput.svg")).hasContent(chart);
   }
 
   @Test

@@ -80,6 +80,7 @@ public final class Fence {
           Problem.SCHEMA_MISSING,
           Problem.SCHEMA_TOO_OLD,
           Problem.SCHEMA_TOO_NEW,
+          Problem.CITUS_DATA_NODE,
           Problem.SCHEMA_INCONSISTENT);
 
   @Option(

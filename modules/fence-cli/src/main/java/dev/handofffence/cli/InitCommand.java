@@ -1,5 +1,7 @@
 package dev.handofffence.cli;
 
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
 import dev.handofffence.store.DatabaseRoles;
 import dev.handofffence.store.WorkStore;
 import java.sql.Connection;
@@ -50,6 +52,7 @@ final class InitCommand extends StoreCommand {
 
   @Override
   public Integer call() throws SQLException {
+    rejectDataNode();
     properties.put("spring.datasource.url", database.jdbcUrl().toString());
     try (Connection connection = database.dataSource().getConnection()) {
       RolesSql roles = new RolesSql(connection);
@@ -73,6 +76,19 @@ final class InitCommand extends StoreCommand {
       properties.forEach((name, value) -> out().println(name + "=" + value));
     }
     return ExitCode.OK;
+  }
+
+  /** Fails on a Citus data node, before any role is created. */
+  private void rejectDataNode() {
+    try {
+      WorkStore.of(database.dataSource()).epoch();
+    } catch (FenceException e) {
+      if (e.problem() == Problem.CITUS_DATA_NODE) {
+        throw e;
+      }
+    } catch (DataAccessException e) {
+      // The current role need not be able to read an existing store.
+    }
   }
 
   private void deployWithSingleRole(RolesSql roles) throws SQLException {

@@ -1,0 +1,61 @@
+package dev.handofffence.internal.jdbc;
+
+import static org.jooq.impl.DSL.resultQuery;
+
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
+import dev.handofffence.internal.sql.RoundTrip;
+import dev.handofffence.internal.sql.Statement;
+import java.sql.Connection;
+import java.sql.SQLException;
+import org.jooq.Field;
+import org.jooq.impl.DSL;
+
+/**
+ * Detects a connection to a Citus data node. The store exists only on the coordinator, so on a data
+ * node it seems to be missing or inaccessible, and the usual advice would be wrong.
+ */
+public final class DataNodeSql {
+
+  private static final Field<Boolean> FOUND = DSL.field(DSL.name("found"), Boolean.class);
+
+  private static final Statement HAS_CITUS =
+      Statement.ofRows(
+          resultQuery("select pg_catalog.to_regclass('pg_catalog.pg_dist_local_group') is not null")
+              .coerce(FOUND));
+
+  /** The coordinator is in group 0. */
+  private static final Statement IS_DATA_NODE =
+      Statement.ofRows(
+          resultQuery(
+                  "select exists (select from pg_catalog.pg_dist_local_group where groupid <> 0)")
+              .coerce(FOUND));
+
+  private DataNodeSql() {}
+
+  public static boolean isDataNode(Connection connection) throws SQLException {
+    return RoundTrip.query(connection, HAS_CITUS).single().get(FOUND)
+        && RoundTrip.query(connection, IS_DATA_NODE).single().get(FOUND);
+  }
+
+  /**
+   * Returns whether a statement failed because it ran on a data node. Queries the server only if an
+   * object or a privilege was missing. Returns false if the connection is no longer usable.
+   */
+  public static boolean explains(Connection connection, Exception failure) {
+    FailureKind kind = FailureKind.of(failure);
+    try {
+      return (kind == FailureKind.SCHEMA_MISSING || kind == FailureKind.NOT_GRANTED)
+          && isDataNode(connection);
+    } catch (SQLException e) {
+      return false;
+    }
+  }
+
+  /** Throws DUR430 if a statement failed because it ran on a data node. */
+  public static void throwIfExplains(Connection connection, SQLException failure) {
+    if (explains(connection, failure)) {
+      throw new FenceException(Problem.CITUS_DATA_NODE, null, failure);
+    }
+  }
+}

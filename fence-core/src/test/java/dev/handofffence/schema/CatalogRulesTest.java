@@ -1,0 +1,90 @@
+package dev.handofffence.schema;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.fixture.DurableDatabase;
+import java.util.List;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+
+/**
+ * Checks the rules for the schema that concern Citus, without needing Citus. Most of them keep the
+ * tables distributable by scope (decision record 19, rule 1).
+ */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class CatalogRulesTest {
+
+  private static final String SCOPED_TABLES =
+      """
+      WITH scoped AS (
+        SELECT c.oid, c.relname, a.attnum FROM pg_class c
+          JOIN pg_attribute a ON a.attrelid = c.oid AND a.attname = 'scope_key'
+        WHERE c.relnamespace = 'durable'::regnamespace AND c.relkind IN ('r', 'p'))
+      """;
+
+  @AutoClose private final DurableDatabase database = DurableDatabase.create();
+
+  @Test
+  void scopedTables_haveAPrimaryKey() {
+    assertThat(names(SCOPED_TABLES + "SELECT relname FROM scoped")).contains("scope", "work");
+    assertThat(
+            names(
+                SCOPED_TABLES
+                    + "SELECT relname FROM scoped s"
+                    + " WHERE NOT EXISTS (SELECT FROM pg_index WHERE indrelid = s.oid AND indisprimary)"))
+        .isEmpty();
+  }
+
+  @Test
+  void scopeKey_isTheFirstColumnOfEveryKey() {
+    assertThat(
+            names(
+                SCOPED_TABLES
+                    + """
+                    SELECT i.indexrelid::regclass::text FROM scoped s JOIN pg_index i ON i.indrelid = s.oid
+                    WHERE (i.indisunique OR i.indisexclusion) AND i.indkey[0] <> s.attnum
+                    UNION ALL
+                    SELECT k.conname FROM scoped s JOIN pg_constraint k ON k.conrelid = s.oid
+                    WHERE k.contype = 'f' AND k.conkey[1] <> s.attnum
+                    """))
+        .isEmpty();
+  }
+
+  /**
+   * The one exemption is {@code work_event.entry}. It only orders the events of one job, so its
+   * values need not be unique across scopes. Without the sequence, every writer of an event would
+   * have to lock the job and read its last event.
+   */
+  @Test
+  void noId_needsASequence() {
+    assertThat(
+            names(
+                "SELECT relname FROM pg_class WHERE relnamespace = 'durable'::regnamespace AND relkind = 'S'"))
+        .containsExactly("work_event_entry_seq");
+  }
+
+  /**
+   * The doctor recommends Citus's {@code undistribute_table}, which replaces a table and drops the
+   * functions that depend on it. A function with a quoted body has no such dependency.
+   */
+  @Test
+  void noFunction_dependsOnATable() {
+    assertThat(
+            names(
+                """
+                SELECT DISTINCT p.proname FROM pg_proc p
+                  JOIN pg_depend d ON d.classid = 'pg_proc'::regclass AND d.objid = p.oid
+                  LEFT JOIN pg_type t ON d.refclassid = 'pg_type'::regclass AND d.refobjid IN (t.oid, t.typarray)
+                  JOIN pg_class c ON c.oid = CASE d.refclassid WHEN 'pg_class'::regclass THEN d.refobjid ELSE t.typrelid END
+                WHERE p.pronamespace = 'durable'::regnamespace AND c.relnamespace = p.pronamespace AND c.relkind <> 'c'
+                """))
+        .isEmpty();
+  }
+
+  private List<String> names(String query) {
+    return DSL.using(database.owner(), SQLDialect.POSTGRES).fetch(query).getValues(0, String.class);
+  }
+}
