@@ -157,8 +157,9 @@ class CitusDeploymentIT {
       assertNamesDataNode(() -> queue.enqueueAndCommit(request));
       assertNamesDataNode(() -> queue.find(ChargeCard.CONTRACT, "order"));
       assertNamesDataNode(() -> WorkOperator.of(source).counts());
-      assertNamesDataNode(
-          () -> Worker.builder(queue).register(shop.chargeCard).runOnce(1, Duration.ofMinutes(5)));
+      Worker.Builder worker = Worker.builder(queue).register(shop.chargeCard);
+      assertThat(worker.runOnce(1, Duration.ofMinutes(5)).stoppedBy())
+          .contains(Problem.CITUS_DATA_NODE);
       try (Connection transaction = source.getConnection()) {
         transaction.setAutoCommit(false);
         assertNamesDataNode(() -> shop.queue().in(transaction).enqueue(request));
