@@ -397,6 +397,13 @@ public enum Problem {
       "A job has a live lease, or a worker that is still connected may send a late request for it.",
       "Pause the scope, wait for its attempts to end, and repeat the command. If a worker never reports back, stop it."),
 
+
+  /** DUR430: This server is a Citus data node. */
+  CITUS_DATA_NODE(
+      "DUR430",
+      "This server is a Citus data node.",
+      "A data source connects to a data node of a Citus cluster. The store exists only on the coordinator.",
+      "Connect to the coordinator. Do not deploy on a data node or change its durable schema."),
   /** DUR435: An encryption key is missing. */
   ENCRYPTION_KEY_MISSING(
       "DUR435",
