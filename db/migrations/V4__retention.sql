@@ -64,7 +64,7 @@ CREATE FUNCTION durable.tables_with(column_name text) RETURNS text[]
                  WHERE c.relnamespace = pg_catalog.to_regnamespace('durable') AND c.relkind = 'r' AND a.attname = column_name
                  ORDER BY c.relname);
 
--- Reduces finished jobs to tombstones. The caller has locked their work rows.
+-- Reduces finished jobs to tombstones. The caller has locked their work rows, or has deleted them to erase a scope.
 --
 -- Throughout this file, an array of job IDs is turned into a table k of primary keys and then joined. This forces one index
 -- lookup per job. With the simpler "scope_key = scope AND work_id = ANY (...)", PostgreSQL 16 may scan the whole scope.
@@ -99,7 +99,7 @@ BEGIN
     UPDATE durable.operator_command c SET reason = 'purged' WHERE (c.scope_key = scope) IS TRUE AND c.work_id = ANY (jobs);
     FOREACH owned IN ARRAY durable.tables_with('work_id')
         LOOP
-            CONTINUE WHEN owned IN ('work', 'dispatch', 'operator_command');
+            CONTINUE WHEN owned IN ('work', 'operator_command');
             EXECUTE format('DELETE FROM durable.%I t USING (SELECT $1, unnest($2)) k (s, id) WHERE t.scope_key = ANY (ARRAY [k.s]) AND t.work_id = k.id', owned)
                 USING scope, jobs;
         END LOOP;
@@ -179,6 +179,7 @@ BEGIN
                              WHERE w.scope_key = ANY (ARRAY [k.s]) AND w.work_id = k.id
                                AND coalesce(w.final_state::text, 'succeeded') = ANY (states)
                                AND NOT EXISTS (SELECT FROM durable.dispatch d WHERE d.scope_key = scope AND d.work_id = w.work_id OFFSET 0)
+                               AND (SELECT s.moved_at FROM durable.scope s WHERE s.scope_key = scope) IS NULL
                                AND NOT EXISTS (SELECT FROM durable.pending_callback n WHERE n.scope_key = scope AND n.work_id = w.work_id OFFSET 0)
                                AND NOT EXISTS (SELECT FROM durable.conflict c WHERE c.scope_key = scope AND c.work_id = w.work_id OFFSET 0)
                                AND (w.final_state IS NOT NULL OR EXISTS (SELECT FROM durable.permit p
@@ -335,6 +336,8 @@ BEGIN
         RETURN;
     END IF;
     refusal := CASE
+        WHEN (SELECT s.moved_at FROM durable.scope s WHERE s.scope_key = scope) IS NOT NULL
+            THEN 'moved'
         WHEN EXISTS (SELECT FROM durable.dispatch d WHERE d.scope_key = scope AND d.work_id = job)
             THEN 'the job has not finished'
         WHEN EXISTS (SELECT FROM durable.pending_callback n WHERE n.scope_key = scope AND n.work_id = job)
@@ -377,7 +380,7 @@ BEGIN
         RETURN;
     ELSIF refusal IS NULL THEN
         PERFORM durable.lock_exclusively(scope, interval '60 seconds');
-        -- Without its keys, a moved scope must not accept jobs again, even if its mark is removed.
+        -- Once a moved scope starts to lose its keys, it must not come back. Being disabled after the move makes its mark permanent.
         UPDATE durable.scope s
         SET (disabled_at, disabled_by, disable_reason) = (clock_timestamp(), erased_by, 'erased after it had moved')
         WHERE s.scope_key = scope AND s.moved_at IS NOT NULL AND s.disabled_at IS NULL;
@@ -399,7 +402,6 @@ BEGIN
     erased := cardinality(batch);
     last_work := batch[erased];
     DELETE FROM durable.work w USING (SELECT scope, unnest(batch)) k (s, id) WHERE w.scope_key = ANY (ARRAY [k.s]) AND w.work_id = k.id;
-    DELETE FROM durable.dispatch d USING (SELECT scope, unnest(batch)) k (s, id) WHERE d.scope_key = ANY (ARRAY [k.s]) AND d.work_id = k.id;
     DELETE FROM durable.operator_command c WHERE (c.scope_key = scope) IS TRUE AND c.work_id = ANY (batch);
     PERFORM durable.purge_jobs(scope, batch);
     IF erased = 0 THEN

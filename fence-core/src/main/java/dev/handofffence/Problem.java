@@ -394,9 +394,9 @@ public enum Problem {
   SCOPE_RUNNING(
       "DUR429",
       "Jobs of the scope are running.",
-      "A job has a live lease, or a worker that is still connected may send a late request for it.",
-      "Pause the scope, wait for its attempts to end, and repeat the command. If a worker never reports back, stop it."),
-
+      "A job has a live lease, or a worker that is still connected may send a late request for it until it reports back or stops.",
+      "Pause the scope, wait for its attempts to end, and repeat the command. On a new copy of the"
+          + " database, only wait for the copied leases to expire."),
 
   /** DUR430: This server is a Citus data node. */
   CITUS_DATA_NODE(

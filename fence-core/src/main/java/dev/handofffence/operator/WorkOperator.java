@@ -376,8 +376,9 @@ public interface WorkOperator {
    * @param scope the scope that this database takes over or takes back
    * @param audit the reason, actor and command ID
    * @return the number of unfinished jobs that continue; 0 if the scope was not marked
-   * @throws FenceException DUR113 if the scope does not exist, DUR118 if a wait of one minute times
-   *     out, DUR102 if the command ID was used with another actor or reason, or for an earlier mark
+   * @throws FenceException DUR113 if the scope does not exist, DUR107 if it was erased, DUR118 if a
+   *     wait of one minute times out, DUR102 if the command ID was used with another actor or
+   *     reason, or for an earlier mark
    */
   long unmarkScopeMoved(String scope, AuditInfo audit);
 

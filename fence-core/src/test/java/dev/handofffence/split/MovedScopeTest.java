@@ -70,7 +70,7 @@ class MovedScopeTest {
     WorkConflict conflict = operator.conflicts().get(0);
     WorkView job = operator.list(JOBS.withKey("delayed"), 1).get(0);
     WorkFilter exactly =
-        WorkFilter.exactly(List.of(new WorkRevision(SCOPE, job.workId(), job.revision())));
+        WorkFilter.exactly(List.of(WorkRevision.of(SCOPE, job.workId(), job.revision())));
     Instant now = Instant.now();
     Settlement report = Settlement.of(CHARGE.name(), now.minusSeconds(3600), now);
     operator.markScopeMoved(SCOPE, SPLIT);
@@ -230,6 +230,43 @@ class MovedScopeTest {
   }
 
   @Test
+  void expiredLeaseOfAPooledWorker_refusesTheMark() {
+    queue.enqueueAndCommit(request("order"));
+    database.execute(
+        """
+        INSERT INTO durable.worker (worker_id, display_name, epoch, pooled, heartbeat_interval)
+          SELECT gen_random_uuid(), 'pooled', active_epoch, true, '1 hour' FROM durable.store;
+        UPDATE durable.dispatch SET state = 'leased', lease_expires_at = now(), lease_owner = (SELECT worker_id FROM durable.worker)
+        """);
+    assertRefused(Problem.SCOPE_RUNNING, () -> operator.markScopeMoved(SCOPE, SPLIT));
+
+    database.execute("UPDATE durable.worker SET stopped_at = now()");
+    assertThat(operator.markScopeMoved(SCOPE, SPLIT)).isOne();
+  }
+
+  @Test
+  void callbackThatEnqueues_doesNotFailTheMark() throws Exception {
+    queue.enqueueAndCommit(request("order"));
+    queue.cancel(CHARGE, "order");
+    try (Connection callback = database.superuser().getConnection();
+        var statement = callback.createStatement()) {
+      callback.setAutoCommit(false);
+      statement.execute("DELETE FROM durable.completion_event");
+      var mark = CompletableFuture.supplyAsync(() -> operator.markScopeMoved(SCOPE, SPLIT));
+      Waits.untilWaiting(database, 1);
+      try {
+        queue.in(callback).enqueue(request("receipt"));
+      } catch (RuntimeException e) {
+        callback.rollback(); // either side can be the victim of the deadlock, and callbacks are
+        // repeated
+      }
+      callback.commit();
+      mark.join();
+      assertThat(operator.scopes()).extracting(ScopeView::state).containsExactly(ScopeState.MOVED);
+    }
+  }
+
+  @Test
   void rotationWhileMoved_stillHoldsTheJobs() {
     queue.enqueueAndCommit(request("order"));
     operator.markScopeMoved(SCOPE, SPLIT);
@@ -265,8 +302,8 @@ class MovedScopeTest {
 
     assertThat(WorkStore.of(database.retention()).eraseScope(SCOPE, "olga", "split")).isEqualTo(11);
 
-    assertThat(operator.unmarkScopeMoved(SCOPE, SPLIT)).isZero();
-    assertRefused(Problem.SCOPE_DISABLED, () -> queue.enqueueAndCommit(request("succeeded")));
+    assertRefused(Problem.SCOPE_DISABLED, () -> operator.unmarkScopeMoved(SCOPE, SPLIT));
+    assertRefused(Problem.SCOPE_MOVED, () -> queue.enqueueAndCommit(request("succeeded")));
     assertThat(WorkStore.of(owner).check()).isEmpty();
   }
 

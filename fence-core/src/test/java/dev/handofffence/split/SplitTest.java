@@ -57,6 +57,7 @@ class SplitTest {
     DataSource stale = copy();
     tenants.runOnce(original);
     queue.cancel(CHARGE, "canceled");
+    WorkStore.of(original).eraseWork("moves", CHARGE.name(), "sent", "olga", "request");
     queue.enqueueAndCommit(request("late"));
     WorkOperator.of(original).markScopeMoved("moves", SPLIT);
 

@@ -11,6 +11,7 @@ import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.validation.Arguments;
+import dev.handofffence.internal.view.Views;
 import dev.handofffence.operator.ScopeState;
 import dev.handofffence.operator.ScopeView;
 import dev.handofffence.store.WorkStore.Finding;
@@ -78,10 +79,10 @@ final class CopyComparison {
     }
     return Optional.of(
         here.owns(scope)
-            ? new Finding(
+            ? new Views.Finding(
                 "Both databases own scope %s, so both can send its jobs.".formatted(scope),
                 "Run fence scopes mark-moved in the database that does not serve the scope.")
-            : new Finding(
+            : new Views.Finding(
                 "Neither database owns scope %s, so its jobs do not run.".formatted(scope),
                 "Unless a third database owns it, run fence scopes unmark-moved in the one that serves the scope."));
   }
@@ -108,7 +109,7 @@ final class CopyComparison {
       return Optional.empty();
     }
     return Optional.of(
-        new Finding(
+        new Views.Finding(
             "In scope %s, %s lacks jobs or changes that were made in %s (%d): %s%s"
                 .formatted(
                     scope,

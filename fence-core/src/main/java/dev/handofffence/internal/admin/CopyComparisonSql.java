@@ -1,16 +1,21 @@
 package dev.handofffence.internal.admin;
 
+import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.generated.Tables.WORK_HISTORY;
 import static dev.handofffence.internal.query.OperatorSql.ROW_LIMIT;
 import static dev.handofffence.internal.query.OperatorSql.SCOPE_KEY;
 import static dev.handofffence.internal.query.OperatorSql.WORK_ID;
+import static dev.handofffence.internal.sql.Columns.sameColumn;
+import static dev.handofffence.internal.sql.Conditions.isNotTrue;
 import static dev.handofffence.internal.sql.Conditions.isTrue;
+import static org.jooq.impl.DSL.condition;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.max;
 import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.selectOne;
+import static org.jooq.impl.DSL.when;
 
 import dev.handofffence.internal.sql.ArrayColumn;
 import dev.handofffence.internal.sql.ArrayTable;
@@ -21,6 +26,7 @@ import java.util.List;
 import java.util.UUID;
 import org.jooq.Condition;
 import org.jooq.Field;
+import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
 
 /** The queries of {@link CopyComparison}. */
@@ -47,7 +53,6 @@ final class CopyComparisonSql {
               .from(WORK)
               .where(WORK.SCOPE_KEY.eq(SCOPE_KEY))
               .and(WORK.WORK_ID.gt(WORK_ID))
-              .and(isTrue(WORK.PAYLOAD.isNotNull()))
               .orderBy(WORK.WORK_ID)
               .limit(ROW_LIMIT));
 
@@ -59,29 +64,42 @@ final class CopyComparisonSql {
   /** The rows of {@link #PAGE} in one copy, as a table for the other. */
   static final ArrayTable<Row> JOBS = new ArrayTable<>(List.of(JOB_ID, JOB_CHANGED_AT));
 
-  /** Finds the {@link #JOBS} whose latest entry is missing here, and was not purged. */
-  static final Statement MISSING =
-      Statement.ofRows(
-          select(JOBS.ordinality())
-              .from(JOBS.table())
-              .where(
-                  field(
-                          selectOne()
-                              .from(WORK_HISTORY)
-                              .where(isHistoryOf(JOB_ID.field()))
-                              .and(isTrue(WORK_HISTORY.RECORDED_AT.eq(JOB_CHANGED_AT.field())))
-                              .limit(inline(1)))
-                      .isNull())
-              .and(
-                  field(
-                          selectOne()
-                              .from(WORK)
-                              .where(WORK.SCOPE_KEY.eq(SCOPE_KEY))
-                              .and(WORK.WORK_ID.eq(JOB_ID.field()))
-                              .and(WORK.PAYLOAD.isNull()))
-                      .isNull()));
+  /**
+   * Finds the {@link #JOBS} that are missing here, or lack their latest entry without having been
+   * purged. A job without an entry is a tombstone, and must have finished here too.
+   */
+  static final Statement MISSING = missing();
 
   private CopyComparisonSql() {}
+
+  private static Statement missing() {
+    Field<Boolean> isPurged =
+        field(select(field(WORK.PAYLOAD.isNull())).from(WORK).where(isGivenJob(WORK)));
+    Condition isUnfinished =
+        field(selectOne().from(DISPATCH).where(isGivenJob(DISPATCH))).isNotNull();
+    Condition lacksEntry =
+        field(
+                selectOne()
+                    .from(WORK_HISTORY)
+                    .where(isHistoryOf(JOB_ID.field()))
+                    .and(isTrue(WORK_HISTORY.RECORDED_AT.eq(JOB_CHANGED_AT.field())))
+                    .limit(inline(1)))
+            .isNull();
+    Condition isBehind =
+        condition(
+            when(JOB_CHANGED_AT.field().isNull(), field(isUnfinished))
+                .otherwise(field(lacksEntry)));
+    return Statement.ofRows(
+        select(JOBS.ordinality())
+            .from(JOBS.table())
+            .where(isNotTrue(condition(isPurged).or(isBehind.not().and(isPurged.isNotNull())))));
+  }
+
+  private static Condition isGivenJob(Table<?> table) {
+    return sameColumn(table, WORK.SCOPE_KEY)
+        .eq(SCOPE_KEY)
+        .and(sameColumn(table, WORK.WORK_ID).eq(JOB_ID.field()));
+  }
 
   private static Condition isHistoryOf(Field<UUID> job) {
     return WORK_HISTORY.SCOPE_KEY.eq(SCOPE_KEY).and(WORK_HISTORY.WORK_ID.eq(job));

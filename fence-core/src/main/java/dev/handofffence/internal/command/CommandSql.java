@@ -28,6 +28,7 @@ import dev.handofffence.internal.sql.ArrayColumn;
 import dev.handofffence.internal.sql.ArrayTable;
 import dev.handofffence.internal.sql.InsertSelect;
 import dev.handofffence.internal.sql.Results;
+import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
@@ -182,6 +183,17 @@ public final class CommandSql {
   /** Returns whether {@link #READ} found that the scope is marked as moved. */
   static boolean isScopeMoved(Results results) {
     return results.of(SCOPE_STATE).stream().anyMatch(row -> row.get(SCOPE.MOVED_AT) != null);
+  }
+
+  /**
+   * Returns whether {@link #READ} found a moved scope whose erasure has begun, which disables it.
+   */
+  static boolean isMovedScopeErased(Results results) {
+    Row scope = results.of(SCOPE_STATE).single();
+    Instant disabledAt = scope.get(SCOPE.DISABLED_AT);
+    return isScopeMoved(results)
+        && disabledAt != null
+        && disabledAt.isAfter(scope.get(SCOPE.MOVED_AT));
   }
 
   /** Inserts a history entry for each row of {@code changed}. */

@@ -19,6 +19,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import org.jooq.exception.DataAccessException;
 
 /**
  * Marks a scope as moved, or removes the mark, in one transaction (protocol section 4).
@@ -27,6 +28,7 @@ import java.util.concurrent.TimeUnit;
  */
 public record ScopeMover(OperatorContext context, boolean moved) {
 
+  private static final String DEADLOCK = "40P01";
   private static final String OPERATION = "Moving a scope";
 
   /** Runs the command, and returns the number of unfinished jobs that it stops or continues. */
@@ -43,10 +45,20 @@ public record ScopeMover(OperatorContext context, boolean moved) {
           OPERATION,
           c -> run(c, command, command.readEvenIfMoved(c, read), binds));
     }
-    return LockTimeouts.inTransaction(
-        context.dataSource(),
-        OPERATION,
-        tx -> run(tx, command, ScopeDisabler.lock(tx, command, binds), binds));
+    long deadline = System.nanoTime() + lockTimeout.toNanos();
+    while (true) {
+      try {
+        return LockTimeouts.inTransaction(
+            context.dataSource(),
+            OPERATION,
+            tx -> run(tx, command, ScopeDisabler.lock(tx, command, binds), binds));
+      } catch (DataAccessException e) {
+        // A completion callback that enqueues a job locks its event before the scope.
+        if (!DEADLOCK.equals(e.sqlState()) || System.nanoTime() - deadline > 0) {
+          throw e;
+        }
+      }
+    }
   }
 
   private long run(Connection connection, Command command, Results scope, Binds binds)
@@ -58,6 +70,8 @@ public record ScopeMover(OperatorContext context, boolean moved) {
     } else if (previous.isPresent()) {
       // Reporting the earlier result would leave the scope with no owner, or with two.
       throw new FenceException(Problem.IDEMPOTENCY_CONFLICT, "a later command has undone this one");
+    } else if (CommandSql.isMovedScopeErased(scope)) {
+      throw new FenceException(Problem.SCOPE_DISABLED, "it was erased after it had moved");
     } else if (context.dryRun()) {
       return countJobs(connection, Script.of(OperatorSql.USE_SCOPE), binds);
     }

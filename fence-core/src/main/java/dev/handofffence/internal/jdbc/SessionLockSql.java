@@ -2,12 +2,12 @@ package dev.handofffence.internal.jdbc;
 
 import static org.jooq.impl.DSL.condition;
 import static org.jooq.impl.DSL.field;
-import static org.jooq.impl.DSL.name;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.unnest;
 
 import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Columns;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
@@ -27,7 +27,7 @@ public final class SessionLockSql {
 
   private static final Param<Long[]> KEYS = param("keys", SQLDataType.BIGINT.array());
   private static final Table<?> LOCKS = unnest(KEYS).as("locks", "key");
-  private static final Field<Long> KEY = field(name("locks", "key"), SQLDataType.BIGINT);
+  private static final Field<Long> KEY = Columns.named("key", SQLDataType.BIGINT);
   private static final Param<Integer> DRIVER_PID = param("driver_pid", SQLDataType.INTEGER);
 
   /** A pooler gives the driver a process ID of its own making. Requires {@link #bind}. */

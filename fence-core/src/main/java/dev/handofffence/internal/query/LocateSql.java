@@ -105,7 +105,7 @@ final class LocateSql {
                                 DISPATCH_QUEUE,
                                 condition(DISPATCH_QUEUE.BLOCKED)
                                     .and(DISPATCH_QUEUE.STATE.ne(inline(DispatchState.suspended)))
-                                    .and(DISPATCH_QUEUE.FAILOVER_NO.isNotNull())
+                                    .and(SearchSql.isInReviewIndex(DISPATCH_QUEUE.FAILOVER_NO))
                                     .and(DISPATCH_QUEUE.EPOCH_NO.lt(ACTIVE_EPOCH))))
                         .unionAll(
                             keys(

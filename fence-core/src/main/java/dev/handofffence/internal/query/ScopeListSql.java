@@ -48,7 +48,7 @@ final class ScopeListSql {
 
   static ScopeView view(Row row) {
     if (row.get(ALL_SCOPES.MOVED_AT) != null) {
-      return new ScopeView(
+      return new Views.ScopeView(
           row.get(ALL_SCOPES.SCOPE_ID),
           ScopeState.MOVED,
           row.get(ALL_SCOPES.MOVED_AT),

@@ -338,11 +338,18 @@ public final class SearchSql {
   private static Select<Record2<Long, UUID>> byReference(Table<?> table) {
     Field<Long> scopeKey = sameColumn(table, WORK.SCOPE_KEY);
     Field<UUID> id = sameColumn(table, WORK.WORK_ID);
-    return select(scopeKey, id)
-        .from(table)
-        .where(sameColumn(table, PERMIT.REFERENCE).eq(REFERENCE))
-        .and(Conditions.isTrue(scopeKey.eq(any(BATCH_SCOPE_KEYS))))
-        .and(Conditions.isTrue(id.lt(BEFORE)));
+    Table<?> found =
+        select(scopeKey, id)
+            .from(table)
+            .where(sameColumn(table, PERMIT.REFERENCE).eq(REFERENCE))
+            .and(Conditions.isTrue(scopeKey.eq(any(BATCH_SCOPE_KEYS))))
+            .and(Conditions.isTrue(id.lt(BEFORE)))
+            .offset(
+                inline(
+                    0)) // keeps the planner from scanning the primary key, whose order would suit
+            // UNION
+            .asTable("referenced");
+    return select(column(found, scopeKey), column(found, id)).from(found);
   }
 
   private static Select<Record2<Long, UUID>> byProviderKey() {
@@ -381,24 +388,34 @@ public final class SearchSql {
    */
   private static Select<?> anyJobOfOldEpoch() {
     var job = DISPATCH_QUEUE;
+    Condition isOld =
+        job.EPOCH_NO.gt(inline(0)).and(job.EPOCH_NO.lt(ACTIVE_EPOCH)); // moved jobs are negative
     return select(job.EPOCH_NO)
         .from(job)
         .where(job.STATE.eq(inline(DispatchState.ready)))
         .andNot(job.BLOCKED)
-        .and(job.EPOCH_NO.lt(ACTIVE_EPOCH))
+        .and(isOld)
         .orderBy(job.EPOCH_NO)
         .limit(inline(1))
         .unionAll(
             select(job.EPOCH_NO)
                 .from(job)
                 .where(job.STATE.eq(inline(DispatchState.leased)))
-                .and(Conditions.isTrue(job.EPOCH_NO.lt(ACTIVE_EPOCH))))
+                .and(Conditions.isTrue(isOld)))
         .unionAll(
             select(job.EPOCH_NO)
                 .from(job)
                 .where(job.BLOCKED)
-                .and(job.FAILOVER_NO.isNotNull())
-                .and(job.EPOCH_NO.lt(ACTIVE_EPOCH)));
+                .and(isInReviewIndex(job.FAILOVER_NO))
+                .and(isOld));
+  }
+
+  /**
+   * Is always true, and implies the predicate of {@code dispatch_review_idx}. Since version 17,
+   * PostgreSQL discards IS NOT NULL on such a column before it looks for an index.
+   */
+  static Condition isInReviewIndex(Field<Integer> failoverNo) {
+    return failoverNo.ne(inline(Integer.MAX_VALUE));
   }
 
   /** Selects the newest candidates, with one index scan per scope. */

@@ -32,7 +32,6 @@ import dev.handofffence.internal.store.StoreCheck;
 import dev.handofffence.internal.store.StoreSql;
 import dev.handofffence.internal.validation.Arguments;
 import dev.handofffence.internal.view.Views;
-import dev.handofffence.operator.ScopeView;
 import dev.handofffence.operator.Settlement;
 import dev.handofffence.operator.SettlementLine;
 import dev.handofffence.operator.SettlementResult;

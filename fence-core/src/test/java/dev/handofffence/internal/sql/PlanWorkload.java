@@ -344,6 +344,8 @@ final class PlanWorkload {
     String scope = newKey();
     queue.scope(scope).enqueueAndCommit(CHARGE.request("order", ""));
     operator.dryRun().retry(WorkFilter.all().withScope(scope), AUDIT);
+    operator.markScopeMoved(scope, AUDIT);
+    operator.unmarkScopeMoved(scope, AUDIT);
     operator.dryRun().disableScope(scope, AUDIT);
     operator.disableScope(scope, AUDIT);
     operator.releaseAfterRotation(WorkFilter.all().withScope(scope), AUDIT);

@@ -65,6 +65,8 @@ class StatementPlansTest {
       Map.ofEntries(
           entry("WitnessSql.UNRECEIVED", "follows a claim that failed, and reads only leased jobs"),
           entry("DataNodeSql.IS_DATA_NODE", "reads one row of the catalog, and only on Citus"),
+          entry("CopyComparisonSql.PAGE", "needs a second database, and scans a whole scope"),
+          entry("CopyComparisonSql.MISSING", "needs a second database, and scans a whole scope"),
           entry("CitusSql.CONFIGURE", "creates triggers during deployment, and only on Citus"));
 
   @AutoClose private final DurableDatabase database = DurableDatabase.create();
