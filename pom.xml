@@ -116,7 +116,9 @@
     <!-- auto, embedded or testcontainers; see dev.handofffence.testing.PostgresServer. -->
     <fence.test.server>auto</fence.test.server>
     <!-- Testcontainers image: postgres:16.5, pinned by digest. -->
-    <fence.test.image>postgres@sha256:53f3e608f9475ce120ced2d0f430b89458d7faa28530e0b0977a6af64d294877</fence.test.image>
+    <fence.pinned.image>postgres@sha256:53f3e608f9475ce120ced2d0f430b89458d7faa28530e0b0977a6af64d294877</fence.pinned.image>
+    <!-- Override this one to test on another image. A rail then reports that it did not use the pinned image. -->
+    <fence.test.image>${fence.pinned.image}</fence.test.image>
     <!-- Tests tagged slow run with -Pfull. Tests tagged scale run with -Pscale. -->
     <fence.test.groups/>
     <fence.test.excludedGroups>slow,scale</fence.test.excludedGroups>
@@ -368,10 +370,44 @@
   </dependencyManagement>
 
   <build>
+    <!-- A published module that declares its own resources must repeat the license directory. -->
+    <resources>
+      <resource>
+        <directory>src/main/resources</directory>
+      </resource>
+      <resource>
+        <directory>${project.build.directory}/license</directory>
+      </resource>
+    </resources>
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-resources-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>copy-license</id>
+            <phase>generate-resources</phase>
+            <goals>
+              <goal>copy-resources</goal>
+            </goals>
+            <configuration>
+              <skip>${maven.deploy.skip}</skip>
+              <resources>
+                <resource>
+                  <directory>${maven.multiModuleProjectDirectory}</directory>
+                  <includes>
+                    <include>LICENSE</include>
+                  </includes>
+                </resource>
+              </resources>
+              <outputDirectory>${project.build.directory}/license/META-INF</outputDirectory>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
       <plugin>
         <groupId>com.diffplug.spotless</groupId>
@@ -384,6 +420,11 @@
     </plugins>
     <pluginManagement>
       <plugins>
+        <plugin>
+          <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-antrun-plugin</artifactId>
+          <version>3.2.0</version>
+        </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-clean-plugin</artifactId>
@@ -522,6 +563,7 @@
           </executions>
           <configuration>
             <skip>${maven.deploy.skip}</skip>
+            <outputDirectory>${project.build.directory}/javadoc</outputDirectory>
             <doclint>${javadoc.doclint}</doclint>
             <failOnWarnings>true</failOnWarnings>
             <notimestamp>true</notimestamp>
@@ -746,6 +788,28 @@
           </plugin>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-resources-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>copy-license-to-javadoc</id>
+                <phase>prepare-package</phase>
+                <goals>
+                  <goal>copy-resources</goal>
+                </goals>
+                <configuration>
+                  <skip>${maven.deploy.skip}</skip>
+                  <resources>
+                    <resource>
+                      <directory>${project.build.directory}/license</directory>
+                    </resource>
+                  </resources>
+                  <outputDirectory>${project.build.directory}/javadoc/apidocs</outputDirectory>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-source-plugin</artifactId>
           </plugin>
           <plugin>
@@ -760,8 +824,47 @@
       </build>
     </profile>
 
+    <!-- Signs the published modules and uploads them to Maven Central as one bundle. Used by .ci/release. -->
+    <profile>
+      <id>central</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-gpg-plugin</artifactId>
+            <version>3.2.8</version>
+            <executions>
+              <execution>
+                <id>sign</id>
+                <goals>
+                  <goal>sign</goal>
+                </goals>
+              </execution>
+            </executions>
+            <configuration>
+              <skip>${maven.deploy.skip}</skip>
+              <signer>bc</signer><!-- reads MAVEN_GPG_KEY and MAVEN_GPG_PASSPHRASE -->
+              <bestPractices>true</bestPractices>
+            </configuration>
+          </plugin>
+          <plugin>
+            <groupId>org.sonatype.central</groupId>
+            <artifactId>central-publishing-maven-plugin</artifactId>
+            <version>0.12.0</version>
+            <extensions>true</extensions>
+            <configuration>
+              <skipPublishing>${maven.deploy.skip}</skipPublishing>
+              <!-- Not "central": Maven would send the token with every download from the repository of that name. -->
+              <publishingServerId>central-portal</publishingServerId>
+              <deploymentName>Handoff Fence ${revision}</deploymentName>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+
     <!-- mvn verify -Dapi.baseline=0.1.0: compares the exported packages with a released version.
-         Incompatible changes require a new major version, even before 1.0. -->
+         Incompatible changes require a new minor version before 1.0, and a new major version afterwards. -->
     <profile>
       <id>api-baseline</id>
       <activation>
@@ -794,6 +897,29 @@
               </execution>
             </executions>
           </plugin>
+          <!-- Before 1.0, japicmp either forbids breaks in minor and patch releases or allows them in both.
+               So it checks such a version only if the baseline has the same minor version. -->
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-antrun-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>detect-patch-release</id>
+                <phase>validate</phase>
+                <goals>
+                  <goal>run</goal>
+                </goals>
+                <configuration>
+                  <exportAntProperties>true</exportAntProperties>
+                  <target>
+                    <condition property="api.patchRelease" else="false">
+                      <matches string="${api.baseline} ${revision}" pattern="^(\d+\.\d+\.)\S+ \1" />
+                    </condition>
+                  </target>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
         </plugins>
         <pluginManagement>
           <plugins>
@@ -815,7 +941,7 @@
                     <exclude>dev.handofffence.internal</exclude>
                   </excludes>
                   <breakBuildBasedOnSemanticVersioning>true</breakBuildBasedOnSemanticVersioning>
-                  <breakBuildBasedOnSemanticVersioningForMajorVersionZero>true</breakBuildBasedOnSemanticVersioningForMajorVersionZero>
+                  <breakBuildBasedOnSemanticVersioningForMajorVersionZero>${api.patchRelease}</breakBuildBasedOnSemanticVersioningForMajorVersionZero>
                   <onlyModified>true</onlyModified>
                   <skipHtmlReport>true</skipHtmlReport>
                   <skipMarkdownReport>true</skipMarkdownReport>
@@ -905,6 +1031,7 @@
       <id>getting-started</id>
       <properties>
         <fence.test.excludedGroups/>
+        <maven.test.skip>true</maven.test.skip>
         <skipTests>true</skipTests>
       </properties>
     </profile>

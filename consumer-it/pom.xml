@@ -173,6 +173,7 @@
         </plugins>
       </build>
       <properties>
+        <maven.test.skip>false</maven.test.skip>
         <fence.rail.version>${project.version}</fence.rail.version>
         <fence.rail.repository>${settings.localRepository}</fence.rail.repository>
       </properties>

@@ -143,6 +143,9 @@
         </includes>
         <targetPath>durable/docs</targetPath>
       </resource>
+      <resource>
+        <directory>${project.build.directory}/license</directory>
+      </resource>
     </resources>
     <plugins>
       <plugin>

@@ -82,6 +82,9 @@
         <!-- Differs from the path in fence-core because both jars can be on one class path. -->
         <targetPath>dev/handofffence/codegen/migration</targetPath>
       </resource>
+      <resource>
+        <directory>${project.build.directory}/license</directory>
+      </resource>
     </resources>
   </build>
 

@@ -13,6 +13,10 @@ import java.util.stream.Stream;
  */
 final class Consumers {
 
+  /** The published modules that the sample applications use. */
+  static final List<String> MODULES =
+      List.of("fence-codegen", "fence-core", "fence-test", Published.BOM);
+
   private static final String TEST_DIRECTORY = "src/test/java/dev/handofffence/shop/";
 
   /**
@@ -23,6 +27,7 @@ final class Consumers {
       List.of("GettingStartedPage", "GettingStartedRail", "GettingStartedTest");
 
   private final RailRun run;
+  private final Image image;
   private final Path application;
   private final Path templates;
   private final List<String> arguments = new ArrayList<>();
@@ -31,6 +36,7 @@ final class Consumers {
     Path source = publication.source();
     Repository repository = publication.repository();
     this.run = run;
+    this.image = Image.of(versions);
     this.application = source.resolve("consumer-it");
     this.templates = source.resolve("internal/rails/src/packed");
     arguments.addAll(versions.asArguments());
@@ -41,7 +47,7 @@ final class Consumers {
     String testSupport =
         "internal/test-support/target/test-support-" + repository.version() + ".jar";
     arguments.add("-Dtest-support.jar=" + source.resolve(testSupport));
-    arguments.add("-Dfence.test.server=embedded");
+    arguments.addAll(image.selectIfPossible(run));
     arguments.add("-Dfence.facts=" + run.serverFactsDirectory());
   }
 
@@ -78,6 +84,9 @@ final class Consumers {
       run.maven(step, project, arguments("verify", extraArguments));
     } finally {
       run.collectResults(project);
+    }
+    if (Docker.isAvailable()) {
+      image.requireUsed(run);
     }
   }
 

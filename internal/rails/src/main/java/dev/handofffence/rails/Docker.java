@@ -7,8 +7,12 @@ final class Docker {
 
   private Docker() {}
 
+  static boolean isAvailable() {
+    return DockerClientFactory.instance().isDockerAvailable();
+  }
+
   static void requireAvailable() {
-    if (!DockerClientFactory.instance().isDockerAvailable()) {
+    if (!isAvailable()) {
       throw new RailException("needs Docker, which is not available");
     }
   }

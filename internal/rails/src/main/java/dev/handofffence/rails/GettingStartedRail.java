@@ -2,6 +2,7 @@ package dev.handofffence.rails;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -20,15 +21,17 @@ record GettingStartedRail(Versions versions) implements Rail {
   public void run(RailRun run) throws IOException {
     Conditions.requireProgram("psql", "--version");
     Conditions.requireProgram("curl", "--version");
-    Publication publication = Publication.publish(run, versions);
+    Publication publication =
+        Publication.of(run, versions, List.of("fence-core", "fence-spring-boot-starter"));
     Path source = publication.source();
     Repository repository = publication.repository();
+    List<String> arguments = new ArrayList<>(tutorialArguments(run, repository));
+    arguments.addAll(MavenLauncher.WITHOUT_STATIC_CHECKS);
     try {
-      run.maven("run the tutorials", source, tutorialArguments(run, repository));
+      run.maven("run the tutorials", source, arguments);
     } finally {
       run.collectResults(source);
     }
-    repository.requirePublishedModules();
     Conditions.allPassed(run);
     Conditions.noneSkipped(run);
   }

@@ -23,7 +23,8 @@ record JooqRail(Versions versions) implements Rail {
     String newest = versions.get("jooq.newest.version");
     String runtime = "-Djooq.version=" + newest;
     String generator = "-Djooq.codegen.version=" + newest;
-    Consumers consumers = new Consumers(run, Publication.publish(run, versions), versions);
+    Publication publication = Publication.of(run, versions, Consumers.MODULES);
+    Consumers consumers = new Consumers(run, publication, versions);
     consumers.application("newest jOOQ", true, runtime, generator);
     consumers.application("newest jOOQ, oldest generator", true, runtime);
     Conditions.allPassed(run);

@@ -16,14 +16,14 @@ record PackedRail(Versions versions) implements Rail {
 
   @Override
   public void run(RailRun run) throws IOException {
-    Publication publication = Publication.publish(run, versions);
+    Publication publication = Publication.release(run, versions);
     Consumers consumers = new Consumers(run, publication, versions);
     consumers.application("modular", true);
     consumers.application("classpath", false);
     consumers.plain();
     new EncapsulationCheck(run, consumers).verify();
     new ApiBaseline(run, publication).compare();
-    publication.repository().requirePublishedModules();
+    publication.requireRelease();
     Conditions.allPassed(run);
     Conditions.noneSkipped(run);
   }

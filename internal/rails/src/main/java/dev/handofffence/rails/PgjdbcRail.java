@@ -2,6 +2,7 @@ package dev.handofffence.rails;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 
@@ -32,7 +33,7 @@ record PgjdbcRail(Versions versions) implements Rail {
   @Override
   public void run(RailRun run) throws IOException {
     String driver = "-Dpostgresql.version=" + oldest();
-    Publication publication = Publication.publish(run, versions);
+    Publication publication = Publication.of(run, versions, Consumers.MODULES);
     new Consumers(run, publication, versions).application("oldest pgjdbc", true, driver);
     test(run, driver);
     Conditions.allPassed(run);
@@ -41,8 +42,11 @@ record PgjdbcRail(Versions versions) implements Rail {
 
   private void test(RailRun run, String driver) throws IOException {
     Path source = run.copySource("tested");
+    List<String> arguments = new ArrayList<>(arguments(run, driver));
+    arguments.addAll(MavenLauncher.WITHOUT_STATIC_CHECKS);
+    arguments.addAll(Image.of(versions).selectIfPossible(run));
     try {
-      run.maven("test with the oldest pgjdbc", source, arguments(run, driver));
+      run.maven("test with the oldest pgjdbc", source, arguments);
     } finally {
       run.collectResults(source);
     }

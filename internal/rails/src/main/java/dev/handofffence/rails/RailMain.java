@@ -51,6 +51,7 @@ public final class RailMain {
     }
     run.passed();
     Console.print("rail " + rail.name() + " passed: " + run.report());
+    run.deviations().forEach(deviation -> Console.print("  " + deviation));
     return 0;
   }
 }

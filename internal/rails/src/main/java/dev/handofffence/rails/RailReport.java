@@ -12,6 +12,8 @@ import org.jspecify.annotations.Nullable;
  * @param rail the rail's name
  * @param outcome {@code PASSED} only if the rail finished and all its checks succeeded
  * @param failure the reason for a failure
+ * @param deviations how the run differed from the one that a release requires, such as another
+ *     image
  * @param started ISO-8601 start time
  * @param finished ISO-8601 finish time
  * @param command the command line that executes the rail again
@@ -26,6 +28,7 @@ record RailReport(
     String rail,
     Outcome outcome,
     @Nullable String failure,
+    List<String> deviations,
     String started,
     @Nullable String finished,
     String command,

@@ -8,8 +8,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +28,8 @@ final class RailRun {
   private final String started = Instant.now().toString();
   private final List<RailReport.Run> runs = new ArrayList<>();
   private final List<RailReport.Artifact> artifacts = new ArrayList<>();
+  private final Set<String> options = new LinkedHashSet<>();
+  private final Set<String> deviations = new LinkedHashSet<>();
   private final SourceTree.Identity source;
   private List<Map<String, String>> servers = List.of();
   private TestCounts tests = TestCounts.NONE;
@@ -41,6 +45,9 @@ final class RailRun {
     this.folder = root.resolve("target/rails").resolve(rail);
     this.file = new ReportFile(root.resolve("target/evidence"), rail);
     this.source = new SourceTree(root).identity();
+    if (!maven.commonArguments().isEmpty()) {
+      addOption("-Drail.args='" + String.join(" ", maven.commonArguments()) + "'");
+    }
     write(RailReport.Outcome.PENDING, null);
     Folders.delete(folder);
     Files.createDirectories(folder);
@@ -65,6 +72,25 @@ final class RailRun {
   /** Sets an environment variable for later builds. */
   void setVariable(String name, String value) {
     maven.setVariable(name, value);
+  }
+
+  /** Makes the tests of later builds start their own PostgreSQL server. */
+  void ignoreExternalServer() {
+    setVariable("FENCE_TEST_JDBC_URL", "");
+  }
+
+  /** Adds an option to the reported command that repeats this run. */
+  void addOption(String option) {
+    options.add(option);
+  }
+
+  /** Reports that this run differs from the one that a release requires. */
+  void addDeviation(String deviation) {
+    deviations.add(deviation);
+  }
+
+  List<String> deviations() {
+    return List.copyOf(deviations);
   }
 
   /** Runs Maven and fails the rail on a nonzero exit code. */
@@ -150,9 +176,10 @@ final class RailRun {
             rail,
             outcome,
             failure,
+            deviations(),
             started,
             finished,
-            "mvn -q -pl internal/rails -Drail=" + rail,
+            ("mvn -q -pl internal/rails -Drail=" + rail + ' ' + String.join(" ", options)).strip(),
             source,
             maven.system(),
             runs,

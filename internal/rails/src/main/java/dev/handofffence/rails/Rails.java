@@ -1,14 +1,11 @@
 package dev.handofffence.rails;
 
+import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Consumer;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** Defines all rails and finds them by name. */
 final class Rails {
-
-  private static final String IMAGE_PROPERTY = "fence.test.image";
 
   /**
    * The Surefire pattern of the tests that run through PgBouncer in transaction mode. That mode
@@ -36,27 +33,11 @@ final class Rails {
           new JooqRail(VERSIONS),
           new PgjdbcRail(VERSIONS),
           new ReproducibleRail(),
-          new TestRail("ordinary", List.of("-Pfull"), false, () -> {}, run -> {}),
-          new TestRail(
-              "strict",
-              List.of(
-                  "-Pfull",
-                  "-Dfence.test.server=testcontainers",
-                  "-D" + IMAGE_PROPERTY + '=' + VERSIONS.get(IMAGE_PROPERTY)),
-              true,
-              Docker::requireAvailable,
-              Rails::verifyStrictRun),
-          embedded("pg16", "16"),
-          embedded("pg17", "17"),
-          embedded("pg18", "18"),
+          new TestRail("ordinary", run -> List.of("-Pfull"), run -> {}),
+          new TestRail("strict", Rails::prepareStrictRun, Rails::verifyStrictRun),
           new TestRail(
               "pgbouncer",
-              List.of(
-                  "-Dfence.test.pooler=pgbouncer",
-                  "-Dtest=" + POOLED_TESTS,
-                  "-Dsurefire.failIfNoSpecifiedTests=false"),
-              false,
-              () -> Conditions.requireProgram("pgbouncer", "--version"),
+              run -> preparePooledRun(),
               run -> Conditions.everyServer(run, "pooler", "PgBouncer .*")));
 
   private Rails() {}
@@ -73,25 +54,24 @@ final class Rails {
     return ALL.stream().map(Rail::name).collect(Collectors.joining(", "));
   }
 
-  /**
-   * Returns a rail that runs the full build on an embedded PostgreSQL server of the given major
-   * version.
-   */
-  private static Rail embedded(String profile, String version) {
-    Consumer<RailRun> checkVersion =
-        run -> Conditions.everyServer(run, "version", "PostgreSQL " + version + "\\..*");
-    return new TestRail(profile, List.of("-Pfull," + profile), true, () -> {}, checkVersion);
+  private static List<String> prepareStrictRun(RailRun run) {
+    Docker.requireAvailable();
+    List<String> arguments = new ArrayList<>(List.of("-Pfull"));
+    arguments.addAll(Image.of(VERSIONS).select(run));
+    return arguments;
   }
 
-  /**
-   * Verifies that the rail named {@code strict} skipped no tests, and that its PostgreSQL servers
-   * ran the Docker image that the POM specifies. The embedded servers that crash tests start for
-   * themselves are exempt.
-   */
   private static void verifyStrictRun(RailRun run) {
     Conditions.noneSkipped(run);
-    Conditions.everySharedServer(run, "kind", "testcontainers");
-    Conditions.everySharedServer(
-        run, "image", "(.*/)?" + Pattern.quote(VERSIONS.get(IMAGE_PROPERTY)));
+    Image.of(VERSIONS).requireUsed(run);
+  }
+
+  private static List<String> preparePooledRun() {
+    Conditions.requireProgram("pgbouncer", "--version");
+    List<String> arguments = new ArrayList<>(MavenLauncher.WITHOUT_STATIC_CHECKS);
+    arguments.add("-Dfence.test.pooler=pgbouncer");
+    arguments.add("-Dtest=" + POOLED_TESTS);
+    arguments.add("-Dsurefire.failIfNoSpecifiedTests=false");
+    return arguments;
   }
 }

@@ -43,7 +43,7 @@ record ReproducibleRail() implements Rail {
   private static Map<String, String> build(RailRun run, String name, String zone)
       throws IOException {
     run.setVariable("TZ", zone);
-    Publication built = Publication.publish(run, name, name + "-repository", VERSION);
+    Publication built = Publication.release(run, name, name + "-repository", VERSION);
     Map<String, String> digests = new TreeMap<>();
     for (Path artifact : built.repository().artifacts()) {
       digests.put(artifact.getFileName().toString(), Sha256.of(artifact));

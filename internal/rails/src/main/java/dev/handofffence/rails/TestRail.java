@@ -5,31 +5,21 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
- * A rail that runs the test suite in a specific environment, such as one PostgreSQL version.
+ * A rail that runs the test suite in a specific environment, such as behind PgBouncer.
  *
  * @param name the rail's name
- * @param arguments additional Maven arguments
- * @param ownServer whether the tests start their own PostgreSQL server even if {@code
- *     FENCE_TEST_JDBC_URL} names an existing one
- * @param before checks prerequisites
+ * @param before checks prerequisites and returns additional Maven arguments
  * @param after checks that the intended environment was used
  */
-record TestRail(
-    String name,
-    List<String> arguments,
-    boolean ownServer,
-    Runnable before,
-    Consumer<RailRun> after)
+record TestRail(String name, Function<RailRun, List<String>> before, Consumer<RailRun> after)
     implements Rail {
 
   @Override
   public void run(RailRun run) throws IOException {
-    before.run();
-    if (ownServer) {
-      run.setVariable("FENCE_TEST_JDBC_URL", "");
-    }
+    List<String> arguments = before.apply(run);
     Path source = run.copySource("source");
     List<String> all =
         new ArrayList<>(List.of("verify", "-Dfence.facts=" + run.serverFactsDirectory()));

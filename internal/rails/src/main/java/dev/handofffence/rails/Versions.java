@@ -31,9 +31,12 @@ final class Versions {
     return Objects.requireNonNull(properties.getProperty(name), name);
   }
 
-  /** Returns the versions as {@code -D} arguments. */
+  /**
+   * Returns the versions as {@code -D} arguments. {@link Image} adds the argument for the image.
+   */
   List<String> asArguments() {
     return properties.stringPropertyNames().stream()
+        .filter(name -> !name.endsWith(".image"))
         .sorted()
         .map(name -> "-D" + name + '=' + get(name))
         .toList();

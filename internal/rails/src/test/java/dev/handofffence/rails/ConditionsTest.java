@@ -60,6 +60,16 @@ class ConditionsTest {
   }
 
   @Test
+  void serverOnAnotherImage_fails() throws IOException {
+    writeServerProperties("1", "kind=testcontainers\nimage=other");
+    run.collectResults(root);
+
+    assertThatCode(() -> new Image("other", "pinned").requireUsed(run)).doesNotThrowAnyException();
+    assertThatThrownBy(() -> new Image("pinned", "pinned").requireUsed(run))
+        .hasMessageContaining("image is other");
+  }
+
+  @Test
   void runWithoutARecordedServer_fails() {
     assertThatThrownBy(() -> Conditions.everyServer(run, "kind", ".*"))
         .isInstanceOf(RailException.class);

@@ -71,6 +71,26 @@ class ReportFileTest {
   }
 
   @Test
+  void pinnedImage_isNoDeviation() throws IOException {
+    new Image("pinned", "pinned").select(run);
+    run.passed();
+
+    assertThat(read().get("deviations")).isEmpty();
+  }
+
+  @Test
+  void otherImageAndArguments_areReported() throws IOException {
+    run = new RailRun("example", root, new MavenLauncher(root, List.of("-Ppg17", "-o")));
+    new Image("other", "pinned").select(run);
+    run.passed();
+
+    assertThat(read().at("/deviations/0").asText())
+        .isEqualTo("Ran on the image other, not on the pinned image pinned.");
+    assertThat(read().get("command").asText())
+        .endsWith("-Drail=example -Drail.args='-Ppg17 -o' -Dfence.test.image=other");
+  }
+
+  @Test
   void changedSource_hasADifferentIdentity() throws IOException {
     String before = read().at("/source/sha256").asText();
     Files.writeString(root.resolve("target/left-out"), "result");

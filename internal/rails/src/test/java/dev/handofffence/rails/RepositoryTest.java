@@ -4,8 +4,11 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipOutputStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -29,6 +32,8 @@ class RepositoryTest {
       </project>
       """;
 
+  private static final String LICENSE = "The license";
+
   @TempDir private Path folder;
   private Repository repository;
 
@@ -37,40 +42,39 @@ class RepositoryTest {
     repository = new Repository(folder, "1");
     for (String library : Published.LIBRARIES) {
       for (String suffix : new String[] {".jar", "-sources.jar", "-javadoc.jar"}) {
-        write(library, suffix, "");
+        writeJar(library, suffix, "META-INF/LICENSE", LICENSE);
       }
       write(library, ".pom", POM.formatted(""));
       write(library, "-cyclonedx.json", "{}");
     }
+    writeJar("fence-cli", "-all.jar", "META-INF/LICENSE", LICENSE + "Other licenses");
     write(Published.BOM, ".pom", POM.formatted("<version>${project.version}</version>"));
   }
 
   @Test
   void completePublication_isAccepted() {
-    assertThatCode(repository::requirePublishedModules).doesNotThrowAnyException();
+    assertThatCode(this::check).doesNotThrowAnyException();
   }
 
   @Test
   void missingSources_areNamedInTheError() throws IOException {
     Files.delete(file("fence-core", "-sources.jar"));
 
-    assertThatThrownBy(repository::requirePublishedModules)
-        .hasMessageContaining("fence-core-1-sources.jar");
+    assertThatThrownBy(this::check).hasMessageContaining("fence-core-1-sources.jar");
   }
 
   @Test
   void pomWithAParent_failsValidation() throws IOException {
     write("fence-core", ".pom", POM.formatted("<parent></parent>"));
 
-    assertThatThrownBy(repository::requirePublishedModules)
-        .hasMessageContaining("fence-core-1.pom");
+    assertThatThrownBy(this::check).hasMessageContaining("fence-core-1.pom");
   }
 
   @Test
   void pomWithAnInheritedProperty_failsValidation() throws IOException {
     write(Published.BOM, ".pom", POM.formatted("<version>${revision}</version>"));
 
-    assertThatThrownBy(repository::requirePublishedModules).hasMessageContaining("fence-bom-1.pom");
+    assertThatThrownBy(this::check).hasMessageContaining("fence-bom-1.pom");
   }
 
   /** Removes the project URL, the SCM URL or the developer's name from the POM. */
@@ -80,15 +84,39 @@ class RepositoryTest {
     String emptied = fragment.replaceFirst("(>|scm:git:)u", "$1").replaceFirst(">a<", "><");
     write("fence-core", ".pom", POM.formatted("").replace(fragment, emptied));
 
-    assertThatThrownBy(repository::requirePublishedModules)
-        .hasMessageContaining("fence-core-1.pom is missing");
+    assertThatThrownBy(this::check).hasMessageContaining("fence-core-1.pom is missing");
   }
 
   @Test
   void unpublishedModule_isDetected() throws IOException {
     write("test-support", ".pom", "<project/>");
 
-    assertThatThrownBy(repository::requirePublishedModules).hasMessageContaining("test-support");
+    assertThatThrownBy(this::check).hasMessageContaining("test-support");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {".jar", "-sources.jar", "-javadoc.jar", "-all.jar"})
+  void jarWithoutTheLicense_isNamedInTheError(String suffix) throws IOException {
+    String message = "fence-cli-1" + suffix + " lacks the project's license";
+
+    writeJar("fence-cli", suffix, "README", LICENSE);
+    assertThatThrownBy(this::check).hasMessageContaining(message);
+
+    writeJar("fence-cli", suffix, "META-INF/LICENSE", "A dependency's license");
+    assertThatThrownBy(this::check).hasMessageContaining(message);
+  }
+
+  private void check() throws IOException {
+    repository.requirePublishedModules(LICENSE);
+  }
+
+  private void writeJar(String module, String suffix, String entry, String text)
+      throws IOException {
+    Files.createDirectories(folder(module));
+    try (ZipOutputStream jar = new ZipOutputStream(Files.newOutputStream(file(module, suffix)))) {
+      jar.putNextEntry(new ZipEntry(entry));
+      jar.write(text.getBytes(StandardCharsets.UTF_8));
+    }
   }
 
   private void write(String module, String suffix, String text) throws IOException {
