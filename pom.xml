@@ -1026,7 +1026,7 @@
       </build>
     </profile>
 
-    <!-- mvn -T1 -Pgetting-started install: installs the library, then runs the tutorials in an empty directory. -->
+    <!-- mvn -b singlethreaded -Pgetting-started install: installs the library, then runs the tutorials in an empty directory. -->
     <profile>
       <id>getting-started</id>
       <properties>

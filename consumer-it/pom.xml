@@ -142,7 +142,7 @@
       </properties>
     </profile>
 
-    <!-- mvn -T1 -Pgetting-started install: installs the library, then runs the tutorials in an empty directory. -->
+    <!-- mvn -b singlethreaded -Pgetting-started install: installs the library, then runs the tutorials in an empty directory. -->
     <profile>
       <id>getting-started</id>
       <build>

@@ -228,6 +228,8 @@
           <configuration>
             <show>package</show><!-- Maven Central requires Javadoc, and most classes are package-private. -->
             <doclint>all,-missing</doclint>
+            <!-- Uses the class path. On the module path, Spring's mail starter and fence-mail bring the same packages. -->
+            <legacyMode>true</legacyMode>
           </configuration>
         </plugin>
       </plugins>

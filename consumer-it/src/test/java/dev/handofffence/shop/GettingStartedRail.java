@@ -22,8 +22,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Runs docs/getting-started.md and docs/spring.md with real Maven, psql and curl against an empty
- * PostgreSQL server. Only the ports differ from those in the tutorials. Run with {@code mvn -T1
- * -Pgetting-started install}.
+ * PostgreSQL server. Only the ports differ from those in the tutorials. Run with {@code mvn -b
+ * singlethreaded -Pgetting-started install}.
  *
  * <p>The system properties {@code fence.rail.version} and {@code fence.rail.repository} locate the
  * installed library.

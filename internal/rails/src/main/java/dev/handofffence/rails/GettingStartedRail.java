@@ -43,9 +43,6 @@ record GettingStartedRail(Versions versions) implements Rail {
   private static List<String> tutorialArguments(RailRun run, Repository repository) {
     return List.of(
         "install",
-        // Build sequentially. The tutorial tests are in the consumer-it module, and they use
-        // modules that are not its declared dependencies. A parallel build would not await those.
-        "-T1",
         "-Pgetting-started",
         "-Dmaven.install.skip",
         "-Drevision=" + repository.version(),
