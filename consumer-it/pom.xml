@@ -142,7 +142,7 @@
       </properties>
     </profile>
 
-    <!-- mvn -T1 -Pgetting-started install: installs the library, then runs the tutorials in an empty directory. -->
+    <!-- mvn -b singlethreaded -Pgetting-started install: installs the library, then runs the tutorials in an empty directory. -->
     <profile>
       <id>getting-started</id>
       <build>
@@ -173,6 +173,7 @@
         </plugins>
       </build>
       <properties>
+        <maven.test.skip>false</maven.test.skip>
         <fence.rail.version>${project.version}</fence.rail.version>
         <fence.rail.repository>${settings.localRepository}</fence.rail.repository>
       </properties>

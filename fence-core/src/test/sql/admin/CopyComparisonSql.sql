@@ -10,27 +10,46 @@ from unnest(cast(
   :job_changed_at
   as timestamp with time zone[]
 )) with ordinality as job (work_id, changed_at, ordinality)
-where (
+where (((
   (
-    select 1 as one
-    from durable.work_history
-    where (
-      durable.work_history.scope_key = :scope_key
-      and durable.work_history.work_id = job.work_id
-      and ((durable.work_history.recorded_at = job.changed_at) is true)
-    )
-    fetch next 1 rows only
-  ) is null
-  and (
-    select 1 as one
+    select (durable.work.payload is null)
     from durable.work
     where (
       durable.work.scope_key = :scope_key
       and durable.work.work_id = job.work_id
-      and durable.work.payload is null
     )
-  ) is null
-);
+  )
+  or (
+    not (case
+      when job.changed_at is null then ((
+        select 1 as one
+        from durable.dispatch
+        where (
+          durable.dispatch.scope_key = :scope_key
+          and durable.dispatch.work_id = job.work_id
+        )
+      ) is not null)
+      else ((
+        select 1 as one
+        from durable.work_history
+        where (
+          durable.work_history.scope_key = :scope_key
+          and durable.work_history.work_id = job.work_id
+          and ((durable.work_history.recorded_at = job.changed_at) is true)
+        )
+        fetch next 1 rows only
+      ) is null)
+    end)
+    and (
+      select (durable.work.payload is null)
+      from durable.work
+      where (
+        durable.work.scope_key = :scope_key
+        and durable.work.work_id = job.work_id
+      )
+    ) is not null
+  )
+)) is not true);
 
 -- CopyComparisonSql.PAGE
 select
@@ -50,7 +69,6 @@ from durable.work
 where (
   durable.work.scope_key = :scope_key
   and durable.work.work_id > cast(:work_id as uuid)
-  and ((durable.work.payload is not null) is true)
 )
 order by durable.work.work_id
 fetch next :limit rows only;

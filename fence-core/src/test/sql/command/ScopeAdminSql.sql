@@ -10,12 +10,28 @@ select
         durable.dispatch.state = cast('leased' as durable.dispatch_state)
         and (
           durable.dispatch.lease_expires_at > pg_catalog.clock_timestamp()
+          or (((
+            select durable.worker.pooled
+            from durable.worker
+              join durable.live_worker
+                on durable.live_worker.worker_id = durable.worker.worker_id
+            where durable.worker.worker_id = durable.dispatch.lease_owner
+          )) is true)
           or durable.has_session(worker := durable.dispatch.lease_owner)
         )
       )
       or (
         durable.dispatch.awaited_worker is not null
-        and durable.has_session(worker := durable.dispatch.awaited_worker)
+        and (
+          (((
+            select durable.worker.pooled
+            from durable.worker
+              join durable.live_worker
+                on durable.live_worker.worker_id = durable.worker.worker_id
+            where durable.worker.worker_id = durable.dispatch.awaited_worker
+          )) is true)
+          or durable.has_session(worker := durable.dispatch.awaited_worker)
+        )
       )
     ))
     as bigint

@@ -233,7 +233,7 @@ from (
   where (
     durable.dispatch_queue.blocked
     and durable.dispatch_queue.state <> cast('suspended' as durable.dispatch_state)
-    and durable.dispatch_queue.failover_no is not null
+    and durable.dispatch_queue.failover_no <> 2147483647
     and durable.dispatch_queue.epoch_no < (
       select durable.store.epoch_no
       from durable.store

@@ -1603,31 +1603,39 @@ from (
     source.id,
     row_number() over (order by source.id desc) as number
   from (
-    select durable.permit.scope_key, durable.permit.work_id
-    from durable.permit
-    where (
-      durable.permit.reference = :reference
-      and ((durable.permit.scope_key = any (
-        cast(
-          :scope_keys
-          as bigint[]
-        )
-      )) is true)
-      and ((durable.permit.work_id < cast(:before as uuid)) is true)
-    )
+    select referenced.scope_key, referenced.work_id
+    from (
+      select durable.permit.scope_key, durable.permit.work_id
+      from durable.permit
+      where (
+        durable.permit.reference = :reference
+        and ((durable.permit.scope_key = any (
+          cast(
+            :scope_keys
+            as bigint[]
+          )
+        )) is true)
+        and ((durable.permit.work_id < cast(:before as uuid)) is true)
+      )
+      offset 0 rows
+    ) as referenced
     union
-    select durable.outcome.scope_key, durable.outcome.work_id
-    from durable.outcome
-    where (
-      durable.outcome.reference = :reference
-      and ((durable.outcome.scope_key = any (
-        cast(
-          :scope_keys
-          as bigint[]
-        )
-      )) is true)
-      and ((durable.outcome.work_id < cast(:before as uuid)) is true)
-    )
+    select referenced.scope_key, referenced.work_id
+    from (
+      select durable.outcome.scope_key, durable.outcome.work_id
+      from durable.outcome
+      where (
+        durable.outcome.reference = :reference
+        and ((durable.outcome.scope_key = any (
+          cast(
+            :scope_keys
+            as bigint[]
+          )
+        )) is true)
+        and ((durable.outcome.work_id < cast(:before as uuid)) is true)
+      )
+      offset 0 rows
+    ) as referenced
   ) as source (scope_key, id)
   order by source.id desc
   fetch next :page_size rows only
@@ -4885,6 +4893,7 @@ from (
             where (
               durable.dispatch_queue.state = cast('ready' as durable.dispatch_state)
               and not (durable.dispatch_queue.blocked)
+              and durable.dispatch_queue.epoch_no > 0
               and durable.dispatch_queue.epoch_no < (
                 select durable.store.epoch_no
                 from durable.store
@@ -4898,9 +4907,12 @@ from (
             from durable.dispatch_queue
             where (
               durable.dispatch_queue.state = cast('leased' as durable.dispatch_state)
-              and ((durable.dispatch_queue.epoch_no < (
-                select durable.store.epoch_no
-                from durable.store
+              and (((
+                durable.dispatch_queue.epoch_no > 0
+                and durable.dispatch_queue.epoch_no < (
+                  select durable.store.epoch_no
+                  from durable.store
+                )
               )) is true)
             )
           )
@@ -4909,7 +4921,8 @@ from (
             from durable.dispatch_queue
             where (
               durable.dispatch_queue.blocked
-              and durable.dispatch_queue.failover_no is not null
+              and durable.dispatch_queue.failover_no <> 2147483647
+              and durable.dispatch_queue.epoch_no > 0
               and durable.dispatch_queue.epoch_no < (
                 select durable.store.epoch_no
                 from durable.store
