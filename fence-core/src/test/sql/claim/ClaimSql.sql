@@ -215,6 +215,7 @@ select
   leased.attempt,
   leased.contract_key,
   leased.rank,
+  leased.epoch_no,
   leased.leased_at,
   leased.open_safety,
   leased.open_window_start,

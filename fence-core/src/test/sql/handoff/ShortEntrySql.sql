@@ -76,19 +76,7 @@ where (
     durable.dispatch.state = cast('leased' as durable.dispatch_state)
     and durable.dispatch.lease_generation = :lease_generation
     and durable.dispatch.lease_owner is not distinct from cast(:lease_owner as uuid)
-    and durable.dispatch.epoch_no = (
-      select durable.store.epoch_no
-      from durable.store
-      where (
-        durable.store.singleton
-        and durable.store.store_id = cast(:store_id as uuid)
-        and durable.store.active_epoch = cast(:epoch as uuid)
-        and durable.store.schema_version >= 1
-        and durable.store.min_writer_version <= 1
-        and durable.store.min_reader_version <= durable.store.min_writer_version
-        and durable.store.min_writer_version <= durable.store.schema_version
-      )
-    )
+    and durable.dispatch.epoch_no = :epoch_no
     and durable.dispatch.cancel_requested_at is null
     and not (durable.dispatch.has_outcome)
     and durable.dispatch.may_send

@@ -78,6 +78,7 @@ public final class Internals {
         work,
         Integer.parseInt(store.dispatch(work, "lease_generation")),
         Integer.parseInt(store.dispatch(work, "attempt")),
-        owner);
+        owner,
+        1);
   }
 }

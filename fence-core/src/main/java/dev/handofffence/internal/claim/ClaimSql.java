@@ -218,6 +218,7 @@ final class ClaimSql {
                 leased(DISPATCH.ATTEMPT),
                 leased(DISPATCH.CONTRACT_KEY),
                 leased(DISPATCH.RANK),
+                leased(DISPATCH.EPOCH_NO),
                 leased(DISPATCH.LEASED_AT),
                 leased(DISPATCH.OPEN_SAFETY),
                 leased(DISPATCH.OPEN_WINDOW_START),

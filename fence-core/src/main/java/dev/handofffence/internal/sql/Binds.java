@@ -31,7 +31,7 @@ public final class Binds {
           Instant.class, "timestamptz",
           Boolean.class, "bool");
 
-  private final Map<String, Object> valuesByName = new HashMap<>();
+  private final Map<String, Object> valuesByName = new HashMap<>(32);
 
   private record TypedNull(Class<?> type) {}
 

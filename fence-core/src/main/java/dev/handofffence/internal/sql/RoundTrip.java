@@ -107,7 +107,10 @@ public final class RoundTrip {
 
   private Results send(SqlSession session, @Nullable StatementGuard guard, int threshold)
       throws SQLException {
-    int statements = parts.stream().mapToInt(part -> part.script.statements().size()).sum();
+    int statements = 0;
+    for (Part part : parts) {
+      statements += part.script.statements().size();
+    }
     if (statements > MAX_STATEMENTS) {
       throw new IllegalStateException(
           statements + " statements exceed the maximum of " + MAX_STATEMENTS + " per round trip");
