@@ -79,6 +79,6 @@ public final class Internals {
         Integer.parseInt(store.dispatch(work, "lease_generation")),
         Integer.parseInt(store.dispatch(work, "attempt")),
         owner,
-        1);
+        Integer.parseInt(store.dispatch(work, "epoch_no")));
   }
 }

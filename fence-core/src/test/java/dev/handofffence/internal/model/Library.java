@@ -277,7 +277,7 @@ final class Library implements AutoCloseable {
             store.database.queryValue(
                 "SELECT lease_generation FROM durable.permit WHERE scope_key = %d ORDER BY 1 OFFSET %d LIMIT 1"
                     .formatted(job.scopeKey(), number - 1)));
-    return new Claim(job.scope, job.scopeKey(), job.id, generation, 1, owner, 1);
+    return new Claim(job.scope, job.scopeKey(), job.id, generation, 1, owner, 2);
   }
 
   /** Calls the fence and commits. */
