@@ -69,7 +69,7 @@ class ValueEqualityTest {
         Preview.of(List.of(), Map.of(), Map.of()),
         Preview.of(List.of(WorkRevision.of("a", ID, 1)), Map.of(), Map.of()),
         Preview.of(List.of(), Map.of("a", 1L), Map.of()),
-        Preview.of(List.of(), Map.of(), Map.of(Consequence.values()[0], 1L)),
+        Preview.of(List.of(), Map.of(), Map.of(Consequence.RESENT_SAFELY, 1L)),
         Explanation.of(new Wait(FlowWait.Reason.THROTTLED, Optional.of(FIRST))),
         Explanation.of(new Wait(FlowWait.Reason.RATE_LIMIT, Optional.of(FIRST))),
         Explanation.of(new Wait(FlowWait.Reason.THROTTLED, Optional.of(SECOND))),
