@@ -110,7 +110,7 @@ FROM durable.dispatch d,
                          WHEN d.reason = 'awaiting_outcome' AND d.due_at > pg_catalog.statement_timestamp() THEN 'pending'
                          ELSE d.state::text END AS state) s,
      LATERAL (SELECT (d.epoch_no <> t.epoch_no OR d.failover_no < t.lossy_failover_no) IS TRUE AS may_have_loss) l
-WHERE (d.epoch_no > 0) IS TRUE;
+WHERE (d.epoch_no >= 0) IS TRUE;
 
 COMMENT ON VIEW durable.unfinished_work IS 'The current state of each unfinished job, except in moved scopes.';
 
@@ -226,7 +226,7 @@ FROM (SELECT e.scope_key, e.work_id, e.contract_key, 'callback' AS source, e.att
       UNION ALL
       SELECT d.scope_key, d.work_id, d.contract_key, 'reconciler', d.reconcile_count::integer, d.reconcile_at
       FROM durable.dispatch d
-      WHERE d.state = 'suspended' AND d.reconcile_at IS NOT NULL AND (d.epoch_no > 0) IS TRUE) c
+      WHERE d.state = 'suspended' AND d.reconcile_at IS NOT NULL AND (d.epoch_no >= 0) IS TRUE) c
          LEFT JOIN LATERAL (SELECT a.exception_class
                             FROM durable.attempt_error a
                             WHERE a.scope_key = c.scope_key AND a.work_id = c.work_id AND a.source = c.source
