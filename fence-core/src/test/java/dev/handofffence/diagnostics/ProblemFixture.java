@@ -117,7 +117,7 @@ final class ProblemFixture implements AutoCloseable {
     enqueue();
     database.execute(
         "UPDATE durable.dispatch SET state = 'leased', lease_expires_at = now() + interval '1 day'");
-    return thrownBy(() -> operator().disableScope(SCOPE, TICKET));
+    return thrownBy(() -> operator().markScopeMoved(SCOPE, TICKET));
   }
 
   Problem enqueueAfterARotation() {

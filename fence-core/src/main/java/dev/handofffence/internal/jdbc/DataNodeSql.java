@@ -4,12 +4,13 @@ import static org.jooq.impl.DSL.resultQuery;
 
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
+import dev.handofffence.internal.sql.Columns;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Statement;
 import java.sql.Connection;
 import java.sql.SQLException;
 import org.jooq.Field;
-import org.jooq.impl.DSL;
+import org.jooq.impl.SQLDataType;
 
 /**
  * Detects a connection to a Citus data node. The store exists only on the coordinator, so on a data
@@ -17,7 +18,7 @@ import org.jooq.impl.DSL;
  */
 public final class DataNodeSql {
 
-  private static final Field<Boolean> FOUND = DSL.field(DSL.name("found"), Boolean.class);
+  private static final Field<Boolean> FOUND = Columns.named("found", SQLDataType.BOOLEAN);
 
   private static final Statement HAS_CITUS =
       Statement.ofRows(

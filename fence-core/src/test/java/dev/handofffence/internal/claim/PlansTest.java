@@ -95,6 +95,9 @@ class PlansTest {
   void everyOperation_findsLeaseByKey() throws SQLException {
     try (Store store = Store.unpooled();
         SteppedWorker worker = new SteppedWorker(store)) {
+      // The fixture has changed the epoch, which looks for leased jobs.
+      store.database.flushStatistics(worker.connection);
+      store.database.execute("SELECT pg_stat_reset()");
       WorkRows.of(store.database, supportedContract).in(Store.SCOPE).write(2 * BATCH);
       List<Claim> claims =
           worker.claim(Partitions.of(store.database), 2 * BATCH, 2 * BATCH).stream()

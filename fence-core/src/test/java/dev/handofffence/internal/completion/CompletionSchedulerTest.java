@@ -69,21 +69,26 @@ class CompletionSchedulerTest {
       scheduler.add(List.of(event(BACKLOG, UUID.randomUUID(), FAR_FUTURE)));
     }
 
-    assertThat(scheduler.start()).hasSize(1);
-    scheduler.finished(BACKLOG, Duration.ofMillis(1).toNanos());
-    assertThat(scheduler.start()).hasSize(64);
-    scheduler.finished(BACKLOG, Duration.ofSeconds(1).toNanos());
+    List<CompletionEvent> first = scheduler.start();
+    assertThat(first).hasSize(1);
+    scheduler.finished(first, Duration.ofMillis(1).toNanos());
+    List<CompletionEvent> second = scheduler.start();
+    assertThat(second).hasSize(64);
+    scheduler.finished(second, Duration.ofSeconds(1).toNanos());
     assertThat(scheduler.start()).hasSize(1);
   }
 
   @Test
-  void twoEventsOfOneJob_doNotShare() {
-    UUID job = UUID.randomUUID();
-    scheduler.finished(BACKLOG, 1);
-    scheduler.add(List.of(event(BACKLOG, job, FAR_FUTURE), event(BACKLOG, job, FAR_FUTURE)));
+  void twoEventsOfOneJob_neitherShareNorOverlap() {
+    CompletionScheduler scheduler = new CompletionScheduler(8, false, contract -> true);
+    CompletionEvent event = event(BACKLOG, UUID.randomUUID(), FAR_FUTURE);
+    scheduler.finished(List.of(event), 1);
+    scheduler.add(List.of(event, event));
 
-    assertThat(scheduler.start()).hasSize(1);
-    scheduler.finished(BACKLOG, 1);
+    List<CompletionEvent> first = scheduler.start();
+    assertThat(first).hasSize(1);
+    assertThat(scheduler.start()).isEmpty();
+    scheduler.finished(first, 1);
     assertThat(scheduler.start()).hasSize(1);
   }
 

@@ -252,10 +252,12 @@ final class Library implements AutoCloseable {
    * time twelve hours away.
    */
   private String claim(Job job) throws SQLException {
+    // Also promotes the job, as a poll would if more than ten seconds have passed since it was
+    // written.
     store.change(
         "dispatch",
         job.id,
-        "due_at = CASE WHEN due_at < now() + interval '6 hours' THEN now() ELSE due_at END");
+        "horizon = now(), due_at = CASE WHEN due_at < now() + interval '6 hours' THEN now() ELSE due_at END");
     long contract =
         Long.parseLong(store.database.queryValue("SELECT contract_key FROM durable.contract"));
     Partition partition = new Partition(contract, job.scopeKey(), DEFAULT_RANK);
