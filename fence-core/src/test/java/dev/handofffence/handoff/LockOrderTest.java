@@ -75,11 +75,11 @@ class LockOrderTest extends HandoffFixture {
   @EnumSource
   void refusal_neitherWaitsForNorLocksLaterRows(RefusalCause cause) throws Exception {
     try (CompetingTransaction competitor = CompetingTransaction.open(database)) {
+      cause.apply(database, work);
       if (cause.stage() == RefusalCause.Stage.STORE) {
         competitor.holdScope(work);
       }
       competitor.hold(work, rowsAfter(cause.stage()));
-      cause.apply(database, work);
 
       // If the fence requested one of the competitor's locks, this call would time out.
       assertThat(callFenceExpectingNoCallback())
