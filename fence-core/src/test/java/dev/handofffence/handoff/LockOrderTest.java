@@ -26,6 +26,9 @@ class LockOrderTest extends HandoffFixture {
   @BeforeAll
   void dropTheConstraint() {
     database.execute("ALTER TABLE durable.store DROP CONSTRAINT store_versions_check");
+    // The trigger would wait for the competitor, which locks rows without the epoch lock. Only the
+    // short entry depends on it.
+    database.execute("ALTER TABLE durable.store DISABLE TRIGGER store_mark_leased_trg");
   }
 
   @AfterAll
@@ -75,11 +78,11 @@ class LockOrderTest extends HandoffFixture {
   @EnumSource
   void refusal_neitherWaitsForNorLocksLaterRows(RefusalCause cause) throws Exception {
     try (CompetingTransaction competitor = CompetingTransaction.open(database)) {
-      cause.apply(database, work);
       if (cause.stage() == RefusalCause.Stage.STORE) {
         competitor.holdScope(work);
       }
       competitor.hold(work, rowsAfter(cause.stage()));
+      cause.apply(database, work);
 
       // If the fence requested one of the competitor's locks, this call would time out.
       assertThat(callFenceExpectingNoCallback())
