@@ -56,7 +56,8 @@ final class OperatorSteps extends Steps {
         "cancels the job",
         (setup.has(Feature.COMMANDS) || current.tables.scopeDisabled)
             && transitions.mayCancel(current.tables)
-            && !current.tables.cancelRequested
+            // Canceling again changes nothing, except that it moves the job to the active epoch.
+            && (!current.tables.cancelRequested || current.tables.isOfOlderEpoch())
             && !current.tables.hasSucceeded()
             && (lockRule || current.tables.dispatch == Dispatch.READY),
         (next, self) -> {

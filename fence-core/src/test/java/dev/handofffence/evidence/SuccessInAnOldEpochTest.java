@@ -1,0 +1,49 @@
+package dev.handofffence.evidence;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkDefinition;
+import dev.handofffence.WorkState;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.WorkFilter;
+import java.time.Duration;
+import java.util.UUID;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
+/**
+ * The job of an earlier epoch cannot be released in a disabled scope, but must still be able to
+ * finish.
+ */
+class SuccessInAnOldEpochTest {
+
+  private static final AuditInfo AUDIT = AuditInfo.reason("test");
+
+  @AutoClose private final Store store = new Store();
+
+  @Test
+  void canceledJobWithALateSuccess_finishesInADisabledScope() {
+    var contract = Store.testContract(ProviderSafety.MANUAL_RESOLUTION);
+    UUID id = store.enqueue(contract);
+    store
+        .builder()
+        .register(
+            WorkDefinition.of(contract)
+                .alwaysAuthorized()
+                .send(
+                    job -> {
+                      store.operator().cancel(WorkFilter.byId(id), AUDIT);
+                      store.rotateEpoch();
+                      return "sent";
+                    }))
+        .runOnce(1, Duration.ofMinutes(5));
+    store.operator().disableScope(Store.SCOPE, AUDIT);
+
+    store.operator().cancel(WorkFilter.byId(id), AUDIT);
+
+    assertThat(store.operator().list(WorkFilter.byId(id), 1).get(0).state())
+        .isEqualTo(WorkState.SUCCEEDED);
+  }
+}
