@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkDefinition;
+import dev.handofffence.WorkExit;
 import dev.handofffence.WorkState;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.operator.AuditInfo;
@@ -42,6 +43,10 @@ class SuccessInAnOldEpochTest {
     store.operator().disableScope(Store.SCOPE, AUDIT);
 
     store.operator().cancel(WorkFilter.byId(id), AUDIT);
+    store.expireLease(id);
+    store
+        .worker(contract, work -> WorkExit.succeeded("sent again"))
+        .runOnce(1, Duration.ofMinutes(5));
 
     assertThat(store.operator().list(WorkFilter.byId(id), 1).get(0).state())
         .isEqualTo(WorkState.SUCCEEDED);

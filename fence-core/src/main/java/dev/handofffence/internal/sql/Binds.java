@@ -10,6 +10,7 @@ import java.util.Objects;
 import java.util.StringJoiner;
 import java.util.UUID;
 import org.jooq.Param;
+import org.jooq.impl.DSL;
 import org.jspecify.annotations.Nullable;
 import org.postgresql.util.PGobject;
 
@@ -53,7 +54,15 @@ public final class Binds {
     return this;
   }
 
-  Object get(String name) {
+  /** Returns a value as jOOQ's execute listeners see it. */
+  Param<?> toParam(String name) {
+    Object value = get(name);
+    return value instanceof TypedNull typedNull
+        ? DSL.val((Object) null, typedNull.type)
+        : DSL.val(value);
+  }
+
+  private Object get(String name) {
     Object value = valuesByName.get(name);
     if (value == null) {
       throw new IllegalStateException("No value for parameter " + name);

@@ -11,7 +11,6 @@ import org.jooq.ExecuteListenerProvider;
 import org.jooq.Param;
 import org.jooq.QueryPart;
 import org.jooq.impl.CustomField;
-import org.jooq.impl.DSL;
 import org.jooq.impl.SQLDataType;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -82,7 +81,7 @@ final class JooqExecution implements ExecuteListener {
    * @return false when a listener threw before anything was sent
    * @throws SQLException the driver's exception, even if a listener translated it
    */
-  boolean execute(Configuration jooq, String template, List<Object> values) throws SQLException {
+  boolean execute(Configuration jooq, String template, List<Param<?>> values) throws SQLException {
     try {
       jooq.derive(surround(jooq.executeListenerProviders()))
           .dsl()
@@ -106,9 +105,8 @@ final class JooqExecution implements ExecuteListener {
    * query that listeners see. If the text were passed as plain SQL, jOOQ would parse it, which
    * takes longer than the round trip itself.
    */
-  private static QueryPart prerendered(String template, List<Object> values) {
+  private static QueryPart prerendered(String template, List<Param<?>> parameters) {
     String[] fragments = template.split(Statement.PARAMETER_MARKER, -1);
-    List<Param<Object>> parameters = values.stream().map(DSL::val).toList();
     return CustomField.of(
         "script",
         SQLDataType.OTHER,

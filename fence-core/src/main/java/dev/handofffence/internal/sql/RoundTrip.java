@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CancellationException;
 import org.jooq.Configuration;
+import org.jooq.Param;
 import org.jspecify.annotations.Nullable;
 import org.postgresql.PGConnection;
 import org.postgresql.PGStatement;
@@ -160,9 +161,9 @@ public final class RoundTrip {
         .collect(joining(";\n"));
   }
 
-  private List<Object> values() {
+  private List<Param<?>> values() {
     return parts.stream()
-        .flatMap(part -> part.script.parameters().stream().map(part.binds::get))
+        .<Param<?>>flatMap(part -> part.script.parameters().stream().map(part.binds::toParam))
         .toList();
   }
 

@@ -334,10 +334,7 @@ class FenceTest {
     SHELL.fence("scopes unmark-moved east --reason undo --yes".split(" "));
     assertThat(SHELL.fence("work show order-31".split(" ")).out()).contains("east");
     SHELL.fence((mark + " --yes").split(" "));
-    String sameDatabase =
-        PostgresServer.shared()
-            .superuserUrl()
-            .replaceFirst("/postgres\\?", "/" + SHELL.database + "?");
+    String sameDatabase = PostgresServer.shared().jdbcUrl(SHELL.database);
     assertThat(SHELL.fence("doctor", "--copy", sameDatabase).err())
         .contains("must be another database");
   }
