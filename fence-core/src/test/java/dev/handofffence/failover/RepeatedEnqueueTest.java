@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.handofffence.Effect;
+import dev.handofffence.Evidence;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.DatabaseClock;
@@ -211,6 +212,26 @@ class RepeatedEnqueueTest {
     merchant.run();
 
     assertThat(keyedJob("new").state()).isEqualTo(SUCCEEDED);
+  }
+
+  /** The provider has forgotten the key, so the lost request has an operation of its own. */
+  @Test
+  void declineOfARequestLostWithAnOldBackup_doesNotDisputeTheRepeat() {
+    sendHeartbeat();
+    chargeAndLose(Duration.ofDays(3));
+    merchant.run();
+    enqueueKeyed("declined", Duration.ZERO);
+    merchant.run();
+    assertThat(keyedJob("declined").state()).isEqualTo(SUCCEEDED);
+
+    merchant.queue.complete(
+        Merchant.contract(PROVIDER_KEYED),
+        keyedJob("declined").providerKey(),
+        "lost-operation",
+        Evidence.rejected("declined"));
+
+    assertThat(operator.conflicts()).isEmpty();
+    assertThat(keyedJob("declined").effect()).isEqualTo(Effect.YES);
   }
 
   @ParameterizedTest

@@ -44,8 +44,8 @@ public record Fact(
     /** A failover or restore may have lost attempts. */
     LOST,
     /**
-     * Like {@link #LOST}, for a new {@code MANUAL_RESOLUTION} job that may repeat a lost job. Such
-     * a job may send, because every new job would otherwise need an operator.
+     * Like {@link #LOST}, for a new job that may repeat a lost one without the protection of a live
+     * key. Such a job may send, because every new job would otherwise need an operator.
      */
     REPLAYED,
     /**

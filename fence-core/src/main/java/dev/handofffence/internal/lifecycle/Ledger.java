@@ -604,10 +604,15 @@ final class Ledger {
                 .anyMatch(success -> standingOfNamed(success) == Standing.CONFIRMED);
     long rejected =
         countOperations(rejections().filter(fact -> fact.reference() != null && !isLinked(fact)));
-    // A request that was answered under the same key has no operation of its own.
+    // A request that was answered under the same key has no operation of its own, unless that key
+    // was only assumed to be live.
     List<Fact> origins =
         possibleOrigins(unnamed).stream()
-            .filter(request -> isAnswered(request) || answerWithSameKey(request).isEmpty())
+            .filter(
+                request ->
+                    isAnswered(request)
+                        || request.is(REPLAYED)
+                        || answerWithSameKey(request).isEmpty())
             .toList();
     if (hasLiveOperation
         || isSending()

@@ -140,15 +140,17 @@ final class Losses {
     Duration window = declared.window();
     if (declared.allowsRepeats() && earliestSend.isAfter(failover.detectedAt())) {
       return; // a lost job with this delay cannot have run
-    } else if (window != null && !job.context.hasReconciler()) {
+    }
+    boolean mayBeUnsafe = declared.safety() == ProviderSafety.MANUAL_RESOLUTION;
+    if (window != null && !job.context.hasReconciler()) {
       // Keep half of the window. After an old backup is restored, every new job would otherwise
       // need an operator.
-      earliestSend =
-          latest(earliestSend, row.dueAt.minus(window.minus(job.policy().timeout()).dividedBy(2)));
+      Instant assumed = row.dueAt.minus(window.minus(job.policy().timeout()).dividedBy(2));
+      mayBeUnsafe = assumed.isAfter(earliestSend);
+      earliestSend = latest(earliestSend, assumed);
     }
-    boolean isManual = declared.safety() == ProviderSafety.MANUAL_RESOLUTION;
     add(
-        isManual ? Fact.Kind.REPLAYED : Fact.Kind.LOST,
+        mayBeUnsafe ? Fact.Kind.REPLAYED : Fact.Kind.LOST,
         declared.startingAt(earliestSend),
         failover.id(),
         failover.detectedAt());

@@ -58,10 +58,6 @@ final class RailRun {
     return folder.resolve(name);
   }
 
-  Path root() {
-    return root;
-  }
-
   /** Copies the source tree into the working directory and returns the copy's path. */
   Path copySource(String name) throws IOException {
     Path copy = path(name);
