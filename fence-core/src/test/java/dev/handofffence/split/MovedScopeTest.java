@@ -96,7 +96,7 @@ class MovedScopeTest {
             () -> operator.details(job),
             () -> operator.content(job),
             () -> operator.errors(job),
-            () -> operator.descriptions(List.of(job)),
+            () -> operator.dryRun().retry(exactly, SPLIT),
             () -> operator.failingCalls(JOBS, 10),
             () -> operator.retryCalls(JOBS, SPLIT),
             () -> operator.retry(JOBS, SPLIT),

@@ -39,7 +39,6 @@ import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.store.Identifiers;
 import dev.handofffence.internal.store.LookupSql;
-import dev.handofffence.internal.store.ScopeKey;
 import dev.handofffence.internal.store.StoreCipher;
 import dev.handofffence.internal.validation.Arguments;
 import dev.handofffence.operator.AuditEntry;
@@ -176,7 +175,6 @@ public final class StoreOperator implements WorkOperator {
 
   @Override
   public Map<UUID, String> descriptions(List<WorkView> jobs) {
-    context.requireNotMoved(jobs.stream().map(job -> ScopeKey.of(job.scope())).distinct().toList());
     return DescriptionSql.descriptions(context, jobs);
   }
 

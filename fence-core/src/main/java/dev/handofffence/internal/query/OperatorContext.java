@@ -25,7 +25,6 @@ import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.ScopeState;
 import dev.handofffence.operator.ScopeView;
 import dev.handofffence.operator.WorkFilter;
-import dev.handofffence.operator.WorkRevision;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -102,20 +101,16 @@ public record OperatorContext(
    * Returns the keys of the filter's scope or jobs, or of {@link #ownScopes} if the filter has
    * neither.
    *
-   * @throws FenceException DUR428 if the filter names a scope that has moved
+   * @throws FenceException DUR428 if the filter's scope has moved
    */
   List<Long> scopeKeys(WorkFilter filter) {
-    if (filter.jobs().isEmpty() && filter.scope().isEmpty()) {
-      return ownScopes().stream().map(ScopeKey::of).toList();
+    if (filter.jobs().isPresent()) { // the command itself refuses a moved scope
+      return filter.jobs().get().stream().map(job -> ScopeKey.of(job.scope())).distinct().toList();
     }
-    Stream<String> named =
-        filter
-            .jobs()
-            .map(jobs -> jobs.stream().map(WorkRevision::scope))
-            .orElseGet(filter.scope()::stream);
-    List<Long> keys = named.map(ScopeKey::of).distinct().toList();
-    requireNotMoved(keys);
-    return keys;
+    filter.scope().ifPresent(this::requireNotMoved);
+    return filter.scope().map(List::of).orElseGet(this::ownScopes).stream()
+        .map(ScopeKey::of)
+        .toList();
   }
 
   /** Removes the keys of moved scopes. */
@@ -130,12 +125,7 @@ public record OperatorContext(
 
   /** Throws DUR428 if the scope has moved. */
   public void requireNotMoved(String scope) {
-    requireNotMoved(List.of(ScopeKey.of(scope)));
-  }
-
-  /** Throws DUR428 if one of the scopes has moved. */
-  public void requireNotMoved(List<Long> scopeKeys) {
-    if (withoutMoved(scopeKeys).size() < scopeKeys.size()) {
+    if (withoutMoved(List.of(ScopeKey.of(scope))).isEmpty()) {
       throw new FenceException(Problem.SCOPE_MOVED);
     }
   }
