@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * failovers that the job has not been reviewed for. Until then, its row is as the failover left it.
  */
 final class Losses {
-  private static final Duration MEXPECTS_REVIEWS = Duration.ofHours(1);
+  private static final Duration MIN_REPLAY_PERIOD = Duration.ofHours(1);
   private static final Duration MAX_KEYED_REPLAY_PERIOD = Duration.ofHours(12);
 
   private final Job job;
@@ -157,7 +157,7 @@ final class Losses {
   }
 
   private Instant endOfReplayPeriod(Failover failover) {
-    Instant minimum = failover.detectedAt().plus(MEXPECTS_REVIEWS);
+    Instant minimum = failover.detectedAt().plus(MIN_REPLAY_PERIOD);
     Instant maximum = minimum;
     if (declared.safety() == ProviderSafety.RECONCILE_BEFORE_RETRY) {
       maximum = Instant.MAX;

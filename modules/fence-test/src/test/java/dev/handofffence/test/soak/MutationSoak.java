@@ -27,8 +27,8 @@ class MutationSoak {
   private static final long SEED = Long.getLong("soak.seed", 2);
 
   /**
-   * Many rounds never reach the cases that {@code NO_REPLAY_PERIOD} and {@code NO_LOSS_INTERVAL}
-   * break, and a seed does not fix the interleaving of threads.
+   * Many rounds never reach the case that {@code NO_LOSS_INTERVAL} breaks, and a seed does not fix
+   * the interleaving of threads.
    */
   private static final int MAX_ROUNDS = 5;
 
