@@ -65,7 +65,9 @@ record Failovers(Shop shop) {
     new Oracle(shop).check();
     failOver("lossless", Duration.ZERO);
     shop.runWorker();
+    shop.hasUnacknowledgedFailover = true;
     traffic.run();
+    shop.hasUnacknowledgedFailover = false;
     shop.log("the operator confirms that no data was lost");
     shop.operator.failovers().confirmNoDataLoss(latestFailover().id(), Operator.AUDIT);
   }

@@ -127,7 +127,8 @@ record Oracle(Shop shop) {
             || order.handoffs > 0
             || order.paidElsewhere
             || order.survivedFailover
-            || order.enqueuedInReplayPeriod,
+            || order.enqueuedInReplayPeriod
+            || order.awaitsReview,
         order,
         "ambiguous although nothing was handed off");
   }

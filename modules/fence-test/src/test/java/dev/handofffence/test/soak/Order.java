@@ -128,6 +128,11 @@ final class Order {
   boolean survivedFailover;
   boolean enqueuedInReplayPeriod;
 
+  /**
+   * Whether the job was enqueued during an unacknowledged failover, and no worker has run since.
+   */
+  boolean awaitsReview;
+
   // What the oracle has seen
   boolean wasFinished;
   boolean finishedBeforeCallbackWasAdded;

@@ -60,7 +60,10 @@ final class Shop {
   /** Whether a failover will lose what is committed now. */
   volatile boolean isReplicationStopped;
 
+  /** The latest end of the replay period of contracts other than RECONCILE_BEFORE_RETRY. */
   Duration replayPeriodEnd = Duration.ZERO;
+
+  boolean hasUnacknowledgedFailover;
 
   /** Event counts by name, which are summed over all rounds for the final report. */
   private final Map<String, Long> totals;
@@ -184,6 +187,7 @@ final class Shop {
             problem -> {
               throw new IllegalStateException("The worker stopped: " + problem);
             });
+    orders.forEach(order -> order.awaitsReview = false);
   }
 
   void advanceTime(Duration time) {
@@ -210,7 +214,11 @@ final class Shop {
     Order order =
         new Order(
             "charge-" + ordersById.size(), key, deployment, now.plus(delay), random.nextLong());
-    order.enqueuedInReplayPeriod = now.compareTo(replayPeriodEnd) < 0;
+    order.awaitsReview = hasUnacknowledgedFailover;
+    order.enqueuedInReplayPeriod =
+        now.compareTo(replayPeriodEnd) < 0
+            || (hasUnacknowledgedFailover
+                && deployment.terms.safety() == ProviderSafety.RECONCILE_BEFORE_RETRY);
     ordersById.put(order.id, order);
     orders.add(order);
     enqueue(order);
