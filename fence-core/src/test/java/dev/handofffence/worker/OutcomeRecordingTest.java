@@ -13,6 +13,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
@@ -133,23 +134,70 @@ class OutcomeRecordingTest {
   }
 
   /**
-   * Uses 210 jobs, so that recording their outcomes takes more than one batch. A batch holds at
-   * most 200 outcomes.
+   * Uses 510 jobs, so that recording their outcomes takes more than one batch. A batch holds at
+   * most 500 outcomes.
    */
   @Test
   void unwrittenOutcomes_surviveAnOutage() throws Exception {
     var contract = Store.testContract(ProviderSafety.IDEMPOTENT);
     Worker.Builder builder =
-        store.builder().concurrency(210).register(Body.executor(contract, finishingTogether(210)));
-    IntStream.range(0, 210).forEach(n -> store.enqueue(contract));
+        store.builder().concurrency(510).register(Body.executor(contract, finishingTogether(510)));
+    IntStream.range(0, 510).forEach(n -> store.enqueue(contract));
     failOutcomeWrites("true", ADMIN_SHUTDOWN);
 
     CompletableFuture<RunResult> run =
-        Background.supply(() -> builder.runOnce(210, Duration.ofMinutes(5)));
+        Background.supply(() -> builder.runOnce(510, Duration.ofMinutes(5)));
     Awaitility.await().atMost(Duration.ofMinutes(5)).until(() -> failedWriteCount() >= 2);
 
     allowOutcomeWrites();
-    assertThat(run.get().succeeded()).isEqualTo(210);
+    assertThat(run.get().succeeded()).isEqualTo(510);
+  }
+
+  /** Slow writes build up a backlog, which the worker writes on two connections. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void backlogOfOutcomes_isRecordedWithoutRepeatingAJob(boolean someWritesFail) {
+    var contract = Store.testContract(ProviderSafety.IDEMPOTENT);
+    int jobs = 4_000;
+    for (int enqueued = 0; enqueued < jobs; enqueued += 1_000) {
+      store
+          .queue()
+          .enqueueAllAndCommit(
+              IntStream.range(0, 1_000).mapToObj(n -> Store.request(contract)).toList());
+    }
+    store.database.execute(
+        """
+        CREATE SEQUENCE public.write;
+        CREATE FUNCTION public.delay() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER AS $$
+        BEGIN
+          PERFORM pg_sleep(0.3);
+          IF nextval('public.write') %% 2 = 0 AND %s THEN
+            RAISE EXCEPTION 'refused' USING ERRCODE = '%s';
+          END IF;
+          RETURN NULL;
+        END $$;
+        CREATE TRIGGER delay AFTER UPDATE OF settled_at ON durable.permit
+          FOR EACH STATEMENT EXECUTE FUNCTION public.delay();
+        """
+            .formatted(someWritesFail, ADMIN_SHUTDOWN));
+    AtomicInteger calls = new AtomicInteger();
+    Body<String, String> body =
+        work -> {
+          calls.incrementAndGet();
+          return WorkExit.succeeded("sent");
+        };
+
+    try (Worker worker = store.worker(contract, body).concurrency(32).start()) {
+      WorkerFixture.until(() -> calls.get() >= jobs && worker.health().running() == 0);
+      WorkerFixture.until(
+          () -> store.database.queryValue("SELECT count(*) FROM durable.dispatch").equals("0"));
+    }
+
+    assertThat(calls).hasValue(jobs);
+    assertThat(
+            store.database.queryValue(
+                "SELECT count(*) FROM durable.permit WHERE state = 'applied'"))
+        .isEqualTo(String.valueOf(jobs));
   }
 
   private static Body<String, String> finishingTogether(int jobs) {

@@ -121,7 +121,18 @@ public final class StoreConnection implements AutoCloseable {
    */
   public <T> Optional<T> ifAvailable(Duration timeout, SqlFunction<T> statements)
       throws SQLException {
-    if (!isOpen() || !Threads.tryLock(lock, timeout)) {
+    return ifFree(timeout, timeout, statements);
+  }
+
+  /** Like {@link #ifAvailable}, but the statements have the default network timeout. */
+  public <T> Optional<T> ifFreeWithin(Duration wait, SqlFunction<T> statements)
+      throws SQLException {
+    return ifFree(wait, NETWORK_TIMEOUT, statements);
+  }
+
+  private <T> Optional<T> ifFree(Duration wait, Duration timeout, SqlFunction<T> statements)
+      throws SQLException {
+    if (!isOpen() || !Threads.tryLock(lock, wait)) {
       return Optional.empty();
     }
     try {

@@ -18,6 +18,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class Connections {
 
+  private static final Duration BORROWED_WAIT = Duration.ofMillis(50);
+
   private final DataSource runtime;
   private final StoreConnection main;
   private final StoreConnection heartbeat;
@@ -71,6 +73,11 @@ final class Connections {
   /** Returns the connection for the claim thread's next poll. */
   StoreConnection forPolls() {
     return dispatcher == null ? forClaims() : dispatcher;
+  }
+
+  /** Runs statements on the borrowed connection, unless there is none or it stays busy. */
+  <T> Optional<T> ifBorrowed(SqlFunction<T> statements) throws SQLException {
+    return borrowed.ifFreeWithin(BORROWED_WAIT, statements);
   }
 
   void setUnderLoad(boolean value) {
