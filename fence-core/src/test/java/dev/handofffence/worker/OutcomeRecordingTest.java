@@ -171,7 +171,7 @@ class OutcomeRecordingTest {
         CREATE FUNCTION public.delay() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER AS $$
         BEGIN
           PERFORM pg_sleep(0.3);
-          IF nextval('public.write') %% 2 = 0 AND %s THEN
+          IF nextval('public.write') IN (3, 4, 6) AND %s THEN
             RAISE EXCEPTION 'refused' USING ERRCODE = '%s';
           END IF;
           RETURN NULL;
