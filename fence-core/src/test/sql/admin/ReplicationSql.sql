@@ -6,7 +6,7 @@ select
   (case
     when pg_catalog.current_setting('synchronous_commit') in (
       'on', 'remote_apply'
-    ) then pg_catalog.current_setting('synchronous_commit')
+    ) then ''
     else pg_catalog.set_config('synchronous_commit', 'on', true)
   end || pg_catalog.set_config('client_min_messages', 'warning', true)),
   pg_catalog.pg_advisory_xact_lock_shared(7521414230330205697),

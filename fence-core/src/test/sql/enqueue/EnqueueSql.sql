@@ -233,7 +233,7 @@ select
   (case
     when pg_catalog.current_setting('synchronous_commit') in (
       'on', 'remote_apply'
-    ) then pg_catalog.current_setting('synchronous_commit')
+    ) then ''
     else pg_catalog.set_config('synchronous_commit', 'on', true)
   end || pg_catalog.set_config('client_min_messages', 'warning', true)),
   pg_catalog.set_config('lock_timeout', '20ms', true),
@@ -264,7 +264,7 @@ select
   (case
     when pg_catalog.current_setting('synchronous_commit') in (
       'on', 'remote_apply'
-    ) then pg_catalog.current_setting('synchronous_commit')
+    ) then ''
     else pg_catalog.set_config('synchronous_commit', 'on', true)
   end || pg_catalog.set_config('client_min_messages', 'warning', true)),
   pg_catalog.set_config('lock_timeout', '20ms', true),
@@ -311,7 +311,7 @@ select
   (case
     when pg_catalog.current_setting('synchronous_commit') in (
       'on', 'remote_apply'
-    ) then pg_catalog.current_setting('synchronous_commit')
+    ) then ''
     else pg_catalog.set_config('synchronous_commit', 'on', true)
   end || pg_catalog.set_config('client_min_messages', 'warning', true)),
   pg_catalog.set_config(
@@ -341,7 +341,7 @@ select
   (case
     when pg_catalog.current_setting('synchronous_commit') in (
       'on', 'remote_apply'
-    ) then pg_catalog.current_setting('synchronous_commit')
+    ) then ''
     else pg_catalog.set_config('synchronous_commit', 'on', true)
   end || pg_catalog.set_config('client_min_messages', 'warning', true)),
   pg_catalog.set_config(

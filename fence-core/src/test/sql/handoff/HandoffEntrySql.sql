@@ -10,13 +10,9 @@ select
   ) as marker,
   current_user as role_name,
   pg_catalog.current_setting('search_path') as path,
-  pg_catalog.current_setting('transaction_read_only') as read_only,
   cast(
-    cast(
-      pg_catalog.pg_current_xact_id()
-      as varchar
-    )
-    as bigint
+    pg_catalog.pg_current_xact_id()
+    as varchar
   ) as transaction_id,
   ('0' in (
     pg_catalog.current_setting('lock_timeout'), pg_catalog.current_setting('statement_timeout'),

@@ -6,26 +6,25 @@ select
         job_scope := :scope_key,
         job := cast(:work_id as uuid)
       )
-      and coalesce(
-        pg_catalog.current_setting('durable.scopes', true),
-        ''
-      ) in (
-        :scopes, :plain_scopes
-      )
-      and coalesce(
-        pg_catalog.current_setting('durable.handoff', true),
-        ''
-      ) = :mark
-      and current_user = :user
-      and pg_catalog.current_setting('search_path') = :search_path
-      and pg_catalog.current_setting('transaction_read_only') = 'off'
-      and cast(
-        cast(
+      and case
+        when cast(
           pg_catalog.pg_current_xact_id()
           as varchar
-        )
-        as bigint
-      ) = :transaction_id
+        ) <> :transaction_id then 'TRANSACTION_ENDED'
+        when coalesce(
+          pg_catalog.current_setting('durable.scopes', true),
+          ''
+        ) not in (
+          :scopes, :plain_scopes
+        ) then 'SCOPES_CHANGED'
+        when current_user <> :user then 'ROLE_CHANGED'
+        when pg_catalog.current_setting('search_path') <> :search_path then 'SEARCH_PATH_CHANGED'
+        when pg_catalog.current_setting('transaction_read_only') <> 'off' then 'ACCESS_MODE_CHANGED'
+        when coalesce(
+          pg_catalog.current_setting('durable.handoff', true),
+          ''
+        ) <> :mark then 'SAVEPOINT_ROLLED_BACK'
+      end is null
     ) then 1
     else 0
   end),
@@ -44,14 +43,13 @@ select
   case
     when pg_catalog.current_setting('synchronous_commit') in (
       'on', 'remote_apply'
-    ) then pg_catalog.current_setting('synchronous_commit')
+    ) then ''
     else pg_catalog.set_config('synchronous_commit', 'on', true)
   end;
 
--- HandoffExitSql.CHECK_AND_COMMIT[0]: HandoffExitSql.SET_CHECK_SAVEPOINT
--- HandoffExitSql.CHECK_AND_COMMIT[1]: PlannerSql.DISABLE_SEQSCAN_AGAIN
--- HandoffExitSql.CHECK_AND_COMMIT[2]: HandoffExitSql.SHORT_CHECK
--- HandoffExitSql.CHECK_AND_COMMIT[3]
+-- HandoffExitSql.CHECK_AND_COMMIT[0]: PlannerSql.DISABLE_SEQSCAN_AGAIN
+-- HandoffExitSql.CHECK_AND_COMMIT[1]: HandoffExitSql.SHORT_CHECK
+-- HandoffExitSql.CHECK_AND_COMMIT[2]
 COMMIT;
 
 -- HandoffExitSql.CHECK_AND_KEEP[0]: HandoffExitSql.SET_CHECK_SAVEPOINT
@@ -66,36 +64,35 @@ COMMIT;
 -- HandoffExitSql.CHECK_AND_UNDO[4]: HandoffExitSql.RELEASE_CALLBACK
 -- HandoffExitSql.CHECK_AND_UNDO[5]: HandoffExitSql.RELEASE_OPERATION
 
--- HandoffExitSql.CHECK_ONLY[0]: HandoffExitSql.SET_CHECK_SAVEPOINT
--- HandoffExitSql.CHECK_ONLY[1]: PlannerSql.DISABLE_SEQSCAN_AGAIN
--- HandoffExitSql.CHECK_ONLY[2]: HandoffExitSql.SHORT_CHECK
+-- HandoffExitSql.CHECK_ONLY[0]: PlannerSql.DISABLE_SEQSCAN_AGAIN
+-- HandoffExitSql.CHECK_ONLY[1]: HandoffExitSql.SHORT_CHECK
 
 -- HandoffExitSql.READ_ACCESS_MODE
 select (pg_catalog.current_setting('transaction_read_only') = 'on') as is_read_only;
 
--- HandoffExitSql.READ_SCHEMA_MISSING
-select (pg_catalog.to_regclass('durable.store') is null) as schema_missing;
-
--- HandoffExitSql.READ_SESSION
-select
-  coalesce(
+-- HandoffExitSql.READ_CHANGE
+select case
+  when cast(
+    pg_catalog.pg_current_xact_id()
+    as varchar
+  ) <> :transaction_id then 'TRANSACTION_ENDED'
+  when coalesce(
     pg_catalog.current_setting('durable.scopes', true),
     ''
-  ) as scopes,
-  coalesce(
+  ) not in (
+    :scopes, :plain_scopes
+  ) then 'SCOPES_CHANGED'
+  when current_user <> :user then 'ROLE_CHANGED'
+  when pg_catalog.current_setting('search_path') <> :search_path then 'SEARCH_PATH_CHANGED'
+  when pg_catalog.current_setting('transaction_read_only') <> 'off' then 'ACCESS_MODE_CHANGED'
+  when coalesce(
     pg_catalog.current_setting('durable.handoff', true),
     ''
-  ) as marker,
-  current_user as role_name,
-  pg_catalog.current_setting('search_path') as path,
-  pg_catalog.current_setting('transaction_read_only') as read_only,
-  cast(
-    cast(
-      pg_catalog.pg_current_xact_id()
-      as varchar
-    )
-    as bigint
-  ) as transaction_id;
+  ) <> :mark then 'SAVEPOINT_ROLLED_BACK'
+end as change;
+
+-- HandoffExitSql.READ_SCHEMA_MISSING
+select (pg_catalog.to_regclass('durable.store') is null) as schema_missing;
 
 -- HandoffExitSql.READ_TIME_REFUSAL
 select case
@@ -162,11 +159,8 @@ select
         ''
       ) <> :mark
       and cast(
-        cast(
-          pg_catalog.pg_current_xact_id()
-          as varchar
-        )
-        as bigint
+        pg_catalog.pg_current_xact_id()
+        as varchar
       ) = :transaction_id
     ) then 1
     else 0
@@ -199,11 +193,8 @@ select (1 / case
       ''
     ) <> :mark
     and cast(
-      cast(
-        pg_catalog.pg_current_xact_id()
-        as varchar
-      )
-      as bigint
+      pg_catalog.pg_current_xact_id()
+      as varchar
     ) = :transaction_id
   ) then 1
   else 0
@@ -211,8 +202,8 @@ end);
 
 -- HandoffExitSql.ROLLBACK_CALL_AFTER_CALLBACK[2]: HandoffExitSql.RELEASE_OPERATION
 
--- HandoffExitSql.ROLLBACK_CHECK_AND_READ_SESSION[0]: HandoffExitSql.ROLLBACK_TO_CHECK
--- HandoffExitSql.ROLLBACK_CHECK_AND_READ_SESSION[1]: HandoffExitSql.READ_SESSION
+-- HandoffExitSql.ROLLBACK_CHECK_AND_READ_CHANGE[0]: HandoffExitSql.ROLLBACK_TO_CHECK
+-- HandoffExitSql.ROLLBACK_CHECK_AND_READ_CHANGE[1]: HandoffExitSql.READ_CHANGE
 
 -- HandoffExitSql.ROLLBACK_TO_CALLBACK
 ROLLBACK TO SAVEPOINT durable_cb;
@@ -227,61 +218,66 @@ ROLLBACK TO SAVEPOINT durable_op;
 SAVEPOINT durable_check;
 
 -- HandoffExitSql.SHORT_CHECK
-select (1 / case
-  when (
-    (
-      select (least(durable.dispatch.lease_expires_at, durable.dispatch.deadline_at) > pg_catalog.clock_timestamp())
-      from durable.dispatch
-      where (
-        durable.dispatch.scope_key = :scope_key
-        and durable.dispatch.work_id = cast(:work_id as uuid)
-      )
-    )
-    and coalesce(
-      pg_catalog.current_setting('durable.scopes', true),
-      ''
-    ) in (
-      :scopes, :plain_scopes
-    )
-    and coalesce(
-      pg_catalog.current_setting('durable.handoff', true),
-      ''
-    ) = :mark
-    and current_user = :user
-    and pg_catalog.current_setting('search_path') = :search_path
-    and pg_catalog.current_setting('transaction_read_only') = 'off'
-    and cast(
-      cast(
-        pg_catalog.pg_current_xact_id()
-        as varchar
-      )
-      as bigint
-    ) = :transaction_id
-    and pg_catalog.set_config(
-      'durable.scopes',
-      :prior_scopes,
-      (
-        :had_scopes
-        or coalesce(
+select (
+  cast(
+    coalesce(
+      case
+        when cast(
+          pg_catalog.pg_current_xact_id()
+          as varchar
+        ) <> :transaction_id then 'TRANSACTION_ENDED'
+        when coalesce(
           pg_catalog.current_setting('durable.scopes', true),
           ''
-        ) = :scopes
-      )
-    ) is not null
-    and pg_catalog.set_config(
-      'enable_seqscan',
-      coalesce(
-        pg_catalog.current_setting('durable.callers_seqscan', true),
-        ''
+        ) not in (
+          :scopes, :plain_scopes
+        ) then 'SCOPES_CHANGED'
+        when current_user <> :user then 'ROLE_CHANGED'
+        when pg_catalog.current_setting('search_path') <> :search_path then 'SEARCH_PATH_CHANGED'
+        when pg_catalog.current_setting('transaction_read_only') <> 'off' then 'ACCESS_MODE_CHANGED'
+        when coalesce(
+          pg_catalog.current_setting('durable.handoff', true),
+          ''
+        ) <> :mark then 'SAVEPOINT_ROLLED_BACK'
+      end,
+      (
+        select case
+          when least(durable.dispatch.lease_expires_at, durable.dispatch.deadline_at) > pg_catalog.clock_timestamp() then '0'
+          when durable.dispatch.lease_expires_at > pg_catalog.clock_timestamp() then 'DEADLINE_PASSED'
+        end
+        from durable.dispatch
+        where (
+          durable.dispatch.scope_key = :scope_key
+          and durable.dispatch.work_id = cast(:work_id as uuid)
+        )
       ),
-      true
-    ) is not null
-    and (case
-      when pg_catalog.current_setting('synchronous_commit') in (
-        'on', 'remote_apply'
-      ) then pg_catalog.current_setting('synchronous_commit')
-      else pg_catalog.set_config('synchronous_commit', 'on', true)
-    end || pg_catalog.set_config('client_min_messages', 'warning', true)) is not null
-  ) then 1
-  else 0
-end);
+      'LEASE_EXPIRED'
+    )
+    as int
+  ) is not null
+  and pg_catalog.set_config(
+    'durable.scopes',
+    :prior_scopes,
+    (
+      :had_scopes
+      or coalesce(
+        pg_catalog.current_setting('durable.scopes', true),
+        ''
+      ) = :scopes
+    )
+  ) is not null
+  and pg_catalog.set_config(
+    'enable_seqscan',
+    coalesce(
+      pg_catalog.current_setting('durable.callers_seqscan', true),
+      ''
+    ),
+    true
+  ) is not null
+  and (case
+    when pg_catalog.current_setting('synchronous_commit') in (
+      'on', 'remote_apply'
+    ) then ''
+    else pg_catalog.set_config('synchronous_commit', 'on', true)
+  end || pg_catalog.set_config('client_min_messages', 'warning', true)) is not null
+);

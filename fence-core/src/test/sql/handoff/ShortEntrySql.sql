@@ -7,11 +7,8 @@ select
   current_user as role_name,
   pg_catalog.current_setting('search_path') as path,
   cast(
-    cast(
-      pg_catalog.pg_current_xact_id()
-      as varchar
-    )
-    as bigint
+    pg_catalog.pg_current_xact_id()
+    as varchar
   ) as transaction_id,
   (1 / case
     when (
@@ -81,17 +78,17 @@ where (
     and not (durable.dispatch.has_outcome)
     and durable.dispatch.may_send
     and least(durable.dispatch.lease_expires_at, durable.dispatch.deadline_at) > pg_catalog.clock_timestamp()
+    and pg_catalog.set_config(
+      'enable_seqscan',
+      coalesce(
+        pg_catalog.current_setting('durable.callers_seqscan', true),
+        ''
+      ),
+      true
+    ) is not null
   )) is true)
 )
-for key share skip locked
-returning pg_catalog.set_config(
-  'enable_seqscan',
-  coalesce(
-    pg_catalog.current_setting('durable.callers_seqscan', true),
-    ''
-  ),
-  true
-) as seqscan;
+for key share skip locked;
 
 -- ShortEntrySql.SCRIPT[0]: StoreSql.SET_READ_COMMITTED
 -- ShortEntrySql.SCRIPT[1]: ShortEntrySql.CONFIGURE_AND_LOCK

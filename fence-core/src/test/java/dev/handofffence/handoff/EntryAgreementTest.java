@@ -2,20 +2,29 @@ package dev.handofffence.handoff;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.handofffence.HandoffViolationException;
 import dev.handofffence.OperationResult;
 import dev.handofffence.Problem;
 import dev.handofffence.WorkExit;
+import dev.handofffence.WorkListener;
+import dev.handofffence.WorkQueue;
 import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.CompetingTransaction;
+import dev.handofffence.fixture.DurableDatabase;
+import dev.handofffence.fixture.RunningJob;
 import dev.handofffence.fixture.RunningJob.Row;
+import dev.handofffence.fixture.TestRole;
 import dev.handofffence.fixture.Waits;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.jooq.exception.DataAccessException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -109,18 +118,75 @@ class EntryAgreementTest extends HandoffFixture {
   }
 
   @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '"',
+      value = {
+        "SET LOCAL durable.scopes = '{1}' | changed the setting durable.scopes",
+        "SET LOCAL search_path = app      | changed the session's search_path",
+        "SET TRANSACTION READ ONLY        | changed the transaction's access mode",
+        "RESET ALL                        | changed the setting durable.scopes",
+        "RESET durable.handoff            | rolled back to a savepoint",
+        "ROLLBACK                         | ended the transaction",
+        "COMMIT AND CHAIN                 | ended the transaction"
+      })
+  void callbackThatChangesTheSession_sendsNothing(String sql, String reason) {
+    assertThat(errorOfSend(sql)).hasMessageContaining(reason);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void callbackThatChangesTheRole_sendsNothing(boolean mayRead) {
+    try (TestRole other = TestRole.create(database, "")) {
+      database.execute("GRANT %s TO %s".formatted(other.name(), DurableDatabase.RUNTIME));
+      if (mayRead) {
+        database.execute(
+            "GRANT USAGE ON SCHEMA durable TO %1$s; GRANT SELECT ON durable.dispatch TO %1$s"
+                .formatted(other.name()));
+      }
+      assertThat(errorOfSend("SET LOCAL ROLE " + other.name()))
+          .isInstanceOf(HandoffViolationException.class)
+          .hasMessageContaining("changed the session's role");
+    }
+  }
+
+  /** An application's error must not be mistaken for a reason that the final checks give. */
+  @Test
+  void commitThatFailsLikeAFinalCheck_isNoRefusal() {
+    Throwable error =
+        errorOfSend(
+            """
+            CREATE TABLE pg_temp.note (text text);
+            CREATE FUNCTION pg_temp.parse() RETURNS trigger LANGUAGE plpgsql
+              AS 'BEGIN PERFORM NEW.text::integer; RETURN NULL; END';
+            CREATE CONSTRAINT TRIGGER parse AFTER INSERT ON pg_temp.note INITIALLY DEFERRED
+              FOR EACH ROW EXECUTE FUNCTION pg_temp.parse();
+            INSERT INTO pg_temp.note VALUES ('LEASE_EXPIRED')
+            """);
+
+    assertThat(error).isInstanceOf(DataAccessException.class).hasMessageContaining("22P02");
+  }
+
+  @Tag("autosave")
+  @ParameterizedTest
   @ValueSource(
       strings = {
-        "SET LOCAL durable.scopes = '{1}'",
-        "SET LOCAL search_path = app",
-        "SET TRANSACTION READ ONLY",
-        "RESET ALL",
-        "ROLLBACK"
+        "autosave=always",
+        "autosave=conservative",
+        "autosave=always cleanupSavepoints=true"
       })
-  void callbackThatChangesTheSession_sendsNothing(String sql) {
-    assertThat(work.send(tx -> tx.execute(sql) >= 0))
+  void autosave_changesNoDecision(String options) {
+    WorkQueue queue = WorkQueue.builder(database.runtimeWith(options.split(" "))).build();
+    work = RunningJob.create(database, queue);
+
+    assertThat(work.send(tx -> tx.execute("SET LOCAL search_path = app") >= 0))
         .isEqualTo(WorkExit.retryBeforeEffect("handoff_failed"));
-    assertNothingLocked();
+    assertThat(work.send(tx -> setTime("lease_expires_at", "0")))
+        .isEqualTo(refusal(Problem.LEASE_EXPIRED));
+    assertThat(countHandoffs()).isEqualTo("0");
+    setTime("lease_expires_at", "1 hour");
+    assertThat(work.send(tx -> true)).isEqualTo(SENT);
+    assertThat(countHandoffs()).isEqualTo("1");
   }
 
   @Test
@@ -207,8 +273,7 @@ class EntryAgreementTest extends HandoffFixture {
                     Background.start(
                         () -> {
                           transition.perform(competitor, work);
-                          return database.queryValue(
-                              "SELECT count(*) FROM durable.handoff WHERE " + work.key());
+                          return countHandoffs();
                         }));
                 Waits.untilBlockedBy(database, (Integer) tx.fetchValue("SELECT pg_backend_pid()"));
                 return true;
@@ -223,6 +288,30 @@ class EntryAgreementTest extends HandoffFixture {
     assertThat(callFenceExpectingNoCallback()).isEqualTo(OperationResult.failure(problem));
     caller.connection().rollback();
     assertThat(sendExpectingNoCallback()).isEqualTo(refusal(problem));
+  }
+
+  /** Runs SQL in the callback of a new job, expects no send, and returns the attempt's error. */
+  private Throwable errorOfSend(String sql) {
+    List<Throwable> errors = new CopyOnWriteArrayList<>();
+    WorkListener listener =
+        new WorkListener() {
+          @Override
+          public void onAttemptFinished(Event event) {
+            event.error().ifPresent(errors::add);
+          }
+        };
+    work = RunningJob.create(database, RunningJob.queue(database).listener(listener).build());
+
+    assertThat(work.send(tx -> tx.execute(sql) >= 0))
+        .isEqualTo(WorkExit.retryBeforeEffect("handoff_failed"));
+    assertNothingLocked();
+    work.finish();
+    assertThat(errors).hasSize(1);
+    return errors.get(0);
+  }
+
+  private String countHandoffs() {
+    return database.queryValue("SELECT count(*) FROM durable.handoff WHERE " + work.key());
   }
 
   private WorkExit<String> sendExpectingNoCallback() {

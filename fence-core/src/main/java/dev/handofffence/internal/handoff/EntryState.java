@@ -18,6 +18,6 @@ record EntryState(
     Row session, boolean hasScope, @Nullable RowRefusal refusal, boolean hasUnboundedTimeout) {
 
   long transactionId() {
-    return session.get(HandoffSessionSql.TRANSACTION_ID);
+    return Long.parseLong(session.get(HandoffSessionSql.TRANSACTION_ID));
   }
 }

@@ -9,7 +9,6 @@ import static org.jooq.impl.DSL.when;
 
 import dev.handofffence.internal.claim.Claim;
 import dev.handofffence.internal.sql.NamedSavepoint;
-import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.TransactionIdSql;
 import dev.handofffence.internal.store.StoreSql;
 import java.util.List;
@@ -18,7 +17,6 @@ import org.jooq.Field;
 import org.jooq.Param;
 import org.jooq.impl.DSL;
 import org.jooq.impl.SQLDataType;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The savepoints and session settings of a fence call. The fence shares its connection with the
@@ -67,17 +65,15 @@ final class HandoffSessionSql {
   static final Field<String> CURRENT_USER = field("current_user", SQLDataType.VARCHAR);
   static final Field<String> CURRENT_SEARCH_PATH = setting("search_path");
   static final Field<String> CURRENT_READ_ONLY = setting("transaction_read_only");
-  static final Field<Long> CURRENT_TRANSACTION_ID = TransactionIdSql.assigned();
+  static final Field<String> CURRENT_TRANSACTION_ID = TransactionIdSql.assigned();
 
   static final Field<String> USER = CURRENT_USER.as("role_name");
   static final Field<String> SEARCH_PATH = CURRENT_SEARCH_PATH.as("path");
-  static final Field<String> READ_ONLY = CURRENT_READ_ONLY.as("read_only");
 
-  static final Field<Long> TRANSACTION_ID = CURRENT_TRANSACTION_ID.as("transaction_id");
+  static final Field<String> TRANSACTION_ID = CURRENT_TRANSACTION_ID.as("transaction_id");
 
   /** The select list that reads the state of the session. */
-  static final List<Field<?>> COLUMNS =
-      List.of(SCOPES, MARKER, USER, SEARCH_PATH, READ_ONLY, TRANSACTION_ID);
+  static final List<Field<?>> COLUMNS = List.of(SCOPES, MARKER, USER, SEARCH_PATH, TRANSACTION_ID);
 
   private HandoffSessionSql() {}
 
@@ -115,26 +111,5 @@ final class HandoffSessionSql {
   /** Returns the value of {@link #MARKER_SETTING} while the callback runs. */
   static String callbackMarker(long handoffId) {
     return Long.toHexString(handoffId);
-  }
-
-  /**
-   * Describes the first forbidden change that the callback made, or returns null if it made none.
-   *
-   * @param before the {@link #COLUMNS} before the fence call
-   * @param after the same columns after the callback
-   */
-  static @Nullable String describeChange(Row before, Row after, Claim claim, long handoffId) {
-    if (!List.of(scopesOf(claim), plainScopesOf(claim)).contains(after.get(SCOPES))) {
-      return "changed the setting durable.scopes";
-    } else if (!after.get(USER).equals(before.get(USER))) {
-      return "changed the session's role";
-    } else if (!after.get(SEARCH_PATH).equals(before.get(SEARCH_PATH))) {
-      return "changed the session's search_path";
-    } else if (after.get(READ_ONLY).equals("on")) {
-      return "changed the transaction's access mode";
-    } else if (!after.get(MARKER).equals(callbackMarker(handoffId))) {
-      return "rolled back to a savepoint of the fence";
-    }
-    return null;
   }
 }

@@ -10,6 +10,17 @@ public final class Results {
 
   private final Map<Statement, List<Rows>> rowsByQuery = new HashMap<>();
 
+  private int lastUpdateCount;
+
+  void setLastUpdateCount(int count) {
+    lastUpdateCount = count;
+  }
+
+  /** Returns how many rows the last statement changed, or -1 if it was a query. */
+  public int lastUpdateCount() {
+    return lastUpdateCount;
+  }
+
   void add(Statement query, Rows rows) {
     rowsByQuery.computeIfAbsent(query, unused -> new ArrayList<>()).add(rows);
   }

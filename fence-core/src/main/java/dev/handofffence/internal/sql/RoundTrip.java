@@ -204,6 +204,7 @@ public final class RoundTrip {
         if (decoder != null) {
           results.add(sent, decoder.decode(requireNonNull(statement.getResultSet(), "result set")));
         }
+        results.setLastUpdateCount(statement.getUpdateCount());
         statement.getMoreResults();
       }
     }

@@ -24,9 +24,8 @@ public final class TransactionIdSql {
   }
 
   /** Returns the ID of the current transaction. PostgreSQL assigns one if necessary. */
-  public static Field<Long> assigned() {
+  public static Field<String> assigned() {
     return SessionSettings.function("pg_current_xact_id", SQLDataType.OTHER)
-        .cast(SQLDataType.VARCHAR)
-        .cast(SQLDataType.BIGINT);
+        .cast(SQLDataType.VARCHAR);
   }
 }

@@ -171,7 +171,7 @@ public final class StoreSql {
   /** Raises {@code synchronous_commit} to at least {@code on} for this transaction. */
   public static Field<String> raiseSynchronousCommit() {
     Field<String> current = SessionSettings.setting("synchronous_commit");
-    return when(current.in(inline("on"), inline("remote_apply")), current)
+    return when(current.in(inline("on"), inline("remote_apply")), inline(""))
         .otherwise(set("synchronous_commit", "on"));
   }
 

@@ -40,7 +40,9 @@ class MutationSoak {
   @ParameterizedTest
   @EnumSource
   void mutation_failsTheRound(Mutation mutation, @TempDir Path classes) throws Exception {
-    assumeTrue(mutation.name().matches(System.getProperty("soak.mutation", ".*")));
+    assumeTrue(
+        mutation.name().matches(System.getProperty("soak.mutation", ".*")),
+        "not selected by -Dsoak.mutation");
     Throwable failure = null;
     for (int round = 0; round < MAX_ROUNDS && failure == null; round++) {
       Path directory = Files.createDirectory(classes.resolve("round" + round));
