@@ -74,10 +74,9 @@
       <groupId>org.jspecify</groupId>
       <artifactId>jspecify</artifactId>
     </dependency>
-    <dependency>
+    <dependency><!-- Hibernate needs it at run time. -->
       <groupId>jakarta.xml.bind</groupId>
       <artifactId>jakarta.xml.bind-api</artifactId>
-      <scope>provided</scope>
     </dependency>
     <dependency><!-- as in fence-core -->
       <groupId>org.checkerframework</groupId>
