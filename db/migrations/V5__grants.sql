@@ -56,7 +56,7 @@ FROM (VALUES
           ('runtime', 'handoff', 'INSERT', NULL),
           ('runtime', 'handoff', 'SELECT', NULL),
           ('runtime', 'has_session', 'EXECUTE', NULL),
-          ('runtime', 'has_time_left', 'EXECUTE', NULL),
+          ('runtime', 'expired_limit', 'EXECUTE', NULL),
           ('runtime', 'integrity_problems', 'EXECUTE', NULL),
           ('runtime', 'lock_ordering_keys', 'EXECUTE', NULL),
           ('runtime', 'is_held', 'EXECUTE', NULL),

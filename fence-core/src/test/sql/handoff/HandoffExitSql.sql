@@ -2,10 +2,10 @@
 select
   (1 / case
     when (
-      durable.has_time_left(
+      durable.expired_limit(
         job_scope := :scope_key,
         job := cast(:work_id as uuid)
-      )
+      ) is null
       and case
         when cast(
           pg_catalog.pg_current_xact_id()
@@ -47,9 +47,8 @@ select
     else pg_catalog.set_config('synchronous_commit', 'on', true)
   end;
 
--- HandoffExitSql.CHECK_AND_COMMIT[0]: PlannerSql.DISABLE_SEQSCAN_AGAIN
--- HandoffExitSql.CHECK_AND_COMMIT[1]: HandoffExitSql.SHORT_CHECK
--- HandoffExitSql.CHECK_AND_COMMIT[2]
+-- HandoffExitSql.CHECK_AND_COMMIT[0]: HandoffExitSql.SHORT_CHECK
+-- HandoffExitSql.CHECK_AND_COMMIT[1]
 COMMIT;
 
 -- HandoffExitSql.CHECK_AND_KEEP[0]: HandoffExitSql.SET_CHECK_SAVEPOINT
@@ -64,8 +63,7 @@ COMMIT;
 -- HandoffExitSql.CHECK_AND_UNDO[4]: HandoffExitSql.RELEASE_CALLBACK
 -- HandoffExitSql.CHECK_AND_UNDO[5]: HandoffExitSql.RELEASE_OPERATION
 
--- HandoffExitSql.CHECK_ONLY[0]: PlannerSql.DISABLE_SEQSCAN_AGAIN
--- HandoffExitSql.CHECK_ONLY[1]: HandoffExitSql.SHORT_CHECK
+-- HandoffExitSql.CHECK_ONLY[0]: HandoffExitSql.SHORT_CHECK
 
 -- HandoffExitSql.READ_ACCESS_MODE
 select (pg_catalog.current_setting('transaction_read_only') = 'on') as is_read_only;
@@ -95,18 +93,13 @@ end as change;
 select (pg_catalog.to_regclass('durable.store') is null) as schema_missing;
 
 -- HandoffExitSql.READ_TIME_REFUSAL
-select case
-  when (
-    durable.dispatch.lease_expires_at > pg_catalog.clock_timestamp()
-    and durable.dispatch.deadline_at <= pg_catalog.clock_timestamp()
-  ) then 'DEADLINE_PASSED'
-  else 'LEASE_EXPIRED'
-end as refusal
-from durable.dispatch
-where (
-  durable.dispatch.scope_key = :scope_key
-  and durable.dispatch.work_id = cast(:work_id as uuid)
-);
+select coalesce(
+  durable.expired_limit(
+    job_scope := :scope_key,
+    job := cast(:work_id as uuid)
+  ),
+  'LEASE_EXPIRED'
+) as refusal;
 
 -- HandoffExitSql.READ_VISIBILITY
 select
@@ -137,12 +130,10 @@ select
   ) > 0) as permit;
 
 -- HandoffExitSql.REFUSE[0]: HandoffExitSql.ROLLBACK_TO_CALLBACK
--- HandoffExitSql.REFUSE[1]: PlannerSql.OVERRIDE
--- HandoffExitSql.REFUSE[2]: HandoffExitSql.READ_TIME_REFUSAL
--- HandoffExitSql.REFUSE[3]: PlannerSql.RESTORE
--- HandoffExitSql.REFUSE[4]: HandoffExitSql.RESTORE
--- HandoffExitSql.REFUSE[5]: HandoffExitSql.RELEASE_CALLBACK
--- HandoffExitSql.REFUSE[6]: HandoffExitSql.RELEASE_OPERATION
+-- HandoffExitSql.REFUSE[1]: HandoffExitSql.READ_TIME_REFUSAL
+-- HandoffExitSql.REFUSE[2]: HandoffExitSql.RESTORE
+-- HandoffExitSql.REFUSE[3]: HandoffExitSql.RELEASE_CALLBACK
+-- HandoffExitSql.REFUSE[4]: HandoffExitSql.RELEASE_OPERATION
 
 -- HandoffExitSql.RELEASE_CALLBACK
 RELEASE SAVEPOINT durable_cb;
@@ -240,21 +231,15 @@ select (
           ''
         ) <> :mark then 'SAVEPOINT_ROLLED_BACK'
       end,
-      (
-        select case
-          when least(durable.dispatch.lease_expires_at, durable.dispatch.deadline_at) > pg_catalog.clock_timestamp() then '0'
-          when durable.dispatch.lease_expires_at > pg_catalog.clock_timestamp() then 'DEADLINE_PASSED'
-        end
-        from durable.dispatch
-        where (
-          durable.dispatch.scope_key = :scope_key
-          and durable.dispatch.work_id = cast(:work_id as uuid)
+      case
+        when pg_catalog.clock_timestamp() >= (pg_catalog.now() + interval '100 milliseconds') then durable.expired_limit(
+          job_scope := :scope_key,
+          job := cast(:work_id as uuid)
         )
-      ),
-      'LEASE_EXPIRED'
+      end
     )
     as int
-  ) is not null
+  ) is null
   and pg_catalog.set_config(
     'durable.scopes',
     :prior_scopes,
@@ -265,14 +250,6 @@ select (
         ''
       ) = :scopes
     )
-  ) is not null
-  and pg_catalog.set_config(
-    'enable_seqscan',
-    coalesce(
-      pg_catalog.current_setting('durable.callers_seqscan', true),
-      ''
-    ),
-    true
   ) is not null
   and (case
     when pg_catalog.current_setting('synchronous_commit') in (

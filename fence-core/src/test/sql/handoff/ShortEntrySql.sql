@@ -77,7 +77,7 @@ where (
     and durable.dispatch.cancel_requested_at is null
     and not (durable.dispatch.has_outcome)
     and durable.dispatch.may_send
-    and least(durable.dispatch.lease_expires_at, durable.dispatch.deadline_at) > pg_catalog.clock_timestamp()
+    and least(durable.dispatch.lease_expires_at, durable.dispatch.deadline_at) > (pg_catalog.clock_timestamp() + interval '100 milliseconds')
     and pg_catalog.set_config(
       'enable_seqscan',
       coalesce(

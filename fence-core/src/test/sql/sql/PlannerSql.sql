@@ -1,6 +1,3 @@
--- PlannerSql.DISABLE_SEQSCAN_AGAIN
-SET LOCAL enable_seqscan = off;
-
 -- PlannerSql.OVERRIDE
 select
   pg_catalog.set_config(

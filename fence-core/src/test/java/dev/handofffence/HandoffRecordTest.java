@@ -93,6 +93,7 @@ class HandoffRecordTest {
             work ->
                 work.handOff(
                         tx -> {
+                          tx.execute("SELECT pg_sleep(0.1)"); // no real lease expires sooner
                           loseLease(work);
                           return states.add(STORE.state(work.id()));
                         })
@@ -195,6 +196,7 @@ class HandoffRecordTest {
                   tx -> {
                     if (decision.equals("expired")) {
                       STORE.expireLease(work.id());
+                      tx.execute("SELECT pg_sleep(0.1)"); // no real lease expires sooner
                     }
                     return !decision.equals("denied");
                   })

@@ -135,6 +135,8 @@ final class CrashFixture implements AutoCloseable {
     store.database.execute(
         "UPDATE durable.dispatch SET lease_expires_at = clock_timestamp() - interval '1 second'"
             + " WHERE lease_owner IS NOT NULL");
+    store.database.execute(
+        "SELECT pg_sleep(0.1)"); // no real lease expires sooner after a handoff begins
   }
 
   /** Expires and recovers all leases, then waits until the retries are due. */

@@ -21,6 +21,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.jooq.DSLContext;
 import org.jooq.exception.DataAccessException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -95,8 +96,23 @@ class EntryAgreementTest extends HandoffFixture {
     caller.connection().rollback();
     setTime(column, "1 hour");
 
-    assertThat(work.send(tx -> setTime(column, "0"))).isEqualTo(refusal(problem));
+    assertThat(work.send(tx -> runOutOf(column, tx))).isEqualTo(refusal(problem));
     assertNothingLocked();
+  }
+
+  /** The limit really runs out, on either side of the 100 ms that the short entry requires. */
+  @ParameterizedTest
+  @CsvSource({"lease_expires_at, LEASE_EXPIRED", "deadline_at, DEADLINE_PASSED"})
+  void limitThatIsAboutToRunOut_isNeverOutlived(String column, Problem problem) {
+    for (int millis = 10; millis <= 170; millis += 20) {
+      setTime(column, millis + " milliseconds");
+      String end = work.read(Row.DISPATCH, column);
+
+      WorkExit<String> exit =
+          work.send(tx -> tx.execute("SELECT pg_sleep_until('" + end + "')") >= 0);
+
+      assertThat(exit).as("%d ms", millis).isEqualTo(refusal(problem));
+    }
   }
 
   @Test
@@ -181,7 +197,7 @@ class EntryAgreementTest extends HandoffFixture {
 
     assertThat(work.send(tx -> tx.execute("SET LOCAL search_path = app") >= 0))
         .isEqualTo(WorkExit.retryBeforeEffect("handoff_failed"));
-    assertThat(work.send(tx -> setTime("lease_expires_at", "0")))
+    assertThat(work.send(tx -> runOutOf("lease_expires_at", tx)))
         .isEqualTo(refusal(Problem.LEASE_EXPIRED));
     assertThat(countHandoffs()).isEqualTo("0");
     setTime("lease_expires_at", "1 hour");
@@ -319,6 +335,12 @@ class EntryAgreementTest extends HandoffFixture {
         tx -> {
           throw new AssertionError("The callback must not run");
         });
+  }
+
+  /** The short entry has seen that 100 ms were left, so the limit cannot run out sooner. */
+  private boolean runOutOf(String column, DSLContext tx) {
+    tx.execute("SELECT pg_sleep(0.1)");
+    return setTime(column, "0");
   }
 
   private boolean setTime(String column, String fromNow) {

@@ -64,10 +64,6 @@ public final class PlannerSql {
           setLocally(SAVED_SEQSCAN, setting("enable_seqscan")),
           setLocally("enable_seqscan", inline("off")));
 
-  /** Repeats {@link #DISABLE_SEQSCAN} later in the transaction, and keeps the saved value. */
-  public static final Statement DISABLE_SEQSCAN_AGAIN =
-      Statement.ofText("SET LOCAL enable_seqscan = off");
-
   /**
    * Undoes {@link #DISABLE_SEQSCAN}. The statement that selects this field still avoids sequential
    * scans, because it is planned before it is executed.

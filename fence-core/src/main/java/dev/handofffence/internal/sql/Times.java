@@ -14,7 +14,7 @@ import org.jooq.types.YearToSecond;
  */
 public final class Times {
 
-  private static final DataType<Duration> INTERVAL =
+  public static final DataType<Duration> INTERVAL =
       SQLDataType.INTERVAL.asConvertedDataType(
           Duration.class,
           interval -> interval == null ? null : interval.toDuration(),

@@ -100,12 +100,12 @@ class HandoffCommitTest {
     return proxy.count(exchange).roundTrips();
   }
 
-  /** Three statements before the callback and two after it, plus BEGIN and COMMIT. */
+  /** Three statements before the callback and one after it, plus BEGIN and COMMIT. */
   @Test
-  void handoff_executesSevenStatements() throws SQLException {
+  void handoff_executesSixStatements() throws SQLException {
     long connectStatements = proxy.count(() -> proxied().getConnection().close()).executes();
 
-    assertThat(proxy.count(() -> attempt(tx -> true)).executes() - connectStatements).isEqualTo(7);
+    assertThat(proxy.count(() -> attempt(tx -> true)).executes() - connectStatements).isEqualTo(6);
   }
 
   /** The callback violates a deferred foreign key, which makes the commit fail. */

@@ -190,6 +190,7 @@ final class PlanWorkload {
             work.handOff(
                     tx -> {
                       expireLease(work);
+                      tx.execute("SELECT pg_sleep(0.1)"); // no real lease expires sooner
                       return true;
                     })
                 .thenSend(key -> "paid"));

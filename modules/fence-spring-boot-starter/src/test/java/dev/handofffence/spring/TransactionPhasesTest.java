@@ -259,6 +259,7 @@ class TransactionPhasesTest {
                         // Expire the lease, so that the fence refuses the handoff.
                         DATABASE.execute(
                             "update durable.dispatch set lease_expires_at = now() where state = 'leased'");
+                        tx.execute("select pg_sleep(0.1)"); // no real lease expires sooner
                       }
                       return !decision.equals("denied");
                     })

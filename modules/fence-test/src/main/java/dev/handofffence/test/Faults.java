@@ -125,7 +125,10 @@ final class Faults {
         scenario(
             "the lease expired during the callback",
             FaultPoint.CALLBACK_RETURNED,
-            this::expireLease));
+            attempt -> {
+              expireLease(attempt);
+              StoreFaultsSql.outlastLeaseMargin(attempt.transaction());
+            }));
   }
 
   private static List<FaultScenario> databaseFaults() {

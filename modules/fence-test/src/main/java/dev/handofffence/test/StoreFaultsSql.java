@@ -23,6 +23,14 @@ final class StoreFaultsSql {
   }
 
   /**
+   * Lets a handoff last so long that its final checks read the lease again. A real lease cannot
+   * expire sooner (protocol section 6, "Library-managed transactions").
+   */
+  static void outlastLeaseMargin(DSLContext tx) {
+    tx.fetch("select pg_sleep(0.1)");
+  }
+
+  /**
    * Gives a job a new provider key. {@link TestWorker#verifyFailureModes} may enqueue the same
    * request for every fault that it tests, and equal requests have the same provider key. Without a
    * new key, the fake provider would treat a call as a duplicate of the call made while testing an
