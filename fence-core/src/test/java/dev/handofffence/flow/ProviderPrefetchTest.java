@@ -14,6 +14,7 @@ import dev.handofffence.WorkExit;
 import dev.handofffence.operator.FlowTarget;
 import dev.handofffence.worker.Worker;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -21,8 +22,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
-import org.jooq.SQLDialect;
-import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -158,11 +157,10 @@ class ProviderPrefetchTest {
   }
 
   private Call record(String job) {
-    List<String> leased =
-        DSL.using(flow.store.database.superuser(), SQLDialect.POSTGRES)
-            .fetch(
-                "SELECT work_id || '/' || lease_generation FROM durable.dispatch WHERE state = 'leased'")
-            .getValues(0, String.class);
+    String claims =
+        flow.store.database.queryValue(
+            "SELECT string_agg(work_id || '/' || lease_generation, ' ') FROM durable.dispatch WHERE state = 'leased'");
+    List<String> leased = new ArrayList<>(List.of(claims.split(" ", -1)));
     String own = leased.stream().filter(claim -> claim.startsWith(job)).findAny().orElseThrow();
     leased.remove(own);
     leased.removeAll(calls.stream().map(Call::claim).toList());

@@ -6,11 +6,15 @@ import java.nio.file.Path;
 import java.util.Map;
 import org.postgresql.ds.common.BaseDataSource;
 import org.testcontainers.DockerClientFactory;
+import org.testcontainers.images.builder.Transferable;
 import org.testcontainers.postgresql.PostgreSQLContainer;
 import org.testcontainers.utility.DockerImageName;
 
 /** A PostgreSQL container that is removed when the JVM exits. */
 final class ContainerServer implements Server {
+
+  private static final String AUTHENTICATION_FILE = "/etc/pg_hba.conf";
+  private static final String AUTHENTICATION = "local all all trust\nhost all all all trust\n";
 
   private final PostgreSQLContainer container;
   private final String image;
@@ -29,8 +33,11 @@ final class ContainerServer implements Server {
     PostgreSQLContainer container =
         new PostgreSQLContainer(image.asCompatibleSubstituteFor("postgres"));
     container.withDatabaseName("postgres").withUsername("postgres");
+    // Tests open thousands of sessions, and SCRAM would make each several times as expensive.
+    container.withCopyToContainer(Transferable.of(AUTHENTICATION), AUTHENTICATION_FILE);
     container.withCommand(
         "postgres",
+        "-chba_file=" + AUTHENTICATION_FILE,
         "-cfsync=off",
         "-csynchronous_commit=off",
         "-cmax_connections=" + PostgresServer.MAX_CONNECTIONS,
