@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.handofffence.CancellationToken;
 import dev.handofffence.Effect;
 import dev.handofffence.Evidence;
+import dev.handofffence.HandoffCallback;
 import dev.handofffence.Limit;
 import dev.handofffence.Provider;
 import dev.handofffence.ProviderSafety;
@@ -228,6 +229,17 @@ final class PlanWorkload {
             }
           }
           return PAID;
+        });
+    attempt(
+        work -> {
+          HandoffCallback<RuntimeException> outliveTheLease =
+              (same, token) -> {
+                expireLease(work);
+                return true;
+              };
+          application.transaction(
+              tx -> work.fence().execute(tx, outliveTheLease, work.cancellation()));
+          return WorkExit.retryBeforeEffect("refused");
         });
     enqueue();
     Worker.builder(WorkQueue.builder(runtime).transactions(application::transactionResult).build())
