@@ -128,7 +128,8 @@
     <!-- Test JVMs are too short-lived to benefit from the optimizing compiler. Disabling it also shrinks the code cache,
          so the usual size is restored. MetaspaceSize avoids full garbage collections while classes load.
          JaCoCo prepends its agent to this property. -->
-    <argLine>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:MetaspaceSize=256m -XX:+UseSerialGC</argLine>
+    <!-- On JDK 17, the default encoding would otherwise depend on the locale. -->
+    <argLine>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:MetaspaceSize=256m -XX:+UseSerialGC -Dfile.encoding=UTF-8</argLine>
 
     <nullaway.jspecify>false</nullaway.jspecify><!-- true in the profile jdk25 -->
     <errorprone.args>-XepExcludedPaths:.*/target/generated-sources/.*</errorprone.args>
