@@ -8,6 +8,10 @@ with
         r.work_id,
         success.result,
         success.reference,
+        (cast(
+          :claims_events
+          as boolean[]
+        ))[success.ordinality] as claims_event,
         success.ordinality
       from
         unnest(
@@ -87,6 +91,7 @@ with
       durable.dispatch.revision,
       locked.reference,
       locked.result,
+      locked.claims_event,
       locked.ordinality
   ),
   settled as (
@@ -117,21 +122,11 @@ with
     )
     select
       (pg_catalog.clock_timestamp() + make_interval(secs => case
-        when deleted.work_id = any (
-          cast(
-            :events_to_claim
-            as uuid[]
-          )
-        ) then 1
+        when deleted.claims_event then 1
         else 0
       end)),
       case
-        when deleted.work_id = any (
-          cast(
-            :events_to_claim
-            as uuid[]
-          )
-        ) then 1
+        when deleted.claims_event then 1
         else 0
       end,
       deleted.scope_key,
@@ -140,12 +135,7 @@ with
       (deleted.revision + 1)
     from deleted
     where (
-      deleted.work_id = any (
-        cast(
-          :events_to_claim
-          as uuid[]
-        )
-      )
+      deleted.claims_event
       or (((
         select (durable.callback.declared_at is null)
         from durable.callback
@@ -161,12 +151,7 @@ with
 select
   deleted.ordinality,
   case
-    when deleted.work_id = any (
-      cast(
-        :events_to_claim
-        as uuid[]
-      )
-    ) then (deleted.revision + 1)
+    when deleted.claims_event then (deleted.revision + 1)
   end as event_revision,
   (
     select cast(

@@ -39,6 +39,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -285,15 +286,15 @@ public final class Leases {
   /**
    * Records a batch of outcomes and their errors, normally in one durable commit.
    *
-   * @param eventsToClaim the jobs whose completion callbacks the caller can run from memory if they
-   *     succeed
+   * @param eventsToClaim the indexes of the outcomes whose completion callbacks the caller can run
+   *     from memory if they succeed
    */
   public RecordedOutcomes finish(
       Connection runtime,
       List<AttemptOutcome> outcomes,
       List<ProviderResponse> responses,
       List<ErrorSql.Entry> errors,
-      List<UUID> eventsToClaim)
+      BitSet eventsToClaim)
       throws SQLException {
     // Ordinary successes use a cheaper statement. Both lists hold indexes into outcomes.
     List<Integer> successes = new ArrayList<>(outcomes.size());
@@ -311,7 +312,9 @@ public final class Leases {
     }
     if (!successes.isEmpty()) {
       SucceedSql.SUCCESSES.rows.bind(binds, successes.stream().map(outcomes::get).toList());
-      binds.set(SucceedSql.EVENTS_TO_CLAIM, eventsToClaim.toArray(UUID[]::new));
+      binds.set(
+          SucceedSql.CLAIMS_EVENTS,
+          successes.stream().map(eventsToClaim::get).toArray(Boolean[]::new));
       roundTrip.add(SUCCEED, binds);
     }
     Jobs.writeIfUnchanged(roundTrip, store, List.copyOf(changes.keySet()));

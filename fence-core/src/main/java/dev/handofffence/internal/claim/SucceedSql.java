@@ -6,7 +6,7 @@ import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.internal.sql.Columns.column;
 import static dev.handofffence.internal.sql.Columns.scopeKeyEquals;
-import static org.jooq.impl.DSL.any;
+import static org.jooq.impl.DSL.condition;
 import static org.jooq.impl.DSL.deleteFrom;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
@@ -31,7 +31,6 @@ import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.sql.Times;
 import dev.handofffence.internal.store.ServerSql;
 import java.util.List;
-import java.util.UUID;
 import org.jooq.CommonTableExpression;
 import org.jooq.Condition;
 import org.jooq.Field;
@@ -59,14 +58,14 @@ final class SucceedSql {
   static final LeaseBatchSql<AttemptOutcome> SUCCESSES =
       new LeaseBatchSql<>("success", AttemptOutcome::claim, List.of(RESULT, REFERENCE));
 
+  /** For each of the {@link #SUCCESSES}, whether the worker claims the job's completion event. */
+  static final Param<Boolean[]> CLAIMS_EVENTS = param("claims_events", SQLDataType.BOOLEAN.array());
+
   private static final Field<Long> ORDINALITY = SUCCESSES.rows.ordinality();
+  private static final Field<Boolean> EVENT_FLAG =
+      field("({0})[{1}]", SQLDataType.BOOLEAN, CLAIMS_EVENTS, ORDINALITY).as("claims_event");
   private static final CommonTableExpression<?> DELETED = deleteDispatch();
-
-  /** The jobs whose completion events the worker wants to claim. */
-  static final Param<UUID[]> EVENTS_TO_CLAIM = param("events_to_claim", SQLDataType.UUID.array());
-
-  private static final Condition CLAIMS_EVENT =
-      column(DELETED, DISPATCH.WORK_ID).eq(any(EVENTS_TO_CLAIM));
+  private static final Condition CLAIMS_EVENT = condition(column(DELETED, EVENT_FLAG));
 
   private static final Field<Integer> REVISION = column(DELETED, DISPATCH.REVISION).plus(inline(1));
 
@@ -122,7 +121,7 @@ final class SucceedSql {
             .asTable("r");
     Table<?> locked =
         select(row.fields())
-            .select(RESULT.field(), REFERENCE.field(), ORDINALITY)
+            .select(RESULT.field(), REFERENCE.field(), EVENT_FLAG, ORDINALITY)
             .from(SUCCESSES.rows.table(), lateral(row))
             .asTable("locked");
     return name("deleted")
@@ -139,6 +138,7 @@ final class SucceedSql {
                     DISPATCH.REVISION,
                     column(locked, REFERENCE.field()),
                     column(locked, RESULT.field()),
+                    column(locked, EVENT_FLAG),
                     column(locked, ORDINALITY)));
   }
 

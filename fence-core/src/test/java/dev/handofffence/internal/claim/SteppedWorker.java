@@ -13,6 +13,7 @@ import dev.handofffence.internal.store.StoreIdentity;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -86,7 +87,7 @@ final class SteppedWorker implements AutoCloseable {
   }
 
   List<@Nullable NextState> finish(List<AttemptOutcome> outcomes) throws SQLException {
-    return leases.finish(connection, outcomes, List.of(), List.of(), List.of()).states();
+    return leases.finish(connection, outcomes, List.of(), List.of(), new BitSet()).states();
   }
 
   /**

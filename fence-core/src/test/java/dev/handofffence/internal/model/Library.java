@@ -32,6 +32,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.UUID;
@@ -321,7 +322,10 @@ final class Library implements AutoCloseable {
    */
   private String recordOutcome(AttemptOutcome outcome) throws SQLException {
     NextState next =
-        leases.finish(runtime, List.of(outcome), List.of(), List.of(), List.of()).states().get(0);
+        leases
+            .finish(runtime, List.of(outcome), List.of(), List.of(), new BitSet())
+            .states()
+            .get(0);
     return text(next == null ? leases.finishOne(runtime, outcome, TIMEOUT) : next);
   }
 
