@@ -125,10 +125,7 @@ final class Faults {
         scenario(
             "the lease expired during the callback",
             FaultPoint.CALLBACK_RETURNED,
-            attempt -> {
-              expireLease(attempt);
-              StoreFaultsSql.outlastLeaseMargin(attempt.transaction());
-            }));
+            this::expireLease));
   }
 
   private static List<FaultScenario> databaseFaults() {

@@ -20,14 +20,7 @@ final class StoreFaultsSql {
         where work_id = ? and state = 'leased'
         """,
         work);
-  }
-
-  /**
-   * Lets a handoff last so long that its final checks read the lease again. A real lease cannot
-   * expire sooner (protocol section 6, "Library-managed transactions").
-   */
-  static void outlastLeaseMargin(DSLContext tx) {
-    tx.fetch("select pg_sleep(0.1)");
+    StoreTimeSql.outlastLeaseMargin(tx);
   }
 
   /**

@@ -150,6 +150,21 @@ final class StoreTimeSql {
         """,
         micros);
     tx.execute("delete from durable.shared_count");
+    outlastLeaseMargin(tx);
+  }
+
+  /**
+   * If a handoff is in progress, lets it last so long that its final checks read the lease again. A
+   * real lease cannot expire sooner (protocol section 6, "Library-managed transactions").
+   */
+  static void outlastLeaseMargin(DSLContext tx) {
+    tx.fetch(
+        """
+        select pg_sleep(0.1) where exists (
+          select from pg_locks
+          where database = (select oid from pg_database where datname = current_database())
+            and relation = 'durable.handoff'::regclass and mode = 'RowExclusiveLock')
+        """);
   }
 
   /**

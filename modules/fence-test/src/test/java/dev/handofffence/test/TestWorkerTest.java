@@ -19,6 +19,7 @@ import dev.handofffence.WorkState;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jooq.DSLContext;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Nested;
@@ -145,6 +146,37 @@ final class TestWorkerTest {
     worker.run(CONTRACT.request("mail-1", "hello"));
     assertThat(provider.calls()).hasSize(2);
     assertThat(provider.effects()).hasSize(1);
+    assertThat(state()).isEqualTo(WorkState.SUCCEEDED);
+  }
+
+  @Test
+  void slowHandoff_losesItsLeaseAndDoesNotSend() {
+    AtomicInteger handoffs = new AtomicInteger();
+    worker.register(
+        new WorkExecutor<String, String>() {
+          @Override
+          public WorkContract<String, String> contract() {
+            return CONTRACT;
+          }
+
+          @Override
+          public WorkExit<String> execute(WorkContext<String, String> work) {
+            return work.handOff(
+                    tx -> {
+                      if (handoffs.incrementAndGet() == 1) {
+                        worker.advance(CONTRACT.leaseDuration());
+                      }
+                      return true;
+                    })
+                .thenSend(provider::call);
+          }
+        });
+
+    worker.run(CONTRACT.request("mail-1", "hello"));
+    worker.advance(Duration.ofMinutes(1));
+
+    assertThat(handoffs).hasValue(2);
+    assertThat(provider.calls()).hasSize(1);
     assertThat(state()).isEqualTo(WorkState.SUCCEEDED);
   }
 
