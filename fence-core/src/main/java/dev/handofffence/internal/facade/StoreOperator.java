@@ -18,7 +18,6 @@ import dev.handofffence.internal.command.ScopeMover;
 import dev.handofffence.internal.command.StoreWorkers;
 import dev.handofffence.internal.failover.StoreFailovers;
 import dev.handofffence.internal.flow.StoreFlow;
-import dev.handofffence.internal.jdbc.AutocommitConnection;
 import dev.handofffence.internal.lifecycle.Fact;
 import dev.handofffence.internal.query.CountSql;
 import dev.handofffence.internal.query.DescriptionSql;
@@ -35,10 +34,8 @@ import dev.handofffence.internal.schedule.StoreSchedules;
 import dev.handofffence.internal.settlement.StoreSettlements;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Enums;
-import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.store.Identifiers;
-import dev.handofffence.internal.store.LookupSql;
 import dev.handofffence.internal.store.StoreCipher;
 import dev.handofffence.internal.validation.Arguments;
 import dev.handofffence.operator.AuditEntry;
@@ -164,13 +161,11 @@ public final class StoreOperator implements WorkOperator {
 
   @Override
   public Optional<WorkContent> content(WorkView work) {
-    Optional<Row> row =
-        AutocommitConnection.withAnyIsolation(
-            context.dataSource(),
-            "Reading the content of a job",
-            connection ->
-                LookupSql.find(connection, work.scope(), work.key(), work.contractName()));
-    return row.flatMap(found -> StoredContent.of(context, work, found));
+    context.requireNotMoved(work.scope());
+    return context
+        .query(OperatorSql.USE_SCOPE, WorkDetailsSql.CONTENT, OperatorSql.binds(work))
+        .optional()
+        .flatMap(row -> StoredContent.of(context, work, row));
   }
 
   @Override

@@ -5,7 +5,6 @@ import static dev.handofffence.generated.Tables.WORK;
 
 import dev.handofffence.internal.sql.Headers;
 import dev.handofffence.internal.sql.Row;
-import dev.handofffence.internal.store.LookupSql;
 import dev.handofffence.internal.store.StoreCipher;
 import dev.handofffence.internal.store.StoreCipher.Content;
 import dev.handofffence.operator.WorkContent;
@@ -50,7 +49,7 @@ public record StoredContent(
 
   @Override
   public Optional<byte[]> result() {
-    return Optional.ofNullable(row.get(LookupSql.RESULT))
+    return Optional.ofNullable(row.get(WorkDetailsSql.RESULT))
         .map(stored -> cipher.open(Content.RESULT, stored));
   }
 

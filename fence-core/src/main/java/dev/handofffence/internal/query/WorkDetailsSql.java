@@ -1,9 +1,11 @@
 package dev.handofffence.internal.query;
 
 import static dev.handofffence.generated.Tables.ATTEMPT_ERROR;
+import static dev.handofffence.generated.Tables.CONTRACT;
 import static dev.handofffence.generated.Tables.HANDOFF;
 import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.generated.Tables.SCOPE;
+import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.generated.Tables.WORKER;
 import static dev.handofffence.generated.Tables.WORK_HISTORY;
 import static dev.handofffence.generated.Tables.WORK_STATE;
@@ -26,6 +28,7 @@ import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.store.LookupSql;
 import dev.handofffence.internal.store.StoreCipher;
 import dev.handofffence.internal.store.StoreCipher.Content;
 import dev.handofffence.internal.view.Views;
@@ -47,7 +50,7 @@ import org.jooq.Param;
 import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
 
-/** Reads the recent permits, history entries and stored exceptions of one job. */
+/** Reads the content, recent permits, history entries and stored exceptions of one job. */
 public final class WorkDetailsSql {
 
   private static final int MAX_ROWS = 100;
@@ -101,6 +104,24 @@ public final class WorkDetailsSql {
               .where(isBoundJob(WORK_STATE)));
 
   public static final Script READ = Script.of(OperatorSql.USE_SCOPE, PERMITS, HISTORY, JOB);
+
+  static final Field<byte[]> RESULT =
+      LookupSql.result(
+          field(select(WORK_STATE.EFFECT).from(WORK_STATE).where(isBoundJob(WORK_STATE))));
+
+  /** Reads the row of a {@link StoredContent}. */
+  public static final Statement CONTENT =
+      Statement.ofRows(
+          select(
+                  WORK.PAYLOAD,
+                  WORK.HEADERS,
+                  CONTRACT.PAYLOAD_FORMAT,
+                  CONTRACT.RESULT_FORMAT,
+                  RESULT)
+              .from(WORK)
+              .join(CONTRACT)
+              .on(CONTRACT.CONTRACT_KEY.eq(WORK.CONTRACT_KEY))
+              .where(isBoundJob(WORK)));
 
   public static final Statement ERRORS =
       Statement.ofRows(

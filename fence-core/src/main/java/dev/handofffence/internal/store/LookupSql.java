@@ -40,13 +40,7 @@ public final class LookupSql {
   private static final Param<String> CONTRACT_NAME = param("contract", SQLDataType.VARCHAR);
   private static final Param<String> KEY = param("key", SQLDataType.VARCHAR);
 
-  /**
-   * The encoded result of the effect, or null. It is in the applied permit, unless the success was
-   * reported after the job had finished.
-   */
-  public static final Field<byte[]> RESULT =
-      coalesce(resultOfPermit(), when(WORK_STATE.EFFECT.eq(inline("yes")), resultOfOutcome()))
-          .as("result");
+  static final Field<byte[]> RESULT = result(WORK_STATE.EFFECT);
 
   /**
    * Finds a job by its key, which is stored in {@code idempotency_key}. A subquery looks up the
@@ -141,6 +135,15 @@ public final class LookupSql {
         .of(FIND)
         .optional()
         .filter(row -> row.get(SCOPE.SCOPE_ID).equals(scope)); // two scopes can share a scope key
+  }
+
+  /**
+   * Returns the encoded result of the job in {@code work}, or null. It is in the applied permit,
+   * unless the success was reported after the job had finished.
+   */
+  public static Field<byte[]> result(Field<String> effect) {
+    return coalesce(resultOfPermit(), when(effect.eq(inline("yes")), resultOfOutcome()))
+        .as("result");
   }
 
   private static Field<byte[]> resultOfPermit() {
