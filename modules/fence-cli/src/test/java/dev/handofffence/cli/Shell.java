@@ -71,7 +71,8 @@ final class Shell implements AutoCloseable {
             new PrintWriter(out, true),
             new PrintWriter(err, true),
             arguments);
-    return new Result(exit, out.toString(), err.toString());
+    // Whether a command reports its progress depends on the machine's speed.
+    return new Result(exit, out.toString(), err.toString().replaceAll("(?m)^.* so far\\R", ""));
   }
 
   Result init() {
