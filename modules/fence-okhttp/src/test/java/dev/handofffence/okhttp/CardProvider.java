@@ -17,6 +17,11 @@ import java.util.concurrent.Executors;
 /** A payment provider without idempotency keys. Every complete request is a charge. */
 final class CardProvider implements AutoCloseable {
 
+  static {
+    // By default, the server closes the connection of a stopped worker after 30 seconds.
+    System.setProperty("sun.net.httpserver.idleInterval", "3600");
+  }
+
   private final List<String> ledger = new CopyOnWriteArrayList<>();
   private final ExecutorService threads = Executors.newCachedThreadPool();
   private final HttpServer server;
