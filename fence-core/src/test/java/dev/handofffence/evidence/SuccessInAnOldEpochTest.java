@@ -12,7 +12,8 @@ import dev.handofffence.operator.WorkFilter;
 import java.time.Duration;
 import java.util.UUID;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * The job of an earlier epoch cannot be released in a disabled scope, but must still be able to
@@ -24,8 +25,9 @@ class SuccessInAnOldEpochTest {
 
   @AutoClose private final Store store = new Store();
 
-  @Test
-  void canceledJobWithALateSuccess_finishesInADisabledScope() {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void canceledJobWithALateSuccess_finishesInADisabledScope(boolean rotatesAgain) {
     var contract = Store.testContract(ProviderSafety.MANUAL_RESOLUTION);
     UUID id = store.enqueue(contract);
     store
@@ -41,6 +43,9 @@ class SuccessInAnOldEpochTest {
                     }))
         .runOnce(1, Duration.ofMinutes(5));
     store.operator().disableScope(Store.SCOPE, AUDIT);
+    if (rotatesAgain) {
+      store.rotateEpoch();
+    }
 
     store.operator().cancel(WorkFilter.byId(id), AUDIT);
     store.expireLease(id);

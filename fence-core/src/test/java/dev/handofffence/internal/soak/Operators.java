@@ -1,5 +1,6 @@
 package dev.handofffence.internal.soak;
 
+import dev.handofffence.Effect;
 import dev.handofffence.Evidence;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkState;
@@ -54,7 +55,9 @@ final class Operators {
   }
 
   private boolean resolve(WorkOperator operator, WorkView work) {
-    if (context.provider.calls(work.workId()) > 0) {
+    if (work.effect() == Effect.YES) { // of an older epoch, and not released in a disabled scope
+      return applyCommand(work, operator::cancel);
+    } else if (context.provider.calls(work.workId()) > 0) {
       return applyCommand(
           work, (filter, audit) -> operator.resolve(filter, Evidence.applied("receipt"), audit));
     } else if (!canBeSent(work)) {
