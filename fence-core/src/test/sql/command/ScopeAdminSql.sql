@@ -21,17 +21,40 @@ select
         )
       )
       or (
-        durable.dispatch.awaited_worker is not null
+        durable.dispatch.lease_generation > 0
         and (
-          (((
-            select durable.worker.pooled
-            from durable.worker
-              join durable.live_worker
-                on durable.live_worker.worker_id = durable.worker.worker_id
-            where durable.worker.worker_id = durable.dispatch.awaited_worker
-          )) is true)
-          or durable.has_session(worker := durable.dispatch.awaited_worker)
-        )
+          select 1 as one
+          from durable.permit
+          where (
+            durable.permit.scope_key = durable.dispatch.scope_key
+            and durable.permit.work_id = durable.dispatch.work_id
+            and case
+              when (
+                durable.permit.report = cast('unanswered' as durable.fact_kind)
+                and (((
+                  select durable.worker.heartbeat_at
+                  from durable.worker
+                  where durable.worker.worker_id = durable.permit.lease_owner
+                ) > (durable.permit.settled_at + (
+                  select durable.contract.lease_duration
+                  from durable.contract
+                  where durable.contract.contract_key = durable.dispatch.contract_key
+                ))) is not true)
+              ) then (
+                (((
+                  select durable.worker.pooled
+                  from durable.worker
+                    join durable.live_worker
+                      on durable.live_worker.worker_id = durable.worker.worker_id
+                  where durable.worker.worker_id = durable.permit.lease_owner
+                )) is true)
+                or durable.has_session(worker := durable.permit.lease_owner)
+              )
+              else false
+            end
+          )
+          fetch next 1 rows only
+        ) is not null
       )
     ))
     as bigint

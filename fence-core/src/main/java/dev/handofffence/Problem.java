@@ -394,7 +394,8 @@ public enum Problem {
   SCOPE_RUNNING(
       "DUR429",
       "Jobs of the scope are running.",
-      "A job has a live lease, or a worker that is still connected may send a late request for it until it reports back or stops.",
+      "A job has a live lease, or a connected worker may still send a late request. After an unanswered attempt, a failover or an epoch"
+          + " rotation, only a heartbeat one lease duration later can rule that out.",
       "Pause the scope, wait for its attempts to end, and repeat the command. On a new copy of the"
           + " database, only wait for the copied leases to expire."),
 

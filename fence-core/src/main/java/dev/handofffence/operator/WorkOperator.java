@@ -363,22 +363,23 @@ public interface WorkOperator {
    * @param audit the reason, actor and command ID
    * @return the number of unfinished jobs that were stopped; 0 if another command already marked
    *     the scope
-   * @throws FenceException DUR429 if a job of the scope is running, DUR113 if the scope does not
-   *     exist, DUR118 if the wait times out, DUR102 if the command ID was used with another actor
-   *     or reason, or for a mark that has since been removed
+   * @throws FenceException DUR429 if a connected worker may still send for the scope, DUR113 if the
+   *     scope does not exist, DUR118 if the wait times out, DUR102 if the command ID was used with
+   *     another actor or reason, or for a mark that has since been removed
    */
   long markScopeMoved(String scope, AuditInfo audit);
 
   /**
    * Removes the mark of {@link #markScopeMoved}, so that the scope continues in this database. The
-   * scope must be marked in every other copy of the store, or its jobs are sent twice.
+   * scope must be marked in every other copy of the store, and must not have run in any of them
+   * since the copy was made. Otherwise its jobs are sent twice.
    *
    * @param scope the scope that this database takes over or takes back
    * @param audit the reason, actor and command ID
-   * @return the number of unfinished jobs that continue; 0 if the scope was not marked
-   * @throws FenceException DUR113 if the scope does not exist, DUR107 if it was erased, DUR118 if a
-   *     wait of one minute times out, DUR102 if the command ID was used with another actor or
-   *     reason, or for an earlier mark
+   * @return the number of unfinished jobs that continue
+   * @throws FenceException DUR113 if the scope does not exist, DUR100 if it was erased or is not
+   *     marked (as in a copy that precedes the mark), DUR118 if a wait of one minute times out,
+   *     DUR102 if the command ID was used with another actor or reason, or for an earlier mark
    */
   long unmarkScopeMoved(String scope, AuditInfo audit);
 

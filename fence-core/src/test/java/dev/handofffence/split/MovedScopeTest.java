@@ -45,6 +45,8 @@ import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The mark of a moved scope, in one database and with restricted roles. */
 class MovedScopeTest {
@@ -162,7 +164,7 @@ class MovedScopeTest {
     String before = rows();
 
     assertThat(operator.dryRun().markScopeMoved(SCOPE, SPLIT)).isEqualTo(2);
-    assertThat(operator.dryRun().unmarkScopeMoved(SCOPE, SPLIT)).isZero();
+    assertRefused(Problem.INVALID_REQUEST, () -> operator.dryRun().unmarkScopeMoved(SCOPE, SPLIT));
     assertRefused(Problem.SCOPE_NOT_FOUND, () -> operator.dryRun().markScopeMoved("typo", SPLIT));
     assertRefused(Problem.SCOPE_NOT_FOUND, () -> operator.markScopeMoved("typo", SPLIT));
 
@@ -173,13 +175,18 @@ class MovedScopeTest {
   void commandId_neverReportsAMarkThatWasRemoved() {
     queue.enqueueAndCommit(request("order"));
     AuditInfo ticket = SPLIT.commandId("ticket-7");
+    AuditInfo redundant = SPLIT.commandId("ticket-8");
 
     assertThat(operator.markScopeMoved(SCOPE, ticket)).isOne();
     assertThat(operator.markScopeMoved(SCOPE, ticket)).isOne();
-    assertThat(operator.markScopeMoved(SCOPE, SPLIT)).isZero();
+    assertThat(operator.markScopeMoved(SCOPE, redundant)).isZero();
+    assertThat(operator.unmarkScopeMoved(SCOPE, ticket)).isOne();
     assertThat(operator.unmarkScopeMoved(SCOPE, ticket)).isOne();
 
     assertRefused(Problem.IDEMPOTENCY_CONFLICT, () -> operator.markScopeMoved(SCOPE, ticket));
+    assertRefused(Problem.IDEMPOTENCY_CONFLICT, () -> operator.markScopeMoved(SCOPE, redundant));
+    operator.markScopeMoved(SCOPE, SPLIT);
+    assertRefused(Problem.IDEMPOTENCY_CONFLICT, () -> operator.unmarkScopeMoved(SCOPE, ticket));
   }
 
   @Test
@@ -232,16 +239,97 @@ class MovedScopeTest {
   @Test
   void expiredLeaseOfAPooledWorker_refusesTheMark() {
     queue.enqueueAndCommit(request("order"));
+    connectWorker();
     database.execute(
         """
-        INSERT INTO durable.worker (worker_id, display_name, epoch, pooled, heartbeat_interval)
-          SELECT gen_random_uuid(), 'pooled', active_epoch, true, '1 hour' FROM durable.store;
         UPDATE durable.dispatch SET state = 'leased', lease_expires_at = now(), lease_owner = (SELECT worker_id FROM durable.worker)
         """);
     assertRefused(Problem.SCOPE_RUNNING, () -> operator.markScopeMoved(SCOPE, SPLIT));
 
     database.execute("UPDATE durable.worker SET stopped_at = now()");
     assertThat(operator.markScopeMoved(SCOPE, SPLIT)).isOne();
+  }
+
+  @Test
+  void secondSilentSenderOfAJob_refusesTheMarkUntilALaterHeartbeatOmitsTheJob() {
+    queue.enqueueAndCommit(request("order"));
+    connectWorker();
+    database.executeWithoutTriggers(
+        """
+        UPDATE durable.dispatch SET lease_generation = 2, attempt = 2;
+        INSERT INTO durable.permit (granted_at, settled_at, scope_key, lease_generation, attempt, epoch_no, work_id, lease_owner, state, report, revision, code)
+          SELECT now(), heartbeat_at, scope_key, n, n, epoch_no, work_id, CASE n WHEN 1 THEN gen_random_uuid() ELSE worker_id END,
+            'unresolved', 'unanswered', n, 'lease_expired'
+          FROM durable.dispatch, durable.worker, generate_series(1, 2) n
+        """);
+
+    assertAwaitsAHeartbeatWithoutTheJob();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"failover", "rotation"})
+  void attemptThatTheStoreMayHaveLost_refusesTheMarkUntilALaterHeartbeatOmitsTheJob(String loss) {
+    queue.enqueueAndCommit(request("order"));
+    if (loss.equals("rotation")) {
+      WorkStore.of(owner).rotateEpoch("olga", "restore", TIMEOUT);
+    } else {
+      database.executeWithoutTriggers("UPDATE durable.server SET timeline = 0");
+      queue.scope("other").enqueueAndCommit(request("records-the-failover"));
+    }
+    connectWorker();
+    database.execute(
+        """
+        UPDATE durable.worker SET heartbeat_at = greatest(
+          (SELECT max(detected_at) FROM durable.failover), (SELECT max(activated_at) FROM durable.epoch))
+        """);
+
+    assertAwaitsAHeartbeatWithoutTheJob();
+  }
+
+  @Test
+  void overdueAttempt_refusesTheMarkUnlessItsJobIsInAnotherScope() {
+    queue.enqueueAndCommit(request("finished"));
+    queue.cancel(CHARGE, "finished");
+    queue.scope("other").enqueueAndCommit(request("other"));
+    connectWorker();
+
+    listAsOverdue("finished");
+    assertMarkIsRefused();
+    database.execute("UPDATE durable.worker SET overdue_jobs = ARRAY [gen_random_uuid()]");
+    assertMarkIsRefused(); // A failover has lost the job, so its scope is unknown.
+
+    listAsOverdue("other");
+    assertThat(operator.markScopeMoved(SCOPE, SPLIT)).isZero();
+  }
+
+  private void assertAwaitsAHeartbeatWithoutTheJob() {
+    assertMarkIsRefused();
+    database.execute("UPDATE durable.worker SET heartbeat_at = now() + interval '1 hour'");
+    listAsOverdue("order");
+    assertMarkIsRefused();
+
+    database.execute("UPDATE durable.worker SET overdue_jobs = NULL");
+    assertThat(operator.markScopeMoved(SCOPE, SPLIT)).isOne();
+  }
+
+  private void assertMarkIsRefused() {
+    assertRefused(Problem.SCOPE_RUNNING, () -> operator.dryRun().markScopeMoved(SCOPE, SPLIT));
+    assertRefused(Problem.SCOPE_RUNNING, () -> operator.markScopeMoved(SCOPE, SPLIT));
+  }
+
+  /** Registers a worker behind a pooler, which counts as connected because of its heartbeat. */
+  private void connectWorker() {
+    database.execute(
+        """
+        INSERT INTO durable.worker (worker_id, display_name, epoch, pooled, heartbeat_interval)
+          SELECT gen_random_uuid(), 'pooled', active_epoch, true, '1 hour' FROM durable.store
+        """);
+  }
+
+  private void listAsOverdue(String key) {
+    database.execute(
+        "UPDATE durable.worker SET overdue_jobs = ARRAY(SELECT provider_key FROM durable.work WHERE idempotency_key = '%s')"
+            .formatted(key));
   }
 
   @Test
@@ -302,7 +390,7 @@ class MovedScopeTest {
 
     assertThat(WorkStore.of(database.retention()).eraseScope(SCOPE, "olga", "split")).isEqualTo(11);
 
-    assertRefused(Problem.SCOPE_DISABLED, () -> operator.unmarkScopeMoved(SCOPE, SPLIT));
+    assertRefused(Problem.INVALID_REQUEST, () -> operator.unmarkScopeMoved(SCOPE, SPLIT));
     assertRefused(Problem.SCOPE_MOVED, () -> queue.enqueueAndCommit(request("succeeded")));
     assertThat(WorkStore.of(owner).check()).isEmpty();
   }

@@ -82,6 +82,18 @@ class SplitTest {
   }
 
   @Test
+  void copyThatPrecedesTheMark_isRefusedAtTheTakeoverEvenIfNoJobHasChanged() {
+    WorkQueue queue = WorkQueue.of(original).scope("moves");
+    queue.schedule(Schedule.every("subscription", Duration.ofDays(30), CHARGE, "scheduled"));
+    DataSource stale = copy();
+    queue.unschedule("subscription");
+    WorkOperator.of(original).markScopeMoved("moves", SPLIT);
+
+    assertRefused(
+        Problem.INVALID_REQUEST, () -> WorkOperator.of(stale).unmarkScopeMoved("moves", SPLIT));
+  }
+
+  @Test
   void scopeMarkedOnBothCopies_losesNothing() {
     WorkQueue.of(original).scope("moves").enqueueAndCommit(request("order"));
     DataSource copy = copy();

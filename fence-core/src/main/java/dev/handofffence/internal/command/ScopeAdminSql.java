@@ -2,29 +2,22 @@ package dev.handofffence.internal.command;
 
 import static dev.handofffence.generated.Tables.COMPLETION_EVENT;
 import static dev.handofffence.generated.Tables.DISPATCH;
-import static dev.handofffence.generated.Tables.LIVE_WORKER;
 import static dev.handofffence.generated.Tables.SCOPE;
-import static dev.handofffence.generated.Tables.WORKER;
 import static dev.handofffence.internal.query.OperatorSql.NOW;
 import static dev.handofffence.internal.query.OperatorSql.ROW_COUNT;
 import static dev.handofffence.internal.query.OperatorSql.ROW_LIMIT;
 import static dev.handofffence.internal.query.OperatorSql.SCOPE_KEY;
 import static dev.handofffence.internal.query.OperatorSql.WORK_ID;
 import static dev.handofffence.internal.sql.Conditions.isTrue;
-import static org.jooq.impl.DSL.condition;
 import static org.jooq.impl.DSL.count;
-import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.selectOne;
 import static org.jooq.impl.DSL.update;
 
-import dev.handofffence.generated.Routines;
-import dev.handofffence.generated.enums.DispatchState;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.StoreSql;
-import java.util.UUID;
 import org.jooq.Condition;
 import org.jooq.Field;
 import org.jooq.impl.SQLDataType;
@@ -64,20 +57,8 @@ final class ScopeAdminSql {
                   .set(SCOPE.DISABLE_REASON, CommandSql.REASON)
                   .where(SCOPE.SCOPE_KEY.eq(SCOPE_KEY))));
 
-  /**
-   * Whether a worker may still send a request for the job, or record its outcome. A copy of the
-   * database has no sessions of the original's workers, so there it is enough for a lease to
-   * expire.
-   */
-  private static final Condition IS_RUNNING =
-      DISPATCH
-          .STATE
-          .eq(inline(DispatchState.leased))
-          .and(DISPATCH.LEASE_EXPIRES_AT.gt(NOW).or(isConnected(DISPATCH.LEASE_OWNER)))
-          .or(DISPATCH.AWAITED_WORKER.isNotNull().and(isConnected(DISPATCH.AWAITED_WORKER)));
-
   static final Field<Long> RUNNING_COUNT =
-      count().filterWhere(IS_RUNNING).cast(SQLDataType.BIGINT).as("running_count");
+      count().filterWhere(SendersSql.IS_RUNNING).cast(SQLDataType.BIGINT).as("running_count");
 
   /** Counts the unfinished jobs, and the running ones among them. */
   static final Statement COUNT =
@@ -113,18 +94,6 @@ final class ScopeAdminSql {
           invertAttempts(COMPLETION_EVENT.ATTEMPTS.lt(inline(0))));
 
   private ScopeAdminSql() {}
-
-  /** A worker behind a pooler has no session of its own, so its heartbeat counts instead. */
-  private static Condition isConnected(Field<UUID> worker) {
-    Field<Boolean> isPooledAndLive =
-        field(
-            select(WORKER.POOLED)
-                .from(WORKER)
-                .join(LIVE_WORKER)
-                .on(LIVE_WORKER.WORKER_ID.eq(WORKER.WORKER_ID))
-                .where(WORKER.WORKER_ID.eq(worker)));
-    return isTrue(condition(isPooledAndLive)).or(Routines.hasSession(worker));
-  }
 
   private static Statement negateEpochs(Condition sign) {
     return Statement.of(

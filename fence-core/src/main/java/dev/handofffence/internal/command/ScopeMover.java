@@ -1,5 +1,7 @@
 package dev.handofffence.internal.command;
 
+import static dev.handofffence.generated.Tables.WORKER;
+
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.internal.jdbc.AutocommitConnection;
@@ -13,10 +15,12 @@ import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.store.Identifiers;
 import dev.handofffence.internal.store.StoreSql;
+import dev.handofffence.internal.validation.Arguments;
 import dev.handofffence.operator.AuditInfo;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.jooq.exception.DataAccessException;
@@ -65,19 +69,27 @@ public record ScopeMover(OperatorContext context, boolean moved) {
       throws SQLException {
     CommandSql.requireScope(scope);
     Optional<Long> previous = command.previousResult(scope);
-    if (CommandSql.isScopeMoved(scope) == moved) {
-      return previous.orElse(0L);
-    } else if (previous.isPresent()) {
-      // Reporting the earlier result would leave the scope with no owner, or with two.
-      throw new FenceException(Problem.IDEMPOTENCY_CONFLICT, "a later command has undone this one");
-    } else if (CommandSql.isMovedScopeErased(scope)) {
-      throw new FenceException(Problem.SCOPE_DISABLED, "it was erased after it had moved");
-    } else if (context.dryRun()) {
-      return countJobs(connection, Script.of(OperatorSql.USE_SCOPE), binds);
+    boolean changes = CommandSql.isScopeMoved(scope) != moved;
+    if (previous.isPresent()) {
+      if (changes) {
+        // Reporting the earlier result would leave the scope with no owner, or with two.
+        throw new FenceException(
+            Problem.IDEMPOTENCY_CONFLICT, "a later command has undone this one");
+      }
+      return previous.get();
+    } else if (!moved && !changes) {
+      throw Arguments.invalid(
+          "the scope is not marked as moved. Unless you have already removed its mark, this database"
+              + " was copied before the mark and can repeat effects: discard it, and copy again");
+    } else if (!moved && CommandSql.isMovedScopeErased(scope)) {
+      throw Arguments.invalid("the scope was erased after it had moved, so it must keep its mark");
     }
-    long jobs =
-        countJobs(connection, moved ? ScopeAdminSql.MARK_MOVED : ScopeAdminSql.UNMARK_MOVED, binds);
-    RoundTrip.execute(connection, CommandSql.RECORD, binds.set(CommandSql.AFFECTED, jobs));
+    Script change = moved ? ScopeAdminSql.MARK_MOVED : ScopeAdminSql.UNMARK_MOVED;
+    Script first = context.dryRun() ? Script.of(OperatorSql.USE_SCOPE) : change;
+    long jobs = changes ? countJobs(connection, first, binds) : 0;
+    if (!context.dryRun()) {
+      RoundTrip.execute(connection, CommandSql.RECORD, binds.set(CommandSql.AFFECTED, jobs));
+    }
     return jobs;
   }
 
@@ -89,10 +101,27 @@ public record ScopeMover(OperatorContext context, boolean moved) {
         RoundTrip.execute(connection, first.then(Script.of(ScopeAdminSql.COUNT)), binds)
             .of(ScopeAdminSql.COUNT)
             .single();
-    long running = counts.get(ScopeAdminSql.RUNNING_COUNT);
-    if (moved && running > 0) {
-      throw new FenceException(Problem.SCOPE_RUNNING, "running jobs: " + running);
+    if (moved) {
+      requireNoSender(connection, counts.get(ScopeAdminSql.RUNNING_COUNT), binds);
     }
     return counts.get(OperatorSql.ROW_COUNT);
+  }
+
+  /**
+   * Reads the heartbeats after the jobs, because one that rules a worker out there can list its job
+   * as overdue.
+   */
+  private static void requireNoSender(Connection connection, long running, Binds binds)
+      throws SQLException {
+    if (running > 0) {
+      throw new FenceException(Problem.SCOPE_RUNNING, "running jobs: " + running);
+    }
+    List<String> workers =
+        RoundTrip.query(connection, SendersSql.WITHOUT_LEASE, binds)
+            .map(row -> row.get(WORKER.DISPLAY_NAME));
+    if (!workers.isEmpty()) {
+      throw new FenceException(
+          Problem.SCOPE_RUNNING, "workers that may still send: " + String.join(", ", workers));
+    }
   }
 }

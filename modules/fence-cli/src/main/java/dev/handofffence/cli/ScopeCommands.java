@@ -120,7 +120,7 @@ final class ScopeCommands {
         try {
           jobs.computeIfAbsent(scope, name -> change(operator, name, audit.toAuditInfo()));
         } catch (FenceException e) {
-          err().printf("Stopped at scope %s. The command can be repeated.%n", Rows.escape(scope));
+          err().printf("Stopped at scope %s.%n", Rows.escape(scope));
           throw e;
         }
       }
