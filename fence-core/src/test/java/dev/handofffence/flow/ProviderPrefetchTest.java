@@ -105,8 +105,12 @@ class ProviderPrefetchTest {
       assertThat(calls).extracting(Call::claim).doesNotContainAnyElementsOf(prefetched);
 
       isDown.set(false);
-      flow.advance(DAY);
-      flow.store.database.execute("UPDATE durable.dispatch SET due_at = now()");
+      // A claim that was in flight can still meet the outage, so time has to keep passing.
+      until(
+          () -> {
+            skipWaits();
+            return count("dispatch") == 0;
+          });
       awaitAllJobs(worker);
     }
   }
@@ -131,6 +135,16 @@ class ProviderPrefetchTest {
       awaitAllJobs(worker);
     }
     assertThat(calls).hasSize(JOBS);
+  }
+
+  /** Skips locked jobs, so that it cannot deadlock with the worker. */
+  private void skipWaits() {
+    flow.advance(DAY);
+    flow.store.database.execute(
+        """
+        UPDATE durable.dispatch SET due_at = now() WHERE work_id IN (
+          SELECT work_id FROM durable.dispatch WHERE state = 'ready' AND due_at > now() FOR UPDATE SKIP LOCKED)
+        """);
   }
 
   private boolean isFirstWithPrefetched(Call call) {
