@@ -103,10 +103,7 @@ final class EnqueueCall {
   private void resolve(Row request, Map<UUID, NewWork> jobs) {
     UUID id = request.get(RequestTable.WORK_ID.field());
     UUID existingId = request.get(DiagnosisSql.EXISTING_ID);
-    if (id.equals(existingId)) {
-      // An earlier insert of this request committed, but its response was lost.
-      succeed(id);
-    } else if (isTrue(request.get(DiagnosisSql.SCOPE_COLLIDES))) {
+    if (isTrue(request.get(DiagnosisSql.SCOPE_COLLIDES))) {
       reject(id, Problem.SCOPE_COLLISION);
     } else if (isTrue(request.get(DiagnosisSql.IS_MOVED))) {
       reject(id, Problem.SCOPE_MOVED);

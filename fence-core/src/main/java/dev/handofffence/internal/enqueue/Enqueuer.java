@@ -7,20 +7,18 @@ import dev.handofffence.Problem;
 import dev.handofffence.WorkRequest;
 import dev.handofffence.internal.jdbc.AutocommitConnection;
 import dev.handofffence.internal.jdbc.OwnTransaction;
+import dev.handofffence.internal.jdbc.SqlFunction;
 import dev.handofffence.internal.sql.NamedSavepoint;
 import dev.handofffence.internal.store.ProviderKey;
 import dev.handofffence.internal.store.StoreIdentity;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import javax.sql.DataSource;
-import org.jspecify.annotations.Nullable;
 
 /** Enqueues jobs in the caller's transaction or in a new one. Thread-safe. */
 public final class Enqueuer {
@@ -29,31 +27,14 @@ public final class Enqueuer {
 
   private static final NamedSavepoint SAVEPOINT = NamedSavepoint.of("durable_enqueue_all");
 
-  /**
-   * The largest payload that is batched with the requests of other threads, 16 KiB. A larger one
-   * would delay the other callers.
-   */
-  private static final int MAX_BATCHED_BYTES = 16 << 10;
-
   private final StoreIdentity store;
   private final DataSource runtime;
   private final RequestEncoder encoder;
-  private final @Nullable EnqueueBatcher batcher;
 
-  /** Creates an enqueuer. A null {@code maxBatchWait} disables the {@link EnqueueBatcher}. */
-  public Enqueuer(
-      StoreIdentity store,
-      DataSource runtime,
-      int maxPayloadBytes,
-      @Nullable Duration maxBatchWait) {
+  public Enqueuer(StoreIdentity store, DataSource runtime, int maxPayloadBytes) {
     this.store = store;
     this.runtime = runtime;
     this.encoder = new RequestEncoder(store.storeId(), maxPayloadBytes);
-    this.batcher =
-        maxBatchWait == null
-            ? null
-            : new EnqueueBatcher(
-                jobs -> autocommit(EnqueueSql.GROUP_COMMIT, jobs), this::sendSingle, maxBatchWait);
   }
 
   /** Enqueues all jobs or none. The transaction remains usable if a request cannot be enqueued. */
@@ -77,19 +58,9 @@ public final class Enqueuer {
     if (jobs.isEmpty()) {
       return List.of();
     }
-    if (jobs.size() == 1) {
-      NewWork job = jobs.get(0);
-      // Waiting for an ordering key would also delay the other callers.
-      boolean quick = job.payload().length <= MAX_BATCHED_BYTES && !job.isOrdered();
-      return List.of(
-          (batcher != null && quick ? batcher.enqueue(job) : sendSingle(job)).orElseThrow());
-    }
+    SqlFunction<List<EnqueueResult>> send = c -> sendAll(c, EnqueueSql.LIBRARY_TRANSACTION, jobs);
     return AutocommitConnection.withAnyIsolation(
-        runtime,
-        OPERATION,
-        connection ->
-            OwnTransaction.run(
-                connection, tx -> sendAll(tx, EnqueueSql.LIBRARY_TRANSACTION, jobs)));
+        runtime, OPERATION, jobs.size() == 1 ? send : c -> OwnTransaction.run(c, send));
   }
 
   public NewWork encode(String scope, WorkRequest<?, ?> request) {
@@ -136,15 +107,5 @@ public final class Enqueuer {
       enqueued.add(result.orElseThrow());
     }
     return enqueued;
-  }
-
-  private OperationResult<Enqueued> sendSingle(NewWork job) {
-    return Objects.requireNonNull(
-        autocommit(EnqueueSql.LIBRARY_TRANSACTION, List.of(job)).get(job.id()));
-  }
-
-  private Map<UUID, OperationResult<Enqueued>> autocommit(EnqueueSql sql, List<NewWork> jobs) {
-    return AutocommitConnection.withAnyIsolation(
-        runtime, OPERATION, new EnqueueCall(store, sql, jobs)::run);
   }
 }

@@ -5,7 +5,6 @@ import dev.handofffence.ErrorRedactor;
 import dev.handofffence.TransactionRunner;
 import dev.handofffence.WorkListener;
 import dev.handofffence.WorkQueue;
-import dev.handofffence.internal.enqueue.EnqueueBatcher;
 import dev.handofffence.internal.enqueue.Enqueuer;
 import dev.handofffence.internal.enqueue.Listeners;
 import dev.handofffence.internal.enqueue.QueueContext;
@@ -128,7 +127,6 @@ public final class QueueBuilder implements WorkQueue.Builder {
         storeId != null && epoch != null
             ? new StoreIdentity(storeId, epoch, cipher)
             : ActiveStore.find(database, storeId, epoch, cipher);
-    Duration maxBatchWait = EnqueueBatcher.supports(database) ? EnqueueBatcher.MAX_WAIT : null;
     return new StoreQueue(
         new QueueContext(
             store,
@@ -138,6 +136,6 @@ public final class QueueBuilder implements WorkQueue.Builder {
             new Listeners(listeners, redactor),
             redactor,
             maxPayloadBytes,
-            new Enqueuer(store, database, maxPayloadBytes, maxBatchWait)));
+            new Enqueuer(store, database, maxPayloadBytes)));
   }
 }
