@@ -1,8 +1,8 @@
--- CompletionSql.BEGIN_SHARING[0]
+-- CompletionSql.BEGIN_BATCH[0]
 select pg_catalog.set_config('lock_timeout', '100ms', true);
 
--- CompletionSql.BEGIN_SHARING[1]
-declare durable_shared cursor with hold for select pg_catalog.current_setting('durable.a_callback_must_not_commit');
+-- CompletionSql.BEGIN_BATCH[1]
+declare durable_batch cursor with hold for select pg_catalog.current_setting('durable.a_callback_must_not_commit');
 
 -- CompletionSql.CLAIM[0]
 select
@@ -272,8 +272,8 @@ from backlog
     on durable.contract.contract_key = backlog.event_contract
 where backlog.is_due;
 
--- CompletionSql.END_SHARING[0]
-close durable_shared;
+-- CompletionSql.END_BATCH[0]
+close durable_batch;
 
 -- CompletionSql.FIND[0]
 select

@@ -12,18 +12,13 @@ import org.jooq.DSLContext;
  * worker runs the callback and deletes the event, so the callback's writes commit exactly once. To
  * chain jobs, enqueue the next job in the callback's transaction.
  *
- * <p>Callbacks of different jobs run concurrently. A callback fails if it throws, leaves its
- * transaction aborted or runs longer than the worker's {@code stallThreshold} setting (60 seconds
- * by default). It is then retried until it succeeds, with a delay that doubles from 1 second to 15
- * minutes.
+ * <p>Each call has a transaction of its own. For more throughput, use a {@link
+ * WorkBatchCompletionHandler} instead.
  *
- * <p>When there is a backlog, up to 64 fast callbacks of one contract and scope run in turn in one
- * transaction (protocol section 4). They share its row locks, its {@code SET LOCAL} settings, the
- * value of {@code now()} and its commit listeners. A JPA persistence context is {@linkplain
- * TransactionRunner#clear cleared} between them. If the transaction fails, waits 100 ms for a lock
- * or lasts a second, it is rolled back and each callback runs alone. <b>A callback can therefore be
- * called again because another one failed.</b> Only a failure in a transaction of its own is
- * reported. To opt out, use {@link WorkContract#isolateCompletionCallbacks}.
+ * <p>Callbacks of different jobs run concurrently and in any order, even if the jobs have the same
+ * ordering key. A callback fails if it throws, leaves its transaction aborted or runs longer than
+ * the worker's {@code stallThreshold} setting (60 seconds by default). It is then retried until it
+ * succeeds, with a delay that doubles from 1 second to 15 minutes.
  *
  * <pre>{@code
  * public void onCompletion(DSLContext tx, Work<Charge, String> work) {

@@ -57,7 +57,6 @@ public final class WorkContract<P, R> {
     Duration sendTimeLimit = Duration.ofSeconds(10);
     Duration notFoundDelay = Duration.ofMinutes(5);
 
-    boolean isolateCompletionCallbacks;
     Optional<Provider> provider = Optional.empty();
 
     Options<P> copy() {
@@ -71,7 +70,6 @@ public final class WorkContract<P, R> {
       copy.sendTimeLimit = sendTimeLimit;
       copy.notFoundDelay = notFoundDelay;
 
-      copy.isolateCompletionCallbacks = isolateCompletionCallbacks;
       copy.provider = provider;
       return copy;
     }
@@ -248,18 +246,6 @@ public final class WorkContract<P, R> {
   }
 
   /**
-   * Gives each completion callback a transaction of its own, which lowers throughput. Use it if a
-   * callback depends on transaction-local state or must release its locks promptly. The worker's
-   * declaration decides, so this also affects jobs that are already enqueued. Default: callbacks
-   * {@linkplain WorkCompletionHandler share a transaction} when there is a backlog.
-   *
-   * @return a copy with this setting
-   */
-  public WorkContract<P, R> isolateCompletionCallbacks() {
-    return with(copy -> copy.isolateCompletionCallbacks = true);
-  }
-
-  /**
    * Assigns this contract to a provider. Unlike most settings, this also affects jobs that are
    * already enqueued. Default: a provider that has the contract's name and no limits.
    *
@@ -378,11 +364,6 @@ public final class WorkContract<P, R> {
   /** {@return how long a request can take to become visible to the reconciler} */
   public Duration notFoundDelay() {
     return options.notFoundDelay;
-  }
-
-  /** {@return whether each completion callback has a transaction of its own} */
-  public boolean isolatesCompletionCallbacks() {
-    return options.isolateCompletionCallbacks;
   }
 
   /** {@return the payload codec of the current version} */

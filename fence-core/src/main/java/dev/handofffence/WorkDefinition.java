@@ -40,18 +40,21 @@ public final class WorkDefinition<P, R> implements WorkExecutor<P, R> {
   private final ProviderAdapter<P, R> adapter;
   private final @Nullable WorkReconciler<P, R> reconciler;
   private final @Nullable WorkCompletionHandler<P, R> callback;
+  private final @Nullable WorkBatchCompletionHandler<P, R> batchCallback;
 
   private WorkDefinition(
       WorkContract<P, R> contract,
       Function<WorkContext<P, R>, Handoff<Void, R>> handoff,
       ProviderAdapter<P, R> adapter,
       @Nullable WorkReconciler<P, R> reconciler,
-      @Nullable WorkCompletionHandler<P, R> callback) {
+      @Nullable WorkCompletionHandler<P, R> callback,
+      @Nullable WorkBatchCompletionHandler<P, R> batchCallback) {
     this.contract = contract;
     this.handoff = handoff;
     this.adapter = adapter;
     this.reconciler = reconciler;
     this.callback = callback;
+    this.batchCallback = batchCallback;
   }
 
   /**
@@ -122,7 +125,7 @@ public final class WorkDefinition<P, R> implements WorkExecutor<P, R> {
           "contract %s is MANUAL_RESOLUTION, so its reconciler would never run; declare RECONCILE_BEFORE_RETRY"
               .formatted(contract.name()));
     }
-    return new WorkDefinition<>(contract, handoff, adapter, reconciler, callback);
+    return new WorkDefinition<>(contract, handoff, adapter, reconciler, callback, batchCallback);
   }
 
   /**
@@ -134,12 +137,30 @@ public final class WorkDefinition<P, R> implements WorkExecutor<P, R> {
    */
   public WorkDefinition<P, R> onCompletion(WorkCompletionHandler<P, R> callback) {
     requireNonNull(callback, "callback");
-    if (this.callback != null) {
+    requireNoCallback();
+    return new WorkDefinition<>(contract, handoff, adapter, reconciler, callback, null);
+  }
+
+  /**
+   * Sets a callback that updates your tables for several finished jobs in one transaction. Use it
+   * instead of {@link #onCompletion} for more throughput. Default: none.
+   *
+   * @param callback runs in a transaction, as described for {@link WorkBatchCompletionHandler}
+   * @return a copy with this setting
+   * @throws FenceException DUR100 if this definition already has a completion callback
+   */
+  public WorkDefinition<P, R> onCompletionBatch(WorkBatchCompletionHandler<P, R> callback) {
+    requireNonNull(callback, "callback");
+    requireNoCallback();
+    return new WorkDefinition<>(contract, handoff, adapter, reconciler, null, callback);
+  }
+
+  private void requireNoCallback() {
+    if (callback != null || batchCallback != null) {
       throw invalid(
           "contract %s has two completion callbacks; combine them into one"
               .formatted(contract.name()));
     }
-    return new WorkDefinition<>(contract, handoff, adapter, reconciler, callback);
   }
 
   @Override
@@ -160,8 +181,13 @@ public final class WorkDefinition<P, R> implements WorkExecutor<P, R> {
     return Optional.ofNullable(callback);
   }
 
+  Optional<WorkBatchCompletionHandler<P, R>> batchCompletionHandler() {
+    return Optional.ofNullable(batchCallback);
+  }
+
   private WorkDefinition<P, R> with(UnaryOperator<Handoff<Void, R>> setting) {
-    return new WorkDefinition<>(contract, handoff.andThen(setting), adapter, reconciler, callback);
+    return new WorkDefinition<>(
+        contract, handoff.andThen(setting), adapter, reconciler, callback, batchCallback);
   }
 
   /**
@@ -252,6 +278,7 @@ public final class WorkDefinition<P, R> implements WorkExecutor<P, R> {
           work -> work.handOff(tx -> authorization.allows(tx, work)),
           bound,
           bound.reconciler().orElse(null),
+          null,
           null);
     }
   }

@@ -4,7 +4,7 @@ package dev.handofffence;
  * Executes the jobs of one contract. Most job types need only a {@link WorkDefinition}; implement
  * this interface for full control of an attempt. A worker calls the same instance concurrently, so
  * implementations must be thread-safe. An executor may also implement {@link WorkReconciler} and
- * {@link WorkCompletionHandler}.
+ * either {@link WorkCompletionHandler} or {@link WorkBatchCompletionHandler}.
  *
  * <pre>{@code
  * public WorkExit<String> execute(WorkContext<Charge, String> work) {

@@ -38,7 +38,6 @@ import java.util.logging.LogRecord;
 import java.util.logging.Logger;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
-import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.awaitility.Awaitility;
 import org.eclipse.microprofile.config.ConfigProvider;
@@ -171,33 +170,6 @@ class QuarkusJtaTest {
 
     assertThat(queue.find(ChargeCard.CONTRACT, next + 0)).isEmpty();
     assertThat(queue.find(ChargeCard.CONTRACT, next + 1)).isPresent();
-  }
-
-  @Test
-  void callbacksThatShareATransaction_seeNoStaleEntities() {
-    run();
-    List<Object> transactions = new CopyOnWriteArrayList<>();
-    executor.completions.put(
-        id,
-        tx -> {
-          transactions.add(tx.fetchValue("select pg_current_xact_id()::text"));
-          purchases.credit(id, 1);
-          entities.flush();
-          credit(tx, 1000); // leaves the entity stale
-        });
-
-    int jobs = 0;
-    while (transactions.stream().distinct().count() == transactions.size()) {
-      assertThat(jobs).as("callbacks without a shared transaction").isLessThan(5_000);
-      queue.enqueueAllAndCommit(
-          IntStream.range(jobs, jobs + 100)
-              .mapToObj(i -> ChargeCard.CONTRACT.request(id + i, id))
-              .toList());
-      jobs += 100;
-      awaitIdle();
-    }
-
-    assertThat(purchases.find(id).credit).isEqualTo(1001L * jobs);
   }
 
   @Test

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param jobVersion the job's version at the time of the claim; see {@link CompletionSql}
  * @param job null if the event must be deleted without a callback, because the job has finished
  *     again
- * @param mayShare whether the callback may share its transaction with others
+ * @param batchLimit the size of the largest batch that the event may join
  * @param queuedAt {@link System#nanoTime()} when the event began to wait for a slot
  */
 public record CompletionEvent(
@@ -34,8 +34,11 @@ public record CompletionEvent(
     int revision,
     String jobVersion,
     @Nullable Snapshot job,
-    boolean mayShare,
+    int batchLimit,
     long queuedAt) {
+
+  /** The maximum number of jobs in one call of a batch callback. */
+  static final int MAX_BATCH_SIZE = 64;
 
   /** The events of one contract in one scope. */
   public record Backlog(String contract, long contractKey, long scopeKey) {}
@@ -89,7 +92,7 @@ public record CompletionEvent(
         claimed.revision(),
         claimed.serverStart(),
         job,
-        /* mayShare= */ true,
+        MAX_BATCH_SIZE,
         System.nanoTime());
   }
 
@@ -102,13 +105,8 @@ public record CompletionEvent(
   }
 
   /** Returns this event for another turn in the queue. */
-  CompletionEvent requeued() {
+  public CompletionEvent requeued(int newBatchLimit) {
     return new CompletionEvent(
-        backlog, call, revision, jobVersion, job, mayShare, System.nanoTime());
-  }
-
-  /** Returns this event for another turn in the queue, with a transaction of its own. */
-  public CompletionEvent requeuedAlone() {
-    return new CompletionEvent(backlog, call, revision, jobVersion, job, false, System.nanoTime());
+        backlog, call, revision, jobVersion, job, newBatchLimit, System.nanoTime());
   }
 }

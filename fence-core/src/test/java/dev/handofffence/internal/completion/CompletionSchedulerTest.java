@@ -9,10 +9,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests which completion events share a transaction, and those that wait long for a slot. {@link
+ * Tests which completion events form a batch, and those that wait long for a slot. {@link
  * CompletionScheduler} defers such an event: it sets the event aside so that events of other
  * contracts or scopes can go first. The scheduler must keep the deferred event in memory instead of
  * claiming it again, because every claim increases the event's retry delay.
@@ -64,22 +65,22 @@ class CompletionSchedulerTest {
   }
 
   @Test
-  void callbacks_shareOnlyOnceTheyAreKnownToBeFast() {
-    for (int i = 0; i < 100; i++) {
+  void eventsOfASplitBatch_stayApartFromNewOnes() {
+    CompletionScheduler scheduler = new CompletionScheduler(8, false, contract -> true);
+    for (int i = 0; i < 70; i++) {
       scheduler.add(List.of(event(BACKLOG, UUID.randomUUID(), FAR_FUTURE)));
+      if (i < 3) {
+        JobEvent call = JobEvent.of(BACKLOG.contract(), "shop", UUID.randomUUID(), 1, Map.of());
+        scheduler.add(List.of(new CompletionEvent(BACKLOG, call, 1, "", null, 2, FAR_FUTURE)));
+      }
     }
 
-    List<CompletionEvent> first = scheduler.start();
-    assertThat(first).hasSize(1);
-    scheduler.finished(first, Duration.ofMillis(1).toNanos());
-    List<CompletionEvent> second = scheduler.start();
-    assertThat(second).hasSize(64);
-    scheduler.finished(second, Duration.ofSeconds(1).toNanos());
-    assertThat(scheduler.start()).hasSize(1);
+    assertThat(Stream.generate(scheduler::start).limit(4).map(List::size))
+        .containsExactly(64, 2, 1, 6);
   }
 
   @Test
-  void twoEventsOfOneJob_neitherShareNorOverlap() {
+  void twoEventsOfOneJob_areNeitherBatchedNorConcurrent() {
     CompletionScheduler scheduler = new CompletionScheduler(8, false, contract -> true);
     CompletionEvent event = event(BACKLOG, UUID.randomUUID(), FAR_FUTURE);
     scheduler.finished(List.of(event), 1);
@@ -109,6 +110,6 @@ class CompletionSchedulerTest {
 
   private static CompletionEvent event(Backlog backlog, UUID job, long claimedAt) {
     JobEvent call = JobEvent.of(backlog.contract(), "shop", job, 1, Map.of());
-    return new CompletionEvent(backlog, call, 1, "", null, true, claimedAt);
+    return new CompletionEvent(backlog, call, 1, "", null, 64, claimedAt);
   }
 }

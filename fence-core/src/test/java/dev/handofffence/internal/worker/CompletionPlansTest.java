@@ -90,7 +90,7 @@ class CompletionPlansTest {
     runtime.setAutoCommit(false);
     assertThat(CompletionSql.delete(runtime, identityOf(store), events)).hasSameSizeAs(events);
     if (events.size() > 1) {
-      CompletionSql.endSharing(runtime);
+      CompletionSql.endBatch(runtime);
     }
     runtime.setAutoCommit(autoCommit);
     return events.size();

@@ -75,8 +75,7 @@ public final class JtaTransactions implements TransactionRunner {
 
   /**
    * Adds a persistence context. It is flushed after each callback, so that its writes precede the
-   * fence's last check of the claim, and cleared between completion callbacks that share a
-   * transaction. Call this method for each persistence unit that callbacks use.
+   * fence's last check of the claim. Call this method for each persistence unit that callbacks use.
    *
    * @param entityManager a transaction-scoped entity manager, as the container injects it
    * @return a new runner
@@ -164,13 +163,6 @@ public final class JtaTransactions implements TransactionRunner {
   public void flush(Configuration transaction) {
     for (EntityManager entities : persistenceContexts) {
       entities.flush();
-    }
-  }
-
-  @Override
-  public void clear(Configuration transaction) {
-    for (EntityManager entities : persistenceContexts) {
-      entities.clear();
     }
   }
 

@@ -4,12 +4,14 @@ import dev.handofffence.CancellationToken;
 import dev.handofffence.Evidence;
 import dev.handofffence.Provider;
 import dev.handofffence.Work;
+import dev.handofffence.WorkBatchCompletionHandler;
 import dev.handofffence.WorkCompletionHandler;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkReconciler;
+import java.util.List;
 import java.util.function.Supplier;
 import org.jooq.DSLContext;
 
@@ -67,14 +69,17 @@ class RecordingExecutor<P, R> implements WorkExecutor<P, R>, WorkCompletionHandl
 
   @Override
   public void onCompletion(DSLContext tx, Work<P, R> work) throws Exception {
-    WorkCompletionHandler<P, R> handler = WorkCompletionHandler.of(delegate).orElse(null);
-    if (handler != null) {
-      try {
-        handler.onCompletion(tx, work);
-      } catch (Throwable e) {
-        currentRun.get().completionThrew(e);
-        throw e;
+    WorkCompletionHandler<P, R> single = WorkCompletionHandler.of(delegate).orElse(null);
+    WorkBatchCompletionHandler<P, R> batch = WorkBatchCompletionHandler.of(delegate).orElse(null);
+    try {
+      if (single != null) {
+        single.onCompletion(tx, work);
+      } else if (batch != null) {
+        batch.onCompletionBatch(tx, List.of(work));
       }
+    } catch (Throwable e) {
+      currentRun.get().completionThrew(e);
+      throw e;
     }
   }
 

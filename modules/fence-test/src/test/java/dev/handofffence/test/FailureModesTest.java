@@ -20,6 +20,7 @@ import dev.handofffence.Work;
 import dev.handofffence.WorkCompletionHandler;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkReconciler;
@@ -383,6 +384,22 @@ final class FailureModesTest {
   @Test
   void failingCompletionCallback_isDetected() {
     assertThatThrownBy(() -> verifyFailureModes(new BrokenCallback(CONTRACT, bank)))
+        .hasMessageContaining(Mistake.COMPLETION_FAILED.symptom())
+        .hasStackTraceContaining("no such order");
+  }
+
+  @Test
+  void failingBatchCallback_isDetected() {
+    var definition =
+        WorkDefinition.of(CONTRACT)
+            .alwaysAuthorized()
+            .send(work -> bank.call(work.providerKey()))
+            .onCompletionBatch(
+                (tx, jobs) -> {
+                  throw new IllegalStateException("no such order");
+                });
+
+    assertThatThrownBy(() -> verifyFailureModes(definition))
         .hasMessageContaining(Mistake.COMPLETION_FAILED.symptom())
         .hasStackTraceContaining("no such order");
   }

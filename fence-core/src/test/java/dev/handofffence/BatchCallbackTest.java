@@ -1,6 +1,7 @@
 package dev.handofffence;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.handofffence.fixture.Store;
 import dev.handofffence.worker.Worker;
@@ -9,6 +10,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -20,14 +22,15 @@ import org.jooq.DSLContext;
 import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests completion callbacks that share a transaction. Each callback adds a row to a ledger. */
+/** Tests completion callbacks that take a list of jobs. They add a row to a ledger for each job. */
 @Timeout(300)
-class SharedCallbacksTest {
+class BatchCallbackTest {
 
   private static final int JOBS = 150;
 
@@ -37,6 +40,9 @@ class SharedCallbacksTest {
       Store.testContract(ProviderSafety.IDEMPOTENT);
 
   private final Map<String, Integer> calls = new ConcurrentHashMap<>();
+
+  /** The keys of the jobs in each call. */
+  private final List<List<String>> batches = new CopyOnWriteArrayList<>();
 
   /** The key of the job whose callback misbehaves. */
   private final AtomicReference<String> culprit = new AtomicReference<>("");
@@ -50,11 +56,10 @@ class SharedCallbacksTest {
         (tx, work) -> {
           throw new IllegalStateException("no such order");
         }),
-    SWALLOWS_AN_ERROR((tx, work) -> tx.connection(SharedCallbacksTest::divideByZeroQuietly)),
+    SWALLOWS_AN_ERROR((tx, work) -> tx.connection(BatchCallbackTest::divideByZeroQuietly)),
     LOSES_ITS_CONNECTION((tx, work) -> tx.execute("SELECT pg_terminate_backend(pg_backend_pid())")),
     VIOLATES_A_DEFERRED_CONSTRAINT(
         (tx, work) -> tx.execute("INSERT INTO app.once VALUES (1), (1)")),
-    HANGS((tx, work) -> new CountDownLatch(1).await()),
     COMMITS((tx, work) -> tx.execute("COMMIT")),
     ROLLS_BACK_AND_CONTINUES(
         (tx, work) -> {
@@ -75,7 +80,7 @@ class SharedCallbacksTest {
     store.database.execute(
         """
         CREATE SCHEMA app;
-        CREATE TABLE app.ledger (key text, scope text, contract text, tx bigint DEFAULT txid_current());
+        CREATE TABLE app.ledger (key text, scope text, contract text, call uuid, tx bigint DEFAULT txid_current());
         CREATE TABLE app.once (id integer UNIQUE INITIALLY DEFERRED);
         CREATE TABLE app.account AS SELECT 1 AS id;
         GRANT USAGE ON SCHEMA app TO PUBLIC;
@@ -84,7 +89,7 @@ class SharedCallbacksTest {
   }
 
   @Test
-  void backlog_sharesTransactionsWithinOneContractAndScope() {
+  void backlog_isBatchedWithinOneContractAndScope() {
     var other = Store.testContract(ProviderSafety.IDEMPOTENT);
     for (var each : List.of(contract, other)) {
       enqueue(each, "a");
@@ -96,6 +101,7 @@ class SharedCallbacksTest {
     assertRecordedOnce(4 * JOBS);
     assertThat(maxPerTransaction("count(*)")).isBetween(2, 64);
     assertThat(maxPerTransaction("count(DISTINCT (scope, contract))")).isOne();
+    assertThat(maxPerTransaction("count(DISTINCT call)")).isOne();
   }
 
   /** A trigger postpones the event, so the worker could not claim it from the database. */
@@ -114,7 +120,7 @@ class SharedCallbacksTest {
   }
 
   @Test
-  void eventsOfOtherProcesses_shareTransactionsToo() {
+  void eventsOfOtherProcesses_areBatchedToo() {
     enqueue(contract, "a");
     IntStream.range(0, JOBS).forEach(n -> store.queue().scope("a").cancel(contract, "job-" + n));
 
@@ -125,13 +131,34 @@ class SharedCallbacksTest {
   }
 
   @Test
-  void workerThatOptsOut_isolatesJobsThatWereEnqueuedBefore() {
+  void singleCallback_alwaysHasATransactionOfItsOwn() {
     enqueue(contract, "a");
 
-    run(executor(contract.isolateCompletionCallbacks(), (tx, work) -> {}));
+    run(define().onCompletion((tx, work) -> record(tx, contract, work, UUID.randomUUID())));
 
     assertRecordedOnce(JOBS);
     assertThat(maxPerTransaction("count(*)")).isOne();
+  }
+
+  @Test
+  void executorWithBothKindsOfCallback_isRefused() {
+    class Both extends Recording implements WorkCompletionHandler<String, String> {
+      Both() {
+        super(contract, (tx, work) -> {});
+      }
+
+      @Override
+      public void onCompletion(DSLContext tx, Work<String, String> work) {}
+    }
+
+    assertThatThrownBy(() -> store.builder().register(new Both()))
+        .hasMessageContainingAll("DUR100", "two completion callbacks");
+    assertThatThrownBy(
+            () -> define().onCompletion((tx, work) -> {}).onCompletionBatch((tx, jobs) -> {}))
+        .hasMessageContainingAll("DUR100", "two completion callbacks");
+    assertThatThrownBy(
+            () -> define().onCompletionBatch((tx, jobs) -> {}).onCompletion((tx, work) -> {}))
+        .hasMessageContainingAll("DUR100", "two completion callbacks");
   }
 
   @Test
@@ -154,10 +181,10 @@ class SharedCallbacksTest {
                     .isEqualTo(values(store.queue().scope("a").find(contract, key).orElseThrow())));
   }
 
-  /** The fault occurs once, in a transaction in which another callback has already run. */
+  /** The fault occurs once, in a call that has already handled another job. */
   @ParameterizedTest
   @EnumSource
-  void faultInASharedTransaction_losesAndRepeatsNoWrite(Fault fault) {
+  void faultInABatch_losesAndRepeatsNoWrite(Fault fault) {
     enqueue(contract, "a");
 
     run(executor(contract, onceAfterANeighbor(fault.step)));
@@ -169,30 +196,50 @@ class SharedCallbacksTest {
   }
 
   @Test
-  void callbackThatAlsoFailsAlone_isTheOnlyOneReported() {
-    enqueue(contract, "a");
-    Step choose = onceAfterANeighbor((tx, work) -> {});
+  void failingBatch_isHalvedUntilOnlyTheCauseIsReported() {
+    cancelJobs(16);
+    var definition =
+        define()
+            .onCompletionBatch(
+                (tx, jobs) -> {
+                  List<String> keys = jobs.stream().map(Work::key).toList();
+                  batches.add(keys);
+                  jobs.forEach(work -> record(tx, contract, work, UUID.randomUUID()));
+                  if (keys.contains("job-5")) {
+                    throw new IllegalStateException("no such order");
+                  }
+                })
+            .ifDenied(WorkExit.failedWithoutEffect("keeps_the_callback"));
 
-    run(
-        executor(
-            contract,
-            (tx, work) -> {
-              choose.run(tx, work);
-              if (work.key().equals(culprit.get()) && calls.getOrDefault(work.key(), 0) <= 2) {
-                Fault.THROWS.step.run(tx, work);
-              }
-            }));
+    store.builder().register(definition).runOnce(1, Duration.ofMinutes(4));
 
-    assertRecordedOnce(JOBS);
-    assertThat(keysWithErrors()).isEqualTo(culprit.get());
+    assertRecordedOnce(15);
+    assertThat(keysWithErrors()).isEqualTo("job-5");
+    assertThat(batches.stream().filter(keys -> keys.contains("job-5")).map(List::size))
+        .startsWith(16, 8)
+        .endsWith(1);
+  }
+
+  @Test
+  @Tag("slow")
+  void hangingBatch_isRepeatedForEachJobAlone() {
+    cancelJobs(8);
+    var hanging =
+        executor(contract, onceAfterANeighbor((tx, work) -> new CountDownLatch(1).await()));
+
+    run(store.builder().stallThreshold(Duration.ofSeconds(2)).register(hanging));
+
+    assertRecordedOnce(8);
+    assertThat(batches.get(0)).hasSize(8);
+    assertThat(batches.stream().skip(1)).allMatch(keys -> keys.size() == 1);
   }
 
   /**
-   * A shared transaction holds the locks of several callbacks, so it could deadlock where none of
-   * them would alone. It must give up its wait before PostgreSQL chooses a victim.
+   * A batch holds the locks of several jobs, so it could deadlock where a call for one job would
+   * not. It must give up its wait before PostgreSQL chooses a victim.
    */
   @Test
-  void sharedTransaction_yieldsToTheApplication() throws Exception {
+  void batch_yieldsToTheApplication() throws Exception {
     enqueue(contract, "a");
     List<Object> lockTimeouts = new CopyOnWriteArrayList<>();
     try (Connection application = store.database.runtime().getConnection()) {
@@ -275,33 +322,66 @@ class SharedCallbacksTest {
                 .toList());
   }
 
+  /** Creates a backlog of callbacks. */
+  private void cancelJobs(int count) {
+    for (int n = 0; n < count; n++) {
+      store.queue().enqueueAndCommit(contract.request("job-" + n, ""));
+      store.queue().cancel(contract, "job-" + n);
+    }
+  }
+
+  private WorkDefinition<String, String> define() {
+    return WorkDefinition.of(contract).alwaysAuthorized().send(work -> "sent");
+  }
+
   private WorkExecutor<String, String> executor(WorkContract<String, String> type, Step step) {
-    class Recording implements WorkExecutor<String, String>, WorkCompletionHandler<String, String> {
-      @Override
-      public WorkContract<String, String> contract() {
-        return type;
-      }
+    return new Recording(type, step);
+  }
 
-      @Override
-      public WorkExit<String> execute(WorkContext<String, String> work) {
-        return WorkExit.succeeded("result of " + work.key());
-      }
+  private class Recording
+      implements WorkExecutor<String, String>, WorkBatchCompletionHandler<String, String> {
 
-      @Override
-      public void onCompletion(DSLContext tx, Work<String, String> work) throws Exception {
-        calls.merge(work.key(), 1, Integer::sum);
-        tx.execute(
-            "INSERT INTO app.ledger VALUES (?, ?, ?)", work.key(), work.scope(), type.name());
+    private final WorkContract<String, String> type;
+    private final Step step;
+
+    Recording(WorkContract<String, String> type, Step step) {
+      this.type = type;
+      this.step = step;
+    }
+
+    @Override
+    public WorkContract<String, String> contract() {
+      return type;
+    }
+
+    @Override
+    public WorkExit<String> execute(WorkContext<String, String> work) {
+      return WorkExit.succeeded("result of " + work.key());
+    }
+
+    @Override
+    public void onCompletionBatch(DSLContext tx, List<Work<String, String>> jobs) throws Exception {
+      batches.add(jobs.stream().map(Work::key).toList());
+      UUID call = UUID.randomUUID();
+      for (Work<String, String> work : jobs) {
+        record(tx, type, work, call);
         step.run(tx, work);
       }
     }
-    return new Recording();
+  }
+
+  private void record(DSLContext tx, WorkContract<?, ?> type, Work<?, ?> work, UUID call) {
+    calls.merge(work.key(), 1, Integer::sum);
+    tx.execute(
+        "INSERT INTO app.ledger VALUES (?, ?, ?, ?)", work.key(), work.scope(), type.name(), call);
+  }
+
+  private void run(WorkExecutor<?, ?>... executors) {
+    run(store.builder().register(executors));
   }
 
   /** Runs a background worker until no job and no callback is left. */
-  private void run(WorkExecutor<?, ?>... executors) {
-    Worker.Builder builder = store.builder();
-    List.of(executors).forEach(builder::register);
+  private void run(Worker.Builder builder) {
     try (Worker worker = builder.start()) {
       until(
           () ->
