@@ -56,7 +56,9 @@ public final class Benchmarks {
     List<String> selection = List.of((arguments.length == 0 ? "all" : arguments[0]).split(",", -1));
     String url = System.getenv(URL_VARIABLE);
     if (url != null) {
-      new Benchmarks(selection, new Database(url)).run();
+      var benchmarks = new Benchmarks(selection, new Database(url));
+      benchmarks.run();
+      benchmarks.checkBounds();
       return;
     }
     try (var server = PostgresServer.startDurable()) {
@@ -98,6 +100,14 @@ public final class Benchmarks {
     }
     System.out.println(report.markdown());
     save();
+  }
+
+  /** The bounds apply to full-size trials on one server. */
+  private void checkBounds() {
+    List<String> missed = report.missedBounds();
+    if (!shortMode && scale >= 1 && !database.isCitus() && !missed.isEmpty()) {
+      throw new IllegalStateException(String.join("; ", missed));
+    }
   }
 
   private void runRounds() throws Exception {

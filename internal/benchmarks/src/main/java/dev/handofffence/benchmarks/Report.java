@@ -85,19 +85,37 @@ final class Report {
         new StringBuilder("| Workload | Throughput relative to db-scheduler | Range | Rounds |\n");
     table.append("| --- | ---: | ---: | ---: |\n");
     for (Workload workload : workloads()) {
-      double[] fence = values(workload, Library.FENCE, Sample::jobsPerSecond);
-      double[] dbScheduler = values(workload, Library.DB_SCHEDULER, Sample::jobsPerSecond);
-      double[] ratios =
-          IntStream.range(0, fence.length)
-              .mapToDouble(i -> fence[i] / dbScheduler[i])
-              .sorted()
-              .toArray();
+      double[] ratios = sortedRatios(workload);
       table.append(
           format(
               "| %s | %.2f | %.2f-%.2f | %d |\n",
               workload.title, median(ratios), ratios[0], ratios[ratios.length - 1], ratios.length));
     }
     return table.toString();
+  }
+
+  private double[] sortedRatios(Workload workload) {
+    double[] fence = values(workload, Library.FENCE, Sample::jobsPerSecond);
+    double[] dbScheduler = values(workload, Library.DB_SCHEDULER, Sample::jobsPerSecond);
+    return IntStream.range(0, fence.length)
+        .mapToDouble(i -> fence[i] / dbScheduler[i])
+        .sorted()
+        .toArray();
+  }
+
+  /** Describes each workload whose median ratio is below its {@link Workload#minimumRatio}. */
+  List<String> missedBounds() {
+    List<String> missed = new ArrayList<>();
+    for (Workload workload : workloads()) {
+      double ratio = median(sortedRatios(workload));
+      if (ratio < workload.minimumRatio()) {
+        missed.add(
+            format(
+                "%s reached %.3f of db-scheduler, but must reach %.2f",
+                workload.key(), ratio, workload.minimumRatio()));
+      }
+    }
+    return missed;
   }
 
   private String details() {

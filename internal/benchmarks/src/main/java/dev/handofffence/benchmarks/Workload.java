@@ -6,10 +6,11 @@ import java.util.Locale;
 /**
  * The workloads that the benchmarks measure. Every library runs them with the same application SQL.
  * In the "Whole payment" workloads, each job authorizes the charge, calls the provider and marks
- * the order as paid.
+ * the order as paid. Each completion callback handles one job, except in {@link #BATCH_PAYMENT}.
  */
 enum Workload {
   PAYMENT("Whole payment", 6_000),
+  BATCH_PAYMENT("Whole payment, batch callback", 6_000),
   SPRING_PAYMENT("Whole payment, Spring", 6_000),
   JPA_PAYMENT("Whole payment, JPA", 6_000),
   SLOW_PROVIDER("Whole payment, 200 ms provider", 8_000),
@@ -56,6 +57,15 @@ enum Workload {
   /** The JPA entities lack the distribution column. */
   boolean runsOnCitus() {
     return this != JPA_PAYMENT;
+  }
+
+  /** The lowest acceptable throughput relative to db-scheduler; 0 if there is no bound. */
+  double minimumRatio() {
+    return switch (this) {
+      case PAYMENT -> 0.50;
+      case BATCH_PAYMENT -> 0.78;
+      default -> 0;
+    };
   }
 
   int scopes() {

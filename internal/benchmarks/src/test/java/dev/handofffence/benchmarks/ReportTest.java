@@ -27,6 +27,16 @@ class ReportTest {
   }
 
   @Test
+  void eachKindOfCallback_hasItsOwnBound() {
+    var samples = Map.of(Library.FENCE, sample(50), Library.DB_SCHEDULER, sample(100));
+    report.addRound(Workload.PAYMENT, samples);
+    report.addRound(Workload.BATCH_PAYMENT, samples);
+
+    assertThat(report.missedBounds())
+        .containsExactly("batch-payment reached 0.500 of db-scheduler, but must reach 0.78");
+  }
+
+  @Test
   void steadyWorkload_reportsCostsInsteadOfThroughput() {
     report.addRound(
         Workload.STEADY,
