@@ -1,5 +1,6 @@
 package dev.handofffence.ordering;
 
+import static dev.handofffence.ProviderSafety.MANUAL_RESOLUTION;
 import static dev.handofffence.ProviderSafety.RECONCILE_BEFORE_RETRY;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -9,11 +10,11 @@ import dev.handofffence.Work;
 import dev.handofffence.WorkCompletionHandler;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkState;
-import dev.handofffence.fixture.Application;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.Store;
@@ -33,6 +34,7 @@ import org.jooq.DSLContext;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Runs the recipes of docs/ordering.md, and judges them by what the provider has applied. */
@@ -55,13 +57,54 @@ class OrderingRecipesTest {
   private final List<String> applied = new CopyOnWriteArrayList<>();
 
   private final Set<String> declined = ConcurrentHashMap.newKeySet();
+  private final Set<String> unavailable = ConcurrentHashMap.newKeySet();
   private final Set<String> unanswered = ConcurrentHashMap.newKeySet();
+
+  private volatile boolean captureCallbackFails;
+
+  @BeforeEach
+  void createOrders() {
+    store.database.execute(
+        """
+        CREATE TABLE orders (id text PRIMARY KEY, cents bigint, wants_refund boolean, capture text, refund text);
+        GRANT ALL ON orders TO %s
+        """
+            .formatted(DurableDatabase.RUNTIME));
+  }
+
+  @Test
+  void refundBeforeTheCapture_preventsIt() {
+    placeOrder();
+    refund();
+    runAll();
+
+    assertThat(applied).containsExactly("authorize order-1");
+  }
+
+  @Test
+  void captureCallbackThatRunsLast_leavesTheOrderRefunded() {
+    captureCallbackFails = true;
+    placeOrder();
+    runAll();
+    refund();
+    runAll();
+    assertThat(db.fetchValue("SELECT concat(capture, '/', refund) FROM orders")).isEqualTo("/YES");
+
+    captureCallbackFails = false;
+    store.database.execute("UPDATE durable.completion_event SET due_at = '-infinity'");
+    runAll();
+
+    assertThat(db.fetchValue("SELECT capture FROM orders")).isEqualTo("YES");
+    assertThat(paymentStatus(db, "order-1")).isEqualTo("refunded");
+    assertThat(applied).containsExactly("authorize order-1", "capture order-1", "refund order-1");
+  }
 
   @Test
   void refund_waitsForAnAmbiguousCapture() {
     unanswered.add("capture order-1");
-    placeOrder("order-1", 500);
-    refund("order-1", 500);
+    placeOrder();
+    runAll();
+    refund();
     runAll();
     assertThat(applied).containsExactly("authorize order-1", "capture order-1");
 
@@ -76,12 +119,44 @@ class OrderingRecipesTest {
   @Test
   void declinedAuthorization_isNeitherCapturedNorRefunded() {
     declined.add("authorize order-1");
-    placeOrder("order-1", 500);
-    refund("order-1", 500);
+    placeOrder();
+    runAll();
+    refund();
     runAll();
 
     assertThat(applied).isEmpty();
-    assertThat(queue.find(REFUND, "order-1").orElseThrow().state()).isEqualTo(WorkState.FAILED);
+    assertThat(paymentStatus(db, "order-1")).isEqualTo("unpaid");
+  }
+
+  @Test
+  void captureThatFailedBeforeTheRefund_isSkippedByABulkRetry() {
+    failCapture();
+    refund();
+    runAll();
+
+    store.operator().retry(WorkFilter.all().withCode("unavailable"), AUDIT);
+    runAll();
+
+    assertThat(applied).containsExactly("authorize order-1");
+  }
+
+  @Test
+  void captureThatIsForcedAfterTheRefund_isRefunded() {
+    failCapture();
+    refund();
+    runAll();
+
+    store.operator().retry(WorkFilter.all().withCode("unavailable").includingCanceled(), AUDIT);
+    runAll();
+
+    assertThat(applied).containsExactly("authorize order-1", "capture order-1", "refund order-1");
+  }
+
+  private void failCapture() {
+    unavailable.add("capture order-1");
+    placeOrder();
+    runAll();
+    unavailable.clear();
   }
 
   @Test
@@ -121,32 +196,73 @@ class OrderingRecipesTest {
             .map(block -> block.group(1).replaceAll("\\s", ""))
             .toList();
 
-    assertThat(excerpts).hasSize(4);
+    assertThat(excerpts).hasSize(6);
     assertThat(source.replaceAll("\\s", "")).contains(excerpts);
   }
 
-  void placeOrder(String order, long cents) {
-    queue.enqueueAllAndCommit(
-        List.of(
-            AUTHORIZE.request(order, cents).orderingKey(order),
-            CAPTURE.request(order, cents).orderingKey(order)));
+  private void placeOrder() {
+    db.transaction(tx -> placeOrder(tx.dsl(), "order-1", 500));
   }
 
-  void refund(String order, long cents) {
-    queue.enqueueAndCommit(REFUND.request(order, cents).orderingKey(order));
+  private void refund() {
+    db.transaction(tx -> refund(tx.dsl(), "order-1"));
   }
 
-  WorkExit<String> sendAfter(
-      WorkContract<Long, String> previous, WorkContext<Long, String> work, String step) {
-    return work.handOff(
-            tx ->
-                queue
-                    .in(tx.configuration())
-                    .scope(work.scope())
-                    .find(previous, work.key())
-                    .filter(job -> job.effect() == Effect.YES)
-                    .isPresent())
-        .thenSubmit(key -> provider(step, work));
+  void placeOrder(DSLContext tx, String order, long cents) {
+    queue
+        .in(tx.configuration())
+        .enqueueAll(
+            List.of(
+                AUTHORIZE.request(order, cents).orderingKey(order),
+                CAPTURE.request(order, cents).orderingKey(order)));
+    tx.execute("INSERT INTO orders (id, cents) VALUES (?, ?)", order, cents);
+  }
+
+  void refund(DSLContext tx, String order) {
+    Effect captured = queue.in(tx.configuration()).cancel(CAPTURE, order).orElseThrow().effect();
+    tx.execute("UPDATE orders SET wants_refund = true WHERE id = ?", order);
+    if (captured == Effect.YES) {
+      refundIfWanted(tx, order);
+    }
+  }
+
+  void onCaptureCompleted(DSLContext tx, Work<Long, String> capture) {
+    tx.execute(
+        "UPDATE orders SET capture = ? WHERE id = ?", capture.effect().name(), capture.key());
+    if (capture.effect() == Effect.YES) {
+      refundIfWanted(tx, capture.key());
+    }
+  }
+
+  void refundIfWanted(DSLContext tx, String order) {
+    tx.fetchOptional("SELECT cents FROM orders WHERE id = ? AND wants_refund", order)
+        .map(row -> REFUND.request(order, row.get(0, Long.class)))
+        .ifPresent(queue.in(tx.configuration())::enqueue);
+  }
+
+  void onRefundCompleted(DSLContext tx, Work<Long, String> refund) {
+    tx.execute("UPDATE orders SET refund = ? WHERE id = ?", refund.effect().name(), refund.key());
+  }
+
+  String paymentStatus(DSLContext tx, String order) {
+    String query =
+        """
+      SELECT CASE WHEN 'UNKNOWN' IN (capture, refund) THEN 'unknown'
+                  WHEN refund = 'YES' THEN 'refunded'
+                  WHEN capture = 'YES' THEN 'paid'
+                  ELSE 'unpaid' END
+      FROM orders WHERE id = ?
+      """;
+    return tx.fetchSingle(query, order).get(0, String.class);
+  }
+
+  boolean isAuthorized(DSLContext tx, Work<Long, String> capture) {
+    return queue
+        .in(tx.configuration())
+        .scope(capture.scope())
+        .find(AUTHORIZE, capture.key())
+        .filter(job -> job.effect() == Effect.YES)
+        .isPresent();
   }
 
   void startRun(DSLContext tx, String run, List<String> accounts) {
@@ -199,6 +315,8 @@ class OrderingRecipesTest {
     String operation = step + " " + work.key();
     if (declined.contains(operation)) {
       return WorkExit.rejected("declined");
+    } else if (unavailable.contains(operation)) {
+      return WorkExit.failedWithoutEffect("unavailable");
     }
     applied.add(operation);
     return unanswered.contains(operation)
@@ -207,7 +325,7 @@ class OrderingRecipesTest {
   }
 
   private static WorkContract<Long, String> contract(String name) {
-    return WorkContract.of(name, Long.class, String.class, RECONCILE_BEFORE_RETRY);
+    return WorkContract.of(name, Long.class, String.class, MANUAL_RESOLUTION);
   }
 
   private void runAll() {
@@ -216,8 +334,20 @@ class OrderingRecipesTest {
             .builder()
             .register(
                 Body.executor(AUTHORIZE, work -> provider("authorize", work)),
-                new Application.Executor<>(CAPTURE, work -> sendAfter(AUTHORIZE, work, "capture")),
-                new Application.Executor<>(REFUND, work -> sendAfter(CAPTURE, work, "refund")),
+                WorkDefinition.of(CAPTURE)
+                    .authorize(this::isAuthorized)
+                    .submit(work -> provider("capture", work))
+                    .onCompletion(
+                        (tx, work) -> {
+                          if (captureCallbackFails) {
+                            throw new IllegalStateException("not now");
+                          }
+                          onCaptureCompleted(tx, work);
+                        }),
+                WorkDefinition.of(REFUND)
+                    .alwaysAuthorized()
+                    .submit(work -> provider("refund", work))
+                    .onCompletion(this::onRefundCompleted),
                 new SendPayout(),
                 Body.executor(REPORT, work -> provider("report-run", work)));
     for (int idleRuns = 0; idleRuns < 2; ) { // the first idle run may still run a callback
