@@ -7,15 +7,18 @@ import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.Store;
+import java.sql.Connection;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
+import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -113,6 +116,62 @@ class OutcomeRecordingTest {
 
     allowOutcomeWrites();
     assertThat(run.get().succeeded()).isEqualTo(8);
+  }
+
+  /** A lock holds back the first outcome until all jobs have run, so that the rest form a batch. */
+  @Test
+  void failedBatch_isBisected() throws Exception {
+    int count = 200;
+    var contract = Store.testContract(ProviderSafety.IDEMPOTENT);
+    List<UUID> jobs = IntStream.range(0, count).mapToObj(n -> store.enqueue(contract)).toList();
+    UUID failingJob = jobs.get(count - 1);
+    failOutcomeWrites("NEW.work_id = '" + failingJob + "'", RAISE_EXCEPTION);
+    store.database.execute(
+        """
+        CREATE TABLE public.write (tx bigint DEFAULT txid_current());
+        CREATE FUNCTION public.count_write() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER AS $$
+        BEGIN
+          PERFORM pg_advisory_xact_lock_shared(7);
+          INSERT INTO public.write DEFAULT VALUES;
+          RETURN NEW;
+        END $$;
+        CREATE TRIGGER count_write BEFORE UPDATE ON durable.permit FOR EACH ROW
+          WHEN (NEW.state = 'applied') EXECUTE FUNCTION public.count_write();
+        """);
+    CountDownLatch remaining = new CountDownLatch(count);
+    CountDownLatch isWriterBlocked = new CountDownLatch(1);
+    Worker.Builder builder =
+        store.worker(
+            contract,
+            work -> {
+              if (!work.id().equals(jobs.get(0))) {
+                isWriterBlocked.await();
+              }
+              remaining.countDown();
+              return WorkExit.succeeded("sent");
+            });
+
+    CompletableFuture<RunResult> run;
+    try (Connection gate = store.runtime().getConnection()) {
+      gate.setAutoCommit(false);
+      DSL.using(gate).execute("SELECT pg_advisory_xact_lock(7)");
+      run =
+          Background.supply(() -> builder.concurrency(count).runOnce(count, Duration.ofMinutes(5)));
+      String waiting =
+          "SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND objid = 7 AND NOT granted";
+      WorkerFixture.until(() -> !store.database.queryValue(waiting).equals("0"));
+      isWriterBlocked.countDown();
+      remaining.await();
+      gate.rollback();
+    }
+    WorkerFixture.until(
+        () -> store.database.queryValue("SELECT count(*) FROM durable.dispatch").equals("1"));
+
+    allowOutcomeWrites();
+    assertThat(run.get().succeeded()).isEqualTo(count);
+    assertThat(store.database.queryValue("SELECT count(DISTINCT tx) FROM public.write"))
+        .asInt()
+        .isLessThan(count / 4);
   }
 
   @Test
