@@ -138,7 +138,7 @@ FROM (VALUES
           ('operator', 'completion_event', 'DELETE', NULL),
           ('operator', 'completion_event', 'INSERT', NULL),
           ('operator', 'completion_event', 'SELECT', NULL),
-          ('operator', 'completion_event', 'UPDATE', 'due_at attempts'),
+          ('operator', 'completion_event', 'UPDATE', 'due_at moved'),
           ('operator', 'confirm_no_data_loss', 'EXECUTE', NULL),
           ('operator', 'conflict', 'DELETE', NULL),
           ('operator', 'conflict', 'INSERT', NULL),

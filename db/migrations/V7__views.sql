@@ -48,7 +48,7 @@ WHERE f.confirmed_at IS NOT NULL;
 COMMENT ON VIEW durable.cleared_work IS 'Jobs that got a loss before the witnesses of its failover had confirmed, for the dispatcher role.';
 
 CREATE VIEW durable.due_completion_event AS
-SELECT scope_key, work_id, revision, contract_key, due_at, attempts
+SELECT scope_key, work_id, revision, contract_key, due_at, moved
 FROM durable.completion_event;
 
 COMMENT ON VIEW durable.due_completion_event IS 'Pending completion events in all scopes, for the dispatcher role.';
@@ -210,7 +210,7 @@ COMMENT ON VIEW durable.work_history IS
 CREATE VIEW durable.pending_callback WITH (security_invoker = true) AS
 SELECT e.scope_key, e.work_id, e.contract_key, e.attempts, e.due_at
 FROM durable.completion_event e
-WHERE (e.attempts >= 0) IS TRUE
+WHERE e.moved IS FALSE
   AND (SELECT k.declared_at IS NOT NULL
        FROM durable.callback k
        WHERE k.contract_name = (SELECT c.name FROM durable.contract c WHERE c.contract_key = e.contract_key));

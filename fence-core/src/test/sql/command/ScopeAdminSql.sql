@@ -102,10 +102,10 @@ where (
 -- ScopeAdminSql.MARK_MOVED[2]
 update durable.completion_event
 set
-  attempts = ~durable.completion_event.attempts
+  moved = true
 where (
   durable.completion_event.scope_key = :scope_key
-  and ((durable.completion_event.attempts >= 0) is true)
+  and ((durable.completion_event.moved <> true) is true)
 );
 
 -- ScopeAdminSql.UNFINISHED
@@ -138,8 +138,8 @@ where (
 -- ScopeAdminSql.UNMARK_MOVED[2]
 update durable.completion_event
 set
-  attempts = ~durable.completion_event.attempts
+  moved = false
 where (
   durable.completion_event.scope_key = :scope_key
-  and ((durable.completion_event.attempts < 0) is true)
+  and ((durable.completion_event.moved <> false) is true)
 );

@@ -47,7 +47,7 @@ with
           select ctid as location
           from durable.completion_event
           where (
-            durable.completion_event.attempts >= 0
+            not (durable.completion_event.moved)
             and durable.completion_event.contract_key = quota.contract_key
             and durable.completion_event.scope_key = quota.scope_key
             and durable.completion_event.due_at <= pg_catalog.now()
@@ -258,7 +258,7 @@ with recursive
         select durable.due_completion_event.scope_key, durable.due_completion_event.due_at
         from durable.due_completion_event
         where (
-          durable.due_completion_event.attempts >= 0
+          not (durable.due_completion_event.moved)
           and durable.due_completion_event.contract_key = backlog.event_contract
           and durable.due_completion_event.scope_key > backlog.event_scope
         )
@@ -335,7 +335,7 @@ select pg_catalog.set_config(
         durable.completion_event.scope_key = :scope_key
         and durable.completion_event.work_id = job.work_id
         and durable.completion_event.revision <= event_revision
-        and ((durable.completion_event.attempts >= 0) is true)
+        and ((not (durable.completion_event.moved)) is true)
       )
       for update
     ) as locked

@@ -79,7 +79,7 @@ final class ScopeAdminSql {
                   .set(SCOPE.MOVE_REASON, CommandSql.REASON)
                   .where(SCOPE.SCOPE_KEY.eq(SCOPE_KEY))),
           negateEpochs(DISPATCH.EPOCH_NO.gt(inline(0))),
-          invertAttempts(COMPLETION_EVENT.ATTEMPTS.ge(inline(0))));
+          markEvents(true));
 
   /** Undoes {@link #MARK_MOVED}. */
   static final Script UNMARK_MOVED =
@@ -91,7 +91,7 @@ final class ScopeAdminSql {
                   .set(SCOPE.MOVE_REASON, inline(null, SCOPE.MOVE_REASON))
                   .where(SCOPE.SCOPE_KEY.eq(SCOPE_KEY))),
           negateEpochs(DISPATCH.EPOCH_NO.lt(inline(0))),
-          invertAttempts(COMPLETION_EVENT.ATTEMPTS.lt(inline(0))));
+          markEvents(false));
 
   private ScopeAdminSql() {}
 
@@ -103,11 +103,11 @@ final class ScopeAdminSql {
             .and(isTrue(sign)));
   }
 
-  private static Statement invertAttempts(Condition sign) {
+  private static Statement markEvents(boolean moved) {
     return Statement.of(
         update(COMPLETION_EVENT)
-            .set(COMPLETION_EVENT.ATTEMPTS, COMPLETION_EVENT.ATTEMPTS.bitNot())
+            .set(COMPLETION_EVENT.MOVED, inline(moved))
             .where(COMPLETION_EVENT.SCOPE_KEY.eq(SCOPE_KEY))
-            .and(isTrue(sign)));
+            .and(isTrue(COMPLETION_EVENT.MOVED.ne(inline(moved)))));
   }
 }
