@@ -34,6 +34,14 @@ public interface Handoff<T, R> {
    * Maps an exception from the provider call to an exit. By default, every exception is an
    * ambiguous outcome, because the provider may have processed the request.
    *
+   * <p>If several mappings match, the one with the most specific type applies. A later mapping for
+   * the same type replaces the earlier one.
+   *
+   * <p>A read timeout does not show whether the effect happened. If the exception or one of its
+   * causes is such a timeout, {@code rejected} and the {@link WorkExit.NoEffect} exits are refused:
+   * the outcome is ambiguous, and a warning is logged (protocol section 6). For the mappings of a
+   * {@link ProviderAdapter}, causes are not examined.
+   *
    * @param <X> the exception type
    * @param type the exception class to match, including subclasses
    * @param exit maps the exception to an exit

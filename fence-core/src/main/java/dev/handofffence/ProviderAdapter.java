@@ -15,7 +15,8 @@ public interface ProviderAdapter<P, R> {
 
   /**
    * Runs one attempt. Build the request first, so that a failure to build it is not ambiguous. Then
-   * add exception mappings to the handoff and run it.
+   * add exception mappings to the handoff and run it. A mapping must return an ambiguous exit for
+   * an exception that wraps a timeout, unless the adapter knows that the request was not sent.
    *
    * @param work the job and its attempt context
    * @param handoff has not run yet; it already has the application's authorization and mappings

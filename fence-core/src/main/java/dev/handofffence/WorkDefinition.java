@@ -4,6 +4,7 @@ import static dev.handofffence.internal.validation.Arguments.invalid;
 import static java.util.Objects.requireNonNull;
 
 import dev.handofffence.internal.validation.Arguments;
+import dev.handofffence.internal.validation.TimeoutMappings;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
@@ -83,18 +84,25 @@ public final class WorkDefinition<P, R> implements WorkExecutor<P, R> {
 
   /**
    * Maps an exception from the provider call to an exit. By default, every exception is an
-   * ambiguous outcome. The first matching mapping applies, and those of an adapter come last.
+   * ambiguous outcome. The rules of {@link Handoff#ifThrown} apply. If the adapter also maps an
+   * exception, this mapping is used only if its type is more specific than the adapter's.
+   *
+   * <p>If the type covers a timeout of the JDK, such as {@code SocketTimeoutException}, or is one
+   * of the JDK's wrappers, such as {@code ExecutionException}, this method calls the function once
+   * with an example of a timeout.
    *
    * @param <X> the exception type
    * @param type the exception class to match, including subclasses
    * @param exit maps the exception to an exit
    * @return a copy with this mapping
-   * @throws FenceException DUR100 if the type is too general, as for {@link Handoff#ifThrown}
+   * @throws FenceException DUR100 if the type is too general, as for {@link Handoff#ifThrown}, or
+   *     if the function maps the example to an exit without effect
    */
   public <X extends Exception> WorkDefinition<P, R> ifThrown(
       Class<X> type, Function<? super X, ? extends WorkExit<R>> exit) {
     Arguments.specificException(type);
     requireNonNull(exit, "exit");
+    TimeoutMappings.check(type, exit);
     return with(next -> next.ifThrown(type, exit));
   }
 
@@ -170,7 +178,7 @@ public final class WorkDefinition<P, R> implements WorkExecutor<P, R> {
 
   @Override
   public WorkExit<R> execute(WorkContext<P, R> work) throws Exception {
-    return adapter.execute(work, handoff.apply(work));
+    return adapter.execute(work, new AdapterHandoff<>(handoff.apply(work)));
   }
 
   Optional<WorkReconciler<P, R>> reconciler() {
@@ -243,7 +251,8 @@ public final class WorkDefinition<P, R> implements WorkExecutor<P, R> {
     }
 
     /**
-     * Sets a call that has had its effect if it returns.
+     * Sets a call that has had its effect if it returns. If the client returns a decline instead of
+     * throwing an exception, use {@link #submit}.
      *
      * @param call returns the job's result, or null if there is none
      * @return the definition

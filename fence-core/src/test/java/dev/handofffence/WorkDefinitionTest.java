@@ -83,23 +83,6 @@ class WorkDefinitionTest {
     assertThat(run(definition).state()).isEqualTo(WorkState.PENDING);
   }
 
-  @Test
-  void exceptionMappings_applyInOrderAndBeforeTheAdapters() {
-    var definition =
-        define(PROVIDER_KEYED)
-            .alwaysAuthorized()
-            .sendWith(
-                (work, handoff) ->
-                    handoff
-                        .ifThrown(NumberFormatException.class, e -> WorkExit.rejected("adapter"))
-                        .thenSend(key -> "ch_" + Integer.parseInt("declined")))
-            .ifThrown(IllegalStateException.class, e -> WorkExit.rejected("unrelated"))
-            .ifThrown(IllegalArgumentException.class, e -> WorkExit.rejected("first"))
-            .ifThrown(NumberFormatException.class, e -> WorkExit.rejected("second"));
-
-    assertThat(run(definition).code()).contains("first");
-  }
-
   @ParameterizedTest
   @CsvSource({"false, of_the_adapter", "true, of_the_application"})
   void ambiguousJob_isReconciled(boolean replacesReconciler, String result) {

@@ -248,8 +248,14 @@ final class FailureModesTest {
             CONTRACT,
             work ->
                 work.handOff(tx -> true)
-                    .ifThrown(SocketTimeoutException.class, e -> failedWithoutEffect("timeout"))
-                    .thenSend(bank::call));
+                    .thenSubmit(
+                        key -> {
+                          try {
+                            return succeeded(bank.call(key));
+                          } catch (SocketTimeoutException e) {
+                            return failedWithoutEffect("timeout");
+                          }
+                        }));
     assertThatThrownBy(() -> verifyFailureModes(executor))
         .satisfies(
             e -> assertThat(Files.readString(TestingPageTest.PAGE)).contains(e.getMessage()));

@@ -1,0 +1,30 @@
+package dev.handofffence;
+
+import dev.handofffence.internal.validation.TimeoutMappings;
+import java.util.function.Function;
+
+/** The handoff that a {@link ProviderAdapter} gets. It marks mappings as those of an adapter. */
+record AdapterHandoff<R>(Handoff<Void, R> handoff) implements Handoff<Void, R> {
+
+  @Override
+  public Handoff<Void, R> ifDenied(WorkExit.NoEffect<R> exit) {
+    return new AdapterHandoff<>(handoff.ifDenied(exit));
+  }
+
+  @Override
+  public <X extends Exception> Handoff<Void, R> ifThrown(
+      Class<X> type, Function<? super X, ? extends WorkExit<R>> exit) {
+    return new AdapterHandoff<>(
+        handoff.ifThrown(type, new TimeoutMappings.OfAdapter<X, WorkExit<R>>(exit)));
+  }
+
+  @Override
+  public Handoff<Void, R> withReference(Function<? super R, String> reference) {
+    return new AdapterHandoff<>(handoff.withReference(reference));
+  }
+
+  @Override
+  public WorkExit<R> thenSubmit(SendWith<Void, WorkExit<R>> submit) {
+    return handoff.thenSubmit(submit);
+  }
+}

@@ -1,0 +1,117 @@
+package dev.handofffence.internal.validation;
+
+import dev.handofffence.WorkExit;
+import java.io.UncheckedIOException;
+import java.net.SocketTimeoutException;
+import java.nio.channels.InterruptedByTimeoutException;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * The rule that an {@code ifThrown} mapping cannot declare a read timeout to have had no effect
+ * (protocol section 6). Exception classes are recognized by name, because the modules that define
+ * them may be absent.
+ */
+public final class TimeoutMappings {
+
+  private static final String HTTP_TIMEOUT = "java.net.http.HttpTimeoutException";
+
+  /**
+   * Simple class names. {@code InterruptedIOException} covers socket timeouts and OkHttp's call
+   * timeout, and {@code TimeoutException} covers futures.
+   */
+  private static final Set<String> TIMEOUTS =
+      Set.of(
+          "InterruptedIOException",
+          "InterruptedByTimeoutException",
+          "HttpTimeoutException",
+          "ReadTimeoutException",
+          "TimeoutException");
+
+  /** Failures before a request is sent. Some of them extend or wrap one of {@link #TIMEOUTS}. */
+  private static final Set<String> CONNECT_FAILURES =
+      Set.of("ConnectException", "ConnectTimeoutException", "HttpConnectTimeoutException");
+
+  /** The maximum number of causes to examine. A chain of causes can be cyclic. */
+  private static final int MAX_CAUSE_DEPTH = 20;
+
+  /**
+   * A mapping of a provider adapter. It may map an exception whose cause is a timeout, because an
+   * adapter can know that its transport had not sent the request yet.
+   */
+  public record OfAdapter<X, E>(Function<? super X, ? extends E> exit) implements Function<X, E> {
+    @Override
+    public E apply(X thrown) {
+      return exit.apply(thrown);
+    }
+  }
+
+  private TimeoutMappings() {}
+
+  /** Returns whether the exit that a mapping has returned for an exception breaks the rule. */
+  public static boolean isBrokenBy(Function<?, ?> mapping, Exception thrown, WorkExit<?> exit) {
+    return (exit instanceof WorkExit.NoEffect<?> || exit instanceof WorkExit.Rejected<?>)
+        && Stream.<Throwable>iterate(thrown, Objects::nonNull, Throwable::getCause)
+            .limit(mapping instanceof OfAdapter<?, ?> ? 1 : MAX_CAUSE_DEPTH)
+            .takeWhile(cause -> !isOneOf(CONNECT_FAILURES, cause))
+            .anyMatch(cause -> isOneOf(TIMEOUTS, cause));
+  }
+
+  /**
+   * Detects the mistake before a job runs, if the type covers one of the JDK's timeouts. Only the
+   * function knows its exit, so it is called with an example.
+   */
+  public static <X extends Exception> void check(
+      Class<X> type, Function<? super X, ? extends WorkExit<?>> mapping) {
+    if (exampleOf(type).filter(example -> isBrokenBy(mapping, example)).isPresent()) {
+      throw Arguments.invalid(describe(type));
+    }
+  }
+
+  /** Describes a mapping that breaks the rule. */
+  public static String describe(Class<?> type) {
+    return "ifThrown(%s) maps a timeout to an exit without effect, but the provider may have processed the request; remove the mapping, or return ambiguous for timeouts"
+        .formatted(type.getSimpleName());
+  }
+
+  private static <X extends Exception> boolean isBrokenBy(
+      Function<? super X, ? extends WorkExit<?>> mapping, X example) {
+    try {
+      return isBrokenBy(mapping, example, mapping.apply(example));
+    } catch (RuntimeException e) {
+      return false; // an attempt whose mapping throws is ambiguous
+    }
+  }
+
+  private static <X extends Exception> Optional<X> exampleOf(Class<X> type) {
+    SocketTimeoutException timeout = new SocketTimeoutException("Read timed out");
+    if (type.getName().equals(HTTP_TIMEOUT)) {
+      try {
+        return Optional.of(type.getConstructor(String.class).newInstance("request timed out"));
+      } catch (ReflectiveOperationException e) {
+        throw new LinkageError(HTTP_TIMEOUT + " has no public constructor", e);
+      }
+    }
+    List<Exception> examples =
+        List.of(
+            timeout,
+            new TimeoutException(),
+            new InterruptedByTimeoutException(),
+            new UncheckedIOException(timeout),
+            new ExecutionException(timeout),
+            new CompletionException(timeout));
+    return examples.stream().filter(type::isInstance).map(type::cast).findFirst();
+  }
+
+  private static boolean isOneOf(Set<String> names, Throwable thrown) {
+    return Stream.<Class<?>>iterate(thrown.getClass(), Objects::nonNull, Class::getSuperclass)
+        .anyMatch(type -> names.contains(type.getSimpleName()));
+  }
+}

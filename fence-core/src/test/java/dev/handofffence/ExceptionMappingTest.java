@@ -1,0 +1,260 @@
+package dev.handofffence;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchException;
+
+import dev.handofffence.fixture.Body;
+import dev.handofffence.fixture.Store;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.io.UncheckedIOException;
+import java.net.ConnectException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.SocketTimeoutException;
+import java.net.URI;
+import java.net.URLConnection;
+import java.net.http.HttpClient;
+import java.net.http.HttpConnectTimeoutException;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.net.http.HttpTimeoutException;
+import java.nio.channels.InterruptedByTimeoutException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Tests which {@code ifThrown} mapping applies, and that none can deny an effect after a timeout.
+ */
+class ExceptionMappingTest {
+
+  private static final List<WorkExit<String>> WITHOUT_EFFECT =
+      List.of(
+          WorkExit.retryBeforeEffect("x"),
+          WorkExit.failedWithoutEffect("x"),
+          WorkExit.rejected("x"),
+          WorkExit.snooze("x", Duration.ofHours(1)),
+          WorkExit.throttled("x", Duration.ofHours(1)));
+
+  @AutoClose private static final Store STORE = new Store();
+
+  private static class ProviderException extends Exception {
+    private static final long serialVersionUID = 1L;
+  }
+
+  private static class ServerError extends ProviderException {
+    private static final long serialVersionUID = 1L;
+  }
+
+  private static final class BadGateway extends ServerError {
+    private static final long serialVersionUID = 1L;
+  }
+
+  /** Has the name of Netty's exception, which extends none of the JDK's timeouts. */
+  private static final class ReadTimeoutException extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void mostSpecificMapping_winsInEitherOrder(boolean isBroadFirst) {
+    var definition = throwing(new BadGateway());
+    if (isBroadFirst) {
+      definition = definition.ifThrown(ProviderException.class, e -> WorkExit.rejected("broad"));
+    }
+    definition = definition.ifThrown(ServerError.class, e -> WorkExit.ambiguous("specific"));
+    if (!isBroadFirst) {
+      definition = definition.ifThrown(ProviderException.class, e -> WorkExit.rejected("broad"));
+    }
+
+    assertThat(run(definition).effect()).isEqualTo(Effect.UNKNOWN);
+  }
+
+  @Test
+  void mostSpecificMapping_winsInAnExecutor() {
+    WorkExecutor<String, String> executor =
+        Body.executor(
+            newContract(),
+            work ->
+                work.handOff(tx -> true)
+                    .ifThrown(ProviderException.class, e -> WorkExit.rejected("broad"))
+                    .ifThrown(ServerError.class, e -> WorkExit.ambiguous("specific"))
+                    .thenSend(key -> fail(new BadGateway())));
+
+    assertThat(run(executor).effect()).isEqualTo(Effect.UNKNOWN);
+  }
+
+  @ParameterizedTest
+  @ValueSource(classes = {ProviderException.class, ServerError.class})
+  void mappingThatIsNotMoreSpecific_doesNotOverrideTheAdapter(Class<? extends Exception> type) {
+    var definition = adapter(ServerError.class, WorkExit.ambiguous("adapter"), new BadGateway());
+
+    assertThat(run(definition.ifThrown(type, e -> WorkExit.rejected("broad"))).effect())
+        .isEqualTo(Effect.UNKNOWN);
+  }
+
+  @Test
+  void moreSpecificMapping_overridesTheAdapter() {
+    var definition =
+        adapter(ServerError.class, WorkExit.ambiguous("adapter"), new BadGateway())
+            .ifThrown(BadGateway.class, e -> WorkExit.rejected("specific"));
+
+    assertThat(run(definition).code()).contains("specific");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      classes = {
+        SocketTimeoutException.class,
+        InterruptedIOException.class,
+        HttpTimeoutException.class,
+        TimeoutException.class,
+        InterruptedByTimeoutException.class,
+        UncheckedIOException.class,
+        ExecutionException.class,
+        CompletionException.class
+      })
+  void definitionThatDeniesTheEffectOfATimeout_isRefused(Class<? extends Exception> type) {
+    var definition = throwing(new ProviderException());
+
+    for (WorkExit<String> exit : WITHOUT_EFFECT) {
+      assertThatThrownBy(() -> definition.ifThrown(type, e -> exit))
+          .isInstanceOf(FenceException.class)
+          .hasMessageContainingAll("DUR100", type.getSimpleName(), "timeout");
+    }
+    definition.ifThrown(type, e -> WorkExit.ambiguous("timeout"));
+    definition.ifThrown(type, e -> WorkExit.reconcile("timeout"));
+  }
+
+  /** The first two are what the JDK's clients throw if a server does not answer. */
+  static Stream<Exception> timeouts() throws IOException {
+    try (var silent = new ServerSocket(0, 10, InetAddress.getByName("127.0.0.1"))) {
+      URI uri = URI.create("http://127.0.0.1:" + silent.getLocalPort());
+      URLConnection connection = uri.toURL().openConnection();
+      connection.setReadTimeout(1);
+      return Stream.of(
+          catchException(connection::getInputStream),
+          timeoutOfHttpClient(uri),
+          new InterruptedIOException("timeout"),
+          new ExecutionException(new TimeoutException()),
+          new ReadTimeoutException());
+    }
+  }
+
+  private static Exception timeoutOfHttpClient(URI uri) {
+    HttpClient client = HttpClient.newHttpClient();
+    for (long millis = 50; ; millis *= 2) { // until the client has had time to connect
+      var request = HttpRequest.newBuilder(uri).timeout(Duration.ofMillis(millis)).build();
+      var thrown =
+          catchException(() -> client.send(request, HttpResponse.BodyHandlers.discarding()));
+      if (!(thrown instanceof HttpConnectTimeoutException)) {
+        return thrown;
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource("timeouts")
+  void timeout_isAmbiguousWhateverAnExecutorOrAdapterMapsItTo(Exception timeout) {
+    WorkExecutor<String, String> executor =
+        Body.executor(
+            newContract(),
+            work ->
+                work.handOff(tx -> true)
+                    .ifThrown(timeout.getClass(), e -> WorkExit.retryBeforeEffect("x"))
+                    .thenSend(key -> fail(timeout)));
+
+    assertThat(run(executor).effect()).isEqualTo(Effect.UNKNOWN);
+    if (!(timeout instanceof ExecutionException)) { // a wrapper, which an adapter may map
+      assertThat(run(adapter(timeout.getClass(), WorkExit.rejected("x"), timeout)).effect())
+          .isEqualTo(Effect.UNKNOWN);
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource("timeouts")
+  void wrappedTimeout_isAmbiguous(Exception timeout) {
+    var definition =
+        throwing(causedBy(new IllegalStateException(timeout)))
+            .ifThrown(ProviderException.class, e -> WorkExit.rejected("x"));
+
+    assertThat(run(definition).effect()).isEqualTo(Effect.UNKNOWN);
+  }
+
+  @Test
+  void failureToConnect_canBeMappedToNoEffect() {
+    for (Exception thrown :
+        List.of(
+            new HttpConnectTimeoutException("HTTP connect timed out"),
+            new ConnectException(),
+            causedBy(new HttpConnectTimeoutException("HTTP connect timed out")))) {
+      var definition =
+          throwing(thrown).ifThrown(thrown.getClass(), e -> WorkExit.failedWithoutEffect("down"));
+
+      assertThat(run(definition).effect()).isEqualTo(Effect.NO);
+    }
+  }
+
+  /** An SMTP adapter, for example, knows that a server timed out before it got the message. */
+  @Test
+  void adapter_canKnowThatAWrappedTimeoutPrecededTheRequest() {
+    Exception thrown = causedBy(new SocketTimeoutException("Read timed out"));
+    var definition = adapter(ProviderException.class, WorkExit.failedWithoutEffect("x"), thrown);
+
+    assertThat(run(definition).effect()).isEqualTo(Effect.NO);
+  }
+
+  @Test
+  void declineThatIsReturned_isASuccessUnlessSubmitMapsIt() {
+    var sent = WorkDefinition.of(newContract()).alwaysAuthorized().send(work -> "Refused");
+    var submitted =
+        WorkDefinition.of(newContract())
+            .alwaysAuthorized()
+            .submit(work -> WorkExit.rejected("Refused"));
+
+    assertThat(run(sent).effect()).isEqualTo(Effect.YES);
+    assertThat(run(submitted).effect()).isEqualTo(Effect.NO);
+  }
+
+  private static Exception causedBy(Exception cause) {
+    Exception wrapper = new ProviderException();
+    wrapper.initCause(cause);
+    return wrapper;
+  }
+
+  private static String fail(Exception thrown) throws Exception {
+    throw thrown;
+  }
+
+  private static WorkDefinition<String, String> throwing(Exception thrown) {
+    return WorkDefinition.of(newContract()).alwaysAuthorized().send(work -> fail(thrown));
+  }
+
+  private static WorkDefinition<String, String> adapter(
+      Class<? extends Exception> type, WorkExit<String> exit, Exception thrown) {
+    return WorkDefinition.of(newContract())
+        .alwaysAuthorized()
+        .sendWith(
+            (work, handoff) -> handoff.ifThrown(type, e -> exit).thenSend(key -> fail(thrown)));
+  }
+
+  private static WorkContract<String, String> newContract() {
+    return Store.testContract(ProviderSafety.MANUAL_RESOLUTION);
+  }
+
+  private static Work<String, String> run(WorkExecutor<String, String> executor) {
+    STORE.queue().enqueueAndCommit(executor.contract().request("order-1", "1999"));
+    STORE.builder().register(executor).runOnce(1, Duration.ofMinutes(5));
+    return STORE.queue().find(executor.contract(), "order-1").orElseThrow();
+  }
+}
