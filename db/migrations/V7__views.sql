@@ -100,7 +100,7 @@ SELECT d.scope_key, d.work_id, d.contract_key,
        CASE
            WHEN d.effect = 'no' AND d.failover_no < t.lossy_failover_no THEN t.lossy_failover_no
            WHEN d.effect = 'unknown' THEN d.failover_id END AS failover_id,
-       d.revision + 1000 * (t.failover_no - abs(d.failover_no)) AS revision,
+       d.revision + 1000 * (t.failover_no - coalesce(d.enqueue_failover_no, d.failover_no)) AS revision,
        d.rejected, d.reference, d.attempt, d.due_at, d.lease_generation, d.lease_owner, d.leased_at, d.lease_expires_at, d.deadline_at,
        d.not_before, d.repeat_until, d.cancel_requested_at, d.epoch_no, d.blocked
 FROM durable.dispatch d,
@@ -110,7 +110,7 @@ FROM durable.dispatch d,
                          WHEN d.reason = 'awaiting_outcome' AND d.due_at > pg_catalog.statement_timestamp() THEN 'pending'
                          ELSE d.state::text END AS state) s,
      LATERAL (SELECT (d.epoch_no <> t.epoch_no OR d.failover_no < t.lossy_failover_no) IS TRUE AS may_have_loss) l
-WHERE (d.epoch_no >= 0) IS TRUE;
+WHERE (d.moved_epoch_no IS NULL) IS TRUE;
 
 COMMENT ON VIEW durable.unfinished_work IS 'The current state of each unfinished job, except in moved scopes.';
 
@@ -226,7 +226,7 @@ FROM (SELECT e.scope_key, e.work_id, e.contract_key, 'callback' AS source, e.att
       UNION ALL
       SELECT d.scope_key, d.work_id, d.contract_key, 'reconciler', d.reconcile_count::integer, d.reconcile_at
       FROM durable.dispatch d
-      WHERE d.state = 'suspended' AND d.reconcile_at IS NOT NULL AND (d.epoch_no >= 0) IS TRUE) c
+      WHERE d.state = 'suspended' AND d.reconcile_at IS NOT NULL AND (d.moved_epoch_no IS NULL) IS TRUE) c
          LEFT JOIN LATERAL (SELECT a.exception_class
                             FROM durable.attempt_error a
                             WHERE a.scope_key = c.scope_key AND a.work_id = c.work_id AND a.source = c.source

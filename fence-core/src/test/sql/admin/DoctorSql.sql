@@ -57,7 +57,6 @@ where (exists (select 1 as one
 from durable.dispatch_queue
 where (
   durable.dispatch_queue.state = cast('ready' as durable.dispatch_state)
-  and durable.dispatch_queue.epoch_no >= 0
   and durable.dispatch_queue.epoch_no < durable.store.epoch_no
 )));
 

@@ -51,6 +51,7 @@ with
       attempt = (durable.dispatch.attempt + 1),
       revision = (durable.dispatch.revision + 1),
       probe = false,
+      store_changed = false,
       leased_at = pg_catalog.clock_timestamp(),
       lease_expires_at = least(
         (pg_catalog.clock_timestamp() + durable.contract.lease_duration),

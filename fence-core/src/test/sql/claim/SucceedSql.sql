@@ -67,6 +67,7 @@ with
               and r.lease_owner = cast(:owner as uuid)
               and r.effect = cast('no' as durable.effect)
               and not (r.has_outcome)
+              and not (r.store_changed)
               and r.cancel_requested_at is null
               and r.ordering_key is null
               and r.failover_no = (

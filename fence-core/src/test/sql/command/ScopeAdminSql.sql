@@ -93,10 +93,11 @@ where durable.scope.scope_key = :scope_key;
 -- ScopeAdminSql.MARK_MOVED[1]
 update durable.dispatch
 set
-  epoch_no = -durable.dispatch.epoch_no
+  moved_epoch_no = durable.dispatch.epoch_no,
+  epoch_no = null
 where (
   durable.dispatch.scope_key = :scope_key
-  and ((durable.dispatch.epoch_no > 0) is true)
+  and ((durable.dispatch.epoch_no is not null) is true)
 );
 
 -- ScopeAdminSql.MARK_MOVED[2]
@@ -129,10 +130,11 @@ where durable.scope.scope_key = :scope_key;
 -- ScopeAdminSql.UNMARK_MOVED[1]
 update durable.dispatch
 set
-  epoch_no = -durable.dispatch.epoch_no
+  epoch_no = durable.dispatch.moved_epoch_no,
+  moved_epoch_no = null
 where (
   durable.dispatch.scope_key = :scope_key
-  and ((durable.dispatch.epoch_no < 0) is true)
+  and ((durable.dispatch.moved_epoch_no is not null) is true)
 );
 
 -- ScopeAdminSql.UNMARK_MOVED[2]

@@ -75,6 +75,7 @@ where (
     and durable.dispatch.lease_owner is not distinct from cast(:lease_owner as uuid)
     and durable.dispatch.epoch_no = :epoch_no
     and durable.dispatch.cancel_requested_at is null
+    and not (durable.dispatch.store_changed)
     and not (durable.dispatch.has_outcome)
     and durable.dispatch.may_send
     and least(durable.dispatch.lease_expires_at, durable.dispatch.deadline_at) > (pg_catalog.clock_timestamp() + interval '100 milliseconds')

@@ -29,6 +29,7 @@ select
   found.awaited_worker,
   found.failover_id,
   found.lost_generation,
+  found.enqueue_failover_no,
   found.blocked,
   found.ordering_position,
   found.ordering_key,
@@ -74,11 +75,12 @@ from
       durable.dispatch.awaited_worker,
       durable.dispatch.failover_id,
       durable.dispatch.lost_generation,
+      durable.dispatch.enqueue_failover_no,
       durable.dispatch.blocked,
       durable.dispatch.ordering_position,
       durable.dispatch.ordering_key,
       case
-        when durable.dispatch.failover_no < 0 then (
+        when durable.dispatch.enqueue_failover_no is not null then (
           select ((
             select durable.contract.name
             from durable.contract

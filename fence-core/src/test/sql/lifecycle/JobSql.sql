@@ -223,6 +223,7 @@ insert into durable.dispatch (
   revision,
   epoch_no,
   failover_no,
+  enqueue_failover_no,
   lease_generation,
   lost_generation,
   lease_owner,
@@ -261,6 +262,7 @@ select
   bound.revision,
   bound.epoch_no,
   bound.failover_no,
+  bound.enqueue_failover_no,
   bound.lease_generation,
   bound.lost_generation,
   bound.lease_owner,
@@ -320,6 +322,10 @@ from unnest(
   ),
   cast(
     :bound_failover_no
+    as int[]
+  ),
+  cast(
+    :bound_enqueue_failover_no
     as int[]
   ),
   cast(
@@ -443,6 +449,7 @@ from unnest(
   revision,
   epoch_no,
   failover_no,
+  enqueue_failover_no,
   lease_generation,
   lost_generation,
   lease_owner,
@@ -920,6 +927,7 @@ set
   revision = bound.revision,
   epoch_no = bound.epoch_no,
   failover_no = bound.failover_no,
+  enqueue_failover_no = bound.enqueue_failover_no,
   lease_generation = bound.lease_generation,
   lost_generation = bound.lost_generation,
   lease_owner = bound.lease_owner,
@@ -979,6 +987,10 @@ from unnest(
   ),
   cast(
     :bound_failover_no
+    as int[]
+  ),
+  cast(
+    :bound_enqueue_failover_no
     as int[]
   ),
   cast(
@@ -1102,6 +1114,7 @@ from unnest(
   revision,
   epoch_no,
   failover_no,
+  enqueue_failover_no,
   lease_generation,
   lost_generation,
   lease_owner,

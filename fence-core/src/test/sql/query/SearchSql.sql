@@ -4893,7 +4893,6 @@ from (
             where (
               durable.dispatch_queue.state = cast('ready' as durable.dispatch_state)
               and not (durable.dispatch_queue.blocked)
-              and durable.dispatch_queue.epoch_no >= 0
               and durable.dispatch_queue.epoch_no < (
                 select durable.store.epoch_no
                 from durable.store
@@ -4907,12 +4906,9 @@ from (
             from durable.dispatch_queue
             where (
               durable.dispatch_queue.state = cast('leased' as durable.dispatch_state)
-              and (((
-                durable.dispatch_queue.epoch_no >= 0
-                and durable.dispatch_queue.epoch_no < (
-                  select durable.store.epoch_no
-                  from durable.store
-                )
+              and ((durable.dispatch_queue.epoch_no < (
+                select durable.store.epoch_no
+                from durable.store
               )) is true)
             )
           )
@@ -4922,7 +4918,6 @@ from (
             where (
               durable.dispatch_queue.blocked
               and durable.dispatch_queue.failover_no <> 2147483647
-              and durable.dispatch_queue.epoch_no >= 0
               and durable.dispatch_queue.epoch_no < (
                 select durable.store.epoch_no
                 from durable.store

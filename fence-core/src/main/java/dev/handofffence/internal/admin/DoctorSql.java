@@ -176,7 +176,6 @@ final class DoctorSql {
                       DSL.selectOne()
                           .from(DISPATCH_QUEUE)
                           .where(DISPATCH_QUEUE.STATE.eq(DSL.inline(DispatchState.ready)))
-                          .and(DISPATCH_QUEUE.EPOCH_NO.ge(inline(0)))
                           .and(DISPATCH_QUEUE.EPOCH_NO.lt(STORE.EPOCH_NO)))));
 
   static final Field<String[]> NOT_IN_EFFECT =

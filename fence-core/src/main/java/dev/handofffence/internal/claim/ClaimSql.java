@@ -254,6 +254,7 @@ final class ClaimSql {
                 .set(DISPATCH.ATTEMPT, DISPATCH.ATTEMPT.plus(inline(1)))
                 .set(DISPATCH.REVISION, DISPATCH.REVISION.plus(inline(1)))
                 .set(DISPATCH.PROBE, inline(false))
+                .set(DISPATCH.STORE_CHANGED, inline(false))
                 .set(DISPATCH.LEASED_AT, NOW)
                 .set(
                     DISPATCH.LEASE_EXPIRES_AT,

@@ -109,6 +109,7 @@ final class SucceedSql {
         LeaseBatchSql.isOwned(job)
             .and(job.EFFECT.eq(inline(Effect.no)))
             .andNot(job.HAS_OUTCOME)
+            .andNot(job.STORE_CHANGED)
             .and(job.CANCEL_REQUESTED_AT.isNull())
             .and(job.ORDERING_KEY.isNull())
             .and(job.FAILOVER_NO.eq(ServerSql.FAILOVER_NO));

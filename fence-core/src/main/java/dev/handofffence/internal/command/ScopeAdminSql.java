@@ -78,7 +78,7 @@ final class ScopeAdminSql {
                   .set(SCOPE.MOVED_BY, CommandSql.ACTOR)
                   .set(SCOPE.MOVE_REASON, CommandSql.REASON)
                   .where(SCOPE.SCOPE_KEY.eq(SCOPE_KEY))),
-          negateEpochs(DISPATCH.EPOCH_NO.gt(inline(0))),
+          moveEpochs(DISPATCH.EPOCH_NO, DISPATCH.MOVED_EPOCH_NO),
           markEvents(true));
 
   /** Undoes {@link #MARK_MOVED}. */
@@ -90,17 +90,18 @@ final class ScopeAdminSql {
                   .set(SCOPE.MOVED_BY, inline(null, SCOPE.MOVED_BY))
                   .set(SCOPE.MOVE_REASON, inline(null, SCOPE.MOVE_REASON))
                   .where(SCOPE.SCOPE_KEY.eq(SCOPE_KEY))),
-          negateEpochs(DISPATCH.EPOCH_NO.lt(inline(0))),
+          moveEpochs(DISPATCH.MOVED_EPOCH_NO, DISPATCH.EPOCH_NO),
           markEvents(false));
 
   private ScopeAdminSql() {}
 
-  private static Statement negateEpochs(Condition sign) {
+  private static Statement moveEpochs(Field<Integer> from, Field<Integer> to) {
     return Statement.of(
         update(DISPATCH)
-            .set(DISPATCH.EPOCH_NO, DISPATCH.EPOCH_NO.neg())
+            .set(to, from)
+            .set(from, inline(null, from))
             .where(DISPATCH.SCOPE_KEY.eq(SCOPE_KEY))
-            .and(isTrue(sign)));
+            .and(isTrue(from.isNotNull())));
   }
 
   private static Statement markEvents(boolean moved) {

@@ -78,7 +78,7 @@ public final class Job {
 
   /** Returns the revision, which includes the failovers that the job has not been reviewed for. */
   public int revision() {
-    return row.revision + FAILOVER_MARGIN * (timeline().failoverNo() - Math.abs(row.failoverNo));
+    return row.revision + FAILOVER_MARGIN * (timeline().failoverNo() - row.knownFailoverNo());
   }
 
   /** Whether this unfinished job's effect is unknown only because of the given failover. */

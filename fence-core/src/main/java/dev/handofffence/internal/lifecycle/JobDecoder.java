@@ -57,6 +57,8 @@ final class JobDecoder {
           DISPATCH.LOOKUP_UNTIL,
           DISPATCH.MAY_SEND,
           DISPATCH.HAS_OUTCOME,
+          DISPATCH.STORE_CHANGED,
+          DISPATCH.MOVED_EPOCH_NO,
           DISPATCH.REFERENCE,
           DISPATCH.OPEN_SAFETY,
           DISPATCH.OPEN_WINDOW_START,
@@ -113,6 +115,7 @@ final class JobDecoder {
     row.revision = dispatch.get(DISPATCH.REVISION);
     row.epochNo = dispatch.get(DISPATCH.EPOCH_NO);
     row.failoverNo = dispatch.get(DISPATCH.FAILOVER_NO);
+    row.enqueueFailoverNo = requireNonNullElse(dispatch.get(DISPATCH.ENQUEUE_FAILOVER_NO), 0);
     row.generation = dispatch.get(DISPATCH.LEASE_GENERATION);
     row.lostGeneration = requireNonNullElse(dispatch.get(DISPATCH.LOST_GENERATION), 0);
     row.leaseOwner = dispatch.get(DISPATCH.LEASE_OWNER);

@@ -94,7 +94,7 @@ final class JobReadSql {
 
   /** Whether the most recently active worker of the contract has a reconciler. */
   private static final Field<Boolean> HAS_RECONCILER =
-      when(DISPATCH.FAILOVER_NO.lt(inline(0)), hasReconciler()).as("has_reconciler");
+      when(DISPATCH.ENQUEUE_FAILOVER_NO.isNotNull(), hasReconciler()).as("has_reconciler");
 
   private static final Statement DISPATCH_ROWS =
       forEachJob(

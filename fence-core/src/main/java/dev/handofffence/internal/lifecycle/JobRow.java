@@ -21,6 +21,10 @@ final class JobRow implements Cloneable {
   int revision;
   int epochNo;
   int failoverNo;
+
+  /** 0 unless the job is new, may repeat a lost one and has not been reviewed. */
+  int enqueueFailoverNo;
+
   int generation;
   int lostGeneration;
   @Nullable UUID leaseOwner;
@@ -58,6 +62,11 @@ final class JobRow implements Cloneable {
   @Nullable Instant repeatUntil;
   @Nullable Declaration openRequest;
   @Nullable Integer failoverId;
+
+  /** Returns the latest failover at the job's last review, or else at its enqueue. */
+  int knownFailoverNo() {
+    return Math.max(failoverNo, enqueueFailoverNo);
+  }
 
   boolean is(WorkState expected) {
     return state == expected;

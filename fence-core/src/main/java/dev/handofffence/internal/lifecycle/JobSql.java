@@ -370,6 +370,7 @@ final class JobSql {
         .set(DISPATCH.REVISION, c -> c.row.revision)
         .set(DISPATCH.EPOCH_NO, c -> c.row.epochNo)
         .set(DISPATCH.FAILOVER_NO, c -> c.row.failoverNo)
+        .set(DISPATCH.ENQUEUE_FAILOVER_NO, c -> null) // every change reviews the job
         .set(DISPATCH.LEASE_GENERATION, c -> c.row.generation)
         .set(DISPATCH.LOST_GENERATION, c -> c.row.lostGeneration == 0 ? null : c.row.lostGeneration)
         .set(DISPATCH.LEASE_OWNER, c -> c.row.leaseOwner)

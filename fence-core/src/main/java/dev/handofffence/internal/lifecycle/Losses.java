@@ -57,9 +57,9 @@ final class Losses {
 
   void addFailovers() {
     for (Failover failover : job.timeline().failovers()) {
-      if (failover.id() > Math.abs(row.failoverNo)) {
+      if (failover.id() > row.knownFailoverNo()) {
         addIfItCouldHaveRun(failover);
-      } else if (row.failoverNo < 0 && !failover.sendsIntact()) {
+      } else if (row.enqueueFailoverNo > 0 && !failover.sendsIntact()) {
         addIfItMayRepeatALostJob(failover);
       }
     }

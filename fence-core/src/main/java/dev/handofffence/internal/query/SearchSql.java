@@ -388,8 +388,7 @@ public final class SearchSql {
    */
   private static Select<?> anyJobOfOldEpoch() {
     var job = DISPATCH_QUEUE;
-    Condition isOld =
-        job.EPOCH_NO.ge(inline(0)).and(job.EPOCH_NO.lt(ACTIVE_EPOCH)); // moved jobs are negative
+    Condition isOld = job.EPOCH_NO.lt(ACTIVE_EPOCH);
     return select(job.EPOCH_NO)
         .from(job)
         .where(job.STATE.eq(inline(DispatchState.ready)))

@@ -164,7 +164,7 @@ final class StoreReader {
     forEachRow("SELECT * FROM durable.dispatch", row -> add(row, dispatch(row)));
     forEachRow(PERMITS, row -> add(row, permit(row)));
     forEachRow(
-        "SELECT * FROM durable.dispatch WHERE failover_no < 0",
+        "SELECT * FROM durable.dispatch WHERE enqueue_failover_no IS NOT NULL",
         row -> add(row, new Fact.AwaitsReview(time(row, "due_at"))));
     forEachRow(
         "SELECT * FROM durable.permit WHERE provider_safety IS NOT NULL",

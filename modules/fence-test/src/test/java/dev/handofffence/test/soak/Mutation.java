@@ -26,7 +26,7 @@ enum Mutation {
   RANDOM_PROVIDER_KEY("store/ProviderKey", "storeId.toString()", "UUID.randomUUID().toString()"),
   NO_FAILOVER_DETECTION(
       "CREATE OR REPLACE FUNCTION durable.pending_failover() RETURNS text RETURN NULL::text"),
-  NO_REPLAY_PERIOD("lifecycle/Losses", "row.failoverNo < 0 &&", "false &&"),
+  NO_REPLAY_PERIOD("lifecycle/Losses", "row.enqueueFailoverNo > 0 &&", "false &&"),
   NO_LOSS_INTERVAL(
       "CREATE OR REPLACE FUNCTION durable.loss_interval_start() RETURNS timestamptz RETURN clock_timestamp()"),
   LOST_EFFECT_REPORTED_AS_NONE("lifecycle/Losses", "if (couldHaveRun)", "if (false)");
