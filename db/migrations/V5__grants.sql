@@ -74,6 +74,7 @@ FROM (VALUES
           ('runtime', 'pending_unblock', 'INSERT', NULL),
           ('runtime', 'pending_unblock', 'SELECT', NULL),
           ('runtime', 'pending_unblock', 'UPDATE', NULL),
+          ('runtime', 'pending_failover', 'EXECUTE', NULL),
           ('runtime', 'permit', 'INSERT', NULL),
           ('runtime', 'permit', 'SELECT', NULL),
           ('runtime', 'permit', 'UPDATE', 'state settled_at code result reference report revision resolved_at'),

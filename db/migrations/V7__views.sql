@@ -81,8 +81,9 @@ SELECT (SELECT s.epoch_no FROM durable.store s WHERE s.singleton) AS epoch_no,
 
 COMMENT ON VIEW durable.timeline IS 'The active epoch and the latest failovers. A job with lower numbers may have lost an attempt.';
 
--- A job's row does not change with an epoch rotation, a failover or the passing of time. This view and work_state account for
--- them. Each failover advances the revision by 1000, so that the values of lost transactions are not used again.
+-- A job's row does not change with an epoch rotation, a failover or the passing of time. These views derive no effect: they show
+-- the one that the library has stored, except that a "no" which awaits a review is not yet known. The library's readers then
+-- consult the job's facts. Each failover advances the revision by 1000, so that the values of lost transactions are not used again.
 CREATE VIEW durable.unfinished_work WITH (security_invoker = true) AS
 SELECT d.scope_key, d.work_id, d.contract_key,
        s.state,
@@ -95,8 +96,8 @@ SELECT d.scope_key, d.work_id, d.contract_key,
            WHEN d.attempt > 0 OR d.due_at > pg_catalog.statement_timestamp() THEN 'retrying'
            ELSE 'queued' END AS status,
        CASE WHEN d.epoch_no <> t.epoch_no AND d.state <> 'suspended' THEN 'epoch_changed' ELSE d.reason::text END AS reason,
-       CASE WHEN d.effect = 'no' AND (d.state = 'leased' OR l.may_have_loss) THEN 'unknown' ELSE d.effect::text END AS effect,
-       d.effect = 'unknown' OR d.effect = 'no' AND l.may_have_loss AS ambiguous,
+       CASE WHEN d.effect = 'no' AND (d.state = 'leased' OR l.awaits_review) THEN 'unknown' ELSE d.effect::text END AS effect,
+       d.effect = 'unknown' OR d.effect = 'no' AND l.awaits_review AS ambiguous,
        CASE
            WHEN d.effect = 'no' AND d.failover_no < t.lossy_failover_no THEN t.lossy_failover_no
            WHEN d.effect = 'unknown' THEN d.failover_id END AS failover_id,
@@ -109,7 +110,7 @@ FROM durable.dispatch d,
                          WHEN d.epoch_no <> t.epoch_no THEN 'suspended'
                          WHEN d.reason = 'awaiting_outcome' AND d.due_at > pg_catalog.statement_timestamp() THEN 'pending'
                          ELSE d.state::text END AS state) s,
-     LATERAL (SELECT (d.epoch_no <> t.epoch_no OR d.failover_no < t.lossy_failover_no) IS TRUE AS may_have_loss) l
+     LATERAL (SELECT (d.epoch_no <> t.epoch_no OR d.failover_no < t.lossy_failover_no) IS TRUE AS awaits_review) l
 WHERE (d.moved_epoch_no IS NULL) IS TRUE;
 
 COMMENT ON VIEW durable.unfinished_work IS 'The current state of each unfinished job, except in moved scopes.';
@@ -117,14 +118,14 @@ COMMENT ON VIEW durable.unfinished_work IS 'The current state of each unfinished
 CREATE VIEW durable.finished_work WITH (security_invoker = true) AS
 SELECT w.scope_key, w.work_id, w.contract_key, w.contract_name, w.idempotency_key, w.provider_key, w.enqueued_at,
        w.payload IS NULL AS purged, w.final_state, w.finished_at, w.code,
-       CASE WHEN l.may_have_loss THEN 'unknown' ELSE w.effect::text END AS effect,
+       CASE WHEN l.awaits_review THEN 'unknown' ELSE w.effect::text END AS effect,
        w.revision + 1000 * (t.failover_no - w.failover_no) AS revision,
-       CASE WHEN NOT l.may_have_loss THEN w.reference END AS reference,
+       CASE WHEN NOT l.awaits_review THEN w.reference END AS reference,
        w.rejected, w.deadline_at, w.not_before, w.cancel_requested_at, w.ordering_key, w.description,
        (w.final_state IS NOT NULL OR w.effect <> 'yes') AND w.payload IS NOT NULL AS unsuccessful
 FROM durable.work w,
      durable.timeline t,
-     LATERAL (SELECT (w.effect = 'no' AND (w.epoch_no <> t.epoch_no OR w.failover_no < t.lossy_failover_no)) IS TRUE AS may_have_loss) l;
+     LATERAL (SELECT (w.effect = 'no' AND (w.epoch_no <> t.epoch_no OR w.failover_no < t.lossy_failover_no)) IS TRUE AS awaits_review) l;
 
 COMMENT ON VIEW durable.finished_work IS 'The work table with the current effect of finished jobs. Other jobs have nulls.';
 
@@ -134,7 +135,7 @@ SELECT w.scope_key, w.work_id, w.contract_key, w.contract_name, w.idempotency_ke
        coalesce(d.state, w.final_state::text, applied.state) AS state,
        coalesce(d.status, w.final_state::text, applied.state) AS status,
        d.reason,
-       coalesce(d.effect, w.effect, CASE WHEN w.final_state = 'succeeded' OR applied.state IS NOT NULL THEN 'yes' END) AS effect,
+       coalesce(waiting.effect, d.effect, w.effect, CASE WHEN w.final_state = 'succeeded' OR applied.state IS NOT NULL THEN 'yes' END) AS effect,
        CASE WHEN w.effect IS NULL THEN coalesce(d.reference, applied.reference) ELSE w.reference END AS reference,
        coalesce(w.code, d.reason, attempted.code) AS code,
        attempted.code AS attempt_code,
@@ -161,7 +162,13 @@ FROM durable.finished_work w
                             FROM durable.permit p
                             WHERE applied.state IS NULL AND p.scope_key = w.scope_key AND p.work_id = w.work_id AND p.code IS NOT NULL
                             ORDER BY p.lease_generation DESC
-                            LIMIT 1) attempted ON true;
+                            LIMIT 1) attempted ON true
+         -- Evidence that was reported before the job existed also awaits a review.
+         LEFT JOIN LATERAL (SELECT 'unknown' AS effect
+                            FROM durable.unmatched_outcome u
+                            WHERE coalesce(d.effect, w.effect) = 'no' AND u.provider_key = w.provider_key
+                              AND (u.scope_key = w.scope_key AND u.contract_name = w.contract_name) IS TRUE
+                            LIMIT 1) waiting ON true;
 
 COMMENT ON VIEW durable.work_state IS
     'The state of each job. It is null if the job has no dispatch row, final state or applied permit, as in a partial copy of the store.';
@@ -251,7 +258,7 @@ WHERE (o.scope_key = ANY ((SELECT nullif(current_setting('durable.scopes', true)
 
 COMMENT ON VIEW durable.work_status IS
     'Job status for applications. Call read_scope() first, and join on scope, key and contract.';
-COMMENT ON COLUMN durable.work_status.effect IS 'Whether the effect has happened: YES, NO or UNKNOWN.';
+COMMENT ON COLUMN durable.work_status.effect IS 'Whether the effect has happened: YES, NO or UNKNOWN. A NO is UNKNOWN while the job awaits a review.';
 COMMENT ON COLUMN durable.work_status.code IS 'Why the job is waiting, failed or was canceled.';
 
 CREATE FUNCTION durable.read_scope(scope text) RETURNS void

@@ -155,9 +155,7 @@ with
       durable.dispatch.leased_at,
       durable.dispatch.lease_expires_at,
       durable.dispatch.lease_owner,
-      durable.dispatch.open_safety,
-      durable.dispatch.open_window_start,
-      durable.dispatch.open_window_end
+      durable.dispatch.effect
   ),
   granted as (
     insert into durable.permit (
@@ -218,9 +216,7 @@ select
   leased.rank,
   leased.epoch_no,
   leased.leased_at,
-  leased.open_safety,
-  leased.open_window_start,
-  leased.open_window_end,
+  leased.effect,
   pg_catalog.date_part('epoch', leased.due_at) as due_seconds,
   pg_catalog.date_part(
     'epoch',

@@ -80,7 +80,8 @@ select
   job.lease_expires_at,
   job.deadline_at,
   job.cancel_requested_at,
-  job.has_failing_call
+  job.has_failing_call,
+  job.has_pending_failover
 from
   (
     select durable.open_conflict.scope_key, durable.open_conflict.work_id, durable.open_conflict.entry, durable.open_conflict.kind
@@ -172,12 +173,7 @@ from
       ) as changed_at,
       durable.work_state.due_at,
       durable.work_state.not_before,
-      coalesce(
-        durable.work_state.repeat_until,
-        case
-          when durable.work_state.ambiguous then (durable.work_state.enqueued_at + durable.contract.idempotency_window - durable.contract.attempt_timeout)
-        end
-      ) as repeat_until,
+      durable.work_state.repeat_until,
       durable.work_state.lease_expires_at,
       durable.work_state.deadline_at,
       durable.work_state.cancel_requested_at,
@@ -205,7 +201,12 @@ from
             fetch next 1 rows only
           ) is not null
         )
-      ) as has_failing_call
+      ) as has_failing_call,
+      (case
+        when durable.work_state.effect <> 'yes' then (
+          select durable.pending_failover()
+        )
+      end is not null) as has_pending_failover
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key

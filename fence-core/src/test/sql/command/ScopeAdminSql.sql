@@ -6,55 +6,19 @@ select
   ) as row_count,
   cast(
     count(*) filter (where (
-      (
-        durable.dispatch.state = cast('leased' as durable.dispatch_state)
-        and (
-          durable.dispatch.lease_expires_at > pg_catalog.clock_timestamp()
-          or (((
-            select durable.worker.pooled
-            from durable.worker
+      durable.dispatch.state = cast('leased' as durable.dispatch_state)
+      and (
+        durable.dispatch.lease_expires_at > pg_catalog.clock_timestamp()
+        or (((
+          (
+            select pooled.pooled
+            from durable.worker as pooled
               join durable.live_worker
-                on durable.live_worker.worker_id = durable.worker.worker_id
-            where durable.worker.worker_id = durable.dispatch.lease_owner
-          )) is true)
-          or durable.has_session(worker := durable.dispatch.lease_owner)
-        )
-      )
-      or (
-        durable.dispatch.lease_generation > 0
-        and (
-          select 1 as one
-          from durable.permit
-          where (
-            durable.permit.scope_key = durable.dispatch.scope_key
-            and durable.permit.work_id = durable.dispatch.work_id
-            and case
-              when (
-                durable.permit.report = cast('unanswered' as durable.fact_kind)
-                and (((
-                  select durable.worker.heartbeat_at
-                  from durable.worker
-                  where durable.worker.worker_id = durable.permit.lease_owner
-                ) > (durable.permit.settled_at + (
-                  select durable.contract.lease_duration
-                  from durable.contract
-                  where durable.contract.contract_key = durable.dispatch.contract_key
-                ))) is not true)
-              ) then (
-                (((
-                  select durable.worker.pooled
-                  from durable.worker
-                    join durable.live_worker
-                      on durable.live_worker.worker_id = durable.worker.worker_id
-                  where durable.worker.worker_id = durable.permit.lease_owner
-                )) is true)
-                or durable.has_session(worker := durable.permit.lease_owner)
-              )
-              else false
-            end
+                on durable.live_worker.worker_id = pooled.worker_id
+            where pooled.worker_id = durable.dispatch.lease_owner
           )
-          fetch next 1 rows only
-        ) is not null
+          or durable.has_session(worker := durable.dispatch.lease_owner)
+        )) is true)
       )
     ))
     as bigint

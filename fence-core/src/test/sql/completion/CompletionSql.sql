@@ -168,19 +168,7 @@ from
           as varchar
         )
       ) as work_version,
-      (((
-        durable.work.effect = cast('no' as durable.effect)
-        and (
-          durable.work.epoch_no <> (
-            select durable.timeline.epoch_no
-            from durable.timeline
-          )
-          or durable.work.failover_no < (
-            select durable.timeline.lossy_failover_no
-            from durable.timeline
-          )
-        )
-      )) is true) as needs_review
+      ((durable.work_state.effect <> cast(durable.work.effect as text)) is true) as needs_review
     from durable.work
       join durable.work_state
         on (

@@ -48,7 +48,63 @@ select pg_catalog.set_config(
   true
 );
 
--- ScopeWriteSql.BEGIN_SAVEPOINT[2]: PlannerSql.OVERRIDE
+-- ScopeWriteSql.BEGIN_SAVEPOINT[2]
+select
+  pg_catalog.set_config(
+    'durable.before_write_plan_cache_mode',
+    pg_catalog.current_setting('plan_cache_mode'),
+    true
+  ),
+  pg_catalog.set_config(
+    'durable.before_write_enable_seqscan',
+    pg_catalog.current_setting('enable_seqscan'),
+    true
+  ),
+  pg_catalog.set_config(
+    'durable.before_write_enable_bitmapscan',
+    pg_catalog.current_setting('enable_bitmapscan'),
+    true
+  ),
+  pg_catalog.set_config(
+    'durable.before_write_enable_hashjoin',
+    pg_catalog.current_setting('enable_hashjoin'),
+    true
+  ),
+  pg_catalog.set_config(
+    'durable.before_write_enable_mergejoin',
+    pg_catalog.current_setting('enable_mergejoin'),
+    true
+  ),
+  pg_catalog.set_config(
+    'durable.before_write_enable_material',
+    pg_catalog.current_setting('enable_material'),
+    true
+  ),
+  pg_catalog.set_config(
+    'durable.before_write_enable_memoize',
+    pg_catalog.current_setting('enable_memoize'),
+    true
+  ),
+  pg_catalog.set_config(
+    'durable.before_write_max_parallel_workers_per_gather',
+    pg_catalog.current_setting('max_parallel_workers_per_gather'),
+    true
+  ),
+  pg_catalog.set_config(
+    'durable.before_write_jit',
+    pg_catalog.current_setting('jit'),
+    true
+  ),
+  pg_catalog.set_config('plan_cache_mode', 'force_generic_plan', true),
+  pg_catalog.set_config('enable_seqscan', 'off', true),
+  pg_catalog.set_config('enable_bitmapscan', 'off', true),
+  pg_catalog.set_config('enable_hashjoin', 'off', true),
+  pg_catalog.set_config('enable_mergejoin', 'off', true),
+  pg_catalog.set_config('enable_material', 'off', true),
+  pg_catalog.set_config('enable_memoize', 'off', true),
+  pg_catalog.set_config('max_parallel_workers_per_gather', '0', true),
+  pg_catalog.set_config('jit', 'off', true);
+
 -- ScopeWriteSql.BEGIN_SAVEPOINT[3]: ScopeWriteSql.BEGIN[2]
 -- ScopeWriteSql.BEGIN_SAVEPOINT[4]: StoreSql.READ
 -- ScopeWriteSql.BEGIN_SAVEPOINT[5]: MovedScopeSql.READ
@@ -70,7 +126,54 @@ select pg_catalog.set_config(
   true
 );
 
--- ScopeWriteSql.END_SAVEPOINT[1]: PlannerSql.RESTORE
+-- ScopeWriteSql.END_SAVEPOINT[1]
+select
+  pg_catalog.set_config(
+    'plan_cache_mode',
+    pg_catalog.current_setting('durable.before_write_plan_cache_mode'),
+    true
+  ),
+  pg_catalog.set_config(
+    'enable_seqscan',
+    pg_catalog.current_setting('durable.before_write_enable_seqscan'),
+    true
+  ),
+  pg_catalog.set_config(
+    'enable_bitmapscan',
+    pg_catalog.current_setting('durable.before_write_enable_bitmapscan'),
+    true
+  ),
+  pg_catalog.set_config(
+    'enable_hashjoin',
+    pg_catalog.current_setting('durable.before_write_enable_hashjoin'),
+    true
+  ),
+  pg_catalog.set_config(
+    'enable_mergejoin',
+    pg_catalog.current_setting('durable.before_write_enable_mergejoin'),
+    true
+  ),
+  pg_catalog.set_config(
+    'enable_material',
+    pg_catalog.current_setting('durable.before_write_enable_material'),
+    true
+  ),
+  pg_catalog.set_config(
+    'enable_memoize',
+    pg_catalog.current_setting('durable.before_write_enable_memoize'),
+    true
+  ),
+  pg_catalog.set_config(
+    'max_parallel_workers_per_gather',
+    pg_catalog.current_setting('durable.before_write_max_parallel_workers_per_gather'),
+    true
+  ),
+  pg_catalog.set_config(
+    'jit',
+    pg_catalog.current_setting('durable.before_write_jit'),
+    true
+  );
+
 -- ScopeWriteSql.END_SAVEPOINT[2]
 RELEASE SAVEPOINT durable_write;
 

@@ -248,10 +248,7 @@ insert into durable.dispatch (
   has_outcome,
   reference,
   repeat_until,
-  failover_id,
-  open_safety,
-  open_window_start,
-  open_window_end
+  failover_id
 )
 select
   bound.scope_key,
@@ -287,10 +284,7 @@ select
   bound.has_outcome,
   bound.reference,
   bound.repeat_until,
-  bound.failover_id,
-  cast(bound.open_safety as durable.provider_safety),
-  bound.open_window_start,
-  bound.open_window_end
+  bound.failover_id
 from unnest(
   cast(
     :bound_scope_key
@@ -427,18 +421,6 @@ from unnest(
   cast(
     :bound_failover_id
     as int[]
-  ),
-  cast(
-    :bound_open_safety
-    as text[]
-  ),
-  cast(
-    :bound_open_window_start
-    as timestamp with time zone[]
-  ),
-  cast(
-    :bound_open_window_end
-    as timestamp with time zone[]
   )
 ) with ordinality as bound (
   scope_key,
@@ -475,9 +457,6 @@ from unnest(
   reference,
   repeat_until,
   failover_id,
-  open_safety,
-  open_window_start,
-  open_window_end,
   ordinality
 )
 where ((bound.work_id in (
@@ -952,10 +931,7 @@ set
   has_outcome = bound.has_outcome,
   reference = bound.reference,
   repeat_until = bound.repeat_until,
-  failover_id = bound.failover_id,
-  open_safety = cast(bound.open_safety as durable.provider_safety),
-  open_window_start = bound.open_window_start,
-  open_window_end = bound.open_window_end
+  failover_id = bound.failover_id
 from unnest(
   cast(
     :bound_scope_key
@@ -1092,18 +1068,6 @@ from unnest(
   cast(
     :bound_failover_id
     as int[]
-  ),
-  cast(
-    :bound_open_safety
-    as text[]
-  ),
-  cast(
-    :bound_open_window_start
-    as timestamp with time zone[]
-  ),
-  cast(
-    :bound_open_window_end
-    as timestamp with time zone[]
   )
 ) with ordinality as bound (
   scope_key,
@@ -1140,9 +1104,6 @@ from unnest(
   reference,
   repeat_until,
   failover_id,
-  open_safety,
-  open_window_start,
-  open_window_end,
   ordinality
 )
 where (

@@ -31,6 +31,8 @@ select
     and (
       :effect = ''
       or job.effect = :effect
+      or job.effect = 'unknown'
+      or job.has_pending_failover
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
     and (
@@ -114,7 +116,8 @@ select
   job.lease_expires_at,
   job.deadline_at,
   job.cancel_requested_at,
-  job.has_failing_call
+  job.has_failing_call,
+  job.has_pending_failover
 from (
   select
     source.scope_key,
@@ -263,12 +266,7 @@ from (
       ) as changed_at,
       durable.work_state.due_at,
       durable.work_state.not_before,
-      coalesce(
-        durable.work_state.repeat_until,
-        case
-          when durable.work_state.ambiguous then (durable.work_state.enqueued_at + durable.contract.idempotency_window - durable.contract.attempt_timeout)
-        end
-      ) as repeat_until,
+      durable.work_state.repeat_until,
       durable.work_state.lease_expires_at,
       durable.work_state.deadline_at,
       durable.work_state.cancel_requested_at,
@@ -296,7 +294,12 @@ from (
             fetch next 1 rows only
           ) is not null
         )
-      ) as has_failing_call
+      ) as has_failing_call,
+      (case
+        when durable.work_state.effect <> 'yes' then (
+          select durable.pending_failover()
+        )
+      end is not null) as has_pending_failover
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
@@ -339,6 +342,8 @@ where (
     and (
       :effect = ''
       or job.effect = :effect
+      or job.effect = 'unknown'
+      or job.has_pending_failover
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
     and (
@@ -426,6 +431,8 @@ select
     and (
       :effect = ''
       or job.effect = :effect
+      or job.effect = 'unknown'
+      or job.has_pending_failover
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
     and (
@@ -509,7 +516,8 @@ select
   job.lease_expires_at,
   job.deadline_at,
   job.cancel_requested_at,
-  job.has_failing_call
+  job.has_failing_call,
+  job.has_pending_failover
 from (
   select
     source.scope_key,
@@ -634,12 +642,7 @@ from (
       ) as changed_at,
       durable.work_state.due_at,
       durable.work_state.not_before,
-      coalesce(
-        durable.work_state.repeat_until,
-        case
-          when durable.work_state.ambiguous then (durable.work_state.enqueued_at + durable.contract.idempotency_window - durable.contract.attempt_timeout)
-        end
-      ) as repeat_until,
+      durable.work_state.repeat_until,
       durable.work_state.lease_expires_at,
       durable.work_state.deadline_at,
       durable.work_state.cancel_requested_at,
@@ -667,7 +670,12 @@ from (
             fetch next 1 rows only
           ) is not null
         )
-      ) as has_failing_call
+      ) as has_failing_call,
+      (case
+        when durable.work_state.effect <> 'yes' then (
+          select durable.pending_failover()
+        )
+      end is not null) as has_pending_failover
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
@@ -710,6 +718,8 @@ where (
     and (
       :effect = ''
       or job.effect = :effect
+      or job.effect = 'unknown'
+      or job.has_pending_failover
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
     and (
@@ -797,6 +807,8 @@ select
     and (
       :effect = ''
       or job.effect = :effect
+      or job.effect = 'unknown'
+      or job.has_pending_failover
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
     and (
@@ -880,7 +892,8 @@ select
   job.lease_expires_at,
   job.deadline_at,
   job.cancel_requested_at,
-  job.has_failing_call
+  job.has_failing_call,
+  job.has_pending_failover
 from (
   select
     source.scope_key,
@@ -992,12 +1005,7 @@ from (
       ) as changed_at,
       durable.work_state.due_at,
       durable.work_state.not_before,
-      coalesce(
-        durable.work_state.repeat_until,
-        case
-          when durable.work_state.ambiguous then (durable.work_state.enqueued_at + durable.contract.idempotency_window - durable.contract.attempt_timeout)
-        end
-      ) as repeat_until,
+      durable.work_state.repeat_until,
       durable.work_state.lease_expires_at,
       durable.work_state.deadline_at,
       durable.work_state.cancel_requested_at,
@@ -1025,7 +1033,12 @@ from (
             fetch next 1 rows only
           ) is not null
         )
-      ) as has_failing_call
+      ) as has_failing_call,
+      (case
+        when durable.work_state.effect <> 'yes' then (
+          select durable.pending_failover()
+        )
+      end is not null) as has_pending_failover
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
@@ -1068,6 +1081,8 @@ where (
     and (
       :effect = ''
       or job.effect = :effect
+      or job.effect = 'unknown'
+      or job.has_pending_failover
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
     and (
@@ -1155,6 +1170,8 @@ select
     and (
       :effect = ''
       or job.effect = :effect
+      or job.effect = 'unknown'
+      or job.has_pending_failover
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
     and (
@@ -1238,7 +1255,8 @@ select
   job.lease_expires_at,
   job.deadline_at,
   job.cancel_requested_at,
-  job.has_failing_call
+  job.has_failing_call,
+  job.has_pending_failover
 from (
   select
     source.scope_key,
@@ -1350,12 +1368,7 @@ from (
       ) as changed_at,
       durable.work_state.due_at,
       durable.work_state.not_before,
-      coalesce(
-        durable.work_state.repeat_until,
-        case
-          when durable.work_state.ambiguous then (durable.work_state.enqueued_at + durable.contract.idempotency_window - durable.contract.attempt_timeout)
-        end
-      ) as repeat_until,
+      durable.work_state.repeat_until,
       durable.work_state.lease_expires_at,
       durable.work_state.deadline_at,
       durable.work_state.cancel_requested_at,
@@ -1383,7 +1396,12 @@ from (
             fetch next 1 rows only
           ) is not null
         )
-      ) as has_failing_call
+      ) as has_failing_call,
+      (case
+        when durable.work_state.effect <> 'yes' then (
+          select durable.pending_failover()
+        )
+      end is not null) as has_pending_failover
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
@@ -1426,6 +1444,8 @@ where (
     and (
       :effect = ''
       or job.effect = :effect
+      or job.effect = 'unknown'
+      or job.has_pending_failover
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
     and (
@@ -1513,6 +1533,8 @@ select
     and (
       :effect = ''
       or job.effect = :effect
+      or job.effect = 'unknown'
+      or job.has_pending_failover
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
     and (
@@ -1596,7 +1618,8 @@ select
   job.lease_expires_at,
   job.deadline_at,
   job.cancel_requested_at,
-  job.has_failing_call
+  job.has_failing_call,
+  job.has_pending_failover
 from (
   select
     source.scope_key,
@@ -1724,12 +1747,7 @@ from (
       ) as changed_at,
       durable.work_state.due_at,
       durable.work_state.not_before,
-      coalesce(
-        durable.work_state.repeat_until,
-        case
-          when durable.work_state.ambiguous then (durable.work_state.enqueued_at + durable.contract.idempotency_window - durable.contract.attempt_timeout)
-        end
-      ) as repeat_until,
+      durable.work_state.repeat_until,
       durable.work_state.lease_expires_at,
       durable.work_state.deadline_at,
       durable.work_state.cancel_requested_at,
@@ -1757,7 +1775,12 @@ from (
             fetch next 1 rows only
           ) is not null
         )
-      ) as has_failing_call
+      ) as has_failing_call,
+      (case
+        when durable.work_state.effect <> 'yes' then (
+          select durable.pending_failover()
+        )
+      end is not null) as has_pending_failover
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
@@ -1800,6 +1823,8 @@ where (
     and (
       :effect = ''
       or job.effect = :effect
+      or job.effect = 'unknown'
+      or job.has_pending_failover
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
     and (
@@ -1887,6 +1912,8 @@ select
     and (
       :effect = ''
       or job.effect = :effect
+      or job.effect = 'unknown'
+      or job.has_pending_failover
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
     and (
@@ -1970,7 +1997,8 @@ select
   job.lease_expires_at,
   job.deadline_at,
   job.cancel_requested_at,
-  job.has_failing_call
+  job.has_failing_call,
+  job.has_pending_failover
 from (
   select
     source.scope_key,
@@ -2083,12 +2111,7 @@ from (
       ) as changed_at,
       durable.work_state.due_at,
       durable.work_state.not_before,
-      coalesce(
-        durable.work_state.repeat_until,
-        case
-          when durable.work_state.ambiguous then (durable.work_state.enqueued_at + durable.contract.idempotency_window - durable.contract.attempt_timeout)
-        end
-      ) as repeat_until,
+      durable.work_state.repeat_until,
       durable.work_state.lease_expires_at,
       durable.work_state.deadline_at,
       durable.work_state.cancel_requested_at,
@@ -2116,7 +2139,12 @@ from (
             fetch next 1 rows only
           ) is not null
         )
-      ) as has_failing_call
+      ) as has_failing_call,
+      (case
+        when durable.work_state.effect <> 'yes' then (
+          select durable.pending_failover()
+        )
+      end is not null) as has_pending_failover
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
@@ -2159,6 +2187,8 @@ where (
     and (
       :effect = ''
       or job.effect = :effect
+      or job.effect = 'unknown'
+      or job.has_pending_failover
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
     and (
@@ -2246,6 +2276,8 @@ select
     and (
       :effect = ''
       or job.effect = :effect
+      or job.effect = 'unknown'
+      or job.has_pending_failover
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
     and (
@@ -2329,7 +2361,8 @@ select
   job.lease_expires_at,
   job.deadline_at,
   job.cancel_requested_at,
-  job.has_failing_call
+  job.has_failing_call,
+  job.has_pending_failover
 from (
   select
     source.scope_key,
@@ -2441,12 +2474,7 @@ from (
       ) as changed_at,
       durable.work_state.due_at,
       durable.work_state.not_before,
-      coalesce(
-        durable.work_state.repeat_until,
-        case
-          when durable.work_state.ambiguous then (durable.work_state.enqueued_at + durable.contract.idempotency_window - durable.contract.attempt_timeout)
-        end
-      ) as repeat_until,
+      durable.work_state.repeat_until,
       durable.work_state.lease_expires_at,
       durable.work_state.deadline_at,
       durable.work_state.cancel_requested_at,
@@ -2474,7 +2502,12 @@ from (
             fetch next 1 rows only
           ) is not null
         )
-      ) as has_failing_call
+      ) as has_failing_call,
+      (case
+        when durable.work_state.effect <> 'yes' then (
+          select durable.pending_failover()
+        )
+      end is not null) as has_pending_failover
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
@@ -2517,6 +2550,8 @@ where (
     and (
       :effect = ''
       or job.effect = :effect
+      or job.effect = 'unknown'
+      or job.has_pending_failover
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
     and (
@@ -2604,6 +2639,8 @@ select
     and (
       :effect = ''
       or job.effect = :effect
+      or job.effect = 'unknown'
+      or job.has_pending_failover
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
     and (
@@ -2687,7 +2724,8 @@ select
   job.lease_expires_at,
   job.deadline_at,
   job.cancel_requested_at,
-  job.has_failing_call
+  job.has_failing_call,
+  job.has_pending_failover
 from (
   select
     source.scope_key,
@@ -2796,12 +2834,7 @@ from (
       ) as changed_at,
       durable.work_state.due_at,
       durable.work_state.not_before,
-      coalesce(
-        durable.work_state.repeat_until,
-        case
-          when durable.work_state.ambiguous then (durable.work_state.enqueued_at + durable.contract.idempotency_window - durable.contract.attempt_timeout)
-        end
-      ) as repeat_until,
+      durable.work_state.repeat_until,
       durable.work_state.lease_expires_at,
       durable.work_state.deadline_at,
       durable.work_state.cancel_requested_at,
@@ -2829,7 +2862,12 @@ from (
             fetch next 1 rows only
           ) is not null
         )
-      ) as has_failing_call
+      ) as has_failing_call,
+      (case
+        when durable.work_state.effect <> 'yes' then (
+          select durable.pending_failover()
+        )
+      end is not null) as has_pending_failover
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
@@ -2872,6 +2910,8 @@ where (
     and (
       :effect = ''
       or job.effect = :effect
+      or job.effect = 'unknown'
+      or job.has_pending_failover
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
     and (
@@ -2959,6 +2999,8 @@ select
     and (
       :effect = ''
       or job.effect = :effect
+      or job.effect = 'unknown'
+      or job.has_pending_failover
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
     and (
@@ -3042,7 +3084,8 @@ select
   job.lease_expires_at,
   job.deadline_at,
   job.cancel_requested_at,
-  job.has_failing_call
+  job.has_failing_call,
+  job.has_pending_failover
 from (
   select
     source.scope_key,
@@ -3145,12 +3188,7 @@ from (
       ) as changed_at,
       durable.work_state.due_at,
       durable.work_state.not_before,
-      coalesce(
-        durable.work_state.repeat_until,
-        case
-          when durable.work_state.ambiguous then (durable.work_state.enqueued_at + durable.contract.idempotency_window - durable.contract.attempt_timeout)
-        end
-      ) as repeat_until,
+      durable.work_state.repeat_until,
       durable.work_state.lease_expires_at,
       durable.work_state.deadline_at,
       durable.work_state.cancel_requested_at,
@@ -3178,7 +3216,12 @@ from (
             fetch next 1 rows only
           ) is not null
         )
-      ) as has_failing_call
+      ) as has_failing_call,
+      (case
+        when durable.work_state.effect <> 'yes' then (
+          select durable.pending_failover()
+        )
+      end is not null) as has_pending_failover
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
@@ -3221,6 +3264,8 @@ where (
     and (
       :effect = ''
       or job.effect = :effect
+      or job.effect = 'unknown'
+      or job.has_pending_failover
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
     and (
@@ -3308,6 +3353,8 @@ select
     and (
       :effect = ''
       or job.effect = :effect
+      or job.effect = 'unknown'
+      or job.has_pending_failover
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
     and (
@@ -3391,7 +3438,8 @@ select
   job.lease_expires_at,
   job.deadline_at,
   job.cancel_requested_at,
-  job.has_failing_call
+  job.has_failing_call,
+  job.has_pending_failover
 from (
   select
     source.scope_key,
@@ -3522,12 +3570,7 @@ from (
       ) as changed_at,
       durable.work_state.due_at,
       durable.work_state.not_before,
-      coalesce(
-        durable.work_state.repeat_until,
-        case
-          when durable.work_state.ambiguous then (durable.work_state.enqueued_at + durable.contract.idempotency_window - durable.contract.attempt_timeout)
-        end
-      ) as repeat_until,
+      durable.work_state.repeat_until,
       durable.work_state.lease_expires_at,
       durable.work_state.deadline_at,
       durable.work_state.cancel_requested_at,
@@ -3555,7 +3598,12 @@ from (
             fetch next 1 rows only
           ) is not null
         )
-      ) as has_failing_call
+      ) as has_failing_call,
+      (case
+        when durable.work_state.effect <> 'yes' then (
+          select durable.pending_failover()
+        )
+      end is not null) as has_pending_failover
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
@@ -3598,6 +3646,8 @@ where (
     and (
       :effect = ''
       or job.effect = :effect
+      or job.effect = 'unknown'
+      or job.has_pending_failover
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
     and (
@@ -3685,6 +3735,8 @@ select
     and (
       :effect = ''
       or job.effect = :effect
+      or job.effect = 'unknown'
+      or job.has_pending_failover
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
     and (
@@ -3768,7 +3820,8 @@ select
   job.lease_expires_at,
   job.deadline_at,
   job.cancel_requested_at,
-  job.has_failing_call
+  job.has_failing_call,
+  job.has_pending_failover
 from (
   select
     source.scope_key,
@@ -3883,12 +3936,7 @@ from (
       ) as changed_at,
       durable.work_state.due_at,
       durable.work_state.not_before,
-      coalesce(
-        durable.work_state.repeat_until,
-        case
-          when durable.work_state.ambiguous then (durable.work_state.enqueued_at + durable.contract.idempotency_window - durable.contract.attempt_timeout)
-        end
-      ) as repeat_until,
+      durable.work_state.repeat_until,
       durable.work_state.lease_expires_at,
       durable.work_state.deadline_at,
       durable.work_state.cancel_requested_at,
@@ -3916,7 +3964,12 @@ from (
             fetch next 1 rows only
           ) is not null
         )
-      ) as has_failing_call
+      ) as has_failing_call,
+      (case
+        when durable.work_state.effect <> 'yes' then (
+          select durable.pending_failover()
+        )
+      end is not null) as has_pending_failover
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
@@ -3959,6 +4012,8 @@ where (
     and (
       :effect = ''
       or job.effect = :effect
+      or job.effect = 'unknown'
+      or job.has_pending_failover
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
     and (
@@ -4046,6 +4101,8 @@ select
     and (
       :effect = ''
       or job.effect = :effect
+      or job.effect = 'unknown'
+      or job.has_pending_failover
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
     and (
@@ -4129,7 +4186,8 @@ select
   job.lease_expires_at,
   job.deadline_at,
   job.cancel_requested_at,
-  job.has_failing_call
+  job.has_failing_call,
+  job.has_pending_failover
 from (
   select
     source.scope_key,
@@ -4241,12 +4299,7 @@ from (
       ) as changed_at,
       durable.work_state.due_at,
       durable.work_state.not_before,
-      coalesce(
-        durable.work_state.repeat_until,
-        case
-          when durable.work_state.ambiguous then (durable.work_state.enqueued_at + durable.contract.idempotency_window - durable.contract.attempt_timeout)
-        end
-      ) as repeat_until,
+      durable.work_state.repeat_until,
       durable.work_state.lease_expires_at,
       durable.work_state.deadline_at,
       durable.work_state.cancel_requested_at,
@@ -4274,7 +4327,12 @@ from (
             fetch next 1 rows only
           ) is not null
         )
-      ) as has_failing_call
+      ) as has_failing_call,
+      (case
+        when durable.work_state.effect <> 'yes' then (
+          select durable.pending_failover()
+        )
+      end is not null) as has_pending_failover
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
@@ -4317,6 +4375,8 @@ where (
     and (
       :effect = ''
       or job.effect = :effect
+      or job.effect = 'unknown'
+      or job.has_pending_failover
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
     and (
@@ -4404,6 +4464,8 @@ select
     and (
       :effect = ''
       or job.effect = :effect
+      or job.effect = 'unknown'
+      or job.has_pending_failover
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
     and (
@@ -4487,7 +4549,8 @@ select
   job.lease_expires_at,
   job.deadline_at,
   job.cancel_requested_at,
-  job.has_failing_call
+  job.has_failing_call,
+  job.has_pending_failover
 from (
   select
     source.scope_key,
@@ -4599,12 +4662,7 @@ from (
       ) as changed_at,
       durable.work_state.due_at,
       durable.work_state.not_before,
-      coalesce(
-        durable.work_state.repeat_until,
-        case
-          when durable.work_state.ambiguous then (durable.work_state.enqueued_at + durable.contract.idempotency_window - durable.contract.attempt_timeout)
-        end
-      ) as repeat_until,
+      durable.work_state.repeat_until,
       durable.work_state.lease_expires_at,
       durable.work_state.deadline_at,
       durable.work_state.cancel_requested_at,
@@ -4632,7 +4690,12 @@ from (
             fetch next 1 rows only
           ) is not null
         )
-      ) as has_failing_call
+      ) as has_failing_call,
+      (case
+        when durable.work_state.effect <> 'yes' then (
+          select durable.pending_failover()
+        )
+      end is not null) as has_pending_failover
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
@@ -4675,6 +4738,8 @@ where (
     and (
       :effect = ''
       or job.effect = :effect
+      or job.effect = 'unknown'
+      or job.has_pending_failover
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
     and (
@@ -4762,6 +4827,8 @@ select
     and (
       :effect = ''
       or job.effect = :effect
+      or job.effect = 'unknown'
+      or job.has_pending_failover
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
     and (
@@ -4845,7 +4912,8 @@ select
   job.lease_expires_at,
   job.deadline_at,
   job.cancel_requested_at,
-  job.has_failing_call
+  job.has_failing_call,
+  job.has_pending_failover
 from (
   select
     source.scope_key,
@@ -5016,12 +5084,7 @@ from (
       ) as changed_at,
       durable.work_state.due_at,
       durable.work_state.not_before,
-      coalesce(
-        durable.work_state.repeat_until,
-        case
-          when durable.work_state.ambiguous then (durable.work_state.enqueued_at + durable.contract.idempotency_window - durable.contract.attempt_timeout)
-        end
-      ) as repeat_until,
+      durable.work_state.repeat_until,
       durable.work_state.lease_expires_at,
       durable.work_state.deadline_at,
       durable.work_state.cancel_requested_at,
@@ -5049,7 +5112,12 @@ from (
             fetch next 1 rows only
           ) is not null
         )
-      ) as has_failing_call
+      ) as has_failing_call,
+      (case
+        when durable.work_state.effect <> 'yes' then (
+          select durable.pending_failover()
+        )
+      end is not null) as has_pending_failover
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
@@ -5092,6 +5160,8 @@ where (
     and (
       :effect = ''
       or job.effect = :effect
+      or job.effect = 'unknown'
+      or job.has_pending_failover
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
     and (
@@ -5179,6 +5249,8 @@ select
     and (
       :effect = ''
       or job.effect = :effect
+      or job.effect = 'unknown'
+      or job.has_pending_failover
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
     and (
@@ -5262,7 +5334,8 @@ select
   job.lease_expires_at,
   job.deadline_at,
   job.cancel_requested_at,
-  job.has_failing_call
+  job.has_failing_call,
+  job.has_pending_failover
 from (
   select
     source.scope_key,
@@ -5392,12 +5465,7 @@ from (
       ) as changed_at,
       durable.work_state.due_at,
       durable.work_state.not_before,
-      coalesce(
-        durable.work_state.repeat_until,
-        case
-          when durable.work_state.ambiguous then (durable.work_state.enqueued_at + durable.contract.idempotency_window - durable.contract.attempt_timeout)
-        end
-      ) as repeat_until,
+      durable.work_state.repeat_until,
       durable.work_state.lease_expires_at,
       durable.work_state.deadline_at,
       durable.work_state.cancel_requested_at,
@@ -5425,7 +5493,12 @@ from (
             fetch next 1 rows only
           ) is not null
         )
-      ) as has_failing_call
+      ) as has_failing_call,
+      (case
+        when durable.work_state.effect <> 'yes' then (
+          select durable.pending_failover()
+        )
+      end is not null) as has_pending_failover
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
@@ -5468,6 +5541,8 @@ where (
     and (
       :effect = ''
       or job.effect = :effect
+      or job.effect = 'unknown'
+      or job.has_pending_failover
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
     and (
@@ -5555,6 +5630,8 @@ select
     and (
       :effect = ''
       or job.effect = :effect
+      or job.effect = 'unknown'
+      or job.has_pending_failover
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
     and (
@@ -5638,7 +5715,8 @@ select
   job.lease_expires_at,
   job.deadline_at,
   job.cancel_requested_at,
-  job.has_failing_call
+  job.has_failing_call,
+  job.has_pending_failover
 from (
   select
     source.scope_key,
@@ -5750,12 +5828,7 @@ from (
       ) as changed_at,
       durable.work_state.due_at,
       durable.work_state.not_before,
-      coalesce(
-        durable.work_state.repeat_until,
-        case
-          when durable.work_state.ambiguous then (durable.work_state.enqueued_at + durable.contract.idempotency_window - durable.contract.attempt_timeout)
-        end
-      ) as repeat_until,
+      durable.work_state.repeat_until,
       durable.work_state.lease_expires_at,
       durable.work_state.deadline_at,
       durable.work_state.cancel_requested_at,
@@ -5783,7 +5856,12 @@ from (
             fetch next 1 rows only
           ) is not null
         )
-      ) as has_failing_call
+      ) as has_failing_call,
+      (case
+        when durable.work_state.effect <> 'yes' then (
+          select durable.pending_failover()
+        )
+      end is not null) as has_pending_failover
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
@@ -5826,6 +5904,8 @@ where (
     and (
       :effect = ''
       or job.effect = :effect
+      or job.effect = 'unknown'
+      or job.has_pending_failover
     )
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
     and (

@@ -115,7 +115,8 @@ select
   job.lease_expires_at,
   job.deadline_at,
   job.cancel_requested_at,
-  job.has_failing_call
+  job.has_failing_call,
+  job.has_pending_failover
 from
   unnest(array(select durable.dispatch.work_id
   from durable.dispatch
@@ -209,12 +210,7 @@ from
       ) as changed_at,
       durable.work_state.due_at,
       durable.work_state.not_before,
-      coalesce(
-        durable.work_state.repeat_until,
-        case
-          when durable.work_state.ambiguous then (durable.work_state.enqueued_at + durable.contract.idempotency_window - durable.contract.attempt_timeout)
-        end
-      ) as repeat_until,
+      durable.work_state.repeat_until,
       durable.work_state.lease_expires_at,
       durable.work_state.deadline_at,
       durable.work_state.cancel_requested_at,
@@ -242,7 +238,12 @@ from
             fetch next 1 rows only
           ) is not null
         )
-      ) as has_failing_call
+      ) as has_failing_call,
+      (case
+        when durable.work_state.effect <> 'yes' then (
+          select durable.pending_failover()
+        )
+      end is not null) as has_pending_failover
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
@@ -258,8 +259,129 @@ from
 order by number;
 
 -- WorkDetailsSql.JOB
-select durable.work_state.effect, durable.work_state.reference
+select
+  durable.work_state.work_id,
+  durable.work_state.provider_key,
+  durable.scope.scope_id,
+  durable.work_state.idempotency_key,
+  durable.work_state.purged,
+  durable.work_state.description,
+  durable.contract.name,
+  durable.contract.version,
+  coalesce(durable.work_state.declared_safety, durable.contract.provider_safety) as provider_safety,
+  durable.contract.result_format,
+  durable.contract.max_attempts,
+  durable.work_state.state,
+  durable.work_state.status,
+  (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
+  durable.work_state.ordering_key,
+  case
+    when durable.work_state.blocked then (
+      select durable.work.idempotency_key
+      from durable.work
+      where (
+        durable.work.scope_key = durable.work_state.scope_key
+        and durable.work.work_id = nullif(
+          (
+            select durable.dispatch.work_id
+            from durable.dispatch
+            where (
+              durable.dispatch.scope_key = durable.work_state.scope_key
+              and durable.dispatch.ordering_key = durable.work_state.ordering_key
+            )
+            order by durable.dispatch.ordering_position
+            fetch next 1 rows only
+          ),
+          durable.work_state.work_id
+        )
+      )
+    )
+  end as blocked_by,
+  durable.work_state.reason,
+  case
+    when durable.work_state.state = 'suspended' then (
+      select coalesce(
+        (
+          select durable.worker.display_name
+          from durable.worker
+          where durable.worker.worker_id = durable.dispatch.awaited_worker
+        ),
+        cast(durable.dispatch.awaited_worker as text)
+      )
+      from durable.dispatch
+      where (
+        durable.dispatch.scope_key = durable.work_state.scope_key
+        and durable.dispatch.work_id = durable.work_state.work_id
+      )
+    )
+  end as awaited_worker,
+  durable.work_state.effect,
+  durable.work_state.code,
+  durable.work_state.attempt_code,
+  durable.work_state.revision,
+  durable.work_state.attempt,
+  durable.work_state.ambiguous,
+  durable.work_state.rejected,
+  durable.work_state.enqueued_at,
+  coalesce(
+    durable.work_state.finished_at,
+    case
+      when durable.work_state.state = 'suspended' then durable.work_state.due_at
+    end,
+    (
+      select coalesce(durable.permit.resolved_at, durable.permit.settled_at, durable.permit.granted_at)
+      from durable.permit
+      where (
+        durable.permit.scope_key = durable.work_state.scope_key
+        and durable.permit.work_id = durable.work_state.work_id
+      )
+      order by durable.permit.lease_generation desc
+      fetch next 1 rows only
+    ),
+    durable.work_state.enqueued_at
+  ) as changed_at,
+  durable.work_state.due_at,
+  durable.work_state.not_before,
+  durable.work_state.repeat_until,
+  durable.work_state.lease_expires_at,
+  durable.work_state.deadline_at,
+  durable.work_state.cancel_requested_at,
+  (
+    (
+      select 1 as one
+      from durable.failing_call
+      where (
+        durable.failing_call.scope_key = durable.work_state.scope_key
+        and durable.failing_call.work_id = durable.work_state.work_id
+        and durable.failing_call.source = 'callback'
+      )
+      fetch next 1 rows only
+    ) is not null
+    or (
+      durable.work_state.reason is not null
+      and (
+        select 1 as one
+        from durable.failing_call
+        where (
+          durable.failing_call.scope_key = durable.work_state.scope_key
+          and durable.failing_call.work_id = durable.work_state.work_id
+          and durable.failing_call.source = 'reconciler'
+        )
+        fetch next 1 rows only
+      ) is not null
+    )
+  ) as has_failing_call,
+  (case
+    when durable.work_state.effect <> 'yes' then (
+      select durable.pending_failover()
+    )
+  end is not null) as has_pending_failover,
+  durable.work_state.reference
 from durable.work_state
+  join durable.contract
+    on durable.contract.contract_key = durable.work_state.contract_key
+  join durable.scope
+    on durable.scope.scope_key = durable.work_state.scope_key
 where (
   durable.work_state.scope_key = :scope_key
   and durable.work_state.work_id = cast(:work_id as uuid)

@@ -3,9 +3,11 @@ select
   sender.lease_owner,
   (((
     (
-      durable.worker.stopped_at is null
-      and (durable.worker.heartbeat_at + make_interval(secs => (pg_catalog.date_part('epoch', durable.worker.heartbeat_interval) * cast(4E0 as double precision)))) > pg_catalog.clock_timestamp()
-      and durable.worker.pooled
+      select pooled.pooled
+      from durable.worker as pooled
+        join durable.live_worker
+          on durable.live_worker.worker_id = pooled.worker_id
+      where pooled.worker_id = sender.lease_owner
     )
     or durable.has_session(worker := sender.lease_owner)
   )) is true) as is_connected,

@@ -83,7 +83,14 @@ select
   ) as result,
   durable.work_state.effect,
   durable.work_state.code,
-  durable.work_state.reference
+  durable.work_state.reference,
+  (case
+    when durable.work_state.effect <> 'yes' then (
+      select durable.pending_failover()
+    )
+  end is not null) as has_pending_failover,
+  durable.work_state.ambiguous,
+  durable.work_state.revision
 from durable.work
   join durable.work_state
     on (

@@ -23,7 +23,10 @@ public interface WorkCount {
    */
   Optional<String> code();
 
-  /** {@return whether the jobs have had their effect} */
+  /**
+   * {@return whether the jobs have had their effect} After a failover, jobs count as unknown until
+   * they are reviewed, even those that a search already shows to have had no effect.
+   */
   Effect effect();
 
   /** {@return the number of jobs} */

@@ -220,9 +220,7 @@ final class ClaimSql {
                 leased(DISPATCH.RANK),
                 leased(DISPATCH.EPOCH_NO),
                 leased(DISPATCH.LEASED_AT),
-                leased(DISPATCH.OPEN_SAFETY),
-                leased(DISPATCH.OPEN_WINDOW_START),
-                leased(DISPATCH.OPEN_WINDOW_END),
+                leased(DISPATCH.EFFECT),
                 Times.seconds(leased(DISPATCH.DUE_AT)).as(DUE_SECONDS),
                 Times.secondsBetween(leased(DISPATCH.LEASED_AT), leased(DISPATCH.LEASE_EXPIRES_AT))
                     .as(LEASE_SECONDS))
@@ -276,9 +274,7 @@ final class ClaimSql {
                     DISPATCH.LEASED_AT,
                     DISPATCH.LEASE_EXPIRES_AT,
                     DISPATCH.LEASE_OWNER,
-                    DISPATCH.OPEN_SAFETY,
-                    DISPATCH.OPEN_WINDOW_START,
-                    DISPATCH.OPEN_WINDOW_END));
+                    DISPATCH.EFFECT));
   }
 
   /** Locks the first due rows of each partition and returns their ctids. */

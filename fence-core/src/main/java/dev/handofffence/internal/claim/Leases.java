@@ -4,12 +4,14 @@ import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.generated.Tables.WORK;
 
-import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
+import dev.handofffence.generated.enums.Effect;
 import dev.handofffence.generated.tables.records.StoreRecord;
 import dev.handofffence.internal.claim.RecordedOutcomes.ClaimedEvent;
 import dev.handofffence.internal.jdbc.OwnTransaction;
 import dev.handofffence.internal.lifecycle.Addressee;
+import dev.handofffence.internal.lifecycle.Answer;
+import dev.handofffence.internal.lifecycle.AnswerSql;
 import dev.handofffence.internal.lifecycle.CallbackSql;
 import dev.handofffence.internal.lifecycle.Cause;
 import dev.handofffence.internal.lifecycle.Change;
@@ -51,6 +53,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -158,9 +161,31 @@ public final class Leases {
     if (uncached.length > 0) {
       cacheScopeIds(results.of(ClaimSql.SCOPE_IDS), scopes);
     }
+    Rows claimed = results.of(ClaimSql.CLAIM);
+    Set<UUID> mayRepeat = mayRepeat(runtime, claimed);
     return new ClaimBatch(
-        results.of(ClaimSql.CLAIM).map(row -> claimedWork(row, scopes)),
+        claimed.map(row -> claimedWork(row, scopes, mayRepeat)),
         results.of(ClaimSql.ALLOT).map(ClaimSql::allotment));
+  }
+
+  /**
+   * Returns the ambiguous jobs that may send under the declaration in their new permits. A batch
+   * without ambiguous jobs needs no query.
+   */
+  private static Set<UUID> mayRepeat(Connection runtime, Rows claimed) throws SQLException {
+    List<JobKey> ambiguous =
+        claimed.stream()
+            .filter(Leases::isAmbiguous)
+            .map(row -> JobKey.of(row.get(DISPATCH.SCOPE_KEY), row.get(DISPATCH.WORK_ID)))
+            .toList();
+    return AnswerSql.jobs(runtime, ambiguous).values().stream()
+        .filter(job -> Answer.of(job).maySend())
+        .map(Job::id)
+        .collect(Collectors.toSet());
+  }
+
+  private static boolean isAmbiguous(Row claimed) {
+    return claimed.get(DISPATCH.EFFECT) != Effect.no;
   }
 
   /**
@@ -226,16 +251,14 @@ public final class Leases {
     scopeIds.putAll(scopes);
   }
 
-  private ClaimedWork claimedWork(Row row, Map<Long, String> scopes) {
+  private ClaimedWork claimedWork(Row row, Map<Long, String> scopes, Set<UUID> mayRepeat) {
     long scopeKey = row.get(DISPATCH.SCOPE_KEY);
     ContractRow stored = Objects.requireNonNull(contracts.find(row.get(DISPATCH.CONTRACT_KEY)));
     WorkContract<?, ?> own = declared.apply(stored.name());
     Instant now = row.get(DISPATCH.LEASED_AT);
     Declaration declaration =
         Declaration.of(own.providerSafety(), own.idempotencyWindow().orElse(null), now);
-    boolean mayRepeat =
-        row.get(DISPATCH.OPEN_SAFETY) == null
-            || now.isBefore(declaration.repeatUntil(openRequest(row), stored.timeout()));
+    boolean maySend = !isAmbiguous(row) || mayRepeat.contains(row.get(DISPATCH.WORK_ID));
     return new ClaimedWork(
         new Claim(
             Objects.requireNonNull(scopes.get(scopeKey)),
@@ -256,14 +279,7 @@ public final class Leases {
         Headers.of(row.get(WORK.HEADERS)),
         row.get(ClaimSql.IS_ORDERED),
         declaration,
-        mayRepeat && !row.get(ClaimSql.HAS_UNMATCHED));
-  }
-
-  private static Declaration openRequest(Row row) {
-    return new Declaration(
-        Enums.of(ProviderSafety.class, row.get(DISPATCH.OPEN_SAFETY)),
-        row.get(DISPATCH.OPEN_WINDOW_START),
-        row.get(DISPATCH.OPEN_WINDOW_END));
+        maySend && !row.get(ClaimSql.HAS_UNMATCHED));
   }
 
   /**

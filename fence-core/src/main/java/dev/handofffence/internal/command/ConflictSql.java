@@ -28,6 +28,7 @@ import dev.handofffence.internal.store.StoreCipher.Content;
 import dev.handofffence.internal.store.StoreSql;
 import dev.handofffence.internal.view.Views;
 import dev.handofffence.operator.WorkConflict;
+import dev.handofffence.operator.WorkView;
 import java.util.Optional;
 import java.util.UUID;
 import org.jooq.CommonTableExpression;
@@ -118,9 +119,9 @@ public final class ConflictSql {
         with(deleted, CommandSql.insertHistory(deleted, NOW, kind)).select(kind).from(deleted));
   }
 
-  public static WorkConflict read(Row row, StoreCipher cipher) {
+  public static WorkConflict read(WorkView job, Row row, StoreCipher cipher) {
     return new Views.WorkConflict(
-        WorkViewSql.view(row),
+        job,
         row.get(CONFLICT.ENTRY),
         Enums.of(WorkConflict.Kind.class, row.get(CONFLICT.KIND)),
         row.get(OUTCOME.RECORDED_AT),

@@ -1,7 +1,5 @@
 package dev.handofffence.internal.command;
 
-import static dev.handofffence.generated.Tables.WORKER;
-
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.internal.jdbc.AutocommitConnection;
@@ -107,18 +105,20 @@ public record ScopeMover(OperatorContext context, boolean moved) {
     return counts.get(OperatorSql.ROW_COUNT);
   }
 
-  /**
-   * Reads the heartbeats after the jobs, because one that rules a worker out there can list its job
-   * as overdue.
-   */
+  /** A copy of the database would never hear from a worker that may still send. */
   private static void requireNoSender(Connection connection, long running, Binds binds)
       throws SQLException {
     if (running > 0) {
       throw new FenceException(Problem.SCOPE_RUNNING, "running jobs: " + running);
     }
     List<String> workers =
-        RoundTrip.query(connection, SendersSql.WITHOUT_LEASE, binds)
-            .map(row -> row.get(WORKER.DISPLAY_NAME));
+        RoundTrip.execute(connection, Script.of(OperatorSql.USE_SCOPE, SendersSql.OF_SCOPE), binds)
+            .of(SendersSql.OF_SCOPE)
+            .stream()
+            .filter(row -> SendersSql.sender(row).mayStillSend(row.get(SendersSql.LEASE_END)))
+            .map(row -> row.get(SendersSql.NAME))
+            .sorted()
+            .toList();
     if (!workers.isEmpty()) {
       throw new FenceException(
           Problem.SCOPE_RUNNING, "workers that may still send: " + String.join(", ", workers));

@@ -11,22 +11,25 @@ import static dev.handofffence.generated.Tables.WORKER;
 import static dev.handofffence.internal.query.OperatorSql.NOW;
 import static dev.handofffence.internal.query.OperatorSql.SCOPE_KEY;
 import static dev.handofffence.internal.sql.Columns.column;
-import static dev.handofffence.internal.sql.Conditions.isNotTrue;
+import static dev.handofffence.internal.sql.Columns.named;
 import static dev.handofffence.internal.sql.Conditions.isTrue;
+import static org.jooq.impl.DSL.coalesce;
 import static org.jooq.impl.DSL.condition;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.greatest;
 import static org.jooq.impl.DSL.inline;
+import static org.jooq.impl.DSL.lateral;
 import static org.jooq.impl.DSL.max;
 import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.selectOne;
 import static org.jooq.impl.DSL.unnest;
-import static org.jooq.impl.DSL.when;
 
 import dev.handofffence.generated.Routines;
 import dev.handofffence.generated.enums.DispatchState;
 import dev.handofffence.generated.enums.FactKind;
 import dev.handofffence.generated.tables.Worker;
+import dev.handofffence.internal.lifecycle.Lookup;
+import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.sql.Times;
 import java.time.Duration;
@@ -35,65 +38,115 @@ import java.util.UUID;
 import org.jooq.Condition;
 import org.jooq.Field;
 import org.jooq.Record1;
+import org.jooq.Record2;
 import org.jooq.Select;
 import org.jooq.Table;
+import org.jooq.impl.SQLDataType;
 
 /**
- * Finds the connected workers that may still send a request for a scope, or record its outcome. A
- * copy of the database never hears from them, so the scope must not move.
- *
- * <p>Once the store has lost track of an attempt, its worker notices within one lease duration. Its
- * heartbeats then list the job as overdue until the attempt ends. Only a later heartbeat without
- * the job therefore rules the worker out (protocol section 7).
+ * Reads what is known about the workers that may have run an attempt in a scope. {@link
+ * Lookup.Sender#mayStillSend} decides whether one of them can still send.
  */
-final class SendersSql {
+public final class SendersSql {
 
   private static final Worker SENDER = WORKER.as("sender");
+  private static final Field<UUID> ID = named("sender_id", SQLDataType.UUID);
+  private static final Field<Boolean> IS_CONNECTED = named("is_connected", SQLDataType.BOOLEAN);
+  private static final Field<Boolean> IS_OVERDUE = named("is_overdue", SQLDataType.BOOLEAN);
+
+  /** The worker's name, or else its ID. */
+  static final Field<String> NAME = named("sender_name", SQLDataType.CLOB);
 
   /**
-   * Whether the job in {@code dispatch} is running, or may be. A copy of the database has no
-   * sessions of the original's workers, so there it is enough for a lease to expire.
+   * When the last lease that the store has lost track of must have ended. Null if there is none.
+   */
+  static final Field<Instant> LEASE_END = named("lease_end", SQLDataType.INSTANT);
+
+  /**
+   * Whether the job in {@code dispatch} is running. A copy of the database has no sessions of the
+   * original's workers, so there it is enough for a lease to expire.
    */
   static final Condition IS_RUNNING =
       DISPATCH
           .STATE
           .eq(inline(DispatchState.leased))
-          .and(DISPATCH.LEASE_EXPIRES_AT.gt(NOW).or(isConnected(DISPATCH.LEASE_OWNER)))
-          .or(DISPATCH.LEASE_GENERATION.gt(inline(0)).and(hasSilentSender()));
+          .and(DISPATCH.LEASE_EXPIRES_AT.gt(NOW).or(isConnected(DISPATCH.LEASE_OWNER)));
 
-  /** Selects the workers that run an attempt without a lease, or may run one that was lost. */
-  static final Statement WITHOUT_LEASE =
-      Statement.ofRows(
-          select(SENDER.DISPLAY_NAME)
-              .from(SENDER)
-              .where(andIsConnected(listsOverdueJob().or(mayRunLostAttempt()), SENDER.WORKER_ID))
-              .orderBy(SENDER.DISPLAY_NAME));
+  static final Statement OF_SCOPE = ofScope();
 
   private SendersSql() {}
 
-  private static Condition hasSilentSender() {
+  static Lookup.Sender sender(Row row) {
+    return new Lookup.Sender(
+        row.get(ID), row.get(IS_CONNECTED), row.get(SENDER.HEARTBEAT_AT), row.get(IS_OVERDUE));
+  }
+
+  /** A worker behind a pooler has no session of its own, so its heartbeat counts instead. */
+  public static Condition isConnected(Field<UUID> worker) {
+    Worker pooled = WORKER.as("pooled");
+    Field<Boolean> isPooledAndLive =
+        field(
+            select(pooled.POOLED)
+                .from(pooled)
+                .join(LIVE_WORKER)
+                .on(LIVE_WORKER.WORKER_ID.eq(pooled.WORKER_ID))
+                .where(pooled.WORKER_ID.eq(worker)));
+    return isTrue(condition(isPooledAndLive).or(Routines.hasSession(worker)));
+  }
+
+  private static Statement ofScope() {
+    Table<?> leases =
+        unansweredAttempts().unionAll(lostAttempts()).asTable("leases", ID.getName(), "ended_by");
+    Field<Instant> endedBy = column(leases, named("ended_by", SQLDataType.INSTANT));
+    Table<?> last =
+        select(column(leases, ID), max(endedBy).as(LEASE_END))
+            .from(leases)
+            .groupBy(column(leases, ID))
+            .asTable("last");
+    Field<UUID> id = column(last, ID);
+    return Statement.ofRows(
+        select(id, column(last, LEASE_END), SENDER.HEARTBEAT_AT)
+            .select(field(isConnected(id)).as(IS_CONNECTED))
+            .select(field(listsOverdueJob()).as(IS_OVERDUE))
+            .select(coalesce(SENDER.DISPLAY_NAME, id.cast(SQLDataType.CLOB)).as(NAME))
+            .from(last)
+            .leftJoin(SENDER)
+            .on(SENDER.WORKER_ID.eq(id)));
+  }
+
+  private static Select<Record2<UUID, Instant>> unansweredAttempts() {
     Field<Duration> lease =
         field(
             select(CONTRACT.LEASE_DURATION)
                 .from(CONTRACT)
                 .where(CONTRACT.CONTRACT_KEY.eq(DISPATCH.CONTRACT_KEY)));
-    Field<Instant> heartbeat =
-        field(
-            select(WORKER.HEARTBEAT_AT)
-                .from(WORKER)
-                .where(WORKER.WORKER_ID.eq(PERMIT.LEASE_OWNER)));
-    Condition isSilent =
-        PERMIT
-            .REPORT
-            .eq(inline(FactKind.unanswered))
-            .and(isNotTrue(heartbeat.gt(Times.plus(PERMIT.SETTLED_AT, lease))));
-    return findsRow(
-        selectOne()
+    Table<?> attempt =
+        select(PERMIT.LEASE_OWNER, PERMIT.SETTLED_AT)
             .from(PERMIT)
             .where(PERMIT.SCOPE_KEY.eq(DISPATCH.SCOPE_KEY))
             .and(PERMIT.WORK_ID.eq(DISPATCH.WORK_ID))
-            .and(andIsConnected(isSilent, PERMIT.LEASE_OWNER))
-            .limit(inline(1)));
+            .and(PERMIT.REPORT.eq(inline(FactKind.unanswered)))
+            .offset(inline(0)) // forces one index lookup per job
+            .asTable("attempt");
+    return select(
+            column(attempt, PERMIT.LEASE_OWNER),
+            Times.plus(column(attempt, PERMIT.SETTLED_AT), lease))
+        .from(DISPATCH, lateral(attempt))
+        .where(DISPATCH.SCOPE_KEY.eq(SCOPE_KEY))
+        .and(DISPATCH.LEASE_GENERATION.gt(inline(0)));
+  }
+
+  /** Any worker may have had a lease that the last failover or restore lost. */
+  private static Select<Record2<UUID, Instant>> lostAttempts() {
+    Field<Instant> lastLoss =
+        greatest(
+            field(
+                select(max(FAILOVER.DETECTED_AT))
+                    .from(FAILOVER)
+                    .where(FAILOVER.SENDS_INTACT.isFalse())),
+            field(select(max(EPOCH.ACTIVATED_AT)).from(EPOCH).where(EPOCH.EPOCH_NO.gt(inline(1)))));
+    Field<Duration> longestLease = field(select(max(CONTRACT.LEASE_DURATION)).from(CONTRACT));
+    return select(WORKER.WORKER_ID, Times.plus(lastLoss, longestLease)).from(WORKER);
   }
 
   /** A job that no other scope has may be one of this scope that a failover has lost. */
@@ -108,35 +161,6 @@ final class SendersSql {
                 .and(ALL_PROVIDER_KEYS.SCOPE_KEY.ne(SCOPE_KEY))
                 .limit(inline(1)));
     return findsRow(selectOne().from(overdue).where(isInAnotherScope.not()).limit(inline(1)));
-  }
-
-  private static Condition mayRunLostAttempt() {
-    Field<Instant> lastLoss =
-        greatest(
-            field(
-                select(max(FAILOVER.DETECTED_AT))
-                    .from(FAILOVER)
-                    .where(FAILOVER.SENDS_INTACT.isFalse())),
-            field(select(max(EPOCH.ACTIVATED_AT)).from(EPOCH).where(EPOCH.EPOCH_NO.gt(inline(1)))));
-    Field<Duration> longestLease = field(select(max(CONTRACT.LEASE_DURATION)).from(CONTRACT));
-    return SENDER.HEARTBEAT_AT.le(Times.plus(lastLoss, longestLease));
-  }
-
-  /** Tests the condition first, because finding a worker's session reads all locks. */
-  private static Condition andIsConnected(Condition condition, Field<UUID> worker) {
-    return condition(when(condition, field(isConnected(worker))).otherwise(inline(false)));
-  }
-
-  /** A worker behind a pooler has no session of its own, so its heartbeat counts instead. */
-  private static Condition isConnected(Field<UUID> worker) {
-    Field<Boolean> isPooledAndLive =
-        field(
-            select(WORKER.POOLED)
-                .from(WORKER)
-                .join(LIVE_WORKER)
-                .on(LIVE_WORKER.WORKER_ID.eq(WORKER.WORKER_ID))
-                .where(WORKER.WORKER_ID.eq(worker)));
-    return isTrue(condition(isPooledAndLive)).or(Routines.hasSession(worker));
   }
 
   /** Unlike {@code EXISTS}, a scalar subquery is never planned as a join that scans its table. */

@@ -50,7 +50,7 @@ public record CompletionEvent(
   public interface Snapshot {
     <P, R> Work<P, R> decode(WorkContract<P, R> contract);
 
-    /** Whether the effect is unknown only because of a loss that the job has not stored yet. */
+    /** Whether the stored effect may be out of date, because the job awaits a review. */
     default boolean needsReview() {
       return false;
     }

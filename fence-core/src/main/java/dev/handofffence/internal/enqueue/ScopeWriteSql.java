@@ -34,6 +34,9 @@ final class ScopeWriteSql {
    */
   private static final String SAVED_SCOPES = "durable.scopes_before_write";
 
+  /** Likewise for the planner settings. */
+  private static final String SAVED_PLANNER_PREFIX = "durable.before_write_";
+
   /**
    * The lock timeout in a new transaction. It allows time for a running handoff to unlock a job
    * that the write needs to change.
@@ -70,14 +73,14 @@ final class ScopeWriteSql {
       Script.of(
               SAVEPOINT.set(),
               Statement.of(select(SessionSettings.copy(StoreSql.SCOPES, SAVED_SCOPES))),
-              PlannerSql.OVERRIDE)
+              PlannerSql.override(SAVED_PLANNER_PREFIX))
           .then(LOCK);
 
   /** Restores the caller's settings and releases the savepoint, keeping its writes and locks. */
   static final Script END_SAVEPOINT =
       Script.of(
           Statement.of(select(SessionSettings.copy(SAVED_SCOPES, StoreSql.SCOPES))),
-          PlannerSql.RESTORE,
+          PlannerSql.restore(SAVED_PLANNER_PREFIX),
           SAVEPOINT.release());
 
   /**

@@ -66,6 +66,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
@@ -147,16 +148,14 @@ public final class StoreOperator implements WorkOperator {
                 OperatorSql.ROW_LIMIT,
                 Arguments.between("limit", limit, 1, OperatorContext.MAX_ROWS));
     context.requireNotMoved(scope);
-    return context
-        .query(OperatorSql.USE_SCOPE, WorkDetailsSql.IN_ORDER, binds)
-        .map(WorkViewSql::view);
+    return WorkViewSql.views(
+        context, context.query(OperatorSql.USE_SCOPE, WorkDetailsSql.IN_ORDER, binds));
   }
 
   @Override
   public WorkDetails details(WorkView work) {
     context.requireNotMoved(work.scope());
-    return WorkDetailsSql.details(
-        work, context.query(WorkDetailsSql.READ, OperatorSql.binds(work)));
+    return WorkDetailsSql.details(context, work);
   }
 
   @Override
@@ -202,7 +201,10 @@ public final class StoreOperator implements WorkOperator {
     context.verifyStore();
     Rows conflicts = context.query(ConflictSql.USE_SCOPES, ConflictSql.LIST, new Binds());
     StoreCipher cipher = context.cipher();
-    return conflicts.map(row -> ConflictSql.read(row, cipher));
+    List<WorkView> jobs = WorkViewSql.views(context, conflicts);
+    return IntStream.range(0, jobs.size())
+        .mapToObj(i -> ConflictSql.read(jobs.get(i), conflicts.get(i), cipher))
+        .toList();
   }
 
   @Override

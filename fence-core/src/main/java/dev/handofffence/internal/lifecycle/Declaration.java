@@ -43,7 +43,7 @@ public record Declaration(
    *
    * @param timeout the maximum duration of the attempt, which must fit into both windows
    */
-  public Instant repeatUntil(Declaration earlier, Duration timeout) {
+  Instant repeatUntil(Declaration earlier, Duration timeout) {
     Duration window = window();
     if (safety != earlier.safety) {
       return Instant.MIN;

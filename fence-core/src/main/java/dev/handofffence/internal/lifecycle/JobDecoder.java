@@ -59,10 +59,7 @@ final class JobDecoder {
           DISPATCH.HAS_OUTCOME,
           DISPATCH.STORE_CHANGED,
           DISPATCH.MOVED_EPOCH_NO,
-          DISPATCH.REFERENCE,
-          DISPATCH.OPEN_SAFETY,
-          DISPATCH.OPEN_WINDOW_START,
-          DISPATCH.OPEN_WINDOW_END);
+          DISPATCH.REFERENCE);
 
   static final List<Field<?>> PERMIT_COLUMNS =
       columnsExcept(

@@ -395,12 +395,7 @@ final class JobSql {
         .set(DISPATCH.HAS_OUTCOME, c -> c.row.hasOutcome)
         .set(DISPATCH.REFERENCE, c -> c.row.reference)
         .set(DISPATCH.REPEAT_UNTIL, c -> c.row.repeatUntil)
-        .set(DISPATCH.FAILOVER_ID, c -> c.row.failoverId)
-        .setDeclaration(
-            DISPATCH.OPEN_SAFETY,
-            DISPATCH.OPEN_WINDOW_START,
-            DISPATCH.OPEN_WINDOW_END,
-            c -> c.row.openRequest);
+        .set(DISPATCH.FAILOVER_ID, c -> c.row.failoverId);
   }
 
   /** A job that is reopened gets nulls. */

@@ -32,6 +32,19 @@ public record Lookup(
   public record Sender(
       UUID id, boolean isConnected, @Nullable Instant heartbeatAt, boolean isOverdue) {
 
+    /**
+     * Whether the worker can still send a request. It may never report: it has given up writing its
+     * report, or a failover has lost the report. It notices the end of its lease, and from then on
+     * its heartbeats list the job as overdue until the attempt is over.
+     *
+     * @param leaseEnd when its unreported attempt's lease must have ended; null if it has none
+     */
+    public boolean mayStillSend(@Nullable Instant leaseEnd) {
+      boolean awaitsHeartbeat =
+          leaseEnd != null && (heartbeatAt == null || !heartbeatAt.isAfter(leaseEnd));
+      return isConnected && (isOverdue || awaitsHeartbeat);
+    }
+
     private boolean wasRunningAfter(@Nullable Instant time) {
       return isOverdue && heartbeatAt != null && (time == null || heartbeatAt.isAfter(time));
     }
@@ -51,7 +64,7 @@ public record Lookup(
   public Cause causeFor(Job job) {
     Ledger ledger = job.ledger();
     for (Sender worker : workers) {
-      if (worker.isConnected && mayStillSend(worker, job, ledger)) {
+      if (mayStillSend(worker, job, ledger)) {
         return new Cause.Inconclusive(worker.id, null, null);
       }
     }
@@ -74,16 +87,10 @@ public record Lookup(
             Fact.reported(Fact.Kind.ABSENT, Fact.Source.RECONCILER, null, null, null));
   }
 
-  /**
-   * A live worker may never report: it has given up writing its report, or a failover has lost the
-   * report. Its heartbeat then shows that the attempt is over, once the lease must have ended.
-   */
   private static boolean mayStillSend(Sender worker, Job job, Ledger ledger) {
-    if (!ledger.silentSenders().contains(worker.id)) {
-      return worker.isOverdue && !ledger.openLosses().isEmpty();
-    }
-    Instant leaseEnd = suspendedAt(job).plus(job.policy().lease());
-    return worker.isOverdue || worker.heartbeatAt == null || !worker.heartbeatAt.isAfter(leaseEnd);
+    return ledger.silentSenders().contains(worker.id)
+        ? worker.mayStillSend(suspendedAt(job).plus(job.policy().lease()))
+        : !ledger.openLosses().isEmpty() && worker.mayStillSend(null);
   }
 
   /**

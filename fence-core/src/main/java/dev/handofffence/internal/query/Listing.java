@@ -187,9 +187,8 @@ public final class Listing {
               .toList();
       Binds binds = SearchSql.binds(filter).set(SearchSql.PAGE_SIZE, batch.size() + 1);
       SearchSql.LOCATIONS.bind(binds, batch);
-      for (Row row : context.queryScopes(scopes, SearchSql.query(Candidates.LOCATED), binds)) {
-        matches.add(WorkViewSql.view(row));
-      }
+      List<Row> rows = context.queryScopes(scopes, SearchSql.query(Candidates.LOCATED), binds);
+      matches.addAll(Search.matches(context, filter, rows));
     }
     return new Page(matches, jobs.size() == size ? jobs.get(size - 1).workId() : null);
   }

@@ -9,6 +9,8 @@ import dev.handofffence.Encryption;
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.internal.jdbc.AutocommitConnection;
+import dev.handofffence.internal.lifecycle.Answer;
+import dev.handofffence.internal.lifecycle.AnswerSql;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.RoundTrip;
@@ -27,6 +29,7 @@ import dev.handofffence.operator.ScopeView;
 import dev.handofffence.operator.WorkFilter;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -135,6 +138,14 @@ public record OperatorContext(
     return IntStream.iterate(0, from -> from < list.size(), from -> from + size)
         .mapToObj(from -> list.subList(from, Math.min(from + size, list.size())))
         .toList();
+  }
+
+  /** Returns {@link AnswerSql#read} for the rows. Usually that needs no query. */
+  Map<UUID, Answer> answers(List<Row> rows) {
+    return rows.stream().noneMatch(AnswerSql::isInDoubt)
+        ? Map.of()
+        : AutocommitConnection.withAnyIsolation(
+            dataSource, "An operator query", connection -> AnswerSql.read(connection, rows));
   }
 
   public Results query(Script script, Binds binds) {

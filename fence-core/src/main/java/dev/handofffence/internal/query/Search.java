@@ -128,17 +128,26 @@ public record Search(
   Page read(List<Long> scopes, UUID cursor, int size) {
     Binds binds =
         SearchSql.binds(filter).set(SearchSql.BEFORE, cursor).set(SearchSql.PAGE_SIZE, size);
-    List<WorkView> matches = new ArrayList<>();
+    List<Row> matches = new ArrayList<>();
     UUID next = null;
     for (Row row : context.queryScopes(scopes, SearchSql.query(candidates), binds)) {
       if (Boolean.TRUE.equals(row.get(SearchSql.MATCHES))) {
-        matches.add(WorkViewSql.view(row));
+        matches.add(row);
       }
       if (row.get(SearchSql.POSITION) == size) {
         next = row.get(SearchSql.ID);
       }
     }
-    return new Page(matches, next);
+    return new Page(matches(context, filter, matches), next);
+  }
+
+  /**
+   * Converts the rows that a query has matched, and applies the filter to their current effects.
+   */
+  static List<WorkView> matches(OperatorContext context, WorkFilter filter, List<Row> rows) {
+    return WorkViewSql.views(context, rows).stream()
+        .filter(job -> job.effect() == filter.effect().orElse(job.effect()))
+        .toList();
   }
 
   static WorkRevision toRevision(WorkView work) {

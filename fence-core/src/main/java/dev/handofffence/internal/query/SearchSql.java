@@ -45,6 +45,7 @@ import dev.handofffence.internal.sql.Conditions;
 import dev.handofffence.internal.sql.Enums;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.sql.Times;
+import dev.handofffence.internal.store.LookupSql;
 import dev.handofffence.operator.WorkFilter;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -263,7 +264,11 @@ public final class SearchSql {
                     column(job, WORK_STATE.REASON)
                         .isNotNull()
                         .and(column(job, WORK_STATE.ATTEMPT_CODE).eq(CODE))))
-        .and(matchesIfSet(EFFECT, column(job, WORK_STATE.EFFECT)))
+        .and(
+            matchesIfSet(EFFECT, column(job, WORK_STATE.EFFECT))
+                // Search.matches() decides once it has the current answer.
+                .or(column(job, WORK_STATE.EFFECT).eq(inline("unknown")))
+                .or(column(job, LookupSql.HAS_PENDING_FAILOVER)))
         .and(column(job, WorkViewSql.CHANGED_AT).ge(Times.since1970(SINCE)));
   }
 

@@ -21,6 +21,7 @@ import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.table;
 
 import dev.handofffence.Effect;
+import dev.handofffence.internal.lifecycle.Answer;
 import dev.handofffence.internal.sql.Columns;
 import dev.handofffence.internal.sql.Enums;
 import dev.handofffence.internal.sql.Results;
@@ -99,11 +100,9 @@ public final class WorkDetailsSql {
 
   private static final Statement JOB =
       Statement.ofRows(
-          select(WORK_STATE.EFFECT, WORK_STATE.REFERENCE)
-              .from(WORK_STATE)
-              .where(isBoundJob(WORK_STATE)));
+          WorkViewSql.selectJob(OperatorSql.SCOPE_KEY, OperatorSql.WORK_ID, WORK_STATE.REFERENCE));
 
-  public static final Script READ = Script.of(OperatorSql.USE_SCOPE, PERMITS, HISTORY, JOB);
+  private static final Script READ = Script.of(OperatorSql.USE_SCOPE, PERMITS, HISTORY, JOB);
 
   static final Field<byte[]> RESULT =
       LookupSql.result(
@@ -165,16 +164,22 @@ public final class WorkDetailsSql {
         cipher.display(Content.ERROR, row.get(ATTEMPT_ERROR.STACK_TRACE)));
   }
 
-  public static WorkDetails details(WorkView work, Results results) {
+  public static WorkDetails details(OperatorContext context, WorkView work) {
+    Results results = context.query(READ, OperatorSql.binds(work));
     Optional<Row> job = results.of(JOB).optional();
+    Answer answer = context.answers(results.of(JOB)).get(work.workId());
+    Effect stored =
+        job.map(row -> row.get(WORK_STATE.EFFECT))
+            .map(text -> Enums.of(Effect.class, text))
+            .orElse(Effect.UNKNOWN);
     return new Views.WorkDetails(
         work,
         oldestFirst(results.of(PERMITS), WorkDetailsSql::permit),
         oldestFirst(results.of(HISTORY), WorkDetailsSql::entry),
-        job.map(row -> row.get(WORK_STATE.EFFECT))
-            .map(text -> Enums.of(Effect.class, text))
-            .orElse(Effect.UNKNOWN),
-        job.map(row -> row.get(WORK_STATE.REFERENCE)));
+        answer == null ? stored : answer.effect(),
+        answer == null
+            ? job.map(row -> row.get(WORK_STATE.REFERENCE))
+            : Optional.ofNullable(answer.reference()));
   }
 
   private static <T> List<T> oldestFirst(Rows newestFirst, Function<Row, T> mapper) {

@@ -21,9 +21,11 @@ import static org.jooq.impl.DSL.when;
 import dev.handofffence.Effect;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkState;
+import dev.handofffence.internal.lifecycle.Answer;
 import dev.handofffence.internal.sql.Enums;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.SessionSettings;
+import dev.handofffence.internal.store.LookupSql;
 import dev.handofffence.internal.store.WorkReader;
 import dev.handofffence.operator.SuspendReason;
 import dev.handofffence.operator.WorkStatus;
@@ -31,6 +33,7 @@ import dev.handofffence.operator.WorkView;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import org.jooq.Condition;
@@ -40,6 +43,7 @@ import org.jooq.Record1;
 import org.jooq.Select;
 import org.jooq.SelectConditionStep;
 import org.jooq.impl.SQLDataType;
+import org.jspecify.annotations.Nullable;
 
 /** Selects and decodes the columns of a {@link WorkView}. */
 public final class WorkViewSql {
@@ -61,24 +65,6 @@ public final class WorkViewSql {
                   noCondition()),
               WORK_STATE.ENQUEUED_AT)
           .as("changed_at");
-
-  /**
-   * The end of an ambiguous job's idempotency window. If a restore or failover made the job
-   * ambiguous, this time is not stored until the job is released or reviewed. Until then, it is
-   * computed from the enqueue time.
-   */
-  private static final Field<Instant> REPEAT_UNTIL =
-      coalesce(
-              WORK_STATE.REPEAT_UNTIL,
-              when(
-                  WORK_STATE.AMBIGUOUS,
-                  field(
-                      "({0} + {1} - {2})",
-                      SQLDataType.INSTANT,
-                      WORK_STATE.ENQUEUED_AT,
-                      CONTRACT.IDEMPOTENCY_WINDOW,
-                      CONTRACT.ATTEMPT_TIMEOUT)))
-          .as(WORK_STATE.REPEAT_UNTIL);
 
   /** The declaration of the last attempt, or else the one with which the job was enqueued. */
   private static final Field<dev.handofffence.generated.enums.ProviderSafety> PROVIDER_SAFETY =
@@ -130,11 +116,12 @@ public final class WorkViewSql {
           CHANGED_AT,
           WORK_STATE.DUE_AT,
           WORK_STATE.NOT_BEFORE,
-          REPEAT_UNTIL,
+          WORK_STATE.REPEAT_UNTIL,
           WORK_STATE.LEASE_EXPIRES_AT,
           WORK_STATE.DEADLINE_AT,
           WORK_STATE.CANCEL_REQUESTED_AT,
-          HAS_FAILING_CALL);
+          HAS_FAILING_CALL,
+          LookupSql.HAS_PENDING_FAILOVER);
 
   private WorkViewSql() {}
 
@@ -151,7 +138,13 @@ public final class WorkViewSql {
         .where(WORK_STATE.SCOPE_KEY.eq(scopeKey).and(WORK_STATE.WORK_ID.eq(workId)));
   }
 
-  public static WorkView view(Row row) {
+  /** Converts rows that have the {@link #COLUMNS}, in order, with the current answers. */
+  public static List<WorkView> views(OperatorContext context, List<Row> rows) {
+    Map<UUID, Answer> answers = context.answers(rows);
+    return rows.stream().map(row -> view(row, answers.get(row.get(WORK_STATE.WORK_ID)))).toList();
+  }
+
+  private static WorkView view(Row row, @Nullable Answer answer) {
     WorkState state = WorkReader.state(row.get(WORK_STATE.STATE));
     boolean hasDueTime =
         state == WorkState.READY || state == WorkState.LEASED || state == WorkState.PENDING;
@@ -175,19 +168,20 @@ public final class WorkViewSql {
             .filter(reason -> state == WorkState.SUSPENDED)
             .map(reason -> Enums.of(SuspendReason.class, reason)),
         Optional.ofNullable(row.get(AWAITED_WORKER)),
-        Enums.of(Effect.class, row.get(WORK_STATE.EFFECT)),
+        answer == null ? Enums.of(Effect.class, row.get(WORK_STATE.EFFECT)) : answer.effect(),
         Optional.ofNullable(row.get(WORK_STATE.CODE)),
         Optional.ofNullable(row.get(WORK_STATE.ATTEMPT_CODE)),
         row.get(WORK_STATE.REVISION),
         row.get(WORK_STATE.ATTEMPT),
         row.get(CONTRACT.MAX_ATTEMPTS),
-        Boolean.TRUE.equals(row.get(WORK_STATE.AMBIGUOUS)),
+        answer == null ? row.get(WORK_STATE.AMBIGUOUS) : answer.isAmbiguous(),
         row.get(WORK_STATE.REJECTED),
         row.get(WORK_STATE.ENQUEUED_AT),
         row.get(CHANGED_AT),
         Optional.ofNullable(row.get(WORK_STATE.DUE_AT)).filter(due -> hasDueTime),
         Optional.ofNullable(row.get(WORK_STATE.NOT_BEFORE)),
-        Optional.ofNullable(row.get(REPEAT_UNTIL)),
+        Optional.ofNullable(
+            answer == null ? row.get(WORK_STATE.REPEAT_UNTIL) : answer.repeatUntil()),
         Optional.ofNullable(row.get(WORK_STATE.LEASE_EXPIRES_AT)),
         Optional.ofNullable(row.get(WORK_STATE.DEADLINE_AT)),
         Optional.ofNullable(row.get(WORK_STATE.CANCEL_REQUESTED_AT)),

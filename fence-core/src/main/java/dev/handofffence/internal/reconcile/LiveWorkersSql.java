@@ -2,7 +2,6 @@ package dev.handofffence.internal.reconcile;
 
 import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.generated.Tables.WORKER;
-import static dev.handofffence.internal.query.OperatorSql.NOW;
 import static dev.handofffence.internal.query.OperatorSql.SCOPE_KEY;
 import static dev.handofffence.internal.query.OperatorSql.WORK_ID;
 import static dev.handofffence.internal.sql.Columns.column;
@@ -14,12 +13,11 @@ import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
 
-import dev.handofffence.generated.Routines;
 import dev.handofffence.generated.enums.FactKind;
+import dev.handofffence.internal.command.SendersSql;
 import dev.handofffence.internal.lifecycle.Lookup.Sender;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Statement;
-import dev.handofffence.internal.sql.Times;
 import java.util.UUID;
 import org.jooq.Condition;
 import org.jooq.Field;
@@ -29,9 +27,6 @@ import org.jooq.impl.SQLDataType;
 
 /** Finds the workers that may still be running an attempt of a job. */
 final class LiveWorkersSql {
-
-  /** Behind a pooler, a worker counts as gone after it has missed this many heartbeats. */
-  private static final double MISSED_HEARTBEATS = 4;
 
   static final Param<UUID> PROVIDER_KEY = param("provider_key", SQLDataType.UUID);
 
@@ -58,12 +53,12 @@ final class LiveWorkersSql {
             .offset(inline(0)) // reads the locks only for these workers
             .asTable("sender");
     Field<UUID> id = column(senders, PERMIT.LEASE_OWNER);
-    Field<Double> grace = Times.seconds(WORKER.HEARTBEAT_INTERVAL).times(inline(MISSED_HEARTBEATS));
-    Condition isBeating =
-        WORKER.STOPPED_AT.isNull().and(Times.plusSeconds(WORKER.HEARTBEAT_AT, grace).gt(NOW));
-    Condition isConnected = isTrue(isBeating.and(WORKER.POOLED).or(Routines.hasSession(id)));
     return Statement.ofRows(
-        select(id, field(isConnected).as(IS_CONNECTED), WORKER.HEARTBEAT_AT, IS_OVERDUE)
+        select(
+                id,
+                field(SendersSql.isConnected(id)).as(IS_CONNECTED),
+                WORKER.HEARTBEAT_AT,
+                IS_OVERDUE)
             .from(senders)
             .leftJoin(WORKER)
             .on(WORKER.WORKER_ID.eq(id))

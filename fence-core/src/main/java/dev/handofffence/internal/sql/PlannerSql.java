@@ -48,11 +48,10 @@ public final class PlannerSql {
    * Saves the application's settings and then applies {@link #USE_INDEXES}. Do not execute it again
    * before {@link #RESTORE}, because that would overwrite the saved values.
    */
-  public static final Statement OVERRIDE =
-      Statement.of(select(copySettings("", SAVED_PREFIX)).select(USE_INDEXES));
+  public static final Statement OVERRIDE = override(SAVED_PREFIX);
 
   /** Undoes {@link #OVERRIDE}. */
-  public static final Statement RESTORE = Statement.of(select(copySettings(SAVED_PREFIX, "")));
+  public static final Statement RESTORE = restore(SAVED_PREFIX);
 
   /**
    * A cheaper form of {@link #OVERRIDE} that saves and disables only {@code enable_seqscan}. Use it
@@ -78,6 +77,16 @@ public final class PlannerSql {
   public static final Field<String> NO_SORT = setLocally("enable_sort", inline("off"));
 
   private PlannerSql() {}
+
+  /** Like {@link #OVERRIDE}, for a caller whose statements may use {@link #OVERRIDE} themselves. */
+  public static Statement override(String savedPrefix) {
+    return Statement.of(select(copySettings("", savedPrefix)).select(USE_INDEXES));
+  }
+
+  /** Undoes {@link #override}. */
+  public static Statement restore(String savedPrefix) {
+    return Statement.of(select(copySettings(savedPrefix, "")));
+  }
 
   private static List<Field<String>> copySettings(String fromPrefix, String toPrefix) {
     return SETTINGS.stream()

@@ -13,6 +13,7 @@ import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.when;
 
+import dev.handofffence.generated.Routines;
 import dev.handofffence.generated.enums.PermitState;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.PlannerSql;
@@ -42,6 +43,13 @@ public final class LookupSql {
 
   static final Field<byte[]> RESULT = result(WORK_STATE.EFFECT);
 
+  /** Whether the job has no confirmed effect, and a failover has not been recorded yet. */
+  public static final Field<Boolean> HAS_PENDING_FAILOVER =
+      field(
+              when(WORK_STATE.EFFECT.ne(inline("yes")), field(select(Routines.pendingFailover())))
+                  .isNotNull())
+          .as("has_pending_failover");
+
   /**
    * Finds a job by its key, which is stored in {@code idempotency_key}. A subquery looks up the
    * job's ID, and the outer query reads the job with that ID. The outer query repeats the condition
@@ -55,7 +63,10 @@ public final class LookupSql {
                   .eq(SCOPE_KEY)
                   .and(WORK.WORK_ID.eq(byKey(select(WORK.WORK_ID), SCOPE_KEY, CONTRACT_NAME, KEY)))
                   .and(WORK.IDEMPOTENCY_KEY.between(KEY, KEY))
-                  .and(WORK_STATE.IDEMPOTENCY_KEY.between(KEY, KEY))));
+                  .and(WORK_STATE.IDEMPOTENCY_KEY.between(KEY, KEY)),
+              HAS_PENDING_FAILOVER,
+              WORK_STATE.AMBIGUOUS,
+              WORK_STATE.REVISION));
 
   private static final Script BY_KEY =
       Script.of(
@@ -92,7 +103,7 @@ public final class LookupSql {
    * Selects jobs for {@link WorkReader#read}. Row-level security hides a job unless the setting
    * {@link StoreSql#SCOPES} lists its scope.
    */
-  public static SelectConditionStep<Record> of(Condition filter) {
+  public static SelectConditionStep<Record> of(Condition filter, Field<?>... extraColumns) {
     return select(
             WORK_STATE.WORK_ID,
             SCOPE.SCOPE_ID,
@@ -111,6 +122,7 @@ public final class LookupSql {
             WORK_STATE.EFFECT,
             WORK_STATE.CODE,
             WORK_STATE.REFERENCE)
+        .select(extraColumns)
         .from(WORK)
         .join(WORK_STATE)
         .on(WORK_STATE.SCOPE_KEY.eq(WORK.SCOPE_KEY))

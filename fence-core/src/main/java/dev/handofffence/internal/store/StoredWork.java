@@ -29,6 +29,24 @@ public record StoredWork<P, R>(
     Optional<String> reference)
     implements Work<P, R> {
 
+  /** Returns the job with a more recent answer than the stored one. */
+  public StoredWork<P, R> withEffect(Effect current, @Nullable String currentReference) {
+    return new StoredWork<>(
+        id,
+        providerKey,
+        scope,
+        key,
+        payloadDecoder,
+        state,
+        current,
+        resultDecoder,
+        code,
+        attempt,
+        dueAt,
+        headers,
+        Optional.ofNullable(currentReference));
+  }
+
   @Override
   public P payload() {
     if (payloadDecoder == null) {

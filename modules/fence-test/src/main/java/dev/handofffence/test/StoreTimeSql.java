@@ -42,8 +42,7 @@ final class StoreTimeSql {
           new Times(
               "dispatch",
               "due_at leased_at lease_expires_at deadline_at not_before retry_until repeat_until"
-                  + " reconcile_at quiet_since lookup_until cancel_requested_at open_window_start"
-                  + " open_window_end horizon"),
+                  + " reconcile_at quiet_since lookup_until cancel_requested_at horizon"),
           new Times("permit", "window_start window_end"),
           new Times("outcome", "window_start window_end"),
           new Times("unmatched_outcome", "recorded_at check_at window_start window_end"),

@@ -1,0 +1,42 @@
+package dev.handofffence.internal.lifecycle;
+
+import dev.handofffence.Effect;
+import dev.handofffence.WorkState;
+import java.time.Instant;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a reader is told about a job: the values that a review would store now (protocol section 5).
+ * They include the losses and the evidence that the job's rows do not reflect yet.
+ *
+ * @param isAmbiguous whether the job is unfinished, and an attempt that has ended may have had the
+ *     effect
+ * @param repeatUntil the time before which another attempt must start, if there is one
+ * @param maySend whether the job is leased, and its facts allow the running attempt to send
+ */
+public record Answer(
+    Effect effect,
+    boolean isAmbiguous,
+    @Nullable String reference,
+    @Nullable Instant repeatUntil,
+    boolean maySend) {
+
+  /** Answers for a job that need not be locked. Nothing is written. */
+  public static Answer of(Job job) {
+    JobRow reviewed = Transition.of(job, new Cause.Review(), null, 0).row;
+    // Without the lock, an attempt can still hand off even if its lease has just expired.
+    boolean mayBeSending = job.row.is(WorkState.LEASED) && reviewed.effect == Effect.NO;
+    return new Answer(
+        mayBeSending ? Effect.UNKNOWN : reviewed.effect,
+        !job.isFinished() && reviewed.effect == Effect.UNKNOWN,
+        reviewed.reference,
+        job.isFinished() ? null : reviewed.repeatUntil,
+        reviewed.is(WorkState.LEASED) && reviewed.maySend);
+  }
+
+  /** Omits application data. */
+  @Override
+  public String toString() {
+    return "Answer[" + effect + "]";
+  }
+}

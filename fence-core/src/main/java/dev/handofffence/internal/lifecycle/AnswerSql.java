@@ -1,0 +1,101 @@
+package dev.handofffence.internal.lifecycle;
+
+import static dev.handofffence.generated.Tables.SCOPE;
+import static dev.handofffence.generated.Tables.WORK_STATE;
+import static org.jooq.impl.DSL.param;
+import static org.jooq.impl.DSL.select;
+
+import dev.handofffence.Effect;
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.PlannerSql;
+import dev.handofffence.internal.sql.RoundTrip;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.sql.SessionSettings;
+import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.store.LookupSql;
+import dev.handofffence.internal.store.ScopeKey;
+import dev.handofffence.internal.store.StoreSql;
+import dev.handofffence.internal.store.WorkReader;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import org.jooq.Param;
+import org.jooq.impl.SQLDataType;
+
+/**
+ * Gets the {@link Answer} for the jobs that the view {@code work_state} shows as unknown. The view
+ * shows a stored answer of the ledger while that is current, and otherwise "unknown".
+ *
+ * <p>A row must have the scope's name, {@link LookupSql#HAS_PENDING_FAILOVER}, and the view's ID,
+ * state, effect, ambiguity and revision.
+ */
+public final class AnswerSql {
+  private static final Param<Long[]> SCOPES = param("scopes", SQLDataType.BIGINT.array());
+
+  private static final Script ENTER =
+      Script.of(
+          Statement.of(
+              select(
+                  StoreSql.SAVE_SCOPES,
+                  SessionSettings.setLocally(StoreSql.SCOPES, SCOPES.cast(SQLDataType.VARCHAR)))),
+          PlannerSql.OVERRIDE);
+  private static final Script LEAVE =
+      Script.of(Statement.of(select(StoreSql.RESTORE_SCOPES)), PlannerSql.RESTORE);
+
+  private AnswerSql() {}
+
+  /** Whether a row may differ from the answer that a command would get. */
+  public static boolean isInDoubt(Row row) {
+    boolean isOnlyRunning =
+        "leased".equals(row.get(WORK_STATE.STATE)) && !row.get(WORK_STATE.AMBIGUOUS);
+    return !isOnlyRunning
+        && row.get(WORK_STATE.STATE) != null
+        && ("unknown".equals(row.get(WORK_STATE.EFFECT))
+            || row.get(LookupSql.HAS_PENDING_FAILOVER));
+  }
+
+  /**
+   * Returns the answers that replace those of the rows, by job ID. Locks and writes nothing, and
+   * leaves the settings of the transaction as they were. A job that has changed since its row was
+   * read keeps the row's answer, which belongs to the row's state.
+   */
+  public static Map<UUID, Answer> read(Connection connection, List<Row> rows) throws SQLException {
+    Map<UUID, Answer> answers = new HashMap<>();
+    List<Row> doubted = rows.stream().filter(AnswerSql::isInDoubt).toList();
+    List<JobKey> keys = new ArrayList<>();
+    for (Row row : doubted) {
+      UUID id = row.get(WORK_STATE.WORK_ID);
+      if (!row.get(LookupSql.HAS_PENDING_FAILOVER)) {
+        keys.add(JobKey.of(ScopeKey.of(row.get(SCOPE.SCOPE_ID)), id));
+      } else if ("no".equals(row.get(WORK_STATE.EFFECT))) {
+        // A command would first record the failover. Until then, nobody knows what it has lost.
+        boolean isFinished = WorkReader.state(row.get(WORK_STATE.STATE)).isTerminal();
+        answers.put(id, new Answer(Effect.UNKNOWN, !isFinished, null, null, false));
+      }
+    }
+    Map<UUID, Job> jobs = jobs(connection, keys);
+    for (Row row : doubted) {
+      Job job = jobs.get(row.get(WORK_STATE.WORK_ID));
+      if (job != null && job.revision() == row.get(WORK_STATE.REVISION)) {
+        answers.put(job.id(), Answer.of(job));
+      }
+    }
+    return answers;
+  }
+
+  /** Reads jobs without a lock, and leaves the settings of the transaction as they were. */
+  public static Map<UUID, Job> jobs(Connection connection, List<JobKey> jobs) throws SQLException {
+    if (jobs.isEmpty()) {
+      return Map.of();
+    }
+    Long[] scopes = jobs.stream().map(JobKey::scopeKey).distinct().toArray(Long[]::new);
+    RoundTrip enter = new RoundTrip().add(ENTER, new Binds().set(SCOPES, scopes));
+    RoundTrip read = Jobs.read(enter, jobs.stream().distinct().toList());
+    return Jobs.found(read.add(LEAVE, new Binds()).send(connection, null));
+  }
+}
