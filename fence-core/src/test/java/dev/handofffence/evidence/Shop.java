@@ -10,6 +10,7 @@ import dev.handofffence.CancellationToken;
 import dev.handofffence.Effect;
 import dev.handofffence.Evidence;
 import dev.handofffence.OutcomeStatus;
+import dev.handofffence.Provider;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.RetryPolicy;
 import dev.handofffence.Work;
@@ -41,6 +42,7 @@ import dev.handofffence.operator.WorkDetails;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkView;
+import dev.handofffence.store.RetentionPolicy;
 import dev.handofffence.worker.Worker;
 import java.net.SocketTimeoutException;
 import java.sql.Connection;
@@ -49,6 +51,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -68,6 +71,9 @@ final class Shop implements AutoCloseable {
   static final String ORDER = "order";
   static final String CONTRACT = "charge-card";
 
+  /** The provider of the contracts that charge at {@link #otherBank}. */
+  static final Provider OTHER_PROVIDER = Provider.named("other-bank");
+
   private static final AuditInfo AUDIT = AuditInfo.reason("checked with the bank").actor("anna");
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
@@ -80,10 +86,19 @@ final class Shop implements AutoCloseable {
     BY_REFERENCE
   }
 
+  /** How the bank tells the application about an operation. */
+  enum Channel {
+    WEBHOOK,
+    WEBHOOK_WITHOUT_KEY,
+    SETTLEMENT,
+    SETTLEMENT_WITHOUT_KEY
+  }
+
   /** What a completion callback that committed was told. */
   record Notification(WorkState state, Effect effect) {}
 
   final Bank bank = new Bank();
+  final Bank otherBank = new Bank();
 
   /** Whether the executor of new workers has a reconciler. */
   boolean reconciles;
@@ -99,6 +114,9 @@ final class Shop implements AutoCloseable {
 
   /** Whether the executor calls {@code thenSend} instead of {@code thenSubmit}. */
   volatile boolean usesThenSend;
+
+  /** Whether attempts and the reconciler report the reference of a success. */
+  volatile boolean namesSuccesses = true;
 
   /** The result of the handoff callback. */
   volatile boolean authorized = true;
@@ -142,6 +160,10 @@ final class Shop implements AutoCloseable {
     deploy(contract(safety));
   }
 
+  private Bank bankOf(WorkContract<String, String> contract) {
+    return contract.provider().equals(Optional.of(OTHER_PROVIDER)) ? otherBank : bank;
+  }
+
   // The application
 
   void enqueue(String order, Reply... replies) {
@@ -149,7 +171,7 @@ final class Shop implements AutoCloseable {
   }
 
   void enqueue(String order, UnaryOperator<WorkRequest<String, String>> options, Reply... replies) {
-    bank.reply(order, replies);
+    bankOf(deployed).reply(order, replies);
     queue.enqueueAndCommit(options.apply(deployed.request(key(order), order)));
   }
 
@@ -203,6 +225,20 @@ final class Shop implements AutoCloseable {
     return match == Match.BY_PROVIDER_KEY
         ? queue.complete(deployed, operation.providerKey, operation.reference, evidence(status))
         : queue.complete(deployed, operation.reference, evidence(status));
+  }
+
+  /** Reports the current status of an operation, which must be paid or declined. */
+  void report(Operation operation, Channel channel) {
+    SettlementLine line =
+        operation.status == Bank.Status.PAID
+            ? SettlementLine.applied(operation.reference)
+            : SettlementLine.rejected(operation.reference, "card_declined");
+    switch (channel) {
+      case WEBHOOK -> webhook(operation);
+      case WEBHOOK_WITHOUT_KEY -> webhook(operation, Match.BY_REFERENCE);
+      case SETTLEMENT -> reconcileLine(line.withProviderKey(operation.providerKey));
+      case SETTLEMENT_WITHOUT_KEY -> reconcileLine(line);
+    }
   }
 
   /** Returns what a person or a reconciler reports after looking at an operation. */
@@ -320,6 +356,19 @@ final class Shop implements AutoCloseable {
             AUDIT);
   }
 
+  /** Reconciles a report whose period contains no job, so that no job is missing from it. */
+  SettlementResult reconcileLine(SettlementLine line) {
+    tick();
+    Settlement report = Settlement.of(CONTRACT, Instant.EPOCH, Instant.ofEpochSecond(1));
+    return operator.settlements().reconcile(report, Stream.of(line), AUDIT);
+  }
+
+  /** Lets six weeks pass, and purges the jobs that finished before then. Their keys remain. */
+  void purge() {
+    advance(Duration.ofDays(42));
+    store.workStore().purge(RetentionPolicy.of(Duration.ofDays(30), Duration.ofDays(400)), TIMEOUT);
+  }
+
   void disableScope() {
     operator.disableScope(Store.SCOPE, AUDIT);
   }
@@ -360,6 +409,7 @@ final class Shop implements AutoCloseable {
   void advance(Duration duration) {
     clock.advance(duration);
     bank.advance(duration);
+    otherBank.advance(duration);
   }
 
   /** Gives consecutive events different timestamps. */
@@ -539,9 +589,12 @@ final class Shop implements AutoCloseable {
       return handoff.thenSubmit(
           key -> {
             Operation operation = send(work, key);
-            return operation.status == Bank.Status.PAID
+            if (operation.status != Bank.Status.PAID) {
+              return WorkExit.pending(operation.reference, pendingTimeout);
+            }
+            return namesSuccesses
                 ? WorkExit.succeeded("receipt", operation.reference)
-                : WorkExit.pending(operation.reference, pendingTimeout);
+                : WorkExit.succeeded("receipt");
           });
     }
 
@@ -553,7 +606,7 @@ final class Shop implements AutoCloseable {
             case PROVIDER_KEYED -> contract.idempotencyWindow().orElseThrow();
             case RECONCILE_BEFORE_RETRY, MANUAL_RESOLUTION -> Duration.ZERO;
           };
-      return bank.send(work.payload(), key, keyLifetime);
+      return bankOf(contract).send(work.payload(), key, keyLifetime);
     }
   }
 
@@ -598,7 +651,7 @@ final class Shop implements AutoCloseable {
 
   /** Looks up the job's reference if it has one, and otherwise searches by its provider key. */
   private Evidence<String> lookUp(Work<String, String> work) {
-    List<Operation> found = bank.search(work.providerKey());
+    List<Operation> found = bankOf(deployed).search(work.providerKey());
     afterLookup.run();
     return found.stream()
         .filter(
@@ -608,6 +661,7 @@ final class Shop implements AutoCloseable {
                     .orElse(each.status != Bank.Status.DECLINED))
         .findFirst()
         .map(Shop::evidence)
+        .map(each -> each.isApplied() && !namesSuccesses ? Evidence.applied("receipt") : each)
         .orElse(ifAbsent);
   }
 }
