@@ -64,28 +64,37 @@ CREATE FUNCTION durable.tables_with(column_name text) RETURNS text[]
                  WHERE c.relnamespace = pg_catalog.to_regnamespace('durable') AND c.relkind = 'r' AND a.attname = column_name
                  ORDER BY c.relname);
 
--- Reduces finished jobs to tombstones. The caller has locked their work rows, or has deleted them to erase a scope.
+-- Reduces finished jobs to tombstones. The caller has locked their work rows, or has deleted them to erase a scope. With
+-- keep_references, a job that has a reference keeps its facts, without their results, so that late evidence can still be judged.
 --
 -- Throughout this file, an array of job IDs is turned into a table k of primary keys and then joined. This forces one index
 -- lookup per job. With the simpler "scope_key = scope AND work_id = ANY (...)", PostgreSQL 16 may scan the whole scope.
-CREATE FUNCTION durable.purge_jobs(scope bigint, jobs uuid[]) RETURNS void
+CREATE FUNCTION durable.purge_jobs(scope bigint, jobs uuid[], keep_references boolean) RETURNS void
     LANGUAGE plpgsql
     SET search_path = pg_catalog, pg_temp
 AS
 $$
 DECLARE
-    owned text;
+    owned           text;
+    with_references uuid[];
+    others          uuid[];
 BEGIN
     IF cardinality(jobs) = 0 THEN
         RETURN;
     END IF;
+    with_references := ARRAY(SELECT j.id
+                             FROM unnest(jobs) j (id)
+                             WHERE keep_references
+                               AND (EXISTS (SELECT FROM durable.permit p WHERE p.scope_key = scope AND p.work_id = j.id AND (p.reference <> '') IS TRUE OFFSET 0)
+                                 OR EXISTS (SELECT FROM durable.outcome o WHERE o.scope_key = scope AND o.work_id = j.id AND (o.reference <> '') IS TRUE OFFSET 0)));
+    others := ARRAY(SELECT unnest(jobs) EXCEPT SELECT unnest(with_references));
     -- A tombstone needs its state, and finished_at, which determines when its key expires. A succeeded job may have neither in
     -- this row yet.
     UPDATE durable.work w
     SET payload     = NULL,
         headers     = NULL,
         description = NULL,
-        reference   = NULL,
+        reference   = CASE WHEN keep_references THEN (SELECT s.reference FROM durable.work_state s WHERE s.scope_key = scope AND s.work_id = w.work_id) END,
         ordering_key = NULL,
         final_state = coalesce(w.final_state, (SELECT 'succeeded'::durable.final_state
                                                FROM durable.permit p
@@ -101,8 +110,14 @@ BEGIN
         LOOP
             CONTINUE WHEN owned IN ('work', 'operator_command');
             EXECUTE format('DELETE FROM durable.%I t USING (SELECT $1, unnest($2)) k (s, id) WHERE t.scope_key = ANY (ARRAY [k.s]) AND t.work_id = k.id', owned)
-                USING scope, jobs;
+                USING scope, CASE WHEN owned IN ('permit', 'outcome') THEN others ELSE jobs END;
         END LOOP;
+    UPDATE durable.permit p SET result = NULL
+    FROM (SELECT scope, unnest(with_references)) k (s, id)
+    WHERE p.scope_key = ANY (ARRAY [k.s]) AND p.work_id = k.id AND p.result IS NOT NULL;
+    UPDATE durable.outcome o SET result = NULL
+    FROM (SELECT scope, unnest(with_references)) k (s, id)
+    WHERE o.scope_key = ANY (ARRAY [k.s]) AND o.work_id = k.id AND o.result IS NOT NULL;
 END
 $$;
 
@@ -188,7 +203,7 @@ BEGIN
                                AND cutoff > (SELECT max(h.recorded_at) - durable.simulated_since(max(h.recorded_at))
                                              FROM durable.work_history h
                                              WHERE h.scope_key = scope AND h.work_id = w.work_id));
-            PERFORM durable.purge_jobs(scope, expired);
+            PERFORM durable.purge_jobs(scope, expired, true);
             removed := removed + pg_catalog.cardinality(expired);
         END LOOP;
     examined := coalesce(pg_catalog.cardinality(candidates.jobs), 0);
@@ -232,6 +247,7 @@ BEGIN
             expired := ARRAY(SELECT pg_catalog.unnest(expired)
                              EXCEPT
                              SELECT c.work_id FROM durable.conflict c WHERE c.scope_key = scope AND c.work_id = ANY (expired));
+            DELETE FROM durable.permit p USING (SELECT scope, unnest(expired)) k (s, id) WHERE p.scope_key = ANY (ARRAY [k.s]) AND p.work_id = k.id;
             DELETE FROM durable.outcome o USING (SELECT scope, unnest(expired)) k (s, id) WHERE o.scope_key = ANY (ARRAY [k.s]) AND o.work_id = k.id;
             DELETE FROM durable.work_event e USING (SELECT scope, unnest(expired)) k (s, id) WHERE e.scope_key = ANY (ARRAY [k.s]) AND e.work_id = k.id;
             DELETE FROM durable.work w USING (SELECT scope, unnest(expired)) k (s, id) WHERE w.scope_key = ANY (ARRAY [k.s]) AND w.work_id = k.id;
@@ -263,7 +279,7 @@ BEGIN
     WHERE c.ctid = ANY (ARRAY(SELECT x.ctid FROM durable.operator_command x WHERE x.performed_at < cutoff ORDER BY x.performed_at LIMIT max_rows));
     GET DIAGNOSTICS removed = ROW_COUNT;
     IF removed < max_rows THEN
-        DELETE FROM durable.foreign_operation f WHERE f.acknowledged_at < cutoff;
+        DELETE FROM durable.unmatched_outcome u WHERE u.acknowledged_at < cutoff;
         INSERT INTO durable.last_purge DEFAULT VALUES ON CONFLICT (singleton) DO UPDATE SET completed_at = excluded.completed_at;
     END IF;
     RETURN removed;
@@ -305,8 +321,8 @@ BEGIN
 END
 $$;
 
--- Erases one job: purges it immediately, and removes its fingerprint and provider key, which could be used to guess the
--- payload. Returns no row if the job does not exist. The column refusal explains why the job cannot be erased, and is null on
+-- Erases one job: purges it immediately, and removes its references, and its fingerprint and provider key, which could be used to guess
+-- the payload. Returns no row if the job does not exist. The column refusal explains why the job cannot be erased, and is null on
 -- success.
 CREATE FUNCTION durable.erase_work(scope_name text, job_contract text, job_key text, erased_by text, erase_reason text)
     RETURNS TABLE (job uuid, refusal text)
@@ -346,7 +362,7 @@ BEGIN
             THEN 'a conflict is not acknowledged' END;
     IF refusal IS NULL AND NOT is_erased THEN
         DELETE FROM durable.operator_command c WHERE (c.scope_key = scope) IS TRUE AND c.work_id = job;
-        PERFORM durable.purge_jobs(scope, ARRAY [job]);
+        PERFORM durable.purge_jobs(scope, ARRAY [job], false);
         UPDATE durable.work w SET fingerprint = '', provider_key = DEFAULT WHERE w.scope_key = scope AND w.work_id = job;
         INSERT INTO durable.operator_command (scope_key, command_id, fingerprint, kind, work_id, actor, reason, affected)
         VALUES (scope, gen_random_uuid(), sha256(''), 'erase_work', job, erased_by, erase_reason, 1);
@@ -403,7 +419,7 @@ BEGIN
     last_work := batch[erased];
     DELETE FROM durable.work w USING (SELECT scope, unnest(batch)) k (s, id) WHERE w.scope_key = ANY (ARRAY [k.s]) AND w.work_id = k.id;
     DELETE FROM durable.operator_command c WHERE (c.scope_key = scope) IS TRUE AND c.work_id = ANY (batch);
-    PERFORM durable.purge_jobs(scope, batch);
+    PERFORM durable.purge_jobs(scope, batch, false);
     IF erased = 0 THEN
         DELETE FROM durable.operator_command c WHERE c.scope_key = scope AND c.kind <> 'erase_scope';
         FOREACH owned IN ARRAY durable.tables_with('scope_key')

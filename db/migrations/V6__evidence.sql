@@ -19,16 +19,18 @@ CREATE TABLE durable.outcome
     reference        text,
     code             text,
     result           bytea,
+    destination      text,
     CONSTRAINT outcome_pk PRIMARY KEY (scope_key, work_id, entry)
 );
 
 COMMENT ON TABLE durable.outcome IS
     'Facts from webhooks, settlement reports, late attempts, reconcilers, operators and failovers. Rows are only added, under the job''s locks.';
 COMMENT ON COLUMN durable.outcome.entry IS 'The position among the outcomes of the job, starting at 1.';
-COMMENT ON COLUMN durable.outcome.lease_generation IS 'The attempt that reported the fact; negated if its permit was lost, and 0 if there is none.';
+COMMENT ON COLUMN durable.outcome.lease_generation IS 'The attempt that reported the fact, or 0 if there is none.';
 COMMENT ON COLUMN durable.outcome.revision IS 'The revision of the job at which the fact was added.';
 COMMENT ON COLUMN durable.outcome.reference IS 'The id of the operation at the provider.';
-COMMENT ON COLUMN durable.outcome.provider_safety IS 'With window_start and window_end, the declaration of a late or lost attempt.';
+COMMENT ON COLUMN durable.outcome.provider_safety IS
+    'With destination, window_start and window_end, the declaration of a late or lost attempt, or of a reconciler that found no effect.';
 
 -- Finds a job by an operation. The index omits scope_key, so that the planner cannot use it to scan a scope.
 CREATE INDEX outcome_reference_idx ON durable.outcome (reference) WHERE reference IS NOT NULL;
@@ -36,7 +38,8 @@ CREATE INDEX outcome_reference_idx ON durable.outcome (reference) WHERE referenc
 CREATE TABLE durable.unmatched_outcome
 (
     recorded_at      timestamptz NOT NULL DEFAULT pg_catalog.clock_timestamp(),
-    check_at         timestamptz NOT NULL DEFAULT pg_catalog.clock_timestamp() + interval '1 second',
+    check_at         timestamptz          DEFAULT pg_catalog.clock_timestamp() + interval '1 second',
+    acknowledged_at  timestamptz,
     window_start     timestamptz,
     window_end       timestamptz,
     scope_key        bigint      NOT NULL,
@@ -45,23 +48,32 @@ CREATE TABLE durable.unmatched_outcome
     provider_safety  durable.provider_safety,
     id               uuid        NOT NULL DEFAULT pg_catalog.gen_random_uuid(),
     provider_key     uuid,
-    contract_name    text        COLLATE "C" NOT NULL,
+    contracts        text        COLLATE "C" NOT NULL,
     result_format    text        NOT NULL,
     source           text        NOT NULL,
     reference        text,
     code             text,
     result           bytea,
+    destination      text,
+    actor            text,
+    reason           text,
     CONSTRAINT unmatched_outcome_pk PRIMARY KEY (scope_key, id)
 );
 
-COMMENT ON TABLE durable.unmatched_outcome IS 'Facts that match no job. A row moves to outcome if its job appears within seven days.';
+COMMENT ON TABLE durable.unmatched_outcome IS
+    'Facts that match no job. A row moves to outcome if its job appears, even after an operator has acknowledged it.';
+COMMENT ON COLUMN durable.unmatched_outcome.scope_key IS '0 for a line of a settlement report that covers all scopes.';
+COMMENT ON COLUMN durable.unmatched_outcome.contracts IS
+    'The name of the job''s contract. A settlement report can cover several, which are separated by commas.';
 COMMENT ON COLUMN durable.unmatched_outcome.provider_key IS 'Null if the fact names its job only by the reference.';
-COMMENT ON COLUMN durable.unmatched_outcome.check_at IS 'When a worker next looks for the job.';
+COMMENT ON COLUMN durable.unmatched_outcome.check_at IS 'When a worker next looks for the job. Null once the fact is acknowledged.';
 
-CREATE INDEX unmatched_outcome_check_at_idx ON durable.unmatched_outcome (check_at);
+CREATE INDEX unmatched_outcome_check_at_idx ON durable.unmatched_outcome (check_at) WHERE check_at IS NOT NULL;
+CREATE INDEX unmatched_outcome_open_idx ON durable.unmatched_outcome (recorded_at) WHERE acknowledged_at IS NULL;
+CREATE INDEX unmatched_outcome_acknowledged_idx ON durable.unmatched_outcome (acknowledged_at) WHERE acknowledged_at IS NOT NULL;
 
 -- Keeps each fact once. The predicate is always true, and keeps the planner from scanning a scope with this index.
-CREATE UNIQUE INDEX unmatched_outcome_fact_key ON durable.unmatched_outcome (scope_key, provider_key, reference, contract_name, kind, lease_generation)
+CREATE UNIQUE INDEX unmatched_outcome_fact_key ON durable.unmatched_outcome (scope_key, provider_key, reference, contracts, kind, lease_generation)
     NULLS NOT DISTINCT WHERE source IS NOT NULL;
 
 -- Finds the facts of a job. It lacks scope_key, so that a lookup need not offer the planner the primary key as an alternative.
@@ -87,33 +99,12 @@ CREATE TABLE durable.conflict
 COMMENT ON TABLE durable.conflict IS
     'Outcomes that contradict the record of their job. Acknowledging deletes the row; the outcome and the history remain.';
 
-CREATE TABLE durable.foreign_operation
-(
-    recorded_at     timestamptz NOT NULL DEFAULT pg_catalog.clock_timestamp(),
-    acknowledged_at timestamptz,
-    scope_key       bigint      NOT NULL,
-    provider_key    uuid,
-    reference       text        COLLATE "C" NOT NULL,
-    contracts       text        NOT NULL,
-    actor           text,
-    reason          text,
-    CONSTRAINT foreign_operation_pk PRIMARY KEY (scope_key, reference)
-);
-
-COMMENT ON TABLE durable.foreign_operation IS
-    'Applied operations of a settlement report that match no job. An acknowledged row stays, so that the report can be repeated.';
-COMMENT ON COLUMN durable.foreign_operation.scope_key IS '0 if the report covers all scopes.';
-COMMENT ON COLUMN durable.foreign_operation.contracts IS 'The names of the contracts that the report covers, separated by commas.';
-
-CREATE INDEX foreign_operation_open_idx ON durable.foreign_operation (recorded_at) WHERE acknowledged_at IS NULL;
-CREATE INDEX foreign_operation_acknowledged_idx ON durable.foreign_operation (acknowledged_at) WHERE acknowledged_at IS NOT NULL;
-
 DO
 $$
     DECLARE
         scope_owned text;
     BEGIN
-        FOREACH scope_owned IN ARRAY ARRAY ['outcome', 'unmatched_outcome', 'conflict', 'foreign_operation']
+        FOREACH scope_owned IN ARRAY ARRAY ['outcome', 'unmatched_outcome', 'conflict']
             LOOP
                 EXECUTE format('ALTER TABLE durable.%I ALTER scope_key SET STATISTICS 0', scope_owned);
                 EXECUTE format('ALTER TABLE durable.%I ENABLE ROW LEVEL SECURITY', scope_owned);
@@ -131,12 +122,16 @@ WHERE (SELECT s.moved_at FROM durable.scope s WHERE s.scope_key = c.scope_key) I
 
 COMMENT ON VIEW durable.open_conflict IS 'Unacknowledged conflicts in all scopes, without application data. For operators.';
 
+-- A webhook without a provider key can overtake the attempt that names its reference, so it is listed only after a minute.
 CREATE VIEW durable.open_foreign_operation AS
-SELECT (SELECT s.scope_id FROM durable.scope s WHERE s.scope_key = f.scope_key) AS scope_id, f.reference, f.provider_key, f.contracts, f.recorded_at
-FROM durable.foreign_operation f
-WHERE f.acknowledged_at IS NULL AND (SELECT s.moved_at FROM durable.scope s WHERE s.scope_key = f.scope_key) IS NULL;
+SELECT (SELECT s.scope_id FROM durable.scope s WHERE s.scope_key = u.scope_key) AS scope_id, u.id, u.source, u.kind, u.code, u.reference,
+       u.provider_key, u.contracts, u.recorded_at
+FROM durable.unmatched_outcome u
+WHERE u.acknowledged_at IS NULL
+  AND (u.provider_key IS NOT NULL OR u.source = 'settlement' OR u.recorded_at <= pg_catalog.now() - interval '1 minute') IS TRUE
+  AND (SELECT s.moved_at FROM durable.scope s WHERE s.scope_key = u.scope_key) IS NULL;
 
-COMMENT ON VIEW durable.open_foreign_operation IS 'Unacknowledged foreign operations in all scopes. For operators.';
+COMMENT ON VIEW durable.open_foreign_operation IS 'Unacknowledged facts without a job in all scopes, without their results. For operators.';
 
 CREATE VIEW durable.all_provider_keys AS
 SELECT provider_key, scope_key, work_id, contract_name
@@ -154,6 +149,34 @@ FROM (SELECT reference, scope_key, work_id FROM durable.permit
 WHERE (SELECT s.moved_at FROM durable.scope s WHERE s.scope_key = r.scope_key) IS NULL;
 
 COMMENT ON VIEW durable.all_references IS 'Like all_provider_keys, for a line that names its job only by the reference.';
+
+-- Returns the jobs that an unmatched fact names: the one with its provider key or, if it has none, those with its reference. It
+-- runs as the owner, because a fact without a scope can name a job of any scope.
+CREATE FUNCTION durable.jobs_of_outcome(outcome_scope bigint, outcome_id uuid) RETURNS TABLE (job_scope_key bigint, job_id uuid)
+    LANGUAGE plpgsql STABLE SECURITY DEFINER ROWS 1
+    SET search_path = pg_catalog, pg_temp
+    SET enable_seqscan = off
+    SET jit = off
+AS
+$$
+BEGIN
+    RETURN QUERY
+        SELECT DISTINCT j.scope_key, j.work_id
+        FROM durable.unmatched_outcome u,
+             LATERAL (SELECT k.scope_key, k.work_id, k.contract_name FROM durable.all_provider_keys k WHERE k.provider_key = u.provider_key
+                      UNION ALL
+                      SELECT r.scope_key, r.work_id, r.contract_name FROM durable.all_references r WHERE u.provider_key IS NULL AND r.reference = u.reference
+                      OFFSET 0) j
+        WHERE u.scope_key = outcome_scope AND u.id = outcome_id
+          AND u.scope_key IN (0, j.scope_key) AND j.contract_name = ANY (string_to_array(u.contracts, ','));
+END
+$$;
+
+-- A fact without a scope is visible together with the job that it names.
+CREATE POLICY job_visibility ON durable.unmatched_outcome
+    USING (CASE WHEN scope_key = 0 THEN EXISTS (SELECT FROM durable.jobs_of_outcome(scope_key, id) j
+                                                WHERE j.job_scope_key = ANY (nullif(current_setting('durable.scopes', true), '')::bigint[])) END)
+    WITH CHECK (false);
 
 REVOKE ALL ON ALL FUNCTIONS IN SCHEMA durable FROM PUBLIC;
 REVOKE ALL ON ALL TABLES IN SCHEMA durable FROM PUBLIC;

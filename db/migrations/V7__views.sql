@@ -136,7 +136,7 @@ SELECT w.scope_key, w.work_id, w.contract_key, w.contract_name, w.idempotency_ke
        coalesce(d.status, w.final_state::text, applied.state) AS status,
        d.reason,
        coalesce(waiting.effect, d.effect, w.effect, CASE WHEN w.final_state = 'succeeded' OR applied.state IS NOT NULL THEN 'yes' END) AS effect,
-       CASE WHEN w.effect IS NULL THEN coalesce(d.reference, applied.reference) ELSE w.reference END AS reference,
+       CASE WHEN w.effect IS NULL THEN coalesce(d.reference, applied.reference, w.reference) ELSE w.reference END AS reference,
        coalesce(w.code, d.reason, attempted.code) AS code,
        attempted.code AS attempt_code,
        coalesce(d.rejected, w.rejected, false) AS rejected,
@@ -167,14 +167,14 @@ FROM durable.finished_work w
          LEFT JOIN LATERAL (SELECT 'unknown' AS effect
                             FROM durable.unmatched_outcome u
                             WHERE coalesce(d.effect, w.effect) = 'no' AND u.provider_key = w.provider_key
-                              AND (u.scope_key = w.scope_key AND u.contract_name = w.contract_name) IS TRUE
+                              AND (u.scope_key IN (0, w.scope_key) AND w.contract_name = ANY (string_to_array(u.contracts, ','))) IS TRUE
                             LIMIT 1) waiting ON true;
 
 COMMENT ON VIEW durable.work_state IS
     'The state of each job. It is null if the job has no dispatch row, final state or applied permit, as in a partial copy of the store.';
 
 -- The columns lease_generation and step order events that have the same time. Final states use the largest integer as their
--- lease generation, so that they sort last.
+-- lease generation, so that they sort last. The permits that a purged job keeps are not part of its history.
 CREATE VIEW durable.work_history WITH (security_invoker = true) AS
 SELECT w.scope_key, w.work_id, w.enqueued_at AS recorded_at, 0 AS lease_generation, 0 AS step, 'enqueued' AS event,
        NULL::text AS code, NULL::text AS actor, NULL::text AS reason
@@ -184,6 +184,7 @@ UNION ALL
 SELECT p.scope_key, p.work_id, p.granted_at, p.lease_generation, 1, 'claimed', NULL, NULL, NULL
 FROM durable.permit p
 WHERE p.lease_owner IS NOT NULL
+  AND (SELECT w.payload IS NOT NULL FROM durable.work w WHERE w.scope_key = p.scope_key AND w.work_id = p.work_id)
 UNION ALL
 SELECT h.scope_key, h.work_id, h.recorded_at, h.lease_generation, 1, 'handed_off', NULL, NULL, NULL
 FROM durable.handoff h
@@ -193,6 +194,7 @@ SELECT p.scope_key, p.work_id, p.settled_at, p.lease_generation, 2,
        p.code, NULL, NULL
 FROM durable.permit p
 WHERE p.report IS NOT NULL
+  AND (SELECT w.payload IS NOT NULL FROM durable.work w WHERE w.scope_key = p.scope_key AND w.work_id = p.work_id)
 UNION ALL
 SELECT e.scope_key, e.work_id, e.recorded_at, e.lease_generation, 3, e.event, e.code, e.actor, e.reason
 FROM durable.work_event e
@@ -205,6 +207,7 @@ SELECT p.scope_key, p.work_id, p.resolved_at, 2147483647, 4, 'succeeded', CASE W
 FROM durable.permit p
 WHERE p.state = 'applied'
   AND p.resolved_at IS NOT NULL
+  AND (SELECT w.payload IS NOT NULL FROM durable.work w WHERE w.scope_key = p.scope_key AND w.work_id = p.work_id)
 UNION ALL
 SELECT w.scope_key, w.work_id, w.finished_at, 2147483647, 4, w.final_state::text, w.code, NULL, NULL
 FROM durable.work w

@@ -77,7 +77,8 @@ public final class Evidence<R> {
 
   /**
    * Reports that the provider has definitively rejected the operation. Unlike {@link #notApplied},
-   * this fails the job instead of retrying it.
+   * this fails the job instead of retrying it. From a reconciler, it rules out a request that got
+   * no answer only under the conditions of {@link #notFound}.
    *
    * @param <R> the result type
    * @param code the provider's reason. It is normalized like a {@link WorkExit} code: characters

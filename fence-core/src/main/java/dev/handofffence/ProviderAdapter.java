@@ -25,6 +25,17 @@ public interface ProviderAdapter<P, R> {
    */
   WorkExit<R> execute(WorkContext<P, R> work, Handoff<Void, R> handoff) throws Exception;
 
+  /**
+   * Returns the account that the jobs of a scope use, as described for {@link
+   * WorkExecutor#account}. Default: none.
+   *
+   * @param scope the scope of the job
+   * @return the account's ID
+   */
+  default Optional<String> account(String scope) {
+    return Optional.empty();
+  }
+
   /** {@return the reconciler for this adapter's calls} Default: none. */
   default Optional<WorkReconciler<P, R>> reconciler() {
     return Optional.empty();

@@ -58,6 +58,7 @@ public final class WorkContract<P, R> {
     Duration notFoundDelay = Duration.ofMinutes(5);
 
     Optional<Provider> provider = Optional.empty();
+    Optional<String> destination = Optional.empty();
 
     Options<P> copy() {
       Options<P> copy = new Options<>();
@@ -71,6 +72,7 @@ public final class WorkContract<P, R> {
       copy.notFoundDelay = notFoundDelay;
 
       copy.provider = provider;
+      copy.destination = destination;
       return copy;
     }
   }
@@ -249,6 +251,8 @@ public final class WorkContract<P, R> {
    * Assigns this contract to a provider. Unlike most settings, this also affects jobs that are
    * already enqueued. Default: a provider that has the contract's name and no limits.
    *
+   * <p>A provider with another name is another {@linkplain #destination(String) destination}.
+   *
    * @param provider the provider whose limits and circuit breaker apply
    * @return a copy with this setting
    */
@@ -259,6 +263,30 @@ public final class WorkContract<P, R> {
   /** {@return the declared provider, if any} */
   public Optional<Provider> provider() {
     return options.provider;
+  }
+
+  /**
+   * Names the system to which this contract's requests go (protocol section 5). Each request
+   * records this name and the {@linkplain WorkExecutor#account account}. An idempotency key and a
+   * reconciler's negative answer cover only requests with the same destination, so an ambiguous job
+   * is suspended instead of being sent to a new one. Default: the name of the {@linkplain
+   * #provider(Provider) provider}, or of the contract if it has none.
+   *
+   * <p>Pass the former name if you rename or add a provider and the requests still go to the same
+   * system. The worker's declaration decides, so this also affects jobs that are already enqueued.
+   *
+   * @param name 1 to 200 characters from {@code A-Z a-z 0-9 . _ : -}
+   * @return a copy with this setting
+   * @throws FenceException DUR100 if the name is invalid
+   */
+  public WorkContract<P, R> destination(String name) {
+    Identifiers.check("destination", name);
+    return with(copy -> copy.destination = Optional.of(name));
+  }
+
+  /** {@return the name of the system to which this contract's requests go} */
+  public String destination() {
+    return options.destination.or(() -> options.provider.map(Provider::name)).orElse(name);
   }
 
   /**

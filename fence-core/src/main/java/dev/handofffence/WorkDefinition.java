@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * WorkDefinition.of(CHARGE)
  *     .authorize((tx, work) -> orders.mayCharge(tx, work.key()))
  *     .send(work -> bank.charge(work.providerKey(), work.payload()))
+ *     .withReference(chargeId -> chargeId)
  *     .ifThrown(CardDeclined.class, e -> WorkExit.rejected("card_declined"))
  *     .onCompletion((tx, work) -> orders.record(tx, work.key(), work.effect()));
  * }</pre>
@@ -179,6 +180,11 @@ public final class WorkDefinition<P, R> implements WorkExecutor<P, R> {
   @Override
   public WorkExit<R> execute(WorkContext<P, R> work) throws Exception {
     return adapter.execute(work, new AdapterHandoff<>(handoff.apply(work)));
+  }
+
+  @Override
+  public Optional<String> account(String scope) {
+    return adapter.account(scope);
   }
 
   Optional<WorkReconciler<P, R>> reconciler() {

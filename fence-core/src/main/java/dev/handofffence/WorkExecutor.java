@@ -1,5 +1,7 @@
 package dev.handofffence;
 
+import java.util.Optional;
+
 /**
  * Executes the jobs of one contract. Most job types need only a {@link WorkDefinition}; implement
  * this interface for full control of an attempt. A worker calls the same instance concurrently, so
@@ -30,4 +32,20 @@ public interface WorkExecutor<P, R> {
    *     the contract's {@link ProviderSafety}
    */
   WorkExit<R> execute(WorkContext<P, R> work) throws Exception;
+
+  /**
+   * Returns the account at the provider that the jobs of a scope use. It is part of each request's
+   * {@linkplain WorkContract#destination(String) destination}, so it must change exactly when the
+   * provider would no longer know the earlier requests. Never derive it from an API key, which can
+   * be rotated. Default: none.
+   *
+   * <p>The worker calls this method before it claims jobs, so it must not block. If it throws, the
+   * scope's jobs do not run, and get the code {@code account_unknown}.
+   *
+   * @param scope the scope of the job
+   * @return the account's ID, 1 to 200 characters from {@code A-Z a-z 0-9 . _ : -}
+   */
+  default Optional<String> account(String scope) {
+    return Optional.empty();
+  }
 }

@@ -13,7 +13,9 @@ import java.util.Optional;
  *
  * <pre>{@code
  * public Evidence<String> reconcile(Work<Charge, String> work, CancellationToken cancellation) {
- *   return payments.find(work.providerKey()).map(Evidence::applied).orElseGet(Evidence::notFound);
+ *   return payments.find(work.providerKey())
+ *       .map(id -> Evidence.applied(id).withReference(id))
+ *       .orElseGet(Evidence::notFound);
  * }
  * }</pre>
  *
@@ -42,8 +44,10 @@ public interface WorkReconciler<P, R> {
 
   /**
    * Determines whether the effect occurred, usually by looking up {@link Work#providerKey} at the
-   * provider. If {@link Work#reference} is present, a rejection applies only to that operation. Any
-   * other evidence applies to the whole job.
+   * provider. If {@link Work#reference} is present, evidence without a reference applies to that
+   * operation. A rejection closes at once only the operation that it is about. For a request that
+   * got no answer, it waits like {@link Evidence#notFound}. Negative evidence covers only the
+   * requests with this worker's {@linkplain WorkContract#destination(String) destination}.
    *
    * @param work the suspended job
    * @param cancellation canceled when the worker stops or the call exceeds the contract's lease

@@ -12,6 +12,9 @@ public enum Consequence {
   SENT_DESPITE_CANCELLATION("may have their effect now, although they were canceled"),
   /** The effect is recorded as having happened, without asking the provider. */
   MARKED_AS_APPLIED("are marked as having had their effect"),
+  /** A recorded effect is withdrawn, without asking the provider. */
+  MARKED_AS_NOT_APPLIED("are no longer marked as having had their effect"),
+
   /** The job fails or is canceled, or has already finished. */
   ENDED("end without another attempt"),
   /** The job stays unfinished, and the command causes no attempt. */

@@ -6,23 +6,33 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * A conflict without a job: an operation that a settlement report lists as applied, but that
- * matches no job.
+ * A conflict without a job: evidence that matches no job (protocol section 5). It comes from a
+ * settlement report, a webhook, or an attempt whose job a failover has lost. If the job appears
+ * later, the evidence counts for it, whether or not it was acknowledged.
  *
  * <p>Immutable, and compared by value. {@code toString()} omits the values that may identify a
  * customer. Methods may be added to this interface in any release.
  */
 public interface ForeignOperation {
-  /** {@return the provider's ID of the operation} */
-  String reference();
+  /** {@return the ID of this piece of evidence} */
+  UUID id();
 
-  /** {@return the provider key in the report, if any} */
+  /** {@return who reported it: {@code settlement}, {@code application} or {@code lost_attempt}} */
+  String source();
+
+  /** {@return the provider's ID of the operation; empty only if a lost attempt has named none} */
+  Optional<String> reference();
+
+  /** {@return the provider's reason if the operation was rejected or reversed} */
+  Optional<String> rejectionCode();
+
+  /** {@return the provider key, if it was reported} */
   Optional<UUID> providerKey();
 
-  /** {@return the scope of the report, or empty if it covered all scopes} */
+  /** {@return the scope, or empty for a settlement report that covered all scopes} */
   Optional<String> scope();
 
-  /** {@return the names of the contracts that the report covered, sorted} */
+  /** {@return the name of the contract, or the names that a settlement report covered, sorted} */
   List<String> contracts();
 
   /** {@return when the operation was first reported, by the database clock} */

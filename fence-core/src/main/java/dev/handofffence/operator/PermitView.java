@@ -40,6 +40,13 @@ public interface PermitView {
   Optional<String> reference();
 
   /**
+   * {@return where the attempt sent its request: the contract's {@linkplain
+   * dev.handofffence.WorkContract#destination(String) destination}, followed by a slash and the
+   * account if there is one}
+   */
+  Optional<String> destination();
+
+  /**
    * {@return the worker's name, or its ID once retention has removed the worker} Empty if the
    * library created the permit afterward to record a confirmed effect, for example because a
    * restore lost the original permit.

@@ -38,7 +38,8 @@ public interface SettlementAdmin {
 
   /**
    * {@return up to 1,000 unacknowledged operations that match no job, oldest first} An operation
-   * leaves this list if a later run finds its job.
+   * leaves this list if its job appears. A webhook without a provider key is listed after a minute,
+   * because it may only have overtaken its attempt.
    */
   List<ForeignOperation> foreignOperations();
 

@@ -23,7 +23,7 @@ public interface SettlementResult {
    */
   List<Job> duplicates();
 
-  /** {@return the applied operations that match no job, each once} */
+  /** {@return the lines that match no job, whether applied or rejected, each once} */
   List<SettlementLine> withoutJob();
 
   /** {@return the jobs that succeeded in the period, and that no report has listed} */

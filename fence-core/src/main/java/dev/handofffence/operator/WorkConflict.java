@@ -23,8 +23,8 @@ public interface WorkConflict {
   Instant recordedAt();
 
   /**
-   * {@return who reported the outcome: {@code worker}, {@code reconciler}, {@code application} or
-   * {@code settlement}}
+   * {@return who reported the outcome: {@code worker}, {@code lost_attempt}, {@code reconciler},
+   * {@code application}, {@code settlement}, {@code operator}, or {@code store} for a failover}
    */
   String source();
 
@@ -51,6 +51,12 @@ public interface WorkConflict {
      * The job succeeded, but the provider's settlement report does not list it. The conflict closes
      * by itself if another report does.
      */
-    MISSING_EFFECT
+    MISSING_EFFECT,
+
+    /**
+     * The effect of a purged job has changed. Its completion callback cannot run without the
+     * payload, so the application still has the earlier effect. Update its records by hand.
+     */
+    CALLBACK_SKIPPED
   }
 }

@@ -253,6 +253,23 @@ public interface WorkOperator {
   CommandResult resolve(WorkFilter filter, Evidence<?> evidence, AuditInfo audit);
 
   /**
+   * Overrules the known effect of one job, for example after a reversal that the provider has not
+   * reported (protocol section 7). The evidence counts as for {@link #resolve}. A finished job
+   * keeps its state, and its completion callback runs again.
+   *
+   * <p>The job is refused with DUR116 if it is running, if its effect is unknown, or if the
+   * evidence agrees with its effect.
+   *
+   * @param filter names the job by its ID or key
+   * @param evidence the outcome at the provider
+   * @param audit the reason, actor and command ID
+   * @return the number of changed and refused jobs
+   * @throws FenceException DUR100 if the filter names no job, or as for {@link #resolve}; DUR132 if
+   *     several jobs match
+   */
+  CommandResult correct(WorkFilter filter, Evidence<?> evidence, AuditInfo audit);
+
+  /**
    * Cancels jobs. If an effect may have happened, the job finishes once the outcome is known. A
    * finished job keeps its state, but a retry then needs {@link WorkFilter#includingCanceled()}.
    *

@@ -74,7 +74,7 @@ enum Fault {
       return List.of(
           new Mutation(
               "lifecycle/Ledger",
-              "request.is(REPLAYED) || request.declared().allowsRepeats()",
+              "request.report().is(Kind.REPLAYED) || request.declared().allowsRepeats()",
               "true"));
     }
   },

@@ -16,12 +16,14 @@ import dev.handofffence.Evidence;
 import dev.handofffence.Limit;
 import dev.handofffence.Provider;
 import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkContract;
 import dev.handofffence.WorkState;
 import dev.handofffence.evidence.Bank.Reply;
 import dev.handofffence.evidence.Shop.Channel;
 import dev.handofffence.evidence.Shop.Notification;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -154,6 +156,58 @@ class DestinationTest {
     shop.settle();
 
     assertPaidAtTheFirstBank();
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"PROVIDER_KEYED", "RECONCILE_BEFORE_RETRY"})
+  void anotherAccount_isAnotherDestination(ProviderSafety safety) {
+    shop.deploy(safety);
+    shop.reconciles = true;
+    shop.account = Optional.of("main");
+    shop.attempt(ORDER, PAY_THEN_TIME_OUT);
+
+    shop.account = Optional.of(Shop.OTHER_ACCOUNT);
+    shop.settle();
+    assertWaitsWithOneCharge();
+
+    shop.account = Optional.of("main");
+    shop.advance(Duration.ofHours(2));
+    shop.settle();
+    assertPaidAtTheFirstBank();
+  }
+
+  @Test
+  void lostJob_isNotRepeatedAtAnotherProvider() {
+    deploy(PROVIDER_KEYED, FIRST_PROVIDER);
+    shop.attempt("earlier");
+    shop.disconnectStandby();
+    shop.attempt(ORDER);
+    shop.failOver();
+
+    deploy(PROVIDER_KEYED, OTHER_PROVIDER);
+    shop.reconciles = true;
+    shop.enqueue(ORDER);
+    shop.settle();
+
+    assertWaitsWithOneCharge();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"PROVIDER_KEYED, true", "PROVIDER_KEYED, false", "RECONCILE_BEFORE_RETRY, true"})
+  void newNameForTheSameDestination_finishesTheJob(ProviderSafety safety, boolean hadProvider) {
+    WorkContract<String, String> before =
+        hadProvider ? Shop.contract(safety).provider(FIRST_PROVIDER) : Shop.contract(safety);
+    shop.deploy(before);
+    shop.attempt("paid", PAY_THEN_TIME_OUT);
+    shop.attempt(ORDER, TIME_OUT);
+
+    shop.deploy(before.provider(Provider.named("renamed")).destination(before.destination()));
+    shop.reconciles = true;
+    shop.settle();
+
+    assertPaidAtTheFirstBank();
+    assertThat(shop.bank.charges("paid")).isOne();
+    assertThat(shop.effect("paid")).isEqualTo(Effect.YES);
   }
 
   @Test

@@ -4,15 +4,18 @@ import static dev.handofffence.ProviderSafety.MANUAL_RESOLUTION;
 import static dev.handofffence.evidence.Bank.Reply.TIME_OUT;
 import static dev.handofffence.evidence.Shop.ORDER;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import dev.handofffence.Effect;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkExit;
 import dev.handofffence.evidence.Bank.Operation;
 import dev.handofffence.evidence.Shop.Channel;
+import dev.handofffence.operator.ForeignOperation;
 import dev.handofffence.operator.SettlementLine;
 import dev.handofffence.operator.SettlementResult;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
@@ -103,6 +106,39 @@ class EvidenceWithoutAJobTest {
     assertThat(result.withoutJob())
         .extracting(SettlementLine::reference)
         .containsExactly("op_unknown");
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void evidenceOfEitherSign_isListedForOperators(Channel channel) {
+    Operation paid = shop.bank.create("paid", UUID.randomUUID(), Bank.Status.PAID);
+    Operation reversed = shop.bank.create("reversed", UUID.randomUUID(), Bank.Status.DECLINED);
+
+    shop.report(paid, channel);
+    shop.report(reversed, channel);
+    shop.runLater();
+
+    assertThat(shop.foreignOperations())
+        .extracting(each -> each.reference().orElseThrow(), ForeignOperation::rejectionCode)
+        .containsExactly(
+            tuple(paid.reference, Optional.empty()),
+            tuple(reversed.reference, Optional.of("card_declined")));
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"WEBHOOK", "SETTLEMENT"})
+  void evidenceThatNobodyHasAcknowledged_waitsForItsJob(Channel channel) {
+    shop.deploy(MANUAL_RESOLUTION);
+    shop.report(chargeAndLoseTheJob(), channel);
+    shop.purge();
+    shop.run();
+    assertThat(shop.foreignOperations()).hasSize(1);
+
+    shop.enqueue(ORDER);
+    shop.settle();
+
+    assertThat(shop.bank.charges(ORDER)).isOne();
+    assertThat(shop.foreignOperations()).isEmpty();
   }
 
   private Operation chargeAndLoseTheJob() {

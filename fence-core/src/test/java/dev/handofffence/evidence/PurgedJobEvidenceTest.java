@@ -15,6 +15,7 @@ import dev.handofffence.evidence.Bank.Operation;
 import dev.handofffence.evidence.Shop.Channel;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.operator.WorkConflict;
+import dev.handofffence.operator.WorkOperator;
 import java.time.Duration;
 import java.util.UUID;
 import org.junit.jupiter.api.AutoClose;
@@ -37,21 +38,58 @@ class PurgedJobEvidenceTest {
     shop.report(shop.bank.first(ORDER).decline(), channel);
 
     assertThat(shop.effect(ORDER)).isEqualTo(Effect.UNKNOWN);
-    assertThat(shop.conflicts(ORDER)).containsExactly(WorkConflict.Kind.REJECTED_EFFECT);
+    assertThat(shop.conflicts(ORDER))
+        .containsExactlyInAnyOrder(
+            WorkConflict.Kind.REJECTED_EFFECT, WorkConflict.Kind.CALLBACK_SKIPPED);
   }
 
   @Test
-  void operator_resolvesAReversal() {
+  void resolutionOfAReversal_reportsTheSkippedCallback() {
     shop.attempt(ORDER, ACCEPT);
     Operation debit = shop.bank.first(ORDER).pay();
     shop.webhook(debit);
     purge();
     shop.report(debit.decline(), Channel.SETTLEMENT_WITHOUT_KEY);
     assertThat(shop.effect(ORDER)).isEqualTo(Effect.UNKNOWN);
+    acknowledgeConflicts();
 
     shop.resolve(shop.byId(ORDER), Shop.evidence(debit));
 
-    assertThat(shop.effect(ORDER)).isEqualTo(Effect.NO);
+    assertCallbackSkipped(Effect.YES, Effect.NO);
+  }
+
+  @Test
+  void correction_reportsTheSkippedCallback() {
+    shop.attempt(ORDER);
+    purge();
+
+    shop.correct(shop.byId(ORDER), Shop.evidence(shop.bank.first(ORDER).decline()));
+
+    assertCallbackSkipped(Effect.YES, Effect.NO);
+  }
+
+  @Test
+  void chargeThatNoRequestExplains_reportsTheSkippedCallback() {
+    shop.attempt(ORDER, TIME_OUT);
+    shop.cancel(ORDER);
+    shop.resolve(shop.byId(ORDER), Evidence.notApplied());
+    purge();
+
+    shop.webhook(shop.bank.create(ORDER, shop.work(ORDER).providerKey(), Bank.Status.PAID));
+
+    assertCallbackSkipped(Effect.NO, Effect.UNKNOWN);
+  }
+
+  @Test
+  void contractWithoutACallback_skipsNone() {
+    shop.handlesCompletion = false;
+    shop.attempt(ORDER);
+    purge();
+    shop.run();
+
+    shop.webhook(shop.bank.first(ORDER).decline());
+
+    assertThat(shop.conflicts(ORDER)).containsExactly(WorkConflict.Kind.REJECTED_EFFECT);
   }
 
   @ParameterizedTest
@@ -110,7 +148,7 @@ class PurgedJobEvidenceTest {
     shop.report(shop.bank.first(ORDER).pay(), Channel.WEBHOOK_WITHOUT_KEY);
 
     assertThat(shop.effect(ORDER)).isNotEqualTo(Effect.NO);
-    assertThat(shop.conflicts(ORDER)).hasSize(1);
+    assertThat(shop.conflicts(ORDER)).hasSize(2).contains(WorkConflict.Kind.CALLBACK_SKIPPED);
   }
 
   @Test
@@ -122,6 +160,18 @@ class PurgedJobEvidenceTest {
 
     assertThat(shop.webhook(shop.bank.first(ORDER), Shop.Match.BY_REFERENCE))
         .isEqualTo(OutcomeStatus.NOT_FOUND);
+  }
+
+  private void acknowledgeConflicts() {
+    WorkOperator operator = shop.store.operator();
+    operator.conflicts().forEach(conflict -> operator.acknowledge(conflict, Payment.AUDIT));
+  }
+
+  private void assertCallbackSkipped(Effect told, Effect actual) {
+    shop.run();
+    assertThat(shop.effect(ORDER)).isEqualTo(actual);
+    assertThat(shop.callbacks(ORDER)).extracting("effect").containsExactly(told);
+    assertThat(shop.conflicts(ORDER)).contains(WorkConflict.Kind.CALLBACK_SKIPPED);
   }
 
   private void purge() {

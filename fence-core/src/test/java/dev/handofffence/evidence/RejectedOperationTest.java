@@ -168,6 +168,11 @@ class RejectedOperationTest {
     payment.attempt(key -> Payment.pending("pi_2"));
     payment.timeOut();
     payment.timeOut();
+    assertThat(payment.state())
+        .as("the first request may still arrive")
+        .isEqualTo(WorkState.SUSPENDED);
+    store.change("dispatch", payment.id, "quiet_since = quiet_since - interval '1 hour'");
+    payment.timeOut();
 
     assertThat(payment.state()).isEqualTo(WorkState.FAILED);
     assertThat(payment.details().effect()).isEqualTo(Effect.NO);

@@ -92,7 +92,7 @@ class ReversalTest {
     shop.attempt(ORDER);
     Operation reversed = shop.bank.first(ORDER).decline();
 
-    CommandResult result = shop.resolve(shop.byId(ORDER), Shop.evidence(reversed));
+    CommandResult result = shop.correct(shop.byId(ORDER), Shop.evidence(reversed));
     shop.run();
 
     assertThat(result.changed()).isOne();
@@ -105,7 +105,7 @@ class ReversalTest {
     shop.attempt(ORDER, DECLINE);
     Operation paid = shop.bank.first(ORDER).pay();
 
-    CommandResult result = shop.resolve(shop.byId(ORDER), Shop.evidence(paid));
+    CommandResult result = shop.correct(shop.byId(ORDER), Shop.evidence(paid));
     shop.run();
 
     assertThat(result.changed()).isOne();

@@ -71,7 +71,7 @@ class SettlementTest {
     Operation second = charge("twice");
     charge("failed");
     Operation foreign = bank.create("foreign", UUID.randomUUID(), Bank.Status.PAID);
-    bank.create("foreign", UUID.randomUUID(), Bank.Status.DECLINED);
+    Operation declined = bank.create("foreign", UUID.randomUUID(), Bank.Status.DECLINED);
     bank.first("reversed").decline();
     bank.first("pending").pay();
     bank.first("returned").decline();
@@ -100,7 +100,7 @@ class SettlementTest {
     assertThat(result.duplicates()).extracting(Job::key).containsExactly("twice");
     assertThat(result.duplicates().get(0).references())
         .containsExactlyInAnyOrder(bank.first("twice").reference, second.reference);
-    assertThat(result.withoutJob()).containsExactly(line(foreign));
+    assertThat(result.withoutJob()).containsExactlyInAnyOrder(line(foreign), line(declined));
     assertThat(result.missing()).extracting(Job::key).containsExactly("missing");
     assertThat(result.contradicted())
         .extracting(Job::key)
@@ -115,8 +115,8 @@ class SettlementTest {
     assertThat(operator.conflicts())
         .anyMatch(each -> each.reference().equals(Optional.of(second.reference)));
     assertThat(settlements.foreignOperations())
-        .extracting(ForeignOperation::reference)
-        .containsExactly(foreign.reference);
+        .extracting(each -> each.reference().orElseThrow())
+        .containsExactlyInAnyOrder(foreign.reference, declined.reference);
     assertThat(Stream.of("lost-response", "pending", "missing").map(shop::state))
         .containsOnly(WorkState.SUCCEEDED);
     assertThat(shop.state("returned")).isEqualTo(WorkState.FAILED);
@@ -230,7 +230,7 @@ class SettlementTest {
     shop.run();
     charge("twice");
     shop.store.database.execute(
-        "SELECT durable.purge_jobs(scope_key, array_agg(work_id)) FROM durable.work GROUP BY scope_key");
+        "SELECT durable.purge_jobs(scope_key, array_agg(work_id), true) FROM durable.work GROUP BY scope_key");
 
     SettlementResult result = shop.reconcile(false, report("once", "twice"));
 
@@ -250,7 +250,7 @@ class SettlementTest {
         SettlementLine.applied("closed"),
         SettlementLine.applied("open"));
     settlements.foreignOperations().stream()
-        .filter(each -> each.reference().equals("closed"))
+        .filter(each -> each.reference().equals(Optional.of("closed")))
         .forEach(each -> settlements.acknowledge(each, AUDIT));
     shop.run();
     shop.advance(Duration.ofDays(10));
@@ -262,7 +262,7 @@ class SettlementTest {
     assertThat(rows()).doesNotContain("alice", "closed");
     assertThat(shop.work("missing").isPurged()).isFalse();
     assertThat(settlements.foreignOperations())
-        .extracting(ForeignOperation::reference)
+        .extracting(each -> each.reference().orElseThrow())
         .containsExactly("open");
   }
 
@@ -293,7 +293,9 @@ class SettlementTest {
 
     assertThat(shop.effect("order"))
         .isEqualTo(bank.charges("order") == 1 ? Effect.YES : Effect.UNKNOWN);
-    assertThat(result.withoutJob()).containsExactly(applied);
+    assertThat(result.withoutJob())
+        .containsExactlyInAnyOrderElementsOf(
+            isJobListed ? List.of(applied, reversed) : List.of(applied));
   }
 
   @ParameterizedTest

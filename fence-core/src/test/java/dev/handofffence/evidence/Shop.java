@@ -32,6 +32,7 @@ import dev.handofffence.fixture.DatabaseClock;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.ForeignOperation;
 import dev.handofffence.operator.Preview;
 import dev.handofffence.operator.Settlement;
 import dev.handofffence.operator.SettlementLine;
@@ -74,6 +75,9 @@ final class Shop implements AutoCloseable {
   /** The provider of the contracts that charge at {@link #otherBank}. */
   static final Provider OTHER_PROVIDER = Provider.named("other-bank");
 
+  /** An account whose records are those of {@link #otherBank}. */
+  static final String OTHER_ACCOUNT = "subsidiary";
+
   private static final AuditInfo AUDIT = AuditInfo.reason("checked with the bank").actor("anna");
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
@@ -99,6 +103,9 @@ final class Shop implements AutoCloseable {
 
   final Bank bank = new Bank();
   final Bank otherBank = new Bank();
+
+  /** The account that the executor of new workers declares. */
+  volatile Optional<String> account = Optional.empty();
 
   /** Whether the executor of new workers has a reconciler. */
   boolean reconciles;
@@ -160,8 +167,11 @@ final class Shop implements AutoCloseable {
     deploy(contract(safety));
   }
 
-  private Bank bankOf(WorkContract<String, String> contract) {
-    return contract.provider().equals(Optional.of(OTHER_PROVIDER)) ? otherBank : bank;
+  private Bank currentBank() {
+    boolean isOther =
+        deployed.destination().equals(OTHER_PROVIDER.name())
+            || account.equals(Optional.of(OTHER_ACCOUNT));
+    return isOther ? otherBank : bank;
   }
 
   // The application
@@ -171,7 +181,7 @@ final class Shop implements AutoCloseable {
   }
 
   void enqueue(String order, UnaryOperator<WorkRequest<String, String>> options, Reply... replies) {
-    bankOf(deployed).reply(order, replies);
+    currentBank().reply(order, replies);
     queue.enqueueAndCommit(options.apply(deployed.request(key(order), order)));
   }
 
@@ -333,6 +343,11 @@ final class Shop implements AutoCloseable {
     return operator.resolve(filter, evidence, AUDIT);
   }
 
+  CommandResult correct(WorkFilter filter, Evidence<String> evidence) {
+    tick();
+    return operator.correct(filter, evidence, AUDIT);
+  }
+
   Preview previewRetry(WorkFilter filter) {
     return operator.dryRun().retry(filter, AUDIT).preview();
   }
@@ -402,6 +417,10 @@ final class Shop implements AutoCloseable {
         .filter(conflict -> conflict.work().key().equals(key(order)))
         .map(WorkConflict::kind)
         .toList();
+  }
+
+  List<ForeignOperation> foreignOperations() {
+    return operator.settlements().foreignOperations();
   }
 
   // Workers and time
@@ -561,6 +580,8 @@ final class Shop implements AutoCloseable {
 
   private class Charge implements WorkExecutor<String, String> {
     private final WorkContract<String, String> contract = deployed;
+    private final Optional<String> declaredAccount = account;
+    private final Bank destination = currentBank();
     private final Runnable beforeSend;
 
     Charge(Runnable beforeSend) {
@@ -570,6 +591,11 @@ final class Shop implements AutoCloseable {
     @Override
     public WorkContract<String, String> contract() {
       return contract;
+    }
+
+    @Override
+    public Optional<String> account(String scope) {
+      return declaredAccount;
     }
 
     @Override
@@ -606,7 +632,7 @@ final class Shop implements AutoCloseable {
             case PROVIDER_KEYED -> contract.idempotencyWindow().orElseThrow();
             case RECONCILE_BEFORE_RETRY, MANUAL_RESOLUTION -> Duration.ZERO;
           };
-      return bankOf(contract).send(work.payload(), key, keyLifetime);
+      return destination.send(work.payload(), key, keyLifetime);
     }
   }
 
@@ -651,7 +677,7 @@ final class Shop implements AutoCloseable {
 
   /** Looks up the job's reference if it has one, and otherwise searches by its provider key. */
   private Evidence<String> lookUp(Work<String, String> work) {
-    List<Operation> found = bankOf(deployed).search(work.providerKey());
+    List<Operation> found = currentBank().search(work.providerKey());
     afterLookup.run();
     return found.stream()
         .filter(

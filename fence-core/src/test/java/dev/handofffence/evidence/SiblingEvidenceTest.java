@@ -186,8 +186,8 @@ class SiblingEvidenceTest {
     purge();
     shop.webhook(operation, Shop.Match.BY_PROVIDER_KEY, paid ? Status.PAID : Status.DECLINED);
 
-    // The references are gone, so an old success cannot be told from a new one.
-    assertThat(shop.effect(ORDER)).isEqualTo(paid ? UNKNOWN : NO);
+    // The job keeps its references, so it recognizes a copy of the old success.
+    assertThat(shop.effect(ORDER)).isEqualTo(NO);
   }
 
   @Test

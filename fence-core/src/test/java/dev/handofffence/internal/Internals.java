@@ -39,7 +39,10 @@ public final class Internals {
   public static Leases leases(Store store, StoreIdentity identity, UUID owner) {
     Map<String, WorkContract<?, ?>> cache = new ConcurrentHashMap<>();
     return new Leases(
-        identity, owner, name -> cache.computeIfAbsent(name, key -> stored(store, key)));
+        identity,
+        owner,
+        name -> cache.computeIfAbsent(name, key -> stored(store, key)),
+        (name, scope) -> name);
   }
 
   private static WorkContract<?, ?> stored(Store store, String name) {

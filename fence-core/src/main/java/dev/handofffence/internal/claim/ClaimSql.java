@@ -87,6 +87,8 @@ final class ClaimSql {
 
   static final Param<Long[]> WINDOWS = param("windows", SQLDataType.BIGINT.array());
 
+  static final Param<String[]> DESTINATIONS = param("destinations", SQLDataType.CLOB.array());
+
   /** The ID of the worker. */
   static final Param<UUID> OWNER = param("owner", SQLDataType.UUID);
 
@@ -221,6 +223,7 @@ final class ClaimSql {
                 leased(DISPATCH.EPOCH_NO),
                 leased(DISPATCH.LEASED_AT),
                 leased(DISPATCH.EFFECT),
+                destination().as(PERMIT.DESTINATION),
                 Times.seconds(leased(DISPATCH.DUE_AT)).as(DUE_SECONDS),
                 Times.secondsBetween(leased(DISPATCH.LEASED_AT), leased(DISPATCH.LEASE_EXPIRES_AT))
                     .as(LEASE_SECONDS))
@@ -339,10 +342,23 @@ final class ClaimSql {
                 .set(
                     PERMIT.PROVIDER_SAFETY,
                     ofPartition(SAFETIES, SQLDataType.CLOB).cast(PERMIT.PROVIDER_SAFETY))
+                .set(PERMIT.DESTINATION, destination())
                 .set(PERMIT.WINDOW_START, when(window.isNotNull(), now))
                 .set(PERMIT.WINDOW_END, Times.plusMicros(now, window))
                 .build(insertInto(PERMIT), select -> select.from(LEASED))
                 .returning(PERMIT.WORK_ID));
+  }
+
+  /** Returns the destination for the contract and the scope of the leased job. */
+  private static Field<String> destination() {
+    return field(
+        "(select d from unnest({0}, {1}, {2}) as p (c, s, d) where c = {3} and s = {4} limit 1)",
+        SQLDataType.CLOB,
+        CONTRACT_KEY.parameter(),
+        SCOPE_KEY.parameter(),
+        DESTINATIONS,
+        leased(DISPATCH.CONTRACT_KEY),
+        leased(DISPATCH.SCOPE_KEY));
   }
 
   /** Returns the element of an array that belongs to the contract of the leased job. */

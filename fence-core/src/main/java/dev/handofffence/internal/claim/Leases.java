@@ -1,6 +1,7 @@
 package dev.handofffence.internal.claim;
 
 import static dev.handofffence.generated.Tables.DISPATCH;
+import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.generated.Tables.WORK;
 
@@ -8,6 +9,7 @@ import dev.handofffence.WorkContract;
 import dev.handofffence.generated.enums.Effect;
 import dev.handofffence.generated.tables.records.StoreRecord;
 import dev.handofffence.internal.claim.RecordedOutcomes.ClaimedEvent;
+import dev.handofffence.internal.claim.Routes.Route;
 import dev.handofffence.internal.jdbc.OwnTransaction;
 import dev.handofffence.internal.lifecycle.Addressee;
 import dev.handofffence.internal.lifecycle.Answer;
@@ -52,6 +54,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BinaryOperator;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -73,14 +76,16 @@ public final class Leases {
 
   private static final Script CLAIM =
       Script.of(PreambleSql.ENTER, ClaimSql.ALLOT, ClaimSql.CLAIM, ClaimSql.CHARGE, ServerSql.READ);
-  private static final Script CLAIM_WITH_SCOPE_IDS =
+  private static final Script CLAIM_WITH_ROUTES =
       Script.of(
           PreambleSql.ENTER,
-          ClaimSql.SCOPE_IDS,
+          RouteSql.STORE,
           ClaimSql.ALLOT,
           ClaimSql.CLAIM,
           ClaimSql.CHARGE,
           ServerSql.READ);
+  private static final Script SCOPE_IDS =
+      Script.of(PreambleSql.ENTER_WITHOUT_FLUSH, ClaimSql.SCOPE_IDS);
   private static final Script RENEW =
       Script.of(PreambleSql.ENTER_WITHOUT_FLUSH, RenewSql.RENEW, RenewSql.READ);
   private static final Script ENTER = Script.of(PreambleSql.ENTER);
@@ -100,6 +105,7 @@ public final class Leases {
   private final Function<String, WorkContract<?, ?>> declared;
   private final ServerMonitor server = new ServerMonitor();
   private final Witness witness;
+  private final Routes routes;
   private final ContractTable contracts = new ContractTable();
 
   /** Caches the ID (name) of each scope by its scope key. The mapping never changes. */
@@ -109,8 +115,14 @@ public final class Leases {
    * Creates the operations of a worker.
    *
    * @param declared returns the worker's own definition of a contract, by name
+   * @param destinations returns the destination for a contract name and a scope
    */
-  public Leases(StoreIdentity store, UUID owner, Function<String, WorkContract<?, ?>> declared) {
+  public Leases(
+      StoreIdentity store,
+      UUID owner,
+      Function<String, WorkContract<?, ?>> declared,
+      BinaryOperator<String> destinations) {
+    this.routes = new Routes(destinations);
     this.declared = declared;
     this.store = store;
     this.owner = owner;
@@ -129,14 +141,14 @@ public final class Leases {
       Connection runtime, List<PartitionCursor> cursors, int limit, int partitionLimit)
       throws SQLException {
     long[] scopeKeys = cursors.stream().mapToLong(c -> c.partition().scopeKey()).toArray();
-    // Copy the cached scope IDs, because another thread may clear the cache.
-    Map<Long, String> scopes = new HashMap<>();
-    for (long key : scopeKeys) {
-      scopes.computeIfAbsent(key, scopeIds::get);
-    }
-    long[] uncached = Arrays.stream(scopeKeys).filter(key -> !scopes.containsKey(key)).toArray();
+    Map<Long, String> scopes = scopeIds(runtime, scopeKeys);
     String[] names = contractNames(runtime, cursors);
     List<WorkContract<?, ?>> definitions = Stream.of(names).map(declared).toList();
+    List<Route> declaredRoutes = new ArrayList<>();
+    for (int i = 0; i < names.length; i++) {
+      declaredRoutes.add(routes.of(definitions.get(i), scopeKeys[i], scopes.get(scopeKeys[i])));
+    }
+    List<Route> unstored = routes.unstored(declaredRoutes);
     Binds binds =
         ClaimSql.PARTITIONS
             .bind(binds(scopeKeys), cursors)
@@ -151,16 +163,20 @@ public final class Leases {
                 definitions.stream()
                     .map(each -> ArrayColumn.micros(each.idempotencyWindow().orElse(null)))
                     .toArray(Long[]::new))
-            .set(ClaimSql.UNCACHED_SCOPES, uncached)
+            .set(
+                ClaimSql.DESTINATIONS,
+                declaredRoutes.stream().map(Route::destination).toArray(String[]::new))
             .set(ClaimSql.PARTITION_LIMIT, partitionLimit)
             .set(ClaimSql.LIMIT, limit);
-    Script script = uncached.length == 0 ? CLAIM : CLAIM_WITH_SCOPE_IDS;
-    Results results = new RoundTrip().add(script, binds).executePrepared(runtime);
+    RoundTrip roundTrip =
+        unstored.isEmpty()
+            ? new RoundTrip().add(CLAIM, binds)
+            : new RoundTrip().add(CLAIM_WITH_ROUTES, RouteSql.ROUTES.bind(binds, unstored));
+    long sentAt = System.nanoTime();
+    Results results = roundTrip.executePrepared(runtime);
+    routes.markStored(unstored, sentAt);
     witness.remember(results);
     server.observe(runtime, results);
-    if (uncached.length > 0) {
-      cacheScopeIds(results.of(ClaimSql.SCOPE_IDS), scopes);
-    }
     Rows claimed = results.of(ClaimSql.CLAIM);
     Set<UUID> mayRepeat = mayRepeat(runtime, claimed);
     return new ClaimBatch(
@@ -243,12 +259,25 @@ public final class Leases {
         .toArray(String[]::new);
   }
 
-  private void cacheScopeIds(Rows rows, Map<Long, String> scopes) {
-    if (scopeIds.size() > MAX_CACHED_SCOPES) {
-      scopeIds.clear();
+  /** Returns the name of each scope. The destination of a claim depends on it. */
+  private Map<Long, String> scopeIds(Connection runtime, long[] scopeKeys) throws SQLException {
+    // Copy the cached scope IDs, because another thread may clear the cache.
+    Map<Long, String> scopes = new HashMap<>();
+    for (long key : scopeKeys) {
+      scopes.computeIfAbsent(key, scopeIds::get);
     }
-    rows.forEach(row -> scopes.put(row.get(SCOPE.SCOPE_KEY), row.get(SCOPE.SCOPE_ID)));
-    scopeIds.putAll(scopes);
+    long[] uncached = Arrays.stream(scopeKeys).filter(key -> !scopes.containsKey(key)).toArray();
+    if (uncached.length > 0) {
+      Binds binds = binds(uncached).set(ClaimSql.UNCACHED_SCOPES, uncached);
+      RoundTrip.execute(runtime, SCOPE_IDS, binds)
+          .of(ClaimSql.SCOPE_IDS)
+          .forEach(row -> scopes.put(row.get(SCOPE.SCOPE_KEY), row.get(SCOPE.SCOPE_ID)));
+      if (scopeIds.size() > MAX_CACHED_SCOPES) {
+        scopeIds.clear();
+      }
+      scopeIds.putAll(scopes);
+    }
+    return scopes;
   }
 
   private ClaimedWork claimedWork(Row row, Map<Long, String> scopes, Set<UUID> mayRepeat) {
@@ -257,7 +286,11 @@ public final class Leases {
     WorkContract<?, ?> own = declared.apply(stored.name());
     Instant now = row.get(DISPATCH.LEASED_AT);
     Declaration declaration =
-        Declaration.of(own.providerSafety(), own.idempotencyWindow().orElse(null), now);
+        Declaration.of(
+            row.get(PERMIT.DESTINATION),
+            own.providerSafety(),
+            own.idempotencyWindow().orElse(null),
+            now);
     boolean maySend = !isAmbiguous(row) || mayRepeat.contains(row.get(DISPATCH.WORK_ID));
     return new ClaimedWork(
         new Claim(

@@ -194,7 +194,8 @@ public final class Witness {
         lease.get(DISPATCH.LEASE_GENERATION),
         owner,
         /* isOfActiveEpoch= */ true,
-        Declaration.of(job.policy().safety(), job.policy().window(), lease.get(DISPATCH.LEASED_AT)),
+        Declaration.of(
+            null, job.policy().safety(), job.policy().window(), lease.get(DISPATCH.LEASED_AT)),
         Exit.CLAIM_RELEASED,
         "claim_not_received",
         null,

@@ -98,7 +98,9 @@ public final class BulkCommand {
     if (search.filter().key().isPresent()) {
       apply(search.atMostOne("the key exists in several scopes or contracts"), action);
     } else if (hasResult) {
-      apply(search.atMostOne("a result or reference can resolve only one job"), action);
+      apply(
+          search.atMostOne("a result, a reference or a correction applies to only one job"),
+          action);
     } else {
       search.forEachPage(jobs -> apply(jobs, action));
     }

@@ -6,7 +6,6 @@ import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.internal.jdbc.AutocommitConnection;
 import dev.handofffence.internal.jdbc.LockTimeouts;
-import dev.handofffence.internal.lifecycle.Cause;
 import dev.handofffence.internal.lifecycle.Change;
 import dev.handofffence.internal.lifecycle.Job;
 import dev.handofffence.internal.lifecycle.JobKey;
@@ -98,10 +97,9 @@ public record CommandBatch(
   /** A job that a command would change. */
   record Previewed(WorkRevision job, String label, Consequence consequence) {}
 
-  /** Commands skip purged jobs, except that an unknown effect can still be resolved. */
+  /** Commands skip purged jobs, except that their effect can still be resolved or corrected. */
   private boolean isResolvable(Job job) {
-    return spec.cause() instanceof Cause.Resolved
-        && spec.refusal(job, OptionalLong.empty()) == null;
+    return spec.isFinding() && spec.refusal(job, OptionalLong.empty()) == null;
   }
 
   private List<JobKey> keys() {

@@ -1,6 +1,5 @@
 package dev.handofffence.internal.command;
 
-import dev.handofffence.Evidence;
 import dev.handofffence.Problem;
 import dev.handofffence.internal.lifecycle.Cause;
 import dev.handofffence.internal.lifecycle.Fact;
@@ -27,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record CommandSpec(
     String kind,
-    Cause cause,
+    Cause.Command cause,
     WorkFilter filter,
     Candidates candidates,
     @Nullable EncodedResult result,
@@ -43,38 +42,56 @@ public record CommandSpec(
   }
 
   public static CommandSpec reschedule(WorkFilter filter, Instant startTime) {
-    Cause cause = new Cause.Reschedule(startTime);
+    Cause.Command cause = new Cause.Reschedule(startTime);
     return new CommandSpec(
         "reschedule", cause, filter, Candidates.UNFINISHED, null, startTime.toString());
   }
 
   public static CommandSpec release(WorkFilter filter, boolean wasRestored) {
-    Cause cause = new Cause.Release(wasRestored);
+    Cause.Command cause = new Cause.Release(wasRestored);
     return new CommandSpec(
         "release", cause, filter, Candidates.OLD_EPOCH, null, String.valueOf(wasRestored));
   }
 
   /** Creates the command with which an operator or a reconciler resolves unknown effects. */
   public static CommandSpec resolve(
-      Fact.Source source, WorkFilter filter, Evidence<?> evidence, @Nullable EncodedResult result) {
-    // A reconciler's rejection without an open operation is about the whole job.
-    boolean namesOperation = evidence.isApplied() || source == Fact.Source.OPERATOR;
-    String reference = evidence.reference().filter(each -> namesOperation).orElse(null);
-    Fact fact = Report.fact(source, reference, evidence, result);
-    String resultHex = result == null ? "none" : result.digest();
+      WorkFilter filter, Fact finding, @Nullable EncodedResult result) {
+    String kind = finding.source() == Fact.Source.OPERATOR ? "resolve" : "reconcile";
     return new CommandSpec(
-        source == Fact.Source.OPERATOR ? "resolve" : "reconcile",
-        new Cause.Resolved(fact),
+        kind,
+        new Cause.Resolved(finding),
         filter,
         Candidates.SUSPENDED,
         result,
-        fact.kind() + " " + fact.code() + " " + resultHex + " " + reference);
+        describe(finding, result));
+  }
+
+  public static CommandSpec correct(
+      WorkFilter filter, Fact finding, @Nullable EncodedResult result) {
+    return new CommandSpec(
+        "correct",
+        new Cause.Corrected(finding),
+        filter,
+        Candidates.ALL,
+        result,
+        describe(finding, result));
+  }
+
+  private static String describe(Fact finding, @Nullable EncodedResult result) {
+    String resultHex = result == null ? "none" : result.digest();
+    return finding.kind() + " " + finding.code() + " " + resultHex + " " + finding.reference();
   }
 
   /** Whether the command's evidence can be true of only one job. */
   boolean appliesToOneJob() {
     return result != null
+        || cause instanceof Cause.Corrected
         || (cause instanceof Cause.Resolved resolved && resolved.fact().reference() != null);
+  }
+
+  /** Whether the command records a finding, which is all that a purged job accepts. */
+  boolean isFinding() {
+    return cause instanceof Cause.Resolved || cause instanceof Cause.Corrected;
   }
 
   /** Returns the identity under which this command is stored. */

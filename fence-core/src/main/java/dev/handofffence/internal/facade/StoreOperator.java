@@ -13,6 +13,7 @@ import dev.handofffence.internal.command.CommandSql;
 import dev.handofffence.internal.command.ConflictSql;
 import dev.handofffence.internal.command.EncodedResult;
 import dev.handofffence.internal.command.FailingCalls;
+import dev.handofffence.internal.command.Report;
 import dev.handofffence.internal.command.ScopeDisabler;
 import dev.handofffence.internal.command.ScopeMover;
 import dev.handofffence.internal.command.StoreWorkers;
@@ -257,17 +258,34 @@ public final class StoreOperator implements WorkOperator {
 
   @Override
   public CommandResult resolve(WorkFilter filter, Evidence<?> evidence, AuditInfo audit) {
+    EncodedResult result = resultOf(evidence);
+    return new BulkCommand(context, audit)
+        .changeJobs(CommandSpec.resolve(filter, finding(evidence, result), result));
+  }
+
+  @Override
+  public CommandResult correct(WorkFilter filter, Evidence<?> evidence, AuditInfo audit) {
+    if (!filter.namesJobs()) {
+      throw Arguments.invalid("a correction must name its job; use WorkFilter.byId or byKey");
+    }
+    EncodedResult result = resultOf(evidence);
+    return new BulkCommand(context, audit)
+        .changeJobs(CommandSpec.correct(filter, finding(evidence, result), result));
+  }
+
+  private static Fact finding(Evidence<?> evidence, @Nullable EncodedResult result) {
+    return Report.fact(Fact.Source.OPERATOR, evidence.reference().orElse(null), evidence, result);
+  }
+
+  /** Validates an operator's evidence, and returns its result in stored form. */
+  private @Nullable EncodedResult resultOf(Evidence<?> evidence) {
     if (evidence.isUnknown() || evidence.isNotFound()) {
       throw Arguments.invalid(
           "evidence must be applied(), notApplied() or rejected(), but was "
               + (evidence.isUnknown() ? "unknown()" : "notFound()"));
     }
     EncodedResult result = EncodedResult.of(evidence, this::isJson);
-    if (result != null) {
-      result = EncodedResult.sealed(result, context.verifyStore().cipher());
-    }
-    return new BulkCommand(context, audit)
-        .changeJobs(CommandSpec.resolve(Fact.Source.OPERATOR, filter, evidence, result));
+    return result == null ? null : EncodedResult.sealed(result, context.verifyStore().cipher());
   }
 
   private boolean isJson(String text) {

@@ -34,12 +34,14 @@ public record Addressee(
   }
 
   /**
-   * Keeps a fact whose job was not found, in case the job appears within seven days. Idempotent.
+   * Keeps a fact whose job was not found, in case the job appears. Idempotent.
    *
    * @param resultFormat the format of the fact's result
    */
   public void keep(Connection transaction, Fact fact, String resultFormat) throws SQLException {
-    MatchSql.insert(transaction, new MatchSql.Unmatched(this, fact, resultFormat));
+    MatchSql.keep(
+        transaction,
+        List.of(new MatchSql.Unmatched(scopeKey, contract, providerKey, fact, resultFormat)));
   }
 
   /** Omits application data. */

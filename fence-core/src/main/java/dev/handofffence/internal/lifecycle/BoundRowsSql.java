@@ -1,5 +1,6 @@
 package dev.handofffence.internal.lifecycle;
 
+import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.internal.sql.Columns.sameColumn;
 import static dev.handofffence.internal.sql.Columns.scopeKeyEquals;
@@ -12,7 +13,6 @@ import dev.handofffence.internal.sql.ArrayColumn;
 import dev.handofffence.internal.sql.ArrayTable;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Enums;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -66,16 +66,21 @@ final class BoundRowsSql<S> {
     return this;
   }
 
-  /** Sets the three columns of a declaration. */
-  BoundRowsSql<S> setDeclaration(
-      Field<?> safety,
-      Field<Instant> start,
-      Field<Instant> end,
-      Function<S, @Nullable Declaration> value) {
+  /** Sets the columns of a declaration, which have the same names in every table. */
+  BoundRowsSql<S> setDeclaration(Function<S, @Nullable Declaration> value) {
     Function<S, Optional<Declaration>> declared = row -> Optional.ofNullable(value.apply(row));
-    return setEnum(safety, row -> declared.apply(row).map(Declaration::safety).orElse(null))
-        .set(start, row -> declared.apply(row).map(Declaration::windowStart).orElse(null))
-        .set(end, row -> declared.apply(row).map(Declaration::windowEnd).orElse(null));
+    return setEnum(
+            sameColumn(table, PERMIT.PROVIDER_SAFETY),
+            row -> declared.apply(row).map(Declaration::safety).orElse(null))
+        .set(
+            sameColumn(table, PERMIT.DESTINATION),
+            row -> declared.apply(row).map(Declaration::destination).orElse(null))
+        .set(
+            sameColumn(table, PERMIT.WINDOW_START),
+            row -> declared.apply(row).map(Declaration::windowStart).orElse(null))
+        .set(
+            sameColumn(table, PERMIT.WINDOW_END),
+            row -> declared.apply(row).map(Declaration::windowEnd).orElse(null));
   }
 
   /** Returns the bound value of a column. */

@@ -1,18 +1,51 @@
 package dev.handofffence.internal.lifecycle;
 
+import static dev.handofffence.WorkState.LEASED;
+import static dev.handofffence.WorkState.READY;
+import static dev.handofffence.WorkState.SUSPENDED;
+import static dev.handofffence.internal.lifecycle.Instants.earliest;
+import static dev.handofffence.internal.lifecycle.Instants.latest;
+import static dev.handofffence.internal.lifecycle.Instants.reaches;
+import static java.util.Objects.requireNonNull;
+import static java.util.Objects.requireNonNullElse;
+import static java.util.stream.Collectors.toSet;
+
+import dev.handofffence.Effect;
+import dev.handofffence.Problem;
+import dev.handofffence.internal.lifecycle.Conflicts.Conflict;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** Something that happened to a job, from which {@link Transition} derives the job's next state. */
+/**
+ * Something that happened to a job. Each cause adds its facts or intent to a {@link Transition},
+ * which then derives the job's next state.
+ */
 public sealed interface Cause {
 
-  /** Whether an operator or the application asked for this change to the job. */
-  default boolean isCommand() {
+  /** Adds the cause's facts or intent. The state rule runs afterward. */
+  void apply(Transition to);
+
+  /** Adds the losses that only this cause knows of. */
+  default void addLosses(Losses losses) {}
+
+  /** Whether the cause declares that no commit was lost before an epoch rotation. */
+  default boolean rulesOutRestore() {
     return false;
+  }
+
+  /** A change that an operator, a reconciler or the application asks for, and can be refused. */
+  sealed interface Command extends Cause {
+
+    boolean appliesWhenFinished(Preconditions job);
+
+    /** Returns why the command cannot change the job, or null if it can. */
+    @Nullable Problem refusal(Preconditions job);
   }
 
   /**
@@ -40,14 +73,44 @@ public sealed interface Cause {
       @Nullable String reference)
       implements Cause {
 
-    /** Returns the attempt's report for a store that has no permit for the attempt. */
-    public Fact withoutPermit() {
-      return report(
-          Objects.requireNonNullElse(exit.report, Fact.Kind.UNANSWERED), -generation, declaration);
+    @Override
+    public void apply(Transition to) {
+      to.code = code;
+      Optional<Permit> permit =
+          to.job
+              .permit(generation)
+              .filter(own -> workId.equals(to.job.id()) && own.owner().equals(owner));
+      Fact.Kind kind = exit.report;
+      if (to.job.isHeldBy(this)) {
+        if (delay != null && exit != Exit.PENDING) {
+          to.row.notBefore = to.now.plus(delay);
+        }
+        to.endAttempt(exit, kind == null ? to.unreported(permit) : kind, this);
+      } else if (permit.isEmpty()) {
+        to.change.isRepeat = !to.add(withoutPermit());
+      } else {
+        // The worker also gets here if it repeats a report because the database's response was
+        // lost.
+        if (kind == null) {
+          kind = to.ledger.reportOf(permit.get()).orElseGet(() -> to.unreported(permit));
+        }
+        to.change.isRepeat = !to.add(report(kind, Fact.Source.WORKER, permit.get().declaration()));
+      }
+      if (!to.change.isRepeat) {
+        // A request in flight must reach the provider before it is looked up.
+        to.nextLookupAt = to.now.plus(to.job.policy().reconcileDelay());
+        to.pendingUntil = exit == Exit.PENDING ? to.now.plus(requireNonNull(delay)) : null;
+      }
     }
 
-    Fact report(Fact.Kind kind, int position, Declaration declared) {
-      return new Fact(kind, Fact.Source.WORKER, position, 0, reference, code, result, declared, 0);
+    /** Returns the attempt's report for a store that has no permit for the attempt. */
+    public Fact withoutPermit() {
+      Fact.Kind kind = requireNonNullElse(exit.report, Fact.Kind.UNANSWERED);
+      return report(kind, Fact.Source.LOST_ATTEMPT, declaration);
+    }
+
+    private Fact report(Fact.Kind kind, Fact.Source source, Declaration declared) {
+      return new Fact(kind, source, generation, 0, reference, code, result, declared, 0);
     }
 
     /** Omits application data. */
@@ -58,26 +121,55 @@ public sealed interface Cause {
   }
 
   /** A webhook or a reconciler has reported something about one operation, or a success. */
-  record Reported(Fact fact) implements Cause {}
+  record Reported(Fact fact) implements Cause {
 
-  /**
-   * The job was checked against a settlement report.
-   *
-   * @param lines all that the report says about the job
-   * @param isExpected whether the job succeeded in the period that the report covers
-   */
-  record Settled(List<Fact> lines, boolean isExpected) implements Cause {}
-
-  /** An operator or a reconciler has looked up the job's unknown effect. */
-  record Resolved(Fact fact) implements Cause {
     @Override
-    public boolean isCommand() {
-      return true;
+    public void apply(Transition to) {
+      to.code = fact.code();
+      to.change.isRepeat = !to.add(fact) || onlyNamesTheOutcome(to);
+    }
+
+    /** Whether the fact only names the operation whose outcome has already finished the job. */
+    private boolean onlyNamesTheOutcome(Transition to) {
+      return to.job.isFinished()
+          && (to.job.isPurged() || to.ledger.hasSingleRequest())
+          && to.ledger.effect() == to.before.effect()
+          && fact.isSuccess() == (to.ledger.effect() == Effect.YES);
     }
   }
 
   /**
-   * A {@link Lookup} has found nothing, which does not yet prove that there was no effect.
+   * The job was checked against a settlement report. Each line counts like a webhook.
+   *
+   * @param lines all that the report says about the job
+   * @param isExpected whether the job succeeded in the period that the report covers
+   */
+  record Settled(List<Fact> lines, boolean isExpected) implements Cause {
+
+    @Override
+    public void apply(Transition to) {
+      // A conflict refers to the newest fact, which should name the unexpected operation.
+      String own = to.ledger.reference().orElse(null);
+      lines.stream()
+          .sorted(Comparator.comparing(line -> !Objects.equals(line.reference(), own)))
+          .forEachOrdered(to::add);
+      if (to.listing() != Listing.LISTED && lines.stream().anyMatch(Fact::isSuccess)) {
+        to.add(Fact.reported(Fact.Kind.LISTED, Fact.Source.SETTLEMENT, null, null, null));
+      } else if (to.listing() == Listing.UNCHECKED
+          && isExpected
+          && to.ledger.effect() == Effect.YES) {
+        to.add(Fact.reported(Fact.Kind.UNLISTED, Fact.Source.SETTLEMENT, own, null, null));
+      }
+      to.history.isRoutine = true; // most lines only confirm a job
+      to.change.settlement =
+          new Change.Settlement(
+              to.before.effect() == Effect.UNKNOWN && to.ledger.effect() != Effect.UNKNOWN,
+              to.contradictions().stream().map(Conflict::kind).collect(toSet()));
+    }
+  }
+
+  /**
+   * A {@link Lookup} has found no effect, which does not yet prove that there was none.
    *
    * @param awaitedWorker a worker that may still send
    * @param quietSince since when no worker is known to be sending
@@ -85,13 +177,48 @@ public sealed interface Cause {
    */
   record Inconclusive(
       @Nullable UUID awaitedWorker, @Nullable Instant quietSince, @Nullable Instant provesFrom)
-      implements Cause {}
+      implements Cause {
+
+    @Override
+    public void apply(Transition to) {
+      to.row.awaitedWorker = awaitedWorker;
+      to.row.quietSince = quietSince;
+      to.awaitsSender = true;
+      Instant next = to.old.reconcileAt;
+      if (next == null || !next.isAfter(to.now)) {
+        next = to.now.plus(to.job.policy().reconcileDelay());
+      }
+      to.nextLookupAt = latest(to.now, earliest(next, provesFrom));
+    }
+  }
 
   /**
    * Nothing was reported, but the job may be out of date: a lease or a time limit has expired, a
    * failover was recorded or found to be lossless, or evidence has been waiting for the job.
    */
-  record Review() implements Cause {}
+  record Review() implements Cause {
+
+    @Override
+    public void apply(Transition to) {
+      JobRow old = to.old;
+      if (old.is(LEASED) && !to.job.hasOldEpoch() && reaches(to.now, old.leaseExpiresAt)) {
+        Fact.Kind kind = to.unreported(to.job.permit(old.generation));
+        to.code =
+            kind == Fact.Kind.NOT_SENT ? "lease_expired_before_handoff" : Permit.LEASE_EXPIRED;
+        to.endAttempt(Exit.LOST, kind, null);
+      } else if (old.is(READY)
+          && (reaches(to.now, old.deadline) || reaches(to.now, old.repeatUntil))) {
+        to.code = reaches(to.now, old.deadline) ? "deadline_passed" : "idempotency_window_passed";
+        to.history.isExpiry = true;
+      }
+      Integer failover = old.failoverId;
+      if (!old.is(LEASED)
+          && failover != null
+          && to.job.timeline().lossy().noneMatch(each -> each.id() == failover)) {
+        to.history.clearedFailover = failover;
+      }
+    }
+  }
 
   /**
    * A schedule has just enqueued the job. A job for the same run may have been lost.
@@ -100,32 +227,147 @@ public sealed interface Cause {
    * @param keyMayDiffer whether that job may have had another provider key, because the schedule's
    *     timing or contract has changed
    */
-  record Planned(Instant plannedAt, boolean keyMayDiffer) implements Cause {}
+  record Planned(Instant plannedAt, boolean keyMayDiffer) implements Cause {
+
+    @Override
+    public void addLosses(Losses losses) {
+      losses.addPlannedRun(this);
+    }
+
+    @Override
+    public void apply(Transition to) {
+      to.history.recordsEveryLoss = true;
+      if (keyMayDiffer) {
+        to.history.reasonForLoss =
+            "The timing or contract of the schedule changed. This run may have happened with"
+                + " another provider key.";
+      }
+    }
+  }
 
   /** The job's scope is being disabled. */
-  record ScopeDisabled() implements Cause {}
+  record ScopeDisabled() implements Cause {
+
+    @Override
+    public void apply(Transition to) {
+      to.isScopeDisabled = true;
+      // An attempt whose effect is known may still supply the result.
+      if (to.old.is(LEASED) && to.ledger.effect() != Effect.YES) {
+        to.code = Permit.SCOPE_DISABLED;
+        to.endAttempt(Exit.LOST, to.unreported(to.job.permit(to.old.generation)), null);
+      }
+    }
+  }
+
+  /** An operator or a reconciler has looked up the job's unknown effect. */
+  record Resolved(Fact fact) implements Command {
+
+    @Override
+    public boolean appliesWhenFinished(Preconditions job) {
+      return fact.source() == Fact.Source.OPERATOR && job.isAmbiguous();
+    }
+
+    @Override
+    public @Nullable Problem refusal(Preconditions job) {
+      return job.resolveRefusal(fact);
+    }
+
+    @Override
+    public void apply(Transition to) {
+      to.resolvedBy = fact.source();
+      to.history.commandedBy = fact.source();
+      // Whoever is shown an open operation may have looked up only that one.
+      boolean isAboutOperation = fact.isVerdict() && fact.reference() == null;
+      to.add(isAboutOperation ? fact.about(to.ledger.openOperation().orElse(null)) : fact);
+    }
+  }
+
+  /** An operator has found that the job's known effect is wrong. */
+  record Corrected(Fact fact) implements Command {
+
+    @Override
+    public boolean appliesWhenFinished(Preconditions job) {
+      return true;
+    }
+
+    @Override
+    public @Nullable Problem refusal(Preconditions job) {
+      return job.correctRefusal(fact);
+    }
+
+    @Override
+    public void apply(Transition to) {
+      new Resolved(fact).apply(to);
+    }
+  }
 
   /** The job must not be attempted again. */
-  record Cancel() implements Cause {
+  record Cancel() implements Command {
+
     @Override
-    public boolean isCommand() {
-      return true;
+    public boolean appliesWhenFinished(Preconditions job) {
+      return !job.isCanceled();
+    }
+
+    @Override
+    public @Nullable Problem refusal(Preconditions job) {
+      return null;
+    }
+
+    @Override
+    public void apply(Transition to) {
+      to.row.cancelRequestedAt = requireNonNullElse(to.old.cancelRequestedAt, to.now);
     }
   }
 
   /** The job gets a new retry budget and at least one more attempt. */
-  record Retry() implements Cause {
+  record Retry() implements Command {
+
     @Override
-    public boolean isCommand() {
-      return true;
+    public boolean appliesWhenFinished(Preconditions job) {
+      return !job.hasSucceeded();
+    }
+
+    @Override
+    public @Nullable Problem refusal(Preconditions job) {
+      return job.retryRefusal();
+    }
+
+    @Override
+    public void apply(Transition to) {
+      JobRow row = to.row;
+      row.cancelRequestedAt = null;
+      row.rejected = false;
+      if (to.old.is(READY) && !to.job.hasOldEpoch()) {
+        row.notBefore = null;
+      } else if (to.job.isFinished()) {
+        row.state = SUSPENDED;
+        row.generation = to.old.generation + 1;
+        row.finishedAt = null;
+        row.code = null;
+      }
+      to.isRetry = true;
+      to.chosenAttempt = NextAttempt.afterRetry(to.job, row.notBefore);
     }
   }
 
   /** The job gets a new start time. */
-  record Reschedule(Instant startTime) implements Cause {
+  record Reschedule(Instant startTime) implements Command {
+
     @Override
-    public boolean isCommand() {
-      return true;
+    public boolean appliesWhenFinished(Preconditions job) {
+      return false;
+    }
+
+    @Override
+    public @Nullable Problem refusal(Preconditions job) {
+      return job.rescheduleRefusal(startTime);
+    }
+
+    @Override
+    public void apply(Transition to) {
+      to.row.notBefore = startTime;
+      to.chosenAttempt = NextAttempt.movedTo(to.job, startTime);
     }
   }
 
@@ -134,10 +376,25 @@ public sealed interface Cause {
    *
    * @param wasRestored false if the operator declares that no commit was lost before the rotation
    */
-  record Release(boolean wasRestored) implements Cause {
+  record Release(boolean wasRestored) implements Command {
+
     @Override
-    public boolean isCommand() {
-      return true;
+    public boolean appliesWhenFinished(Preconditions job) {
+      return false;
     }
+
+    @Override
+    public @Nullable Problem refusal(Preconditions job) {
+      return job.releaseRefusal();
+    }
+
+    @Override
+    public boolean rulesOutRestore() {
+      return !wasRestored;
+    }
+
+    /** Every command moves its job to the active epoch, and resets its failures to decode. */
+    @Override
+    public void apply(Transition to) {}
   }
 }

@@ -68,14 +68,17 @@ public final class Change {
   final JobRow row;
   final List<Fact> facts = new ArrayList<>();
   final List<PermitUpdate> permits = new ArrayList<>();
+  final List<Conflict> conflicts = new ArrayList<>();
   final List<Event> events = new ArrayList<>();
   @Nullable PermitUpdate createdPermit;
-  @Nullable Conflict conflict;
   Callback callback = Callback.KEEP;
   @Nullable Settlement settlement;
 
   /** Whether a settlement report lists the success that another one lacked. */
   boolean withdrawsMissingEffect;
+
+  /** Whether the job has an open request that a key or an idempotent effect protects. */
+  boolean repeatsSafely;
 
   /** Whether the cause reported nothing that was not known already. */
   boolean isRepeat;
@@ -120,7 +123,7 @@ public final class Change {
 
   /** Returns what to tell the application that reported an outcome. */
   public OutcomeStatus status() {
-    if (conflict != null) {
+    if (!conflicts.isEmpty()) {
       return OutcomeStatus.CONFLICT;
     } else if (finishesJob()) {
       return OutcomeStatus.COMPLETED;
@@ -141,6 +144,8 @@ public final class Change {
   public Consequence consequence() {
     if (row.effect == Effect.YES && job.row.effect != Effect.YES) {
       return Consequence.MARKED_AS_APPLIED;
+    } else if (row.effect != Effect.YES && job.row.effect == Effect.YES) {
+      return Consequence.MARKED_AS_NOT_APPLIED;
     } else if (!row.is(WorkState.READY)) {
       return row.state.isTerminal() ? Consequence.ENDED : Consequence.NOT_SENT;
     } else if (job.row.cancelRequestedAt != null) {
@@ -148,9 +153,7 @@ public final class Change {
     } else if (job.row.rejected) {
       return Consequence.SENT_DESPITE_REJECTION;
     }
-    return row.openRequest != null && row.openRequest.allowsRepeats()
-        ? Consequence.RESENT_SAFELY
-        : Consequence.SENT;
+    return repeatsSafely ? Consequence.RESENT_SAFELY : Consequence.SENT;
   }
 
   /** Returns the time of the next history entry. Each is a microsecond later, to keep the order. */

@@ -7,25 +7,51 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the sender of a request declared about repeating it (protocol section 5).
+ * What a worker declares about its requests: where they go, and whether they can be repeated there
+ * (protocol section 5).
  *
+ * @param destination the provider and account; null if the store has no record of them
  * @param windowStart the earliest time at which the request can have been sent; null unless the
  *     request is keyed
  * @param windowEnd when the provider may forget the request's key; null unless the request is keyed
  */
 public record Declaration(
-    ProviderSafety safety, @Nullable Instant windowStart, @Nullable Instant windowEnd) {
+    @Nullable String destination,
+    ProviderSafety safety,
+    @Nullable Instant windowStart,
+    @Nullable Instant windowEnd) {
+
+  /** Stands for a request that no key and no lookup is known to cover. */
+  static final Declaration UNCOVERED =
+      new Declaration(null, ProviderSafety.MANUAL_RESOLUTION, null, null);
 
   /** Creates the declaration of a request that is sent at or after {@code start}. */
-  public static Declaration of(ProviderSafety safety, @Nullable Duration window, Instant start) {
+  public static Declaration of(
+      @Nullable String destination,
+      ProviderSafety safety,
+      @Nullable Duration window,
+      Instant start) {
     return window == null
-        ? new Declaration(safety, null, null)
-        : new Declaration(safety, start, start.plus(window));
+        ? new Declaration(destination, safety, null, null)
+        : new Declaration(destination, safety, start, start.plus(window));
   }
 
   /** Returns the same declaration for a request that is sent at another time. */
   Declaration startingAt(Instant start) {
-    return of(safety, window(), start);
+    return of(destination, safety, window(), start);
+  }
+
+  Declaration withDestinationOf(Declaration other) {
+    return other.destination == null
+        ? this
+        : new Declaration(other.destination, safety, windowStart, windowEnd);
+  }
+
+  /** Whether nothing shows that an earlier request went to another destination. */
+  boolean reaches(Declaration earlier) {
+    return destination == null
+        || earlier.destination == null
+        || destination.equals(earlier.destination);
   }
 
   @Nullable Duration window() {
@@ -38,14 +64,14 @@ public record Declaration(
 
   /**
    * Returns the time before which an attempt with this declaration must start in order to repeat an
-   * earlier request. The result is {@link Instant#MIN} if the two rely on different kinds of
-   * safety, and {@link Instant#MAX} if there is no limit.
+   * earlier request. The result is {@link Instant#MIN} if the two rely on different kinds of safety
+   * or on different destinations, and {@link Instant#MAX} if there is no limit.
    *
    * @param timeout the maximum duration of the attempt, which must fit into both windows
    */
   Instant repeatUntil(Declaration earlier, Duration timeout) {
     Duration window = window();
-    if (safety != earlier.safety) {
+    if (safety != earlier.safety || (allowsRepeats() && !reaches(earlier))) {
       return Instant.MIN;
     } else if (window == null || earlier.windowStart == null || earlier.windowEnd == null) {
       return Instant.MAX;

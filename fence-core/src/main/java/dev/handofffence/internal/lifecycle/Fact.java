@@ -1,18 +1,21 @@
 package dev.handofffence.internal.lifecycle;
 
+import dev.handofffence.Effect;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * One thing that is known about a job's effect (protocol section 5). Facts are only ever added.
  *
- * @param generation the lease generation of the attempt that the fact is about. It is negated if
- *     the store has lost that attempt, and 0 if the fact is not about one attempt. A loss has a
- *     generation of its own, which places it among the attempts.
+ * @param generation the lease generation of the attempt that the fact is about, or 0 if it is not
+ *     about one attempt. A loss has a generation of its own, which places it among the attempts.
  * @param revision the job's revision when the fact was added. A lookup rules out only what has a
  *     lower revision.
  * @param reference the provider's ID of the operation, if known
- * @param declaration set if the fact describes a request: an attempt's report or a loss
+ * @param declaration set for an attempt's report, a loss and a reconciler's finding of no effect
  * @param failover the failover that caused a loss; 0 for an epoch rotation and for other facts
  */
 @SuppressWarnings("ArrayRecordComponent") // The array is never modified.
@@ -62,6 +65,9 @@ public record Fact(
   /** Who supplied a fact. The lowercase names are used in SQL. */
   public enum Source {
     WORKER,
+
+    /** A worker, about an attempt whose permit a failover or restore has lost. */
+    LOST_ATTEMPT,
     APPLICATION,
     /** A line of the provider's settlement report, which counts like a webhook. */
     SETTLEMENT,
@@ -103,28 +109,89 @@ public record Fact(
     return kind == expected;
   }
 
-  boolean isOfAttempt() {
-    return source == Source.WORKER;
+  /** Returns the finding of a reconciler that has asked the given destination. */
+  public Fact foundBy(Declaration worker) {
+    return new Fact(kind, source, generation, revision, reference, code, result, worker, failover);
   }
 
-  boolean isLoss() {
-    return kind == Kind.LOST || kind == Kind.REPLAYED;
+  // The switches below give each kind its meaning.
+
+  /** Returns what the fact says about the effect of an operation. */
+  private Effect verdict() {
+    return switch (kind) {
+      case APPLIED -> Effect.YES;
+      case REJECTED -> Effect.NO;
+      case NOT_SENT, UNANSWERED, ACCEPTED, ABSENT, LOST, REPLAYED, LISTED, UNLISTED ->
+          Effect.UNKNOWN;
+    };
   }
 
-  /** Whether the fact says only if a settlement report lists the job. */
-  boolean isListing() {
-    return kind == Kind.LISTED || kind == Kind.UNLISTED;
+  /** Whether the fact describes something that may have reached the provider. */
+  boolean isRequest() {
+    return switch (kind) {
+      case UNANSWERED, ACCEPTED, LOST, REPLAYED -> true;
+      case APPLIED, REJECTED -> isOfAttempt();
+      case NOT_SENT, ABSENT, LISTED, UNLISTED -> false;
+    };
   }
 
   /** Whether the fact is a lookup's statement that no earlier request had an effect. */
   boolean rulesOutRequests() {
-    return kind == Kind.ABSENT
-        || (kind == Kind.REJECTED && reference == null && source != Source.WORKER);
+    return switch (kind) {
+      case ABSENT -> true;
+      case REJECTED -> reference == null && !isOfAttempt();
+      case NOT_SENT, UNANSWERED, ACCEPTED, APPLIED, LOST, REPLAYED, LISTED, UNLISTED -> false;
+    };
+  }
+
+  /** An operator's finding covers every destination, and a reconciler's only its own. */
+  boolean rulesOut(Fact request) {
+    return rulesOutRequests()
+        && revision > request.revision
+        && (declaration == null || declaration.reaches(request.declared()));
+  }
+
+  boolean isVerdict() {
+    return verdict() != Effect.UNKNOWN;
+  }
+
+  boolean isSuccess() {
+    return verdict() == Effect.YES;
+  }
+
+  boolean isRejection() {
+    return verdict() == Effect.NO;
+  }
+
+  boolean isOfAttempt() {
+    return source == Source.WORKER || source == Source.LOST_ATTEMPT;
+  }
+
+  boolean isLoss() {
+    return isRequest() && !isOfAttempt();
+  }
+
+  /** Whether the fact belongs to the job's {@link Listing}, and not to its ledger. */
+  boolean isListing() {
+    return kind == Kind.LISTED || kind == Kind.UNLISTED;
   }
 
   /** Returns the declaration of a fact that describes a request. */
-  Declaration declared() {
+  public Declaration declared() {
     return Objects.requireNonNull(declaration);
+  }
+
+  /**
+   * Filters with a loop, because these lists are usually empty and streams cost more than the rule.
+   */
+  static <T> List<T> only(List<T> values, Predicate<T> condition) {
+    List<T> matching = new ArrayList<>();
+    for (T value : values) {
+      if (condition.test(value)) {
+        matching.add(value);
+      }
+    }
+    return matching;
   }
 
   /** Omits application data. */

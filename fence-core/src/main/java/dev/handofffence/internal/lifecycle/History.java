@@ -1,11 +1,10 @@
 package dev.handofffence.internal.lifecycle;
 
 import static dev.handofffence.operator.SuspendReason.AWAITING_OUTCOME;
+import static java.util.Objects.requireNonNullElse;
 
-import dev.handofffence.WorkState;
 import java.time.Instant;
 import java.util.Locale;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,73 +12,90 @@ import org.jspecify.annotations.Nullable;
  * none, because the view {@code work_history} derives them from other rows.
  */
 final class History {
-  private History() {}
+
+  private final Change change;
+  private final Change.@Nullable Audit audit;
+
+  // What the cause tells the history.
+
+  /** The source whose finding needs no entry, because the command's own entry records it. */
+  Fact.@Nullable Source commandedBy;
+
+  /** Whether the command needs an entry only if it changes something. */
+  boolean isRoutine;
+
+  /** Whether a loss gets an entry even if no failover has caused it. */
+  boolean recordsEveryLoss;
+
+  @Nullable String reasonForLoss;
+
+  /** Whether the job has run into its deadline or the end of its idempotency window. */
+  boolean isExpiry;
+
+  /** The failover that had made the job ambiguous, and is now known to have lost no send. */
+  @Nullable Integer clearedFailover;
+
+  History(Change change, Change.@Nullable Audit audit) {
+    this.change = change;
+    this.audit = audit;
+  }
 
   /**
    * Adds the entries, in the order in which things happened.
    *
    * @param endCode the code of the attempt that has just ended, or of the time limit that expired
    */
-  static void record(
-      Change change, Cause cause, Change.@Nullable Audit audit, @Nullable String endCode) {
+  void record(@Nullable String endCode) {
     JobRow old = change.job.row;
     JobRow row = change.row;
     if (change.job.isFinished() && !row.state.isTerminal()) {
-      Instant finishedAt = Objects.requireNonNullElse(old.finishedAt, change.job.now());
+      Instant finishedAt = requireNonNullElse(old.finishedAt, change.job.now());
       change.events.add(
           new Change.Event(finishedAt, old.generation, old.label(), old.code, null, null));
     }
-    boolean isPlanned = cause instanceof Cause.Planned;
     if (change.facts.stream()
-        .anyMatch(fact -> fact.isLoss() && (fact.failover() > 0 || isPlanned))) {
-      String reason =
-          cause instanceof Cause.Planned run && run.keyMayDiffer()
-              ? "The timing or contract of the schedule changed. This run may have happened with"
-                  + " another provider key."
-              : null;
-      change.addEvent(old.generation, "failover", row.label(), null, reason);
+        .anyMatch(fact -> fact.isLoss() && (fact.failover() > 0 || recordsEveryLoss))) {
+      change.addEvent(old.generation, "failover", row.label(), null, reasonForLoss);
     }
     String reporter = null;
     for (Fact fact : change.facts) {
-      boolean isAudited =
-          cause instanceof Cause.Resolved own && own.fact().source() == fact.source();
+      String code = codeOf(fact);
       if (fact.isListing()) {
-        change.addEvent(0, fact.kind().name().toLowerCase(Locale.ROOT), null, null, null);
-      } else if (!fact.isLoss() && !isAudited) {
-        reporter = fact.source().name().toLowerCase(Locale.ROOT);
-        String name = fact.source() == Fact.Source.WORKER ? "late_outcome" : "outcome";
-        String code = Objects.requireNonNullElse(fact.code(), "succeeded");
-        change.addEvent(Math.max(0, fact.generation()), name, code, reporter, fact.reference());
+        change.addEvent(0, text(fact.kind()), null, null, null);
+      } else if (code != null && fact.source() != commandedBy) {
+        reporter = fact.isOfAttempt() ? "worker" : text(fact.source());
+        String name = fact.isOfAttempt() ? "late_outcome" : "outcome";
+        int generation = fact.source() == Fact.Source.WORKER ? fact.generation() : 0;
+        change.addEvent(generation, name, code, reporter, fact.reference());
       }
     }
-    if (change.conflict != null) {
-      String kind = change.conflict.kind().name().toLowerCase(Locale.ROOT);
-      change.addEvent(0, "conflict", kind, null, null);
-    }
-    // Most lines of a settlement report only confirm a job, and need no second entry.
-    boolean onlyConfirms =
-        cause instanceof Cause.Settled
-            && change.conflict == null
-            && !change.changesState()
-            && !change.changesEffect();
-    if (audit != null && !onlyConfirms) {
+    change.conflicts.forEach(each -> change.addEvent(0, "conflict", text(each.kind()), null, null));
+    boolean hasNews =
+        !change.conflicts.isEmpty() || change.changesState() || change.changesEffect();
+    if (audit != null && (hasNews || !isRoutine)) {
       change.addEvent(row.generation, audit.command(), row.label(), audit.actor(), audit.reason());
     } else if (endCode == null && reporter != null && change.changesState()) {
       change.addEvent(
           row.generation, "complete", row.label(), reporter, "reported by the provider");
     } else if (endCode != null && row.reason != null && row.reason != AWAITING_OUTCOME) {
       change.addEvent(row.generation, "suspended", endCode, null, row.label());
-    } else if (cause instanceof Cause.Review
-        && !old.is(WorkState.LEASED)
-        && old.failoverId != null
-        && change
-            .job
-            .timeline()
-            .lossy()
-            .map(Timeline.Failover::id)
-            .noneMatch(old.failoverId::equals)) {
-      String reason = "failover " + old.failoverId + " lost no send";
+    } else if (clearedFailover != null) {
+      String reason = "failover " + clearedFailover + " lost no send";
       change.addEvent(row.generation, "sends_intact", row.label(), "workers", reason);
     }
+  }
+
+  /** Returns the code of a report's entry, or null if the fact is not a report. */
+  private static @Nullable String codeOf(Fact fact) {
+    return switch (fact.kind()) {
+      case APPLIED -> requireNonNullElse(fact.code(), "succeeded");
+      case NOT_SENT, UNANSWERED, ACCEPTED, REJECTED, ABSENT ->
+          requireNonNullElse(fact.code(), text(fact.kind()));
+      case LOST, REPLAYED, LISTED, UNLISTED -> null;
+    };
+  }
+
+  private static String text(Enum<?> constant) {
+    return constant.name().toLowerCase(Locale.ROOT);
   }
 }

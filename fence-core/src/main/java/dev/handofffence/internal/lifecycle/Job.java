@@ -9,6 +9,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Everything that the rules need to know about one job, as read at one time. Immutable. */
 public final class Job {
@@ -30,6 +32,7 @@ public final class Job {
    * A job's surroundings.
    *
    * @param now the database time
+   * @param route null if the store has no record of a claim for the job's contract and scope
    * @param hasReconciler whether a worker has a reconciler for the contract; read only in a replay
    *     period
    * @param hasCallback false if the contract is known to have no completion callback
@@ -38,6 +41,7 @@ public final class Job {
   record Context(
       Instant now,
       Timeline timeline,
+      @Nullable Route route,
       boolean isPurged,
       boolean isScopeDisabled,
       boolean hasReconciler,
@@ -45,12 +49,20 @@ public final class Job {
       boolean awaitsCallback) {}
 
   /**
+   * What the workers of the job's contract have last declared in its scope.
+   *
+   * @param changedAt when the destination or the safety last changed; null if they never have
+   */
+  record Route(Declaration declaration, @Nullable Instant changedAt) {}
+
+  /**
    * A job's facts.
    *
    * @param outcomes the facts in the outcome table, in the order of their entries
-   * @param unmatched the facts that were reported before they could be matched to the job, by ID
+   * @param unmatched the facts that were reported before they could be matched to the job, by the
+   *     scope and ID of their rows
    */
-  record Facts(List<Permit> permits, List<Fact> outcomes, Map<UUID, Fact> unmatched) {}
+  record Facts(List<Permit> permits, List<Fact> outcomes, Map<JobKey, Fact> unmatched) {}
 
   final Identity identity;
   final Context context;
@@ -94,6 +106,7 @@ public final class Job {
         new Context(
             now(),
             timeline().assuming(failover, lossless),
+            context.route(),
             context.isPurged(),
             context.isScopeDisabled(),
             context.hasReconciler(),
@@ -146,12 +159,20 @@ public final class Job {
     return facts.permits().stream().filter(permit -> permit.generation() == generation).findAny();
   }
 
-  /** Returns the ledger, including the losses that have not been stored for the job yet. */
+  /** Returns the ledger, including the losses and reports that are not stored for the job yet. */
   Ledger ledger() {
     Losses losses = new Losses(this);
     losses.addFailovers();
     losses.addRotation();
-    return ledger(facts.permits(), losses.facts());
+    List<Fact> added = new ArrayList<>(losses.facts());
+    facts.unmatched().values().forEach(fact -> added.add(fact.at(nextRevision())));
+    return ledger(facts.permits(), added);
+  }
+
+  /** A job that took the fast path stores its revision only in its permit. */
+  int nextRevision() {
+    Stream<Fact> reports = facts.permits().stream().map(Permit::report).filter(Objects::nonNull);
+    return Math.max(revision(), reports.mapToInt(Fact::revision).max().orElse(0)) + 1;
   }
 
   /** Returns the ledger of the stored outcomes, with the given permits and additional facts. */
@@ -159,6 +180,7 @@ public final class Job {
     List<Fact> all = new ArrayList<>(purgedFacts());
     all.addAll(facts.outcomes());
     all.addAll(added);
+    all.removeIf(Fact::isListing);
     List<Fact> supported = new ArrayList<>(all);
     supported.removeIf(fact -> !timeline().supports(fact, permits));
     Ledger ledger = new Ledger(permits, supported, enqueued());
@@ -169,13 +191,15 @@ public final class Job {
     return new Ledger(permits, all, enqueued());
   }
 
-  /** Stands in for the facts that retention has removed, of which only the conclusion remains. */
+  /**
+   * Stands in for the facts of a purged job that had no reference, or was erased. Only their
+   * conclusion remains.
+   */
   private List<Fact> purgedFacts() {
     boolean wasApplied = row.effect == Effect.YES;
     boolean wasOpen =
-        row.effect == Effect.UNKNOWN
-            && facts.outcomes().stream().noneMatch(fact -> fact.is(Fact.Kind.APPLIED));
-    if (!isPurged() || !(wasApplied || wasOpen)) {
+        row.effect == Effect.UNKNOWN && facts.outcomes().stream().noneMatch(Fact::isSuccess);
+    if (!isPurged() || !facts.permits().isEmpty() || !(wasApplied || wasOpen)) {
       return List.of();
     }
     Fact.Kind kind = wasApplied ? Fact.Kind.APPLIED : Fact.Kind.UNANSWERED;
@@ -183,6 +207,6 @@ public final class Job {
   }
 
   Declaration enqueued() {
-    return Declaration.of(policy().safety(), policy().window(), identity.enqueuedAt());
+    return Declaration.of(null, policy().safety(), policy().window(), identity.enqueuedAt());
   }
 }

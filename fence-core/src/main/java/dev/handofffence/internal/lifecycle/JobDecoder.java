@@ -5,6 +5,7 @@ import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.FAILOVER;
 import static dev.handofffence.generated.Tables.OUTCOME;
 import static dev.handofffence.generated.Tables.PERMIT;
+import static dev.handofffence.generated.Tables.ROUTE;
 import static dev.handofffence.generated.Tables.UNMATCHED_OUTCOME;
 import static dev.handofffence.generated.Tables.WORK;
 import static java.util.Objects.requireNonNull;
@@ -18,13 +19,13 @@ import dev.handofffence.internal.sql.Row;
 import dev.handofffence.operator.PermitState;
 import dev.handofffence.operator.SuspendReason;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jooq.Field;
@@ -185,12 +186,13 @@ final class JobDecoder {
       Predicate<Row> handedOff,
       List<Row> outcomes,
       List<Row> unmatched) {
-    Map<UUID, Fact> waiting = new LinkedHashMap<>();
+    Map<JobKey, Fact> waiting = new LinkedHashMap<>();
     for (Row row : sorted(unmatched, UNMATCHED_OUTCOME.RECORDED_AT)) {
       Fact fact = fact(row, 0, 0);
       boolean isReadable =
           row.get(UNMATCHED_OUTCOME.RESULT_FORMAT).equals(contract.get(CONTRACT.RESULT_FORMAT));
-      waiting.put(row.get(UNMATCHED_OUTCOME.ID), isReadable ? fact : fact.withoutResult());
+      JobKey key = JobKey.of(row.get(UNMATCHED_OUTCOME.SCOPE_KEY), row.get(UNMATCHED_OUTCOME.ID));
+      waiting.put(key, isReadable ? fact : fact.withoutResult());
     }
     List<Permit> granted = new ArrayList<>();
     for (Row row : sorted(permits, PERMIT.LEASE_GENERATION)) {
@@ -257,9 +259,20 @@ final class JobDecoder {
     return row.get(PERMIT.PROVIDER_SAFETY) == null
         ? null
         : new Declaration(
+            row.get(PERMIT.DESTINATION),
             Enums.of(ProviderSafety.class, row.get(PERMIT.PROVIDER_SAFETY)),
             row.get(PERMIT.WINDOW_START),
             row.get(PERMIT.WINDOW_END));
+  }
+
+  static Job.Route route(Row row) {
+    return new Job.Route(
+        Declaration.of(
+            row.get(ROUTE.DESTINATION),
+            Enums.of(ProviderSafety.class, row.get(ROUTE.PROVIDER_SAFETY)),
+            row.get(ROUTE.IDEMPOTENCY_WINDOW),
+            Instant.EPOCH),
+        row.get(ROUTE.CHANGED_AT));
   }
 
   static Timeline.Failover failover(Row row) {

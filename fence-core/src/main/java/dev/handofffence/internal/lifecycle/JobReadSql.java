@@ -8,6 +8,7 @@ import static dev.handofffence.generated.Tables.FAILOVER;
 import static dev.handofffence.generated.Tables.HANDOFF;
 import static dev.handofffence.generated.Tables.OUTCOME;
 import static dev.handofffence.generated.Tables.PERMIT;
+import static dev.handofffence.generated.Tables.ROUTE;
 import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.generated.Tables.TIMELINE;
 import static dev.handofffence.generated.Tables.UNMATCHED_OUTCOME;
@@ -15,7 +16,6 @@ import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.generated.Tables.WORKER;
 import static dev.handofffence.internal.sql.Columns.column;
 import static dev.handofffence.internal.sql.Columns.sameColumn;
-import static dev.handofffence.internal.sql.Conditions.isTrue;
 import static org.jooq.impl.DSL.any;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
@@ -112,6 +112,20 @@ final class JobReadSql {
           select(JobDecoder.PERMIT_COLUMNS).select(HANDED_OFF).from(PERMIT).where(isJob(PERMIT)));
   private static final Statement OUTCOMES =
       forEachJob(select(OUTCOME.fields()).from(OUTCOME).where(isJob(OUTCOME)));
+
+  /** Only losses need the route, so it is not read before the first failover or rotation. */
+  private static final Statement ROUTES =
+      forEachJob(
+          select(ROUTE.fields())
+              .from(ROUTE)
+              .where(ROUTE.SCOPE_KEY.eq(SCOPE_KEY.field()))
+              .and(ROUTE.CONTRACT_NAME.eq(select(WORK.CONTRACT_NAME).from(WORK).where(isJob(WORK))))
+              .andExists(
+                  selectOne()
+                      .from(TIMELINE)
+                      .where(TIMELINE.FAILOVER_NO.gt(inline(0)))
+                      .or(TIMELINE.EPOCH_NO.gt(inline(1)))));
+
   private static final Statement UNMATCHED = forEachJob(unmatched());
 
   private static final Field<Instant> NOW = SessionSettings.clock().as("now");
@@ -141,7 +155,7 @@ final class JobReadSql {
    * reopened during the script, it appears to have no state.
    */
   static final Script READ =
-      Script.of(DISPATCH_ROWS, WORK_ROWS, PERMITS, OUTCOMES, UNMATCHED, FAILOVERS);
+      Script.of(DISPATCH_ROWS, WORK_ROWS, PERMITS, OUTCOMES, UNMATCHED, ROUTES, FAILOVERS);
 
   private JobReadSql() {}
 
@@ -218,9 +232,7 @@ final class JobReadSql {
 
   private static SelectLimitStep<?> unmatched() {
     var fact = UNMATCHED_OUTCOME;
-    Condition isOfContract =
-        isTrue(fact.SCOPE_KEY.eq(SCOPE_KEY.field())) // keeps the planner from the primary key
-            .and(fact.CONTRACT_NAME.eq(WORK.CONTRACT_NAME));
+    Condition isOfContract = MatchSql.covers(SCOPE_KEY.field(), WORK.CONTRACT_NAME);
     Table<?> facts =
         select(fact.fields())
             .from(fact)
@@ -244,6 +256,7 @@ final class JobReadSql {
     Map<UUID, List<Row>> permits = byJob(results.of(PERMITS));
     Map<UUID, List<Row>> outcomes = byJob(results.of(OUTCOMES));
     Map<UUID, List<Row>> unmatched = byJob(results.of(UNMATCHED));
+    Map<UUID, List<Row>> routes = byJob(results.of(ROUTES));
     Map<Long, Row> contracts = new HashMap<>();
     results.of(WORK_ROWS).stream()
         .filter(row -> row.get(CONTRACT.CONTRACT_KEY) != null)
@@ -276,6 +289,7 @@ final class JobReadSql {
           new Job.Context(
               failovers.get(0).get(NOW),
               timeline,
+              routes.containsKey(id) ? JobDecoder.route(routes.get(id).get(0)) : null,
               work.get(IS_PURGED),
               "disabled".equals(work.get(SCOPE_STATE)),
               dispatch.map(each -> each.get(HAS_RECONCILER)).orElse(false),

@@ -60,7 +60,6 @@ final class JobRow implements Cloneable {
   boolean hasOutcome;
   @Nullable String reference;
   @Nullable Instant repeatUntil;
-  @Nullable Declaration openRequest;
   @Nullable Integer failoverId;
 
   /** Returns the latest failover at the job's last review, or else at its enqueue. */

@@ -106,10 +106,10 @@ final class JobSql {
   private static final BoundRowsSql<Change> WITHDRAWN_CONFLICTS =
       rowsOf(CONFLICT, Function.<Change>identity())
           .set(CONFLICT.KIND, change -> Enums.text(WorkConflict.Kind.MISSING_EFFECT));
-  private static final BoundRowsSql<Part<UUID>> MATCHED =
-      new BoundRowsSql<Part<UUID>>(UNMATCHED_OUTCOME)
-          .set(UNMATCHED_OUTCOME.SCOPE_KEY, part -> part.change.job.identity.scopeKey())
-          .set(UNMATCHED_OUTCOME.ID, Part::value)
+  private static final BoundRowsSql<Part<JobKey>> MATCHED =
+      new BoundRowsSql<Part<JobKey>>(UNMATCHED_OUTCOME)
+          .set(UNMATCHED_OUTCOME.SCOPE_KEY, part -> part.value.scopeKey())
+          .set(UNMATCHED_OUTCOME.ID, part -> part.value.workId())
           .set(WORK.WORK_ID, part -> part.change.workId());
 
   private static final BoundRowsSql<Change> NEW_CALLBACKS =
@@ -208,7 +208,7 @@ final class JobSql {
     add(trip, UPDATE_PERMITS, PERMITS, parts(changes, change -> change.permits));
     add(trip, INSERT_PERMITS, NEW_PERMITS, parts(changes, c -> listOf(c.createdPermit)));
     add(trip, INSERT_OUTCOMES, OUTCOMES, parts(changes, change -> change.facts));
-    add(trip, INSERT_CONFLICTS, CONFLICTS, parts(changes, change -> listOf(change.conflict)));
+    add(trip, INSERT_CONFLICTS, CONFLICTS, parts(changes, change -> change.conflicts));
     add(trip, DELETE_CONFLICTS, WITHDRAWN_CONFLICTS, only(changes, c -> c.withdrawsMissingEffect));
     add(trip, DELETE_MATCHED, MATCHED, parts(changes, c -> c.job.facts.unmatched().keySet()));
     add(trip, INSERT_EVENTS, EVENTS, parts(changes, change -> change.events));
@@ -468,11 +468,7 @@ final class JobSql {
         .set(OUTCOME.CODE, part -> part.value.code())
         .set(OUTCOME.RESULT, part -> part.value.result())
         .set(OUTCOME.FAILOVER_ID, part -> part.value.failover() == 0 ? null : part.value.failover())
-        .setDeclaration(
-            OUTCOME.PROVIDER_SAFETY,
-            OUTCOME.WINDOW_START,
-            OUTCOME.WINDOW_END,
-            part -> part.value.declaration());
+        .setDeclaration(part -> part.value.declaration());
   }
 
   private static BoundRowsSql<Part<Change.Event>> events() {

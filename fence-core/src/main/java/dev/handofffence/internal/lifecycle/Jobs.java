@@ -106,11 +106,11 @@ public final class Jobs {
   }
 
   private static void logConflict(Change change) {
-    if (change.conflict != null) {
+    for (Change.Conflict conflict : change.conflicts) {
       LOG.error(
           "Job {} has conflicting evidence ({}). Run `fence conflicts list`.",
           change.workId(),
-          change.conflict.kind());
+          conflict.kind());
     }
   }
 }

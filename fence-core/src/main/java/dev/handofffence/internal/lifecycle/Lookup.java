@@ -11,16 +11,23 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A reconciler's lookup that has found nothing (protocol section 7). It proves that there was no
- * effect only if it began after every open request could no longer arrive.
+ * A reconciler's lookup that has found no effect (protocol section 7). It covers only the requests
+ * with its destination, and only if it began after they could no longer arrive.
  *
+ * @param answer what the lookup proves if it is conclusive, with the declaration of its worker
+ * @param isProof whether the reconciler has stated that no request can still have an effect
  * @param beganAt a database time before the reconciler was called
  * @param sendTimeLimit the limit that the reconciler's worker declares
  * @param delay how long a request can take to become visible to a lookup
  * @param workers the workers that have claimed the job, as seen while the job is locked
  */
 public record Lookup(
-    Instant beganAt, Duration sendTimeLimit, Duration delay, List<Sender> workers) {
+    Fact answer,
+    boolean isProof,
+    Instant beganAt,
+    Duration sendTimeLimit,
+    Duration delay,
+    List<Sender> workers) {
 
   /**
    * A worker that may have run an attempt of the job.
@@ -63,6 +70,9 @@ public record Lookup(
   /** Returns what the lookup means for a suspended job that has not changed since it began. */
   public Cause causeFor(Job job) {
     Ledger ledger = job.ledger();
+    if (isProof) {
+      return conclusion(ledger);
+    }
     for (Sender worker : workers) {
       if (mayStillSend(worker, job, ledger)) {
         return new Cause.Inconclusive(worker.id, null, null);
@@ -83,8 +93,25 @@ public record Lookup(
     Instant provesFrom = latest(endOfTimeLimits(job, ledger), quietSince).plus(delay);
     return beganAt.isBefore(provesFrom)
         ? new Cause.Inconclusive(null, quietSince, provesFrom)
-        : new Cause.Resolved(
-            Fact.reported(Fact.Kind.ABSENT, Fact.Source.RECONCILER, null, null, null));
+        : conclusion(ledger);
+  }
+
+  /** Whether the lookup has asked another destination than those that the job waits for. */
+  public boolean isElsewhere(Job job) {
+    Ledger ledger = job.ledger();
+    List<Request> awaited =
+        ledger.openOperation().map(ledger::attemptsWith).orElse(ledger.openRequests);
+    return !awaited.isEmpty()
+        && awaited.stream().noneMatch(request -> answer.declared().reaches(request.declared()));
+  }
+
+  /** The rejection of an earlier attempt's operation is no answer to the open requests. */
+  private Cause conclusion(Ledger ledger) {
+    Fact absent = Fact.reported(Fact.Kind.ABSENT, answer.source(), null, null, null);
+    return new Cause.Resolved(
+        ledger.attemptsWith(answer.reference()).isEmpty()
+            ? answer.about(null)
+            : absent.foundBy(answer.declared()));
   }
 
   private static boolean mayStillSend(Sender worker, Job job, Ledger ledger) {

@@ -22,13 +22,17 @@ import org.jspecify.annotations.Nullable;
  * <p>Recording a failover changes no job. Every change to a job first adds the losses of the
  * failovers that the job has not been reviewed for. Until then, its row is as the failover left it.
  */
-final class Losses {
+public final class Losses {
+
+  /** A worker stores its declaration with a claim, unless it has done so within this time. */
+  public static final Duration DECLARATION_INTERVAL = Duration.ofMinutes(1);
+
   private static final Duration MIN_REPLAY_PERIOD = Duration.ofHours(1);
   private static final Duration MAX_KEYED_REPLAY_PERIOD = Duration.ofHours(12);
 
   private final Job job;
   private final JobRow row;
-  private final Declaration declared;
+  private final Declaration present;
 
   private final List<Fact> facts = new ArrayList<>();
   private int generation;
@@ -37,7 +41,7 @@ final class Losses {
   Losses(Job job) {
     this.job = job;
     this.row = job.row;
-    this.declared = Ledger.present(job.facts.permits(), job.enqueued());
+    this.present = Ledger.present(job.facts.permits(), job.enqueued());
     this.generation = Math.max(row.generation, row.lostGeneration);
   }
 
@@ -68,7 +72,8 @@ final class Losses {
   /** Adds the loss of a restore, which is assumed to have preceded an epoch rotation. */
   void addRotation() {
     if (job.hasOldEpoch() && !hasSucceeded()) {
-      add(Fact.Kind.LOST, declared.startingAt(job.identity.enqueuedAt()), 0, job.now());
+      Instant enqueuedAt = job.identity.enqueuedAt();
+      add(Fact.Kind.LOST, declaredSince(enqueuedAt).startingAt(enqueuedAt), 0, job.now());
     }
   }
 
@@ -76,8 +81,8 @@ final class Losses {
   void addPlannedRun(Cause.Planned run) {
     Declaration declaration =
         run.keyMayDiffer()
-            ? new Declaration(ProviderSafety.MANUAL_RESOLUTION, null, null)
-            : declared.startingAt(run.plannedAt());
+            ? Declaration.UNCOVERED
+            : declaredSince(run.plannedAt()).startingAt(run.plannedAt());
     job.timeline()
         .lossy()
         .filter(failover -> !failover.detectedAt().isBefore(run.plannedAt()))
@@ -87,6 +92,20 @@ final class Losses {
     if (rotatedAt != null && !rotatedAt.isBefore(run.plannedAt())) {
       add(Fact.Kind.LOST, declaration, 0, rotatedAt);
     }
+  }
+
+  /**
+   * Returns the declaration of the lost claims, which were made after the given time. It comes from
+   * the workers of that time, and not from the request or the worker that repeats them.
+   */
+  private Declaration declaredSince(Instant start) {
+    Job.Route route = job.context.route();
+    if (route == null) {
+      return present;
+    }
+    Instant changedAt = route.changedAt();
+    boolean hasChanged = changedAt != null && changedAt.plus(DECLARATION_INTERVAL).isAfter(start);
+    return hasChanged ? Declaration.UNCOVERED : route.declaration();
   }
 
   /** Whether the job has succeeded, and no operator has ruled out the effect since. */
@@ -111,7 +130,7 @@ final class Losses {
     if (couldHaveRun) {
       add(
           Fact.Kind.LOST,
-          declared.startingAt(earliestSend()),
+          declaredSince(failover.lostAfter()).startingAt(earliestSend()),
           failover.id(),
           failover.detectedAt());
     }
@@ -127,25 +146,29 @@ final class Losses {
   }
 
   private Instant lastClaim() {
-    return Objects.requireNonNullElse(declared.windowStart(), job.identity.enqueuedAt());
+    return Objects.requireNonNullElse(present.windowStart(), job.identity.enqueuedAt());
   }
 
-  /** Applies to a job that was enqueued after the failover. */
+  /**
+   * Applies to a job that was enqueued after the failover. Its provider key proves only that a lost
+   * job with that key had the same payload. That job may have run at once, whatever this one's
+   * delay is.
+   */
   private void addIfItMayRepeatALostJob(Failover failover) {
     Instant enqueuedAt = job.identity.enqueuedAt();
     if (reaches(enqueuedAt, endOfReplayPeriod(failover))) {
       return;
     }
-    Instant earliestSend = failover.lostAfter().plus(Duration.between(enqueuedAt, row.dueAt));
+    Declaration declared = declaredSince(failover.lostAfter());
+    Instant earliestSend = failover.lostAfter();
     Duration window = declared.window();
-    if (declared.allowsRepeats() && earliestSend.isAfter(failover.detectedAt())) {
-      return; // a lost job with this delay cannot have run
-    }
-    boolean mayBeUnsafe = declared.safety() == ProviderSafety.MANUAL_RESOLUTION;
-    if (window != null && !job.context.hasReconciler()) {
+    boolean mayBeUnsafe = present.safety() == ProviderSafety.MANUAL_RESOLUTION;
+    if (mayBeUnsafe) {
+      declared = Declaration.UNCOVERED;
+    } else if (window != null && !job.context.hasReconciler()) {
       // Keep half of the window. After an old backup is restored, every new job would otherwise
       // need an operator.
-      Instant assumed = row.dueAt.minus(window.minus(job.policy().timeout()).dividedBy(2));
+      Instant assumed = enqueuedAt.minus(window.minus(job.policy().timeout()).dividedBy(2));
       mayBeUnsafe = assumed.isAfter(earliestSend);
       earliestSend = latest(earliestSend, assumed);
     }
@@ -159,9 +182,9 @@ final class Losses {
   private Instant endOfReplayPeriod(Failover failover) {
     Instant minimum = failover.detectedAt().plus(MIN_REPLAY_PERIOD);
     Instant maximum = minimum;
-    if (declared.safety() == ProviderSafety.RECONCILE_BEFORE_RETRY) {
+    if (present.safety() == ProviderSafety.RECONCILE_BEFORE_RETRY) {
       maximum = Instant.MAX;
-    } else if (declared.allowsRepeats() && job.context.hasReconciler()) {
+    } else if (present.allowsRepeats() && job.context.hasReconciler()) {
       maximum = failover.detectedAt().plus(MAX_KEYED_REPLAY_PERIOD);
     }
     return latest(minimum, earliest(maximum, failover.acknowledgedAt()));

@@ -1,21 +1,26 @@
 package dev.handofffence.internal.lifecycle;
 
+import static dev.handofffence.generated.Tables.JOBS_OF_OUTCOME;
 import static dev.handofffence.generated.Tables.OUTCOME;
 import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.generated.Tables.UNMATCHED_OUTCOME;
 import static dev.handofffence.generated.Tables.WORK;
+import static dev.handofffence.internal.sql.Columns.column;
 import static dev.handofffence.internal.sql.Columns.sameColumn;
 import static dev.handofffence.internal.sql.Columns.scopeKeyEquals;
 import static dev.handofffence.internal.sql.Conditions.isTrue;
 import static dev.handofffence.internal.sql.SessionSettings.clock;
+import static org.jooq.impl.DSL.count;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
-import static org.jooq.impl.DSL.least;
+import static org.jooq.impl.DSL.lateral;
+import static org.jooq.impl.DSL.name;
 import static org.jooq.impl.DSL.noCondition;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.selectOne;
 import static org.jooq.impl.DSL.update;
+import static org.jooq.impl.DSL.with;
 
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Enums;
@@ -31,6 +36,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.Function;
+import org.jooq.CommonTableExpression;
 import org.jooq.Condition;
 import org.jooq.Field;
 import org.jooq.Param;
@@ -38,10 +44,25 @@ import org.jooq.Record1;
 import org.jooq.Select;
 import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
+import org.jspecify.annotations.Nullable;
 
 /** Finds the job that a fact is about, and keeps the facts whose job is not found. */
 public final class MatchSql {
-  record Unmatched(Addressee addressee, Fact fact, String resultFormat) {}
+  /** The scope key of a fact that can belong to a job of any scope. */
+  public static final long ALL_SCOPES = 0;
+
+  /**
+   * A fact whose job was not found.
+   *
+   * @param contracts the contracts that the job can have, separated by commas
+   * @param resultFormat the format of the fact's result
+   */
+  public record Unmatched(
+      long scopeKey,
+      String contracts,
+      @Nullable UUID providerKey,
+      Fact fact,
+      String resultFormat) {}
 
   private static final Param<Long> SCOPE_KEY = param("scope_key", SQLDataType.BIGINT);
   private static final Param<String> CONTRACT_NAME = param("contract", SQLDataType.CLOB);
@@ -61,15 +82,7 @@ public final class MatchSql {
           .set(UNMATCHED_OUTCOME.SCOPE_KEY, JobKey::scopeKey)
           .set(UNMATCHED_OUTCOME.ID, JobKey::workId);
 
-  private static final Field<Instant> EXPIRES_AT =
-      field("({0} + interval '168 hours')", SQLDataType.INSTANT, UNMATCHED_OUTCOME.RECORDED_AT);
-
-  private static final Field<UUID[]> JOB_IDS =
-      field("array({0})", SQLDataType.UUID.array(), ownMatches()).as("job_ids");
-
   private static final Statement POSTPONE = postpone();
-  private static final Statement DELETE_EXPIRED =
-      Statement.of(DUE_ROWS.delete(isTrue(EXPIRES_AT.le(clock()).and(StoreSql.IS_USABLE_BY_KEY))));
 
   private MatchSql() {}
 
@@ -83,30 +96,29 @@ public final class MatchSql {
     return RoundTrip.query(transaction, FIND, binds).map(row -> row.get(WORK.WORK_ID));
   }
 
-  static void insert(Connection transaction, Unmatched fact) throws SQLException {
-    RoundTrip.execute(transaction, INSERT, NEW_ROWS.bind(List.of(fact)));
+  /** Keeps facts until their jobs appear. Idempotent. */
+  public static void keep(Connection transaction, List<Unmatched> facts) throws SQLException {
+    RoundTrip.execute(transaction, INSERT, NEW_ROWS.bind(facts));
   }
 
   /**
-   * Adds the statements that look again for the jobs of some unmatched facts. A fact is deleted
-   * after seven days. Until then, the time between checks doubles.
+   * Adds the statement that looks again for the jobs of some unmatched facts. The time between
+   * checks doubles, up to an hour.
    *
    * @param facts the scope and ID of each fact
    */
   public static RoundTrip check(RoundTrip roundTrip, StoreIdentity store, List<JobKey> facts) {
-    return roundTrip.add(
-        Script.of(DELETE_EXPIRED, POSTPONE), StoreSql.bind(DUE_ROWS.bind(facts), store));
+    return roundTrip.add(Script.of(POSTPONE), StoreSql.bind(DUE_ROWS.bind(facts), store));
   }
 
   /** Returns the jobs that {@link #check} has found. Reviewing them adds the facts. */
   public static List<JobKey> matched(Results results) {
     return results.of(POSTPONE).stream()
-        .filter(row -> row.get(JOB_IDS).length == 1)
         .map(
             row ->
                 new JobKey(
-                    row.get(UNMATCHED_OUTCOME.SCOPE_KEY),
-                    row.get(JOB_IDS)[0],
+                    row.get(JOBS_OF_OUTCOME.JOB_SCOPE_KEY),
+                    row.get(JOBS_OF_OUTCOME.JOB_ID),
                     row.get(UNMATCHED_OUTCOME.REFERENCE)))
         .distinct()
         .toList();
@@ -118,11 +130,21 @@ public final class MatchSql {
     return field(
             selectOne()
                 .from(UNMATCHED_OUTCOME)
-                .where(isTrue(UNMATCHED_OUTCOME.SCOPE_KEY.eq(scopeKey)))
-                .and(UNMATCHED_OUTCOME.PROVIDER_KEY.eq(providerKey))
-                .and(UNMATCHED_OUTCOME.CONTRACT_NAME.eq(contract))
+                .where(UNMATCHED_OUTCOME.PROVIDER_KEY.eq(providerKey))
+                .and(covers(scopeKey, contract))
                 .limit(inline(1)))
         .isNotNull();
+  }
+
+  /** Matches the facts that a job can have. IS TRUE keeps the planner from the primary key. */
+  static Condition covers(Field<Long> scopeKey, Field<String> contract) {
+    return isTrue(
+        UNMATCHED_OUTCOME
+            .SCOPE_KEY
+            .in(inline(ALL_SCOPES), scopeKey)
+            .and(
+                "{0} = any (pg_catalog.string_to_array({1}, ','))",
+                contract, UNMATCHED_OUTCOME.CONTRACTS));
   }
 
   /**
@@ -157,32 +179,45 @@ public final class MatchSql {
     return byKey.union(byReference.apply(PERMIT)).union(byReference.apply(OUTCOME));
   }
 
-  private static Select<Record1<UUID>> ownMatches() {
-    var fact = UNMATCHED_OUTCOME;
-    return matches(fact.SCOPE_KEY, fact.CONTRACT_NAME, fact.PROVIDER_KEY, fact.REFERENCE);
-  }
-
+  /** Postpones the next check of the due facts, and returns those that name exactly one job. */
   private static Statement postpone() {
     var fact = UNMATCHED_OUTCOME;
-    Field<Instant> atTwiceItsAge =
-        field("({0} + ({0} - {1}))", SQLDataType.INSTANT, clock(), fact.RECORDED_AT);
+    Field<Instant> next =
+        field(
+            "({0} + least({0} - {1}, interval '1 hour'))",
+            SQLDataType.INSTANT, clock(), fact.RECORDED_AT);
+    CommonTableExpression<?> checked =
+        name("checked")
+            .as(
+                update(fact)
+                    .set(fact.CHECK_AT, next)
+                    .from(DUE_ROWS.rows())
+                    .where(scopeKeyEquals(fact.SCOPE_KEY, DUE_ROWS.get(fact.SCOPE_KEY)))
+                    .and(fact.ID.eq(DUE_ROWS.get(fact.ID)))
+                    .and(isTrue(fact.CHECK_AT.le(clock())))
+                    .and(StoreSql.IS_USABLE_BY_KEY)
+                    .returning(fact.SCOPE_KEY, fact.ID, fact.REFERENCE));
+    Field<Integer> count = count().over().as("job_count");
+    Table<?> jobs =
+        select(JOBS_OF_OUTCOME.JOB_SCOPE_KEY, JOBS_OF_OUTCOME.JOB_ID, count)
+            .from(JOBS_OF_OUTCOME.call(column(checked, fact.SCOPE_KEY), column(checked, fact.ID)))
+            .asTable("jobs");
     return Statement.ofRows(
-        update(fact)
-            .set(fact.CHECK_AT, least(atTwiceItsAge, EXPIRES_AT))
-            .from(DUE_ROWS.rows())
-            .where(scopeKeyEquals(fact.SCOPE_KEY, DUE_ROWS.get(fact.SCOPE_KEY)))
-            .and(fact.ID.eq(DUE_ROWS.get(fact.ID)))
-            .and(isTrue(fact.CHECK_AT.le(clock())))
-            .and(StoreSql.IS_USABLE_BY_KEY)
-            .returningResult(fact.SCOPE_KEY, fact.REFERENCE, JOB_IDS));
+        with(checked)
+            .select(
+                column(jobs, JOBS_OF_OUTCOME.JOB_SCOPE_KEY),
+                column(jobs, JOBS_OF_OUTCOME.JOB_ID),
+                column(checked, fact.REFERENCE))
+            .from(checked, lateral(jobs))
+            .where(column(jobs, count).eq(inline(1))));
   }
 
   private static BoundRowsSql<Unmatched> newRows() {
     var table = UNMATCHED_OUTCOME;
     return new BoundRowsSql<Unmatched>(table)
-        .set(table.SCOPE_KEY, row -> row.addressee.scopeKey())
-        .set(table.CONTRACT_NAME, row -> row.addressee.contract())
-        .set(table.PROVIDER_KEY, row -> row.addressee.providerKey())
+        .set(table.SCOPE_KEY, Unmatched::scopeKey)
+        .set(table.CONTRACTS, Unmatched::contracts)
+        .set(table.PROVIDER_KEY, Unmatched::providerKey)
         .set(table.RESULT_FORMAT, Unmatched::resultFormat)
         .setEnum(table.KIND, row -> row.fact.kind())
         .set(table.SOURCE, row -> Enums.text(row.fact.source()))
@@ -190,10 +225,6 @@ public final class MatchSql {
         .set(table.REFERENCE, row -> row.fact.reference())
         .set(table.CODE, row -> row.fact.code())
         .set(table.RESULT, row -> row.fact.result())
-        .setDeclaration(
-            table.PROVIDER_SAFETY,
-            table.WINDOW_START,
-            table.WINDOW_END,
-            row -> row.fact.declaration());
+        .setDeclaration(row -> row.fact.declaration());
   }
 }

@@ -15,7 +15,10 @@ import java.time.Instant;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
-/** Decides whether a command may change a job (protocol section 7). A pure function. */
+/**
+ * Decides whether a command may change a job (protocol section 7). Each {@link Cause.Command} names
+ * its own conditions. A pure function.
+ */
 public final class Preconditions {
   private final Job job;
   private final JobRow row;
@@ -36,41 +39,28 @@ public final class Preconditions {
    * @param revision the revision that the job must have, if any
    */
   public static @Nullable Problem refusal(
-      Job job, Cause command, WorkFilter filter, OptionalLong revision) {
-    return new Preconditions(job, filter).refusal(command, revision);
-  }
-
-  private @Nullable Problem refusal(Cause command, OptionalLong revision) {
-    if (job.isFinished() && !appliesWhenFinished(command)) {
+      Job job, Cause.Command command, WorkFilter filter, OptionalLong revision) {
+    Preconditions conditions = new Preconditions(job, filter);
+    if (job.isFinished() && !command.appliesWhenFinished(conditions)) {
       return Problem.WORK_TERMINAL;
     } else if (revision.isPresent() && revision.getAsLong() != job.revision()) {
       return Problem.REVISION_CONFLICT;
-    } else if (command instanceof Cause.Resolved resolved) {
-      return resolveRefusal(resolved.fact());
-    } else if (command instanceof Cause.Reschedule reschedule) {
-      return rescheduleRefusal(reschedule.startTime());
-    } else if (command instanceof Cause.Cancel) {
-      return null;
-    } else if (job.context.isScopeDisabled()) {
+    }
+    return command.refusal(conditions);
+  }
+
+  @Nullable Problem releaseRefusal() {
+    if (job.context.isScopeDisabled()) {
       return Problem.SCOPE_DISABLED;
-    } else if (command instanceof Cause.Retry) {
-      return retryRefusal();
     }
     boolean awaitsRelease = job.hasOldEpoch() || row.reason == SuspendReason.CONTRACT_UNAVAILABLE;
     return awaitsRelease ? null : Problem.TRANSITION_REJECTED;
   }
 
-  private boolean appliesWhenFinished(Cause command) {
-    if (command instanceof Cause.Resolved resolved) {
-      return resolved.fact().source() == Fact.Source.OPERATOR && ledger.effect() == Effect.UNKNOWN;
-    } else if (command instanceof Cause.Cancel) {
-      return !isCanceled();
-    }
-    return command instanceof Cause.Retry && !row.is(WorkState.SUCCEEDED);
-  }
-
-  private @Nullable Problem retryRefusal() {
-    if (row.is(WorkState.LEASED)) {
+  @Nullable Problem retryRefusal() {
+    if (job.context.isScopeDisabled()) {
+      return Problem.SCOPE_DISABLED;
+    } else if (row.is(WorkState.LEASED)) {
       return Problem.TRANSITION_REJECTED;
     } else if (ledger.hasSuccess()) {
       return Problem.EFFECT_CONFIRMED;
@@ -90,7 +80,7 @@ public final class Preconditions {
     return isManual ? Problem.EVIDENCE_REQUIRED : tooLate;
   }
 
-  private @Nullable Problem rescheduleRefusal(Instant startTime) {
+  @Nullable Problem rescheduleRefusal(Instant startTime) {
     if (!isReady()) {
       return Problem.TRANSITION_REJECTED;
     }
@@ -99,13 +89,26 @@ public final class Preconditions {
         : refusalToStartAt(latest(job.now(), startTime));
   }
 
-  private @Nullable Problem resolveRefusal(Fact evidence) {
-    boolean hasOpenOperation = ledger.openOperation().isPresent();
+  @Nullable Problem resolveRefusal(Fact evidence) {
     if (row.is(WorkState.LEASED)) {
       return Problem.TRANSITION_REJECTED;
-    } else if (ledger.effect() != Effect.UNKNOWN) {
+    } else if (!isAmbiguous()) {
       return row.is(WorkState.SUSPENDED) ? Problem.NOT_AMBIGUOUS : Problem.TRANSITION_REJECTED;
-    } else if (evidence.source() == Fact.Source.RECONCILER && ledger.needsOperator()) {
+    }
+    return findingRefusal(evidence);
+  }
+
+  /** A correction must contradict a known effect. */
+  @Nullable Problem correctRefusal(Fact evidence) {
+    Effect opposite = evidence.isSuccess() ? Effect.NO : Effect.YES;
+    return row.is(WorkState.LEASED) || ledger.effect() != opposite
+        ? Problem.TRANSITION_REJECTED
+        : findingRefusal(evidence);
+  }
+
+  private @Nullable Problem findingRefusal(Fact evidence) {
+    boolean hasOpenOperation = ledger.openOperation().isPresent();
+    if (evidence.source() == Fact.Source.RECONCILER && ledger.needsOperator()) {
       return Problem.EVIDENCE_REQUIRED;
     } else if (hasOpenOperation && (evidence.is(Fact.Kind.ABSENT) || !filter.namesJobs())) {
       return Problem.OUTCOME_PENDING;
@@ -113,7 +116,7 @@ public final class Preconditions {
       return Problem.EFFECT_CONFIRMED;
     }
     boolean needsResult =
-        evidence.is(Fact.Kind.APPLIED)
+        evidence.isSuccess()
             && ledger.present().safety() == ProviderSafety.MANUAL_RESOLUTION
             && !job.policy().resultFormat().equals(PayloadCodecs.NONE);
     return needsResult && evidence.result() == null ? Problem.RESULT_INVALID : null;
@@ -129,7 +132,15 @@ public final class Preconditions {
     return reaches(start, sendUntil) ? Problem.IDEMPOTENCY_WINDOW_PASSED : null;
   }
 
-  private boolean isCanceled() {
+  boolean isAmbiguous() {
+    return ledger.effect() == Effect.UNKNOWN;
+  }
+
+  boolean hasSucceeded() {
+    return row.is(WorkState.SUCCEEDED);
+  }
+
+  boolean isCanceled() {
     return row.cancelRequestedAt != null || row.is(WorkState.CANCELED);
   }
 

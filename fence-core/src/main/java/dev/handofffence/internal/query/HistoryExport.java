@@ -53,7 +53,7 @@ public record HistoryExport(
 
   private void exportCommandsAndForeignOperations(Binds binds, @Nullable String scope) {
     exportPages(HistoryExportSql.COMMANDS, binds, "", scope);
-    exportPages(HistoryExportSql.FOREIGN_OPERATIONS, binds, "", scope);
+    exportPages(HistoryExportSql.FOREIGN_OPERATIONS, binds, OperatorSql.NO_WORK.toString(), scope);
   }
 
   private void exportPages(

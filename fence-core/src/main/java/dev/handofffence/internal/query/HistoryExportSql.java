@@ -2,9 +2,9 @@ package dev.handofffence.internal.query;
 
 import static dev.handofffence.generated.Tables.EPOCH;
 import static dev.handofffence.generated.Tables.FAILOVER;
-import static dev.handofffence.generated.Tables.FOREIGN_OPERATION;
 import static dev.handofffence.generated.Tables.OPERATOR_COMMAND;
 import static dev.handofffence.generated.Tables.PERMIT;
+import static dev.handofffence.generated.Tables.UNMATCHED_OUTCOME;
 import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.generated.Tables.WORK_EVENT;
 import static dev.handofffence.generated.Tables.WORK_HISTORY;
@@ -266,12 +266,13 @@ final class HistoryExportSql {
   }
 
   private static Statement foreignOperations() {
-    var foreign = FOREIGN_OPERATION;
+    var foreign = UNMATCHED_OUTCOME;
     Table<?> page =
         page(
             foreign,
-            foreign.REFERENCE,
-            AFTER,
+            foreign.ID,
+            AFTER.cast(SQLDataType.UUID),
+            foreign.SOURCE,
             foreign.REFERENCE,
             foreign.RECORDED_AT,
             foreign.ACKNOWLEDGED_AT,
@@ -281,7 +282,13 @@ final class HistoryExportSql {
     Field<Instant> recordedAt = column(page, foreign.RECORDED_AT);
     Field<Instant> acknowledgedAt = column(page, foreign.ACKNOWLEDGED_AT);
     Table<?> events =
-        event(recordedAt, inline("foreign_operation"), NONE, reference, inline("settlement"), NONE)
+        event(
+                recordedAt,
+                inline("foreign_operation"),
+                NONE,
+                reference,
+                column(page, foreign.SOURCE),
+                NONE)
             .select(NO_JOB)
             .where(isInPeriod(recordedAt))
             .unionAll(

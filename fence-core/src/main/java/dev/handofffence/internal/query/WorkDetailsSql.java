@@ -83,6 +83,7 @@ public final class WorkDetailsSql {
               WORKER_NAME,
               PERMIT.CODE,
               PERMIT.REFERENCE,
+              PERMIT.DESTINATION,
               PERMIT.STATE,
               PERMIT.GRANTED_AT,
               HANDED_OFF_AT,
@@ -174,7 +175,7 @@ public final class WorkDetailsSql {
             .orElse(Effect.UNKNOWN);
     return new Views.WorkDetails(
         work,
-        oldestFirst(results.of(PERMITS), WorkDetailsSql::permit),
+        work.isPurged() ? List.of() : oldestFirst(results.of(PERMITS), WorkDetailsSql::permit),
         oldestFirst(results.of(HISTORY), WorkDetailsSql::entry),
         answer == null ? stored : answer.effect(),
         answer == null
@@ -198,6 +199,7 @@ public final class WorkDetailsSql {
         Optional.ofNullable(row.get(PERMIT.SETTLED_AT)),
         Optional.ofNullable(row.get(PERMIT.CODE)),
         Optional.ofNullable(row.get(PERMIT.REFERENCE)),
+        Optional.ofNullable(row.get(PERMIT.DESTINATION)),
         Optional.ofNullable(row.get(WORKER_NAME)));
   }
 

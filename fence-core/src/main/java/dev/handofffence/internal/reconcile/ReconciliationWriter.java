@@ -1,5 +1,7 @@
 package dev.handofffence.internal.reconcile;
 
+import static dev.handofffence.internal.lifecycle.Fact.Source.RECONCILER;
+
 import dev.handofffence.Evidence;
 import dev.handofffence.Problem;
 import dev.handofffence.WorkContract;
@@ -12,6 +14,8 @@ import dev.handofffence.internal.command.Report;
 import dev.handofffence.internal.jdbc.AutocommitConnection;
 import dev.handofffence.internal.jdbc.LockTimeouts;
 import dev.handofffence.internal.lifecycle.Cause;
+import dev.handofffence.internal.lifecycle.Change;
+import dev.handofffence.internal.lifecycle.Declaration;
 import dev.handofffence.internal.lifecycle.Fact;
 import dev.handofffence.internal.lifecycle.Job;
 import dev.handofffence.internal.lifecycle.JobKey;
@@ -65,41 +69,51 @@ public record ReconciliationWriter(StoreIdentity store, DataSource runtime) {
    * it for reconciliation. The command ID is derived from the revision, so concurrent reconcilers
    * apply at most one result.
    *
-   * <p>As an exception, evidence of an applied effect is kept even if the job has changed, because
-   * such evidence stays true. It is then recorded in the same way as the outcome from a webhook.
+   * <p>A success, and the rejection of one operation, stay true even if the job has changed. They
+   * are then recorded in the same way as the outcome from a webhook.
    *
-   * <p>If the reconciler was given a reference, a rejection is also recorded like that of a
-   * webhook. The reconciler may have looked up only that operation, so the rejection proves nothing
-   * about the job's other attempts.
+   * @param destination where the reconciler has asked
    */
   public <R> CommandResult record(
-      AmbiguousWork work, WorkContract<?, R> contract, Evidence<R> evidence) {
-    if (evidence.isNotFound()) {
+      AmbiguousWork work, WorkContract<?, R> contract, String destination, Evidence<R> evidence) {
+    String operation = evidence.reference().or(work::reference).orElse(null);
+    if (!evidence.isApplied()) {
+      Declaration worker = new Declaration(destination, contract.providerSafety(), null, null);
+      boolean isRejection = evidence.rejectionCode().isPresent();
+      Fact answer =
+          Report.fact(RECONCILER, isRejection ? operation : null, evidence, null).foundBy(worker);
+      boolean isProof = !isRejection && !evidence.isNotFound();
       return withLockedJob(
               work.scope(),
               work.workId(),
-              (transaction, job) -> notFound(transaction, job, work, contract))
+              (transaction, job) -> {
+                Lookup lookup =
+                    new Lookup(
+                        answer,
+                        isProof,
+                        work.claimedAt(),
+                        contract.sendTimeLimit(),
+                        contract.notFoundDelay(),
+                        senders(transaction, work));
+                return recordNoEffect(transaction, job, work, lookup);
+              })
           .orElseGet(ReconciliationWriter::unchanged);
     }
     EncodedResult encoded =
         EncodedResult.sealed(EncodedResult.of(evidence, contract.resultCodec()), store.cipher());
-    String operation = evidence.reference().or(work::reference).orElse(null);
-    Report report =
-        new Report(
-            Report.fact(Fact.Source.RECONCILER, operation, evidence, encoded),
-            contract.resultCodec().format());
-    if (evidence.rejectionCode().isPresent() && work.reference().isPresent()) {
-      return CommandResult.of(finishes(work, report) ? 1 : 0, Map.of());
-    }
-    String finding = evidence.isApplied() ? "happened" : "did not happen";
+    Fact success = Report.fact(RECONCILER, operation, evidence, encoded);
     CommandResult result =
-        resolution(work, evidence, encoded, "The reconciler confirmed that the effect " + finding)
+        resolution(
+                work,
+                work.revision(),
+                success,
+                encoded,
+                "The reconciler confirmed that the effect happened")
             .execute(runtime);
     boolean hasChanged = !Collections.disjoint(result.refused().keySet(), JOB_CHANGED);
-    if (evidence.isApplied() && hasChanged && finishes(work, report)) {
-      return CommandResult.of(1, Map.of());
-    }
-    return result;
+    return hasChanged && finishes(work, new Report(success, contract.resultCodec().format()))
+        ? CommandResult.of(1, Map.of())
+        : result;
   }
 
   /** Postpones a due lookup, and names the worker that is still running an attempt of the job. */
@@ -129,42 +143,69 @@ public record ReconciliationWriter(StoreIdentity store, DataSource runtime) {
   }
 
   private CommandBatch resolution(
-      AmbiguousWork work, Evidence<?> evidence, @Nullable EncodedResult result, String reason) {
-    AuditInfo audit =
-        AuditInfo.reason(reason).actor(ACTOR).commandId(ACTOR + ":" + work.revision());
-    CommandSpec spec =
-        CommandSpec.resolve(
-            Fact.Source.RECONCILER, WorkFilter.byId(work.workId()), evidence, result);
-    Map<UUID, OptionalLong> job = Map.of(work.workId(), OptionalLong.of(work.revision()));
+      AmbiguousWork work,
+      long revision,
+      Fact finding,
+      @Nullable EncodedResult result,
+      String reason) {
+    AuditInfo audit = AuditInfo.reason(reason).actor(ACTOR).commandId(ACTOR + ":" + revision);
+    CommandSpec spec = CommandSpec.resolve(WorkFilter.byId(work.workId()), finding, result);
+    Map<UUID, OptionalLong> job = Map.of(work.workId(), OptionalLong.of(revision));
     return new CommandBatch(spec, spec.toCommand(store, audit), work.scope(), job);
   }
 
-  /** The job is locked before its senders are read, so none of them can report in between. */
-  private CommandResult notFound(
-      Connection transaction, Job job, AmbiguousWork work, WorkContract<?, ?> contract)
+  /** The job must be locked before its senders are read, so that none can report in between. */
+  private static List<Lookup.Sender> senders(Connection transaction, AmbiguousWork work)
       throws SQLException {
-    if (job.revision() != work.revision()) {
-      return unchanged();
-    }
     Binds binds = binds(work).set(LiveWorkersSql.PROVIDER_KEY, work.providerKey());
-    List<Lookup.Sender> workers =
-        RoundTrip.query(transaction, LiveWorkersSql.QUERY, binds).map(LiveWorkersSql::worker);
-    Cause cause =
-        new Lookup(work.claimedAt(), contract.sendTimeLimit(), contract.notFoundDelay(), workers)
-            .causeFor(job);
-    if (cause instanceof Cause.Inconclusive lookup) {
-      Jobs.apply(transaction, job, lookup);
-      if (lookup.awaitedWorker() != null) {
-        LOG.warn(
-            "Job {} was not found at the provider, and waits for worker {}, which may still send",
-            job.id(),
-            lookup.awaitedWorker());
-      }
+    return RoundTrip.query(transaction, LiveWorkersSql.QUERY, binds).map(LiveWorkersSql::worker);
+  }
+
+  /**
+   * Records a negative answer. The rejection of an operation counts at once, but only for that
+   * operation. For the unanswered requests, the lookup must be conclusive.
+   */
+  private CommandResult recordNoEffect(
+      Connection transaction, Job job, AmbiguousWork work, Lookup lookup) throws SQLException {
+    if (lookup.isElsewhere(job)) {
+      LOG.warn(
+          "Job {} was not sent to {}, which its reconciler asks. Resolve the job, or set the contract's destination if only its name has changed.",
+          job.id(),
+          lookup.answer().declared().destination());
       return unchanged();
     }
-    String reason = "The reconciler found nothing, and no earlier request can still arrive";
-    return resolution(work, Evidence.notApplied(), null, reason)
-        .execute(transaction, new RoundTrip());
+    boolean hasChanged = job.revision() != work.revision();
+    if (lookup.answer().reference() == null) {
+      return hasChanged ? unchanged() : conclude(transaction, job, work, lookup);
+    }
+    Change change = Jobs.apply(transaction, job, new Cause.Reported(lookup.answer()));
+    // A reconciler that was given a reference may have looked up only that operation.
+    if (hasChanged || change.finishesJob() || work.reference().isPresent()) {
+      return CommandResult.of(change.finishesJob() ? 1 : 0, Map.of());
+    }
+    JobKey key = JobKey.of(ScopeKey.of(work.scope()), work.workId());
+    return conclude(transaction, Jobs.lock(transaction, key).orElseThrow(), work, lookup);
+  }
+
+  private CommandResult conclude(Connection transaction, Job job, AmbiguousWork work, Lookup lookup)
+      throws SQLException {
+    Cause cause = lookup.causeFor(job);
+    if (cause instanceof Cause.Resolved resolved) {
+      String reason =
+          lookup.isProof()
+              ? "The reconciler confirmed that the effect did not happen"
+              : "The reconciler found no effect, and no earlier request can still arrive";
+      return resolution(work, job.revision(), resolved.fact(), null, reason)
+          .execute(transaction, new RoundTrip());
+    }
+    Jobs.apply(transaction, job, cause);
+    if (cause instanceof Cause.Inconclusive waiting && waiting.awaitedWorker() != null) {
+      LOG.warn(
+          "Job {} was not found at the provider, and waits for worker {}, which may still send",
+          job.id(),
+          waiting.awaitedWorker());
+    }
+    return unchanged();
   }
 
   private static CommandResult unchanged() {

@@ -8,6 +8,7 @@ import static dev.handofffence.generated.Tables.WORK_STATE;
 import dev.handofffence.Evidence;
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
+import dev.handofffence.internal.codec.PayloadCodecs;
 import dev.handofffence.internal.command.Command;
 import dev.handofffence.internal.command.CommandSql;
 import dev.handofffence.internal.command.Report;
@@ -19,6 +20,8 @@ import dev.handofffence.internal.lifecycle.Fact;
 import dev.handofffence.internal.lifecycle.Job;
 import dev.handofffence.internal.lifecycle.JobKey;
 import dev.handofffence.internal.lifecycle.Jobs;
+import dev.handofffence.internal.lifecycle.MatchSql;
+import dev.handofffence.internal.lifecycle.MatchSql.Unmatched;
 import dev.handofffence.internal.query.OperatorContext;
 import dev.handofffence.internal.query.OperatorSql;
 import dev.handofffence.internal.sql.Binds;
@@ -113,21 +116,42 @@ final class SettlementRun {
     matched.finish();
 
     scopes().forEach(this::checkScope);
-    List<SettlementLine> foreign =
-        unmatched.values().stream()
-            .flatMap(same -> same.stream().filter(line -> line.rejectionCode().isEmpty()).limit(1))
-            .toList();
+    List<SettlementLine> foreign = unmatched.values().stream().flatMap(Set::stream).toList();
     if (!context.dryRun()) {
-      for (List<SettlementLine> part : OperatorContext.batches(foreign, LINES_PER_QUERY)) {
-        context.update(
-            OPERATION,
-            CommandSql.BEGIN,
-            SettlementSql.INSERT_FOREIGN,
-            SettlementSql.LINES.bind(binds(), part));
-      }
+      OperatorContext.batches(foreign, LINES_PER_QUERY).forEach(this::keep);
     }
     return new Views.SettlementResult(
         lineCount, resolved, duplicates, foreign, missing, contradicted);
+  }
+
+  /** Stores lines that match no job, like webhooks that match none. */
+  private void keep(List<SettlementLine> lines) {
+    String contracts = String.join(",", new TreeSet<>(settlement.contracts()));
+    List<Unmatched> facts =
+        lines.stream()
+            .sorted(
+                Comparator.comparing(SettlementLine::reference)) // concurrent runs lock in order
+            .map(
+                line ->
+                    new Unmatched(
+                        scopeKey(),
+                        contracts,
+                        line.providerKey().orElse(null),
+                        fact(line),
+                        PayloadCodecs.NONE))
+            .toList();
+    LockTimeouts.inTransaction(
+        context.dataSource(),
+        OPERATION,
+        transaction -> {
+          RoundTrip.execute(transaction, CommandSql.BEGIN, binds());
+          MatchSql.keep(transaction, facts);
+          return facts;
+        });
+  }
+
+  private long scopeKey() {
+    return settlement.scope().map(ScopeKey::of).orElse(MatchSql.ALL_SCOPES);
   }
 
   /** With a misspelled name, every line would look foreign. */
@@ -152,9 +176,7 @@ final class SettlementRun {
 
   private Binds binds() {
     return new Binds()
-        .set(
-            OperatorSql.SCOPE_KEY,
-            settlement.scope().map(ScopeKey::of).orElse(SettlementSql.ALL_SCOPES))
+        .set(OperatorSql.SCOPE_KEY, scopeKey())
         .set(
             SettlementSql.CONTRACTS,
             settlement.contracts().stream().sorted().toArray(String[]::new))
@@ -227,7 +249,9 @@ final class SettlementRun {
         same.removeAll(lines);
       }
     }
-    return new Target(job, lines, isExpected);
+    // Facts that have been waiting under the same reference belong to the job as well.
+    String reference = lines.stream().map(SettlementLine::reference).findFirst().orElse(null);
+    return new Target(new JobKey(job.scopeKey(), job.workId(), reference), lines, isExpected);
   }
 
   private void check(String scope, List<Target> targets) {
@@ -243,15 +267,13 @@ final class SettlementRun {
     }
     RoundTrip begin =
         Jobs.lock(new RoundTrip().add(CommandSql.BEGIN.then(CommandSql.LOCK_SCOPE), binds), keys);
-    List<SettlementLine> lines = targets.stream().flatMap(target -> target.lines.stream()).toList();
-    Binds ofScope = binds().set(OperatorSql.SCOPE_KEY, ScopeKey.of(scope));
     LockTimeouts.inTransaction(
         context.dataSource(),
         OPERATION,
         transaction -> {
-          Jobs.write(transaction, evaluate(transaction, begin, scope, targets));
-          return RoundTrip.execute(
-              transaction, SettlementSql.DELETE_FOREIGN, SettlementSql.LINES.bind(ofScope, lines));
+          List<Change> changes = evaluate(transaction, begin, scope, targets);
+          Jobs.write(transaction, changes);
+          return changes;
         });
   }
 

@@ -3,42 +3,35 @@ package dev.handofffence.internal.settlement;
 import static dev.handofffence.generated.Tables.ALL_PROVIDER_KEYS;
 import static dev.handofffence.generated.Tables.ALL_REFERENCES;
 import static dev.handofffence.generated.Tables.CONTRACT;
-import static dev.handofffence.generated.Tables.FOREIGN_OPERATION;
 import static dev.handofffence.generated.Tables.OPEN_FOREIGN_OPERATION;
 import static dev.handofffence.generated.Tables.PERMIT;
+import static dev.handofffence.generated.Tables.UNMATCHED_OUTCOME;
 import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.generated.Tables.WORK_STATE;
+import static dev.handofffence.internal.lifecycle.MatchSql.ALL_SCOPES;
 import static dev.handofffence.internal.query.OperatorSql.SCOPE_KEY;
 import static dev.handofffence.internal.sql.Columns.column;
 import static dev.handofffence.internal.sql.Columns.named;
 import static dev.handofffence.internal.sql.Conditions.isTrue;
 import static org.jooq.impl.DSL.any;
-import static org.jooq.impl.DSL.array;
 import static org.jooq.impl.DSL.coalesce;
-import static org.jooq.impl.DSL.deleteFrom;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
-import static org.jooq.impl.DSL.insertInto;
 import static org.jooq.impl.DSL.lateral;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.selectDistinct;
-import static org.jooq.impl.DSL.unnest;
 import static org.jooq.impl.DSL.update;
 import static org.jooq.impl.DSL.when;
 
+import dev.handofffence.generated.enums.FactKind;
 import dev.handofffence.generated.enums.PermitState;
 import dev.handofffence.internal.command.CommandSql;
 import dev.handofffence.internal.query.OperatorSql;
 import dev.handofffence.internal.sql.ArrayColumn;
 import dev.handofffence.internal.sql.ArrayTable;
-import dev.handofffence.internal.sql.Conditions;
-import dev.handofffence.internal.sql.InsertSelect;
 import dev.handofffence.internal.sql.Row;
-import dev.handofffence.internal.sql.Script;
-import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
-import dev.handofffence.internal.store.StoreSql;
 import dev.handofffence.internal.view.Views;
 import dev.handofffence.operator.ForeignOperation;
 import dev.handofffence.operator.SettlementLine;
@@ -52,13 +45,8 @@ import org.jooq.Param;
 import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
 
-/**
- * Finds the jobs that a settlement report lists or should list, and stores its foreign operations.
- */
+/** Finds the jobs that a settlement report lists or should list, and the facts without a job. */
 final class SettlementSql {
-
-  /** The scope key of a report that covers all scopes. */
-  static final long ALL_SCOPES = 0;
 
   /** The number of succeeded jobs that one query examines. */
   static final int PAGE_SIZE = 2_000;
@@ -67,7 +55,7 @@ final class SettlementSql {
   static final Param<Instant> FROM = param("from_time", SQLDataType.INSTANT);
   static final Param<Instant> TO = param("to_time", SQLDataType.INSTANT);
   static final Param<UUID> AFTER = param("after", SQLDataType.UUID);
-  static final Param<String> REFERENCE = param("reference", SQLDataType.CLOB);
+  static final Param<UUID> OUTCOME_ID = param("outcome_id", SQLDataType.UUID);
 
   private static final ArrayColumn<SettlementLine, String> REFERENCES =
       ArrayColumn.of("line", "reference", SQLDataType.CLOB, SettlementLine::reference);
@@ -98,31 +86,6 @@ final class SettlementSql {
   /** Reads what a finding says about each of the {@link #JOBS}. */
   static final Statement DESCRIBE = describe();
 
-  /** Must come last in its transaction, because it changes the visible scopes. */
-  static final Script DELETE_FOREIGN =
-      Script.of(
-          Statement.of(
-              select(
-                  SessionSettings.setLocally(
-                      StoreSql.SCOPES,
-                      array(inline(ALL_SCOPES), SCOPE_KEY).cast(SQLDataType.VARCHAR)))),
-          deleteForeign());
-
-  static final Statement INSERT_FOREIGN =
-      Statement.of(
-          new InsertSelect()
-              .set(FOREIGN_OPERATION.SCOPE_KEY, SCOPE_KEY)
-              .set(FOREIGN_OPERATION.REFERENCE, REFERENCES.field())
-              .set(FOREIGN_OPERATION.PROVIDER_KEY, PROVIDER_KEYS.field())
-              .set(
-                  FOREIGN_OPERATION.CONTRACTS,
-                  SessionSettings.function(
-                      "array_to_string", SQLDataType.CLOB, CONTRACTS, inline(",")))
-              .build(
-                  insertInto(FOREIGN_OPERATION),
-                  select -> select.from(LINES.table()).orderBy(REFERENCES.field()))
-              .onConflictDoNothing());
-
   static final Statement LIST_FOREIGN =
       Statement.ofRows(
           select(OPEN_FOREIGN_OPERATION.fields())
@@ -133,21 +96,26 @@ final class SettlementSql {
   /** Returns a row if the operation was open. */
   static final Statement ACKNOWLEDGE_FOREIGN =
       Statement.ofRows(
-          update(FOREIGN_OPERATION)
-              .set(FOREIGN_OPERATION.ACKNOWLEDGED_AT, OperatorSql.NOW)
-              .set(FOREIGN_OPERATION.ACTOR, CommandSql.ACTOR)
-              .set(FOREIGN_OPERATION.REASON, CommandSql.REASON)
-              .where(FOREIGN_OPERATION.SCOPE_KEY.eq(SCOPE_KEY))
-              .and(FOREIGN_OPERATION.REFERENCE.eq(REFERENCE))
-              .and(isTrue(FOREIGN_OPERATION.ACKNOWLEDGED_AT.isNull()))
-              .returningResult(FOREIGN_OPERATION.SCOPE_KEY));
+          update(UNMATCHED_OUTCOME)
+              .set(UNMATCHED_OUTCOME.ACKNOWLEDGED_AT, OperatorSql.NOW)
+              .set(UNMATCHED_OUTCOME.CHECK_AT, inline((Instant) null, SQLDataType.INSTANT))
+              .set(UNMATCHED_OUTCOME.ACTOR, CommandSql.ACTOR)
+              .set(UNMATCHED_OUTCOME.REASON, CommandSql.REASON)
+              .where(UNMATCHED_OUTCOME.SCOPE_KEY.eq(SCOPE_KEY))
+              .and(UNMATCHED_OUTCOME.ID.eq(OUTCOME_ID))
+              .and(isTrue(UNMATCHED_OUTCOME.ACKNOWLEDGED_AT.isNull()))
+              .returningResult(UNMATCHED_OUTCOME.SCOPE_KEY));
 
   private SettlementSql() {}
 
   static ForeignOperation foreignOperation(Row row) {
     var foreign = OPEN_FOREIGN_OPERATION;
     return new Views.ForeignOperation(
-        row.get(foreign.REFERENCE),
+        row.get(foreign.ID),
+        row.get(foreign.SOURCE),
+        Optional.ofNullable(row.get(foreign.REFERENCE)),
+        Optional.ofNullable(row.get(foreign.CODE))
+            .filter(code -> row.get(foreign.KIND) == FactKind.rejected),
         Optional.ofNullable(row.get(foreign.PROVIDER_KEY)),
         Optional.ofNullable(row.get(foreign.SCOPE_ID)),
         List.of(row.get(foreign.CONTRACTS).split(",", -1)),
@@ -217,32 +185,5 @@ final class SettlementSql {
             .asTable("found");
     return Statement.ofRows(
         select(job.fields()).from(JOBS.table(), lateral(job)).orderBy(JOBS.ordinality()));
-  }
-
-  /**
-   * Looks up each row by its whole primary key. A join could scan the scope instead. The reference
-   * alone does not identify an operation: a charge and its refund can have the same one.
-   */
-  private static Statement deleteForeign() {
-    Field<UUID> key = FOREIGN_OPERATION.PROVIDER_KEY;
-    Condition isSameOperation =
-        key.isNull()
-            .or(key.eq(PROVIDER_KEYS.field()))
-            .and(
-                "pg_catalog.string_to_array({0}, ',') && {1}",
-                FOREIGN_OPERATION.CONTRACTS, CONTRACTS);
-    Field<Object> ctid = field("ctid");
-    Table<?> scopes = unnest(array(inline(ALL_SCOPES), SCOPE_KEY)).as("scopes", "scope_key");
-    Field<Object> row =
-        field(
-            select(ctid)
-                .from(FOREIGN_OPERATION)
-                .where(FOREIGN_OPERATION.SCOPE_KEY.eq(column(scopes, FOREIGN_OPERATION.SCOPE_KEY)))
-                .and(FOREIGN_OPERATION.REFERENCE.eq(REFERENCES.field()))
-                .and(isTrue(isSameOperation)));
-    return Statement.of(
-        deleteFrom(FOREIGN_OPERATION)
-            .where(Conditions.inArray(ctid, select(row).from(LINES.table(), scopes)))
-            .and(isTrue(FOREIGN_OPERATION.ACKNOWLEDGED_AT.isNull())));
   }
 }

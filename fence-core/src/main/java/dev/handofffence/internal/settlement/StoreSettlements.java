@@ -3,6 +3,7 @@ package dev.handofffence.internal.settlement;
 import dev.handofffence.internal.command.Command;
 import dev.handofffence.internal.command.CommandSql;
 import dev.handofffence.internal.lifecycle.Change;
+import dev.handofffence.internal.lifecycle.MatchSql;
 import dev.handofffence.internal.query.OperatorContext;
 import dev.handofffence.internal.query.OperatorSql;
 import dev.handofffence.internal.sql.Binds;
@@ -34,7 +35,7 @@ public record StoreSettlements(OperatorContext context) implements SettlementAdm
     context.verifyStore();
     Binds binds =
         new Binds()
-            .set(OperatorSql.SCOPE_KEY, SettlementSql.ALL_SCOPES)
+            .set(OperatorSql.SCOPE_KEY, MatchSql.ALL_SCOPES)
             .set(OperatorSql.ROW_LIMIT, OperatorContext.MAX_ROWS);
     return context
         .query(OperatorSql.USE_SCOPE, SettlementSql.LIST_FOREIGN, binds)
@@ -52,8 +53,8 @@ public record StoreSettlements(OperatorContext context) implements SettlementAdm
         new Binds()
             .set(
                 OperatorSql.SCOPE_KEY,
-                operation.scope().map(ScopeKey::of).orElse(SettlementSql.ALL_SCOPES))
-            .set(SettlementSql.REFERENCE, operation.reference())
+                operation.scope().map(ScopeKey::of).orElse(MatchSql.ALL_SCOPES))
+            .set(SettlementSql.OUTCOME_ID, operation.id())
             .set(CommandSql.ACTOR, by.actor())
             .set(CommandSql.REASON, by.reason());
     return context.tryUpdate(

@@ -72,7 +72,10 @@ public final class Views {
       implements dev.handofffence.operator.FlowWait {}
 
   public record ForeignOperation(
-      String reference,
+      UUID id,
+      String source,
+      Optional<String> reference,
+      Optional<String> rejectionCode,
       Optional<UUID> providerKey,
       Optional<String> scope,
       List<String> contracts,
@@ -101,6 +104,7 @@ public final class Views {
       Optional<Instant> settledAt,
       Optional<String> code,
       Optional<String> reference,
+      Optional<String> destination,
       Optional<String> worker)
       implements dev.handofffence.operator.PermitView {}
 

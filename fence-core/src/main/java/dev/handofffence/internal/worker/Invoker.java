@@ -58,7 +58,7 @@ final class Invoker {
   }
 
   private <P, R> void invoke(Attempt attempt, Registration<P, R> registration) {
-    RunningWork<P, R> work = prepare(attempt, registration.contract());
+    RunningWork<P, R> work = prepare(attempt, registration);
     if (work != null && attempt.token().isCancelled()) {
       attempt.setOutcome(Exit.CLAIM_RELEASED, "stopped_before_start");
     } else if (work != null) {
@@ -104,7 +104,9 @@ final class Invoker {
    * Creates the executor's argument. If this worker cannot run the job, sets the outcome and
    * returns null.
    */
-  private <P, R> @Nullable RunningWork<P, R> prepare(Attempt attempt, WorkContract<P, R> contract) {
+  private <P, R> @Nullable RunningWork<P, R> prepare(
+      Attempt attempt, Registration<P, R> registration) {
+    WorkContract<P, R> contract = registration.contract();
     ContractRow row = attempt.contractRow();
     String failureCode = "encryption_key_missing";
     try {
@@ -117,6 +119,12 @@ final class Invoker {
         return null;
       }
       P payload = WorkReader.payload(contract, row.version(), row.payloadFormat(), bytes);
+      failureCode = "account_unknown";
+      String destination = registration.destination(attempt.claim().scope());
+      if (!destination.equals(attempt.work().declaration().destination())) {
+        attempt.setOutcome(Exit.POSTPONED, "account_changed"); // the permit has another one
+        return null;
+      }
       failureCode = "executor_unavailable";
       var limits = new Invocation.Limits(contract.sendTimeLimit(), now -> isCurrent(attempt, now));
       Invocation invocation = binder.prepare(attempt.claim(), limits);

@@ -6,7 +6,6 @@ import dev.handofffence.Effect;
 import dev.handofffence.Evidence;
 import dev.handofffence.Problem;
 import dev.handofffence.WorkContract;
-import dev.handofffence.WorkReconciler;
 import dev.handofffence.WorkState;
 import dev.handofffence.internal.log.ApplicationError;
 import dev.handofffence.internal.log.Failures;
@@ -38,7 +37,7 @@ final class ReconcilerCall<P, R> {
   private final WorkerConfig config;
   private final AmbiguousWork work;
   private final WorkContract<P, R> contract;
-  private final WorkReconciler<P, R> reconciler;
+  private final Registration<P, R> registration;
   private final CallReporter reporter;
 
   /**
@@ -53,7 +52,7 @@ final class ReconcilerCall<P, R> {
     this.config = engine.context().config();
     this.work = work;
     this.contract = registration.contract();
-    this.reconciler = Objects.requireNonNull(registration.reconciler());
+    this.registration = registration;
     JobEvent call =
         JobEvent.of(
             contract.name(), work.scope(), work.workId(), work.reconcileCount(), work.headers());
@@ -107,9 +106,13 @@ final class ReconcilerCall<P, R> {
 
   private void reconcile(CancellationToken cancellation) {
     try {
+      String destination = registration.destination(work.scope());
       Evidence<R> evidence = callWithTimeout(cancellation);
-      if (evidence != null && !evidence.isUnknown()) {
-        record(evidence);
+      // If the account has changed during the call, it is not known which one has answered.
+      if (evidence != null
+          && !evidence.isUnknown()
+          && (evidence.isApplied() || destination.equals(registration.destination(work.scope())))) {
+        record(destination, evidence);
       }
     } catch (InterruptedException e) {
       reporter.failed(e);
@@ -132,13 +135,13 @@ final class ReconcilerCall<P, R> {
       CancellationToken token = timeout.cancelAfter(contract.leaseDuration()).token();
       CancellationToken.Registration timeoutListener = token.onCancel(reportTimeout);
       try (timeoutListener) {
-        return reconciler.reconcile(snapshot(), token);
+        return Objects.requireNonNull(registration.reconciler()).reconcile(snapshot(), token);
       }
     }
   }
 
-  private void record(Evidence<R> evidence) {
-    var result = writer().record(work, contract, evidence);
+  private void record(String destination, Evidence<R> evidence) {
+    var result = writer().record(work, contract, destination, evidence);
     Set<Problem> refused = result.refused().keySet();
     if (result.changed() > 0) {
       engine.stats().reconciled.incrementAndGet();

@@ -7,6 +7,7 @@ import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkReconciler;
+import dev.handofffence.internal.store.Identifiers;
 import dev.handofffence.internal.validation.Arguments;
 import org.jspecify.annotations.Nullable;
 
@@ -50,5 +51,13 @@ record Registration<P, R>(
         reconciler,
         single == null ? batch : (tx, jobs) -> single.onCompletion(tx, jobs.get(0)),
         batch != null);
+  }
+
+  /** Returns where the jobs of a scope send their requests. Throws what the executor throws. */
+  String destination(String scope) {
+    return executor
+        .account(scope)
+        .map(account -> contract.destination() + "/" + Identifiers.check("account", account))
+        .orElseGet(contract::destination);
   }
 }

@@ -54,7 +54,7 @@ final class LeaseFixture extends OperatorFixture {
   CommandResult reconcile(
       AmbiguousWork claimed, WorkContract<String, String> contract, Evidence<String> outcome) {
     return new ReconciliationWriter(identityOf(store), store.runtime())
-        .record(claimed, contract, outcome);
+        .record(claimed, contract, contract.destination(), outcome);
   }
 
   Claim lease(String scope, UUID work) {

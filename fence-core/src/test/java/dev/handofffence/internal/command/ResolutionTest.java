@@ -115,7 +115,10 @@ class ResolutionTest {
         new ReconciliationWriter(identityOf(fixture.store), fixture.store.runtime());
     OperatorCommands.assertRefused(
         writer.record(
-            fixture.claimForReconciliation(scope, claimed), deployed, Evidence.applied(1)),
+            fixture.claimForReconciliation(scope, claimed),
+            deployed,
+            deployed.destination(),
+            Evidence.applied(1)),
         Problem.RESULT_INVALID);
   }
 

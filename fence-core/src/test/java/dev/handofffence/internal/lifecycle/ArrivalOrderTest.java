@@ -315,13 +315,11 @@ class ArrivalOrderTest {
       return stored.job().ledger().hasSuccess() ? null : stored.failOver().review();
     }
 
-    /** A rejection says something else if whoever found it was shown an open operation. */
+    /** A finding says something else if whoever found it was shown an open operation. */
     private @Nullable MemoryJob resolve(Step step) {
       Cause cause = new Cause.Resolved(step.evidence());
       boolean isOtherReport =
-          step.type == Type.RECONCILER
-              && step.kind == REJECTED
-              && answer().openOperation.isPresent();
+          step.type == Type.RECONCILER && step.kind != ABSENT && answer().openOperation.isPresent();
       return isOtherReport || stored.refusal(cause) != null ? null : stored.apply(cause);
     }
 

@@ -59,7 +59,7 @@ record MemoryJob(Job job) {
   }
 
   static Declaration declaration(ProviderSafety safety, Instant start) {
-    return Declaration.of(safety, window(safety), start);
+    return Declaration.of("bank", safety, window(safety), start);
   }
 
   private static @Nullable Duration window(ProviderSafety safety) {
@@ -180,8 +180,8 @@ record MemoryJob(Job job) {
   /** Returns the code of the refusal of a command that names the job and has every option. */
   @Nullable String refusal(Cause cause) {
     var problem =
-        cause.isCommand()
-            ? Preconditions.refusal(job, cause, WITH_CONSENT, OptionalLong.empty())
+        cause instanceof Cause.Command command
+            ? Preconditions.refusal(job, command, WITH_CONSENT, OptionalLong.empty())
             : null;
     return problem == null ? null : problem.code();
   }
@@ -231,7 +231,7 @@ record MemoryJob(Job job) {
   }
 
   private static Job.Context context(Instant now, Timeline timeline, boolean isScopeDisabled) {
-    return new Job.Context(now, timeline, false, isScopeDisabled, true, true, false);
+    return new Job.Context(now, timeline, null, false, isScopeDisabled, true, true, false);
   }
 
   static <T> List<T> concat(List<T> first, List<T> second) {

@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -71,7 +72,9 @@ class TransitionTableTest {
   void table_coversEveryCauseAndExit() {
     table();
 
-    assertThat(causes).containsExactlyInAnyOrder(Cause.class.getPermittedSubclasses());
+    assertThat(causes)
+        .containsExactlyInAnyOrder(
+            Stream.of(Cause.class.getClasses()).filter(Class::isRecord).toArray(Class<?>[]::new));
     assertThat(exits).containsExactlyInAnyOrder(Exit.values());
   }
 
@@ -121,7 +124,10 @@ class TransitionTableTest {
         .on("Retry", job -> retry)
         .on("Webhook: applied", job -> webhook(APPLIED));
     new Situation("Succeeded", job -> handedOff(job).end(Exit.SUCCEEDED, OPERATION))
-        .on("Webhook: rejected", job -> webhook(REJECTED));
+        .on("Webhook: rejected", job -> webhook(REJECTED))
+        .on(
+            "Correct: not applied",
+            job -> new Cause.Corrected(evidence(ABSENT, Fact.Source.OPERATOR, null)));
 
     StringBuilder table = new StringBuilder("| Job | Cause | Effect | ");
     COLUMNS.forEach(safety -> table.append('`').append(safety).append("` | "));

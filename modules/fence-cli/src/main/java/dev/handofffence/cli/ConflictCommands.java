@@ -29,7 +29,7 @@ final class ConflictCommands {
 
   /** Returns the ID of a conflict without a job. */
   private static String id(ForeignOperation operation) {
-    return "foreign:" + operation.scope().orElse("") + "/" + operation.reference();
+    return "foreign:" + operation.id();
   }
 
   @Command(name = "list", description = "Lists unacknowledged conflicts.")
@@ -71,8 +71,8 @@ final class ConflictCommands {
             String.join(",", each.contracts()),
             null,
             null,
-            "FOREIGN_OPERATION",
-            "settlement",
+            each.rejectionCode().isPresent() ? "FOREIGN_REJECTION" : "FOREIGN_OPERATION",
+            each.source(),
             each.reference(),
             each.recordedAt(),
             id(each));

@@ -5,6 +5,7 @@ import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.Explanation;
 import dev.handofffence.operator.FlowWait;
+import dev.handofffence.operator.PermitState;
 import dev.handofffence.operator.PermitView;
 import dev.handofffence.operator.WorkContent;
 import dev.handofffence.operator.WorkDetails;
@@ -38,6 +39,7 @@ import picocli.CommandLine.Option;
       WorkCommands.Retry.class,
       WorkCommands.Reschedule.class,
       WorkCommands.Resolve.class,
+      WorkCommands.Correct.class,
       WorkCommands.Cancel.class
     })
 final class WorkCommands {
@@ -109,6 +111,15 @@ final class WorkCommands {
           .map(bytes -> new String(bytes, StandardCharsets.UTF_8));
     }
 
+    /** Returns where the attempts that may have had an effect were sent. */
+    private static Optional<String> destinations(WorkDetails details) {
+      return details.permits().stream()
+          .filter(permit -> permit.state() != PermitState.NO_EFFECT)
+          .flatMap(permit -> permit.destination().stream())
+          .distinct()
+          .reduce((first, second) -> first + ", " + second);
+    }
+
     private void show(WorkDetails details) {
       WorkView work = details.work();
       Optional<FlowWait> waiting = operator().flow().waiting(work);
@@ -126,6 +137,7 @@ final class WorkCommands {
               "until",
               "worker",
               "runningSince",
+              "destination",
               "providerKey",
               "reference",
               "result",
@@ -157,6 +169,7 @@ final class WorkCommands {
           explanation.until(),
           running.flatMap(PermitView::worker).or(work::awaitedWorker),
           running.map(PermitView::grantedAt),
+          destinations(details),
           work.providerKey(),
           details.reference(),
           showsResult ? result(content) : null,
@@ -342,7 +355,7 @@ final class WorkCommands {
         "A finished job keeps its state."
       })
   @SuppressWarnings("NullAway.Init") // picocli sets the fields
-  static final class Resolve extends FilteredCommand {
+  static class Resolve extends FilteredCommand {
 
     @ArgGroup(multiplicity = "1")
     private Outcome outcome;
@@ -385,14 +398,17 @@ final class WorkCommands {
 
     @Override
     CommandResult execute(WorkOperator operator, WorkFilter filter, AuditInfo audit) {
+      return operator.resolve(filter, finding(), audit);
+    }
+
+    final Evidence<String> finding() {
       if (result != null && !outcome.isApplied) {
         throw usageError("--result requires --applied.");
       } else if (reference != null && outcome.isNotApplied) {
         throw usageError("--reference requires --applied or --rejected.");
       }
       Evidence<String> evidence = evidence();
-      return operator.resolve(
-          filter, reference == null ? evidence : evidence.withReference(reference), audit);
+      return reference == null ? evidence : evidence.withReference(reference);
     }
 
     private Evidence<String> evidence() {
@@ -400,6 +416,20 @@ final class WorkCommands {
         return Evidence.rejected(outcome.rejectionCode);
       }
       return outcome.isApplied ? Evidence.applied(result) : Evidence.notApplied();
+    }
+  }
+
+  @Command(
+      name = "correct",
+      description = {
+        "Overrules the known effect of one job, for example after an unreported reversal.",
+        "A finished job keeps its state, and its completion callback runs again."
+      })
+  static final class Correct extends Resolve {
+
+    @Override
+    CommandResult execute(WorkOperator operator, WorkFilter filter, AuditInfo audit) {
+      return operator.correct(filter, finding(), audit);
     }
   }
 }

@@ -107,6 +107,7 @@ enum Action {
       case SENT_DESPITE_REJECTION -> runsAgain + ", although the provider has rejected it.";
       case SENT_DESPITE_CANCELLATION -> runsAgain + ", although it was canceled.";
       case MARKED_AS_APPLIED -> "The job is marked as having had its effect.";
+      case MARKED_AS_NOT_APPLIED -> "The job is no longer marked as having had its effect.";
       case ENDED -> "The job ends without another attempt.";
       case NOT_SENT -> "The job then waits, and is not sent.";
     };

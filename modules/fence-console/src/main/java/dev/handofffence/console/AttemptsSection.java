@@ -45,6 +45,7 @@ record AttemptsSection(WorkDetails details, List<WorkError> errors, boolean show
   private Html attempt(PermitView permit) {
     List<Html> entries = new ArrayList<>();
     permit.worker().ifPresent(worker -> entries.add(Layout.detail("Worker", worker)));
+    permit.destination().ifPresent(name -> entries.add(Layout.detail("Destination", name)));
     entries.add(Layout.detail("Started", Labels.timestamp(permit.grantedAt())));
     entries.add(
         Layout.detail(

@@ -4,8 +4,6 @@ import dev.handofffence.operator.ForeignOperation;
 import dev.handofffence.operator.SettlementAdmin;
 import dev.handofffence.operator.WorkConflict;
 import dev.handofffence.operator.WorkDetails;
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 
@@ -86,25 +84,23 @@ final class ConflictSection {
   List<Object> row(ForeignOperation operation) {
     return List.of(
         Html.of(
-            "{}{}",
-            Labels.code(operation.reference()),
+            "{}{}{}",
+            operation.reference().map(Labels::code),
+            operation
+                .rejectionCode()
+                .map(code -> Html.of("<span class=\"why\">Rejected or reversed: {}</span>", code)),
             operation
                 .providerKey()
                 .map(key -> Html.of("<span class=\"why\">Provider key {}</span>", key))),
         String.join(", ", operation.contracts())
             + operation.scope().map(" in scope "::concat).orElse(""),
+        operation.source(),
         Labels.timestamp(operation.recordedAt()),
         context.form(
             "/foreign",
-            "foreign " + id(operation),
-            Html.hidden(Map.of("operation", id(operation))),
+            "foreign " + operation.id(),
+            Html.hidden(Map.of("operation", operation.id().toString())),
             Html.button("acknowledge", "Acknowledge")));
-  }
-
-  /** Identifies an operation in a form. A scope name has no slash. */
-  private static String id(ForeignOperation operation) {
-    return URLEncoder.encode(
-        operation.scope().orElse("") + "/" + operation.reference(), StandardCharsets.UTF_8);
   }
 
   ConsoleResponse submitForeignOperation() {
@@ -114,7 +110,7 @@ final class ConflictSection {
         "foreign " + id,
         () -> {
           settlements.foreignOperations().stream()
-              .filter(operation -> id(operation).equals(id))
+              .filter(operation -> operation.id().toString().equals(id))
               .forEach(operation -> settlements.acknowledge(operation, context.audit()));
           return ConsoleResponse.redirect(context.path("/attention"));
         });

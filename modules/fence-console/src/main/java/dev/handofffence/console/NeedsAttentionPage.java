@@ -159,11 +159,11 @@ final class NeedsAttentionPage {
     addSection(
         "Conflicts without a job",
         open.size(),
-        "A settlement report lists these operations, but no job has their provider key or reference."
+        "These operations were reported, but no job has their provider key or reference."
             + (open.size() > MAX_CONFLICTS ? " The oldest " + MAX_CONFLICTS + " are shown." : ""),
         Layout.table(
             "Conflicts without a job",
-            List.of("Reference", "Report", "Reported", "Action"),
+            List.of("Reference", "Contract", "Source", "Reported", "Action"),
             open.stream().limit(MAX_CONFLICTS).map(conflicts::row).toList()));
   }
 

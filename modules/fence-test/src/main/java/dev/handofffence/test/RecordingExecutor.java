@@ -12,6 +12,7 @@ import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkReconciler;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Supplier;
 import org.jooq.DSLContext;
 
@@ -44,8 +45,17 @@ class RecordingExecutor<P, R> implements WorkExecutor<P, R>, WorkCompletionHandl
     WorkContract<P, R> declared = delegate.contract();
     return declared
         .provider()
-        .map(each -> declared.provider(Provider.named("failure-modes")))
+        .map(
+            each ->
+                declared
+                    .provider(Provider.named("failure-modes"))
+                    .destination(declared.destination()))
         .orElse(declared);
+  }
+
+  @Override
+  public Optional<String> account(String scope) {
+    return delegate.account(scope);
   }
 
   @Override

@@ -30,7 +30,7 @@ final class StoreTimeSql {
        union all select lease_expires_at, revision from durable.dispatch where state = 'leased'
        union all select reconcile_at, revision from durable.dispatch where state = 'suspended'
        union all select '-infinity', revision from durable.dispatch where failover_no < (select failover_no from durable.server)
-       union all select check_at, 0 from durable.unmatched_outcome
+       union all select check_at, 0 from durable.unmatched_outcome where check_at is not null
        union all select due_at, extract(epoch from next_at)::bigint from durable.schedule
        union all select due_at, attempts from durable.completion_event) as event
       """;
@@ -45,7 +45,9 @@ final class StoreTimeSql {
                   + " reconcile_at quiet_since lookup_until cancel_requested_at horizon"),
           new Times("permit", "window_start window_end"),
           new Times("outcome", "window_start window_end"),
-          new Times("unmatched_outcome", "recorded_at check_at window_start window_end"),
+          new Times(
+              "unmatched_outcome", "recorded_at check_at acknowledged_at window_start window_end"),
+          new Times("route", "changed_at"),
           new Times("completion_event", "due_at"),
           new Times("callback", "declared_at"),
           new Times("provider_state", "charged_at held_until open_until switched_at kept_until"),
@@ -225,6 +227,7 @@ final class StoreTimeSql {
     tx.execute("delete from durable.work_event");
     tx.execute("delete from durable.outcome");
     tx.execute("delete from durable.unmatched_outcome");
+    tx.execute("delete from durable.route");
     tx.execute("delete from durable.callback");
     tx.execute("delete from durable.work");
   }

@@ -1,0 +1,141 @@
+package dev.handofffence.internal.lifecycle;
+
+import static dev.handofffence.internal.lifecycle.Fact.only;
+import static dev.handofffence.operator.WorkConflict.Kind.DUPLICATE_EFFECT;
+import static dev.handofffence.operator.WorkConflict.Kind.POSSIBLE_DUPLICATE;
+import static dev.handofffence.operator.WorkConflict.Kind.REJECTED_EFFECT;
+import static dev.handofffence.operator.WorkConflict.Kind.UNEXPECTED_EFFECT;
+import static java.util.Objects.requireNonNullElse;
+
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.internal.lifecycle.Ledger.Standing;
+import dev.handofffence.internal.lifecycle.Ledger.Success;
+import dev.handofffence.internal.store.Envelope;
+import dev.handofffence.operator.WorkConflict;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+
+/**
+ * Finds the contradictions in a {@link Ledger} (protocol section 5). They call for an operator, and
+ * decide neither the effect nor the state.
+ */
+final class Conflicts {
+
+  /**
+   * A contradiction among the facts.
+   *
+   * @param subject distinguishes conflicts of the same kind
+   */
+  record Conflict(WorkConflict.Kind kind, String subject) {}
+
+  private final Ledger ledger;
+  private final Set<Conflict> found = new HashSet<>();
+
+  private Conflicts(Ledger ledger) {
+    this.ledger = ledger;
+  }
+
+  static Set<Conflict> in(Ledger ledger) {
+    Conflicts conflicts = new Conflicts(ledger);
+    if (!ledger.operations.isEmpty()) {
+      conflicts.findDoubtfulEffects();
+      conflicts.findDuplicates();
+    }
+    return conflicts.found;
+  }
+
+  private void findDoubtfulEffects() {
+    for (Success success : ledger.successes) {
+      String operation = requireNonNullElse(success.operation().reference(), "");
+      if (success.standing() == Standing.CONTRADICTED) {
+        found.add(new Conflict(REJECTED_EFFECT, operation));
+      } else if (success.standing() == Standing.UNEXPLAINED
+          || isUnexpected(success.report(), success.operation())) {
+        found.add(new Conflict(UNEXPECTED_EFFECT, operation));
+      }
+    }
+    for (Request late : only(ledger.requests, each -> each.report().is(Fact.Kind.ACCEPTED))) {
+      if (ledger.mayHaveEffect(late) && isUnexpected(late.report(), ledger.operationOf(late))) {
+        found.add(new Conflict(UNEXPECTED_EFFECT, subject(late)));
+      }
+    }
+  }
+
+  private void findDuplicates() {
+    long effects = countEffects();
+    if (effects > 1) {
+      found.add(new Conflict(DUPLICATE_EFFECT, Long.toString(effects)));
+    }
+    if (ledger.hasSuccess() && ledger.attempts().filter(ledger::mayHaveEffect).count() > 1) {
+      for (Request open : only(ledger.openRequests, each -> !each.isLoss())) {
+        if (!open.declared().allowsRepeats() || !ledger.present().reaches(open.declared())) {
+          found.add(new Conflict(POSSIBLE_DUPLICATE, subject(open)));
+        }
+      }
+    }
+  }
+
+  private static String subject(Request attempt) {
+    Fact report = attempt.report();
+    return requireNonNullElse(report.reference(), report.source() + " " + report.generation());
+  }
+
+  /** An idempotent effect that has happened anyway is no surprise, whichever request caused it. */
+  private boolean isUnexpected(Fact report, Operation operation) {
+    return hadBeenRuledOut(report, operation)
+        && !(allRequestsAre(ProviderSafety.IDEMPOTENT)
+            && ledger.successes.stream().anyMatch(other -> !other.report().equals(report)));
+  }
+
+  /** Whether every request that can be the origin of a report was thought to have had no effect. */
+  private boolean hadBeenRuledOut(Fact report, Operation operation) {
+    if (report.isOfAttempt()) {
+      Fact assumed =
+          only(operation.attempts(), each -> each.report().equals(report)).get(0).firstReport();
+      return !assumed.equals(report)
+          && (assumed.is(Fact.Kind.NOT_SENT)
+              || ledger.lookups.stream()
+                  .filter(lookup -> report.isSuccess() || !lookup.isRejection())
+                  .anyMatch(lookup -> lookup.rulesOut(assumed)));
+    }
+    return !operation.isOfAttempt()
+        && !ledger.isSending()
+        && ledger.successes.stream()
+            .noneMatch(each -> each.report().source() == Fact.Source.OPERATOR)
+        && ledger.requests.stream().noneMatch(ledger::mayHaveEffect);
+  }
+
+  /** Returns the smallest number of operations that explains the successes and acceptances. */
+  private long countEffects() {
+    if (!ledger.requests.isEmpty() && allRequestsAre(ProviderSafety.IDEMPOTENT)) {
+      return 0;
+    }
+    // After a loss, an operation may look open only because its rejection was lost.
+    boolean hasLoss = ledger.requests.stream().anyMatch(Request::isLoss);
+    List<Operation> effects =
+        only(ledger.operations, each -> each.hasSuccess() || (each.isOpen() && !hasLoss));
+    List<Operation> named = only(effects, each -> each.reference() != null);
+    List<Operation> unnamed = only(effects, each -> each.reference() == null && each.isOfAttempt());
+    if (allRequestsAre(ProviderSafety.PROVIDER_KEYED)) {
+      // The provider answers every request with the same operation, and thus the same result.
+      List<byte[]> results =
+          unnamed.stream()
+              .map(each -> each.successes().get(0).result())
+              .filter(Objects::nonNull)
+              .toList();
+      return Math.max(named.size(), Envelope.countDistinct(results));
+    }
+    int ofAttempts = only(named, Operation::isOfAttempt).size();
+    return ofAttempts + (long) Math.max(named.size() - ofAttempts, unnamed.size());
+  }
+
+  /** A key or an idempotent effect protects only among requests with one destination. */
+  private boolean allRequestsAre(ProviderSafety safety) {
+    return ledger.requests.stream()
+        .map(Request::declared)
+        .allMatch(
+            each -> each.safety() == safety && each.reaches(ledger.requests.get(0).declared()));
+  }
+}

@@ -1,0 +1,98 @@
+package dev.handofffence.internal.lifecycle;
+
+import static dev.handofffence.internal.lifecycle.Fact.only;
+
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a request has created at the provider, such as a payment, with everything that was reported
+ * about it (protocol section 5). A report without a reference describes an operation of its own.
+ *
+ * @param attempts the attempts that the provider has answered with this operation
+ * @param successes the reported successes, except those that an operator has since ruled out
+ * @param rejections the reported rejections, except those that a later acceptance has superseded
+ * @param isOpen whether the operation was accepted, and its outcome is missing
+ */
+record Operation(
+    @Nullable String reference,
+    List<Request> attempts,
+    List<Fact> successes,
+    List<Fact> rejections,
+    boolean isOpen) {
+
+  /**
+   * Creates an operation.
+   *
+   * @param reports all reports about the operation, at least one
+   * @param findings the operators' findings of no effect that apply to the operation
+   */
+  static Operation of(List<Fact> reports, List<Request> attempts, List<Fact> findings) {
+    List<Fact> current =
+        only(
+            reports,
+            each -> findings.stream().allMatch(ruling -> ruling.revision() <= each.revision()));
+    List<Fact> successes = only(current, Fact::isSuccess);
+    List<Fact> rejections =
+        only(reports, report -> report.isRejection() && !isSuperseded(report, attempts));
+    // A finding that voids a success also closes the acceptance that came before it.
+    List<Fact> unsettled = only(reports, Fact::isSuccess).isEmpty() ? reports : current;
+    boolean isOpen =
+        successes.isEmpty()
+            && rejections.isEmpty()
+            && !only(unsettled, report -> report.is(Fact.Kind.ACCEPTED)).isEmpty();
+    return new Operation(reports.get(0).reference(), attempts, successes, rejections, isOpen);
+  }
+
+  /** Whether an operator has retried the job, and the provider has accepted the operation again. */
+  private static boolean isSuperseded(Fact rejection, List<Request> attempts) {
+    for (Request later : attempts) {
+      if (later.report().is(Fact.Kind.ACCEPTED)
+          && canBeOlder(rejection, later)
+          && attempts.stream().anyMatch(earlier -> wasKnownBefore(earlier, later))) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private static boolean wasKnownBefore(Request earlier, Request later) {
+    return earlier.permit() != null
+        && earlier.generation() < later.generation()
+        && Objects.equals(earlier.firstReport().reference(), later.report().reference());
+  }
+
+  /** When a webhook or a late report arrives says nothing about which attempt it concerns. */
+  private static boolean canBeOlder(Fact rejection, Request attempt) {
+    return switch (rejection.source()) {
+      case APPLICATION, SETTLEMENT, LOST_ATTEMPT -> true;
+      case WORKER -> rejection.generation() < attempt.generation();
+      case RECONCILER, OPERATOR, STORE -> rejection.revision() < attempt.endedAt();
+    };
+  }
+
+  boolean hasSuccess() {
+    return !successes.isEmpty();
+  }
+
+  boolean isRejected() {
+    return !rejections.isEmpty();
+  }
+
+  /** Whether an attempt has named the operation as its own, or has reported it without a name. */
+  boolean isOfAttempt() {
+    return !attempts.isEmpty();
+  }
+
+  /**
+   * Whether a later attempt has completed the operation. Some providers allow that after they have
+   * rejected it.
+   */
+  boolean wasResumed() {
+    return attempts.stream()
+        .filter(later -> later.report().isSuccess())
+        .anyMatch(
+            later -> attempts.stream().anyMatch(each -> each.generation() < later.generation()));
+  }
+}
