@@ -64,7 +64,7 @@ CREATE FUNCTION durable.tables_with(column_name text) RETURNS text[]
                  WHERE c.relnamespace = pg_catalog.to_regnamespace('durable') AND c.relkind = 'r' AND a.attname = column_name
                  ORDER BY c.relname);
 
--- Reduces finished jobs to tombstones. The caller has locked their work rows, or has deleted them to erase a scope. With
+-- Reduces finished jobs to tombstones. The caller has locked their work rows, or has deleted them to remove the jobs. With
 -- keep_references, a job that has a reference keeps its facts, without their results, so that late evidence can still be judged.
 --
 -- Throughout this file, an array of job IDs is turned into a table k of primary keys and then joined. This forces one index
@@ -247,10 +247,8 @@ BEGIN
             expired := ARRAY(SELECT pg_catalog.unnest(expired)
                              EXCEPT
                              SELECT c.work_id FROM durable.conflict c WHERE c.scope_key = scope AND c.work_id = ANY (expired));
-            DELETE FROM durable.permit p USING (SELECT scope, unnest(expired)) k (s, id) WHERE p.scope_key = ANY (ARRAY [k.s]) AND p.work_id = k.id;
-            DELETE FROM durable.outcome o USING (SELECT scope, unnest(expired)) k (s, id) WHERE o.scope_key = ANY (ARRAY [k.s]) AND o.work_id = k.id;
-            DELETE FROM durable.work_event e USING (SELECT scope, unnest(expired)) k (s, id) WHERE e.scope_key = ANY (ARRAY [k.s]) AND e.work_id = k.id;
             DELETE FROM durable.work w USING (SELECT scope, unnest(expired)) k (s, id) WHERE w.scope_key = ANY (ARRAY [k.s]) AND w.work_id = k.id;
+            PERFORM durable.purge_jobs(scope, expired, false);
             removed := removed + pg_catalog.cardinality(expired);
         END LOOP;
     examined := coalesce(pg_catalog.cardinality(candidates.jobs), 0);

@@ -167,6 +167,7 @@ with
       work_id,
       lease_owner,
       provider_safety,
+      destination,
       window_start,
       window_end
     )
@@ -188,6 +189,16 @@ with
         ), leased.contract_key)]
         as durable.provider_safety
       ),
+      (select d from unnest(cast(
+        :part_contract_key
+        as bigint[]
+      ), cast(
+        :part_scope_key
+        as bigint[]
+      ), cast(
+        :destinations
+        as text[]
+      )) as p (c, s, d) where c = leased.contract_key and s = leased.scope_key limit 1),
       case
         when (cast(
           :windows
@@ -217,6 +228,16 @@ select
   leased.epoch_no,
   leased.leased_at,
   leased.effect,
+  (select d from unnest(cast(
+    :part_contract_key
+    as bigint[]
+  ), cast(
+    :part_scope_key
+    as bigint[]
+  ), cast(
+    :destinations
+    as text[]
+  )) as p (c, s, d) where c = leased.contract_key and s = leased.scope_key limit 1) as destination,
   pg_catalog.date_part('epoch', leased.due_at) as due_seconds,
   pg_catalog.date_part(
     'epoch',
@@ -247,9 +268,13 @@ from
         select 1 as one
         from durable.unmatched_outcome
         where (
-          ((durable.unmatched_outcome.scope_key = durable.work.scope_key) is true)
-          and durable.unmatched_outcome.provider_key = durable.work.provider_key
-          and durable.unmatched_outcome.contract_name = durable.work.contract_name
+          durable.unmatched_outcome.provider_key = durable.work.provider_key
+          and (((
+            durable.unmatched_outcome.scope_key in (
+              0, durable.work.scope_key
+            )
+            and (durable.work.contract_name = any (pg_catalog.string_to_array(durable.unmatched_outcome.contracts, ',')))
+          )) is true)
         )
         fetch next 1 rows only
       ) is not null) as has_unmatched

@@ -209,7 +209,8 @@ select
   found.source,
   found.reference,
   found.code,
-  found.result
+  found.result,
+  found.destination
 from
   unnest(cast(
     :job_scope_key
@@ -237,7 +238,8 @@ from
       durable.outcome.source,
       durable.outcome.reference,
       durable.outcome.code,
-      durable.outcome.result
+      durable.outcome.result,
+      durable.outcome.destination
     from durable.outcome
     where (
       durable.outcome.scope_key = job.scope_key
@@ -261,6 +263,7 @@ select
   found.provider_safety,
   found.window_start,
   found.window_end,
+  found.destination,
   found.handed_off
 from
   unnest(cast(
@@ -287,6 +290,7 @@ from
       durable.permit.provider_safety,
       durable.permit.window_start,
       durable.permit.window_end,
+      durable.permit.destination,
       ((
         select 1 as one
         from durable.handoff
@@ -310,13 +314,66 @@ from
 -- JobReadSql.READ[2]: JobReadSql.PERMITS
 -- JobReadSql.READ[3]: JobReadSql.OUTCOMES
 -- JobReadSql.READ[4]: JobReadSql.UNMATCHED
--- JobReadSql.READ[5]: JobReadSql.FAILOVERS
+-- JobReadSql.READ[5]: JobReadSql.ROUTES
+-- JobReadSql.READ[6]: JobReadSql.FAILOVERS
+
+-- JobReadSql.ROUTES
+select
+  job.work_id as job_id,
+  found.changed_at,
+  found.scope_key,
+  found.idempotency_window,
+  found.provider_safety,
+  found.contract_name,
+  found.destination
+from
+  unnest(cast(
+    :job_scope_key
+    as bigint[]
+  ), cast(
+    :job_work_id
+    as uuid[]
+  ), cast(
+    :job_reference
+    as text[]
+  )) with ordinality as job (scope_key, work_id, reference, ordinality),
+  lateral (
+    select
+      durable.route.changed_at,
+      durable.route.scope_key,
+      durable.route.idempotency_window,
+      durable.route.provider_safety,
+      durable.route.contract_name,
+      durable.route.destination
+    from durable.route
+    where (
+      durable.route.scope_key = job.scope_key
+      and durable.route.contract_name = (
+        select durable.work.contract_name
+        from durable.work
+        where (
+          durable.work.scope_key = job.scope_key
+          and durable.work.work_id = job.work_id
+        )
+      )
+      and exists (
+        select 1 as one
+        from durable.timeline
+        where (
+          durable.timeline.failover_no > 0
+          or durable.timeline.epoch_no > 1
+        )
+      )
+    )
+    offset 0 rows
+  ) as found;
 
 -- JobReadSql.UNMATCHED
 select
   job.work_id as job_id,
   found.recorded_at,
   found.check_at,
+  found.acknowledged_at,
   found.window_start,
   found.window_end,
   found.scope_key,
@@ -325,12 +382,15 @@ select
   found.provider_safety,
   found.id,
   found.provider_key,
-  found.contract_name,
+  found.contracts,
   found.result_format,
   found.source,
   found.reference,
   found.code,
-  found.result
+  found.result,
+  found.destination,
+  found.actor,
+  found.reason
 from
   unnest(cast(
     :job_scope_key
@@ -346,6 +406,7 @@ from
     select
       facts.recorded_at,
       facts.check_at,
+      facts.acknowledged_at,
       facts.window_start,
       facts.window_end,
       facts.scope_key,
@@ -354,18 +415,22 @@ from
       facts.provider_safety,
       facts.id,
       facts.provider_key,
-      facts.contract_name,
+      facts.contracts,
       facts.result_format,
       facts.source,
       facts.reference,
       facts.code,
-      facts.result
+      facts.result,
+      facts.destination,
+      facts.actor,
+      facts.reason
     from
       durable.work,
       lateral (
         select
           durable.unmatched_outcome.recorded_at,
           durable.unmatched_outcome.check_at,
+          durable.unmatched_outcome.acknowledged_at,
           durable.unmatched_outcome.window_start,
           durable.unmatched_outcome.window_end,
           durable.unmatched_outcome.scope_key,
@@ -374,22 +439,30 @@ from
           durable.unmatched_outcome.provider_safety,
           durable.unmatched_outcome.id,
           durable.unmatched_outcome.provider_key,
-          durable.unmatched_outcome.contract_name,
+          durable.unmatched_outcome.contracts,
           durable.unmatched_outcome.result_format,
           durable.unmatched_outcome.source,
           durable.unmatched_outcome.reference,
           durable.unmatched_outcome.code,
-          durable.unmatched_outcome.result
+          durable.unmatched_outcome.result,
+          durable.unmatched_outcome.destination,
+          durable.unmatched_outcome.actor,
+          durable.unmatched_outcome.reason
         from durable.unmatched_outcome
         where (
-          ((durable.unmatched_outcome.scope_key = job.scope_key) is true)
-          and durable.unmatched_outcome.contract_name = durable.work.contract_name
+          (((
+            durable.unmatched_outcome.scope_key in (
+              0, job.scope_key
+            )
+            and (durable.work.contract_name = any (pg_catalog.string_to_array(durable.unmatched_outcome.contracts, ',')))
+          )) is true)
           and durable.unmatched_outcome.provider_key = durable.work.provider_key
         )
         union all
         select
           durable.unmatched_outcome.recorded_at,
           durable.unmatched_outcome.check_at,
+          durable.unmatched_outcome.acknowledged_at,
           durable.unmatched_outcome.window_start,
           durable.unmatched_outcome.window_end,
           durable.unmatched_outcome.scope_key,
@@ -398,16 +471,23 @@ from
           durable.unmatched_outcome.provider_safety,
           durable.unmatched_outcome.id,
           durable.unmatched_outcome.provider_key,
-          durable.unmatched_outcome.contract_name,
+          durable.unmatched_outcome.contracts,
           durable.unmatched_outcome.result_format,
           durable.unmatched_outcome.source,
           durable.unmatched_outcome.reference,
           durable.unmatched_outcome.code,
-          durable.unmatched_outcome.result
+          durable.unmatched_outcome.result,
+          durable.unmatched_outcome.destination,
+          durable.unmatched_outcome.actor,
+          durable.unmatched_outcome.reason
         from durable.unmatched_outcome
         where (
-          ((durable.unmatched_outcome.scope_key = job.scope_key) is true)
-          and durable.unmatched_outcome.contract_name = durable.work.contract_name
+          (((
+            durable.unmatched_outcome.scope_key in (
+              0, job.scope_key
+            )
+            and (durable.work.contract_name = any (pg_catalog.string_to_array(durable.unmatched_outcome.contracts, ',')))
+          )) is true)
           and durable.unmatched_outcome.provider_key is null
           and durable.unmatched_outcome.reference = job.reference
         )

@@ -557,6 +557,7 @@ insert into durable.outcome (
   result,
   failover_id,
   provider_safety,
+  destination,
   window_start,
   window_end
 )
@@ -573,6 +574,7 @@ select
   bound.result,
   bound.failover_id,
   cast(bound.provider_safety as durable.provider_safety),
+  bound.destination,
   bound.window_start,
   bound.window_end
 from unnest(
@@ -625,6 +627,10 @@ from unnest(
     as text[]
   ),
   cast(
+    :bound_destination
+    as text[]
+  ),
+  cast(
     :bound_window_start
     as timestamp with time zone[]
   ),
@@ -645,6 +651,7 @@ from unnest(
   result,
   failover_id,
   provider_safety,
+  destination,
   window_start,
   window_end,
   ordinality

@@ -1,31 +1,3 @@
--- MatchSql.DELETE_EXPIRED
-delete from durable.unmatched_outcome
-using unnest(cast(
-  :bound_scope_key
-  as bigint[]
-), cast(
-  :bound_id
-  as uuid[]
-)) with ordinality as bound (scope_key, id, ordinality)
-where (
-  (durable.unmatched_outcome.scope_key = any (array [bound.scope_key]))
-  and durable.unmatched_outcome.id = bound.id
-  and (((
-    (durable.unmatched_outcome.recorded_at + interval '168 hours') <= pg_catalog.clock_timestamp()
-    and (exists (select 1 as one
-    from durable.store
-    where (
-      durable.store.singleton
-      and durable.store.store_id = cast(:store_id as uuid)
-      and durable.store.active_epoch = cast(:epoch as uuid)
-      and durable.store.schema_version >= 1
-      and durable.store.min_writer_version <= 1
-      and durable.store.min_reader_version <= durable.store.min_writer_version
-      and durable.store.min_writer_version <= durable.store.schema_version
-    )))
-  )) is true)
-);
-
 -- MatchSql.FIND
 select durable.work.work_id
 from durable.work
@@ -72,7 +44,7 @@ where (
 -- MatchSql.INSERT[0]
 insert into durable.unmatched_outcome (
   scope_key,
-  contract_name,
+  contracts,
   provider_key,
   result_format,
   kind,
@@ -82,12 +54,13 @@ insert into durable.unmatched_outcome (
   code,
   result,
   provider_safety,
+  destination,
   window_start,
   window_end
 )
 select
   bound.scope_key,
-  bound.contract_name,
+  bound.contracts,
   bound.provider_key,
   bound.result_format,
   cast(bound.kind as durable.fact_kind),
@@ -97,6 +70,7 @@ select
   bound.code,
   bound.result,
   cast(bound.provider_safety as durable.provider_safety),
+  bound.destination,
   bound.window_start,
   bound.window_end
 from unnest(
@@ -105,7 +79,7 @@ from unnest(
     as bigint[]
   ),
   cast(
-    :bound_contract_name
+    :bound_contracts
     as text[]
   ),
   cast(
@@ -145,6 +119,10 @@ from unnest(
     as text[]
   ),
   cast(
+    :bound_destination
+    as text[]
+  ),
+  cast(
     :bound_window_start
     as timestamp with time zone[]
   ),
@@ -154,7 +132,7 @@ from unnest(
   )
 ) with ordinality as bound (
   scope_key,
-  contract_name,
+  contracts,
   provider_key,
   result_format,
   kind,
@@ -164,6 +142,7 @@ from unnest(
   code,
   result,
   provider_safety,
+  destination,
   window_start,
   window_end,
   ordinality
@@ -172,76 +151,44 @@ on conflict
 do nothing;
 
 -- MatchSql.POSTPONE
-update durable.unmatched_outcome
-set
-  check_at = least(
-    (pg_catalog.clock_timestamp() + (pg_catalog.clock_timestamp() - durable.unmatched_outcome.recorded_at)),
-    (durable.unmatched_outcome.recorded_at + interval '168 hours')
-  )
-from unnest(cast(
-  :bound_scope_key
-  as bigint[]
-), cast(
-  :bound_id
-  as uuid[]
-)) with ordinality as bound (scope_key, id, ordinality)
-where (
-  (durable.unmatched_outcome.scope_key = any (array [bound.scope_key]))
-  and durable.unmatched_outcome.id = bound.id
-  and ((durable.unmatched_outcome.check_at <= pg_catalog.clock_timestamp()) is true)
-  and (exists (select 1 as one
-  from durable.store
-  where (
-    durable.store.singleton
-    and durable.store.store_id = cast(:store_id as uuid)
-    and durable.store.active_epoch = cast(:epoch as uuid)
-    and durable.store.schema_version >= 1
-    and durable.store.min_writer_version <= 1
-    and durable.store.min_reader_version <= durable.store.min_writer_version
-    and durable.store.min_writer_version <= durable.store.schema_version
-  )))
-)
-returning
-  durable.unmatched_outcome.scope_key,
-  durable.unmatched_outcome.reference,
-  array(select durable.work.work_id
-  from durable.work
-  where (
-    durable.work.provider_key = durable.unmatched_outcome.provider_key
-    and (((
-      durable.work.scope_key = durable.unmatched_outcome.scope_key
-      and durable.work.contract_name = durable.unmatched_outcome.contract_name
-    )) is true)
-  )
-  union
-  select durable.permit.work_id
-  from durable.permit
-  where (
-    durable.unmatched_outcome.provider_key is null
-    and durable.permit.reference = durable.unmatched_outcome.reference
-    and ((durable.permit.scope_key = durable.unmatched_outcome.scope_key) is true)
-    and durable.unmatched_outcome.contract_name = (
-      select durable.work.contract_name
-      from durable.work
+with
+  checked as (
+    update durable.unmatched_outcome
+    set
+      check_at = (pg_catalog.clock_timestamp() + least(pg_catalog.clock_timestamp() - durable.unmatched_outcome.recorded_at, interval '1 hour'))
+    from unnest(cast(
+      :bound_scope_key
+      as bigint[]
+    ), cast(
+      :bound_id
+      as uuid[]
+    )) with ordinality as bound (scope_key, id, ordinality)
+    where (
+      (durable.unmatched_outcome.scope_key = any (array [bound.scope_key]))
+      and durable.unmatched_outcome.id = bound.id
+      and ((durable.unmatched_outcome.check_at <= pg_catalog.clock_timestamp()) is true)
+      and (exists (select 1 as one
+      from durable.store
       where (
-        durable.work.scope_key = durable.unmatched_outcome.scope_key
-        and durable.work.work_id = durable.permit.work_id
-      )
+        durable.store.singleton
+        and durable.store.store_id = cast(:store_id as uuid)
+        and durable.store.active_epoch = cast(:epoch as uuid)
+        and durable.store.schema_version >= 1
+        and durable.store.min_writer_version <= 1
+        and durable.store.min_reader_version <= durable.store.min_writer_version
+        and durable.store.min_writer_version <= durable.store.schema_version
+      )))
     )
+    returning durable.unmatched_outcome.scope_key, durable.unmatched_outcome.id, durable.unmatched_outcome.reference
   )
-  union
-  select durable.outcome.work_id
-  from durable.outcome
-  where (
-    durable.unmatched_outcome.provider_key is null
-    and durable.outcome.reference = durable.unmatched_outcome.reference
-    and ((durable.outcome.scope_key = durable.unmatched_outcome.scope_key) is true)
-    and durable.unmatched_outcome.contract_name = (
-      select durable.work.contract_name
-      from durable.work
-      where (
-        durable.work.scope_key = durable.unmatched_outcome.scope_key
-        and durable.work.work_id = durable.outcome.work_id
-      )
-    )
-  )) as job_ids;
+select jobs.job_scope_key, jobs.job_id, checked.reference
+from
+  checked,
+  lateral (
+    select
+      jobs_of_outcome.job_scope_key,
+      jobs_of_outcome.job_id,
+      count(*) over () as job_count
+    from durable.jobs_of_outcome(checked.scope_key, checked.id)
+  ) as jobs
+where jobs.job_count = 1;

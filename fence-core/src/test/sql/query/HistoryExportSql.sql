@@ -91,19 +91,20 @@ select
   events.provider_key
 from (
   select
-    cast(durable.foreign_operation.reference as text) as page_cursor,
-    row_number() over (order by durable.foreign_operation.reference) as number,
-    durable.foreign_operation.reference,
-    durable.foreign_operation.recorded_at,
-    durable.foreign_operation.acknowledged_at,
-    durable.foreign_operation.actor,
-    durable.foreign_operation.reason
-  from durable.foreign_operation
+    cast(durable.unmatched_outcome.id as text) as page_cursor,
+    row_number() over (order by durable.unmatched_outcome.id) as number,
+    durable.unmatched_outcome.source,
+    durable.unmatched_outcome.reference,
+    durable.unmatched_outcome.recorded_at,
+    durable.unmatched_outcome.acknowledged_at,
+    durable.unmatched_outcome.actor,
+    durable.unmatched_outcome.reason
+  from durable.unmatched_outcome
   where (
-    durable.foreign_operation.scope_key = :scope_key
-    and durable.foreign_operation.reference > :after
+    durable.unmatched_outcome.scope_key = :scope_key
+    and durable.unmatched_outcome.id > cast(:after as uuid)
   )
-  order by durable.foreign_operation.reference
+  order by durable.unmatched_outcome.id
   fetch next 500 rows only
 ) as page
   left outer join lateral (
@@ -112,7 +113,7 @@ from (
       'foreign_operation' as event_name,
       cast(null as text) as event_code,
       page.reference as event_reference,
-      'settlement' as event_actor,
+      page.source as event_actor,
       cast(null as text) as event_reason,
       cast(null as uuid) as work_id,
       cast(null as text) as contract_name,

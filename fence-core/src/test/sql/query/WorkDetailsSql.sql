@@ -401,6 +401,7 @@ select
   ) as worker,
   durable.permit.code,
   durable.permit.reference,
+  durable.permit.destination,
   durable.permit.state,
   durable.permit.granted_at,
   (

@@ -1,59 +1,16 @@
 -- SettlementSql.ACKNOWLEDGE_FOREIGN
-update durable.foreign_operation
+update durable.unmatched_outcome
 set
   acknowledged_at = pg_catalog.clock_timestamp(),
+  check_at = null,
   actor = :actor,
   reason = :reason
 where (
-  durable.foreign_operation.scope_key = :scope_key
-  and durable.foreign_operation.reference = :reference
-  and ((durable.foreign_operation.acknowledged_at is null) is true)
+  durable.unmatched_outcome.scope_key = :scope_key
+  and durable.unmatched_outcome.id = cast(:outcome_id as uuid)
+  and ((durable.unmatched_outcome.acknowledged_at is null) is true)
 )
-returning durable.foreign_operation.scope_key;
-
--- SettlementSql.DELETE_FOREIGN[0]
-select pg_catalog.set_config(
-  'durable.scopes',
-  cast(
-    array[0, :scope_key]
-    as varchar
-  ),
-  true
-);
-
--- SettlementSql.DELETE_FOREIGN[1]
-delete from durable.foreign_operation
-where (
-  (ctid = any (array (select (
-    select ctid
-    from durable.foreign_operation
-    where (
-      durable.foreign_operation.scope_key = scopes.scope_key
-      and durable.foreign_operation.reference = line.reference
-      and (((
-        (
-          durable.foreign_operation.provider_key is null
-          or durable.foreign_operation.provider_key = line.provider_key
-        )
-        and (pg_catalog.string_to_array(durable.foreign_operation.contracts, ',') && cast(
-          :contracts
-          as text[]
-        ))
-      )) is true)
-    )
-  )
-  from
-    unnest(cast(
-      :line_reference
-      as text[]
-    ), cast(
-      :line_provider_key
-      as uuid[]
-    )) with ordinality as line (reference, provider_key, ordinality),
-    unnest(array[0, :scope_key]) as scopes (scope_key)
-  )))
-  and ((durable.foreign_operation.acknowledged_at is null) is true)
-);
+returning durable.unmatched_outcome.scope_key;
 
 -- SettlementSql.DESCRIBE
 select found.work_id, found.contract_name, found.idempotency_key, found.reference
@@ -73,27 +30,6 @@ from
   ) as found
 order by job.ordinality;
 
--- SettlementSql.INSERT_FOREIGN
-insert into durable.foreign_operation (scope_key, reference, provider_key, contracts)
-select
-  :scope_key,
-  line.reference,
-  line.provider_key,
-  pg_catalog.array_to_string(cast(
-    :contracts
-    as text[]
-  ), ',')
-from unnest(cast(
-  :line_reference
-  as text[]
-), cast(
-  :line_provider_key
-  as uuid[]
-)) with ordinality as line (reference, provider_key, ordinality)
-order by line.reference
-on conflict
-do nothing;
-
 -- SettlementSql.KNOWN_CONTRACTS
 select distinct durable.contract.name
 from durable.contract
@@ -107,6 +43,10 @@ where durable.contract.name = any (
 -- SettlementSql.LIST_FOREIGN
 select
   durable.open_foreign_operation.scope_id,
+  durable.open_foreign_operation.id,
+  durable.open_foreign_operation.source,
+  durable.open_foreign_operation.kind,
+  durable.open_foreign_operation.code,
   durable.open_foreign_operation.reference,
   durable.open_foreign_operation.provider_key,
   durable.open_foreign_operation.contracts,

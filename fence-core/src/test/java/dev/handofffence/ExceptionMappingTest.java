@@ -138,8 +138,8 @@ class ExceptionMappingTest {
 
   /** The first two are what the JDK's clients throw if a server does not answer. */
   static Stream<Exception> timeouts() throws IOException {
-    try (var silent = new ServerSocket(0, 10, InetAddress.getByName("127.0.0.1"))) {
-      URI uri = URI.create("http://127.0.0.1:" + silent.getLocalPort());
+    try (var silent = new ServerSocket(0, 10, InetAddress.getLoopbackAddress())) {
+      URI uri = URI.create("http://localhost:" + silent.getLocalPort());
       URLConnection connection = uri.toURL().openConnection();
       connection.setReadTimeout(1);
       return Stream.of(

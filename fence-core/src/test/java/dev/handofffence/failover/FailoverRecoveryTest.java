@@ -303,7 +303,8 @@ class FailoverRecoveryTest {
     failOver();
     merchant.enqueue("scheduled", Duration.ofDays(1));
     merchant.review();
-    assertThat(merchant.states("scheduled")).containsExactly(READY, READY, SUSPENDED, READY);
+    // The keyed job is due after the key of a lost job would have expired.
+    assertThat(merchant.states("scheduled")).containsExactly(READY, SUSPENDED, SUSPENDED, READY);
     assertThat(merchant.findings()).contains("Failover 1 (recovery)");
     operator.failovers().acknowledge(1, AUDIT);
     assertThat(operator.failovers().list().get(0).actor()).contains("olga");

@@ -21,6 +21,7 @@ import dev.handofffence.operator.WorkView;
 import dev.handofffence.worker.Worker;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
@@ -214,9 +215,11 @@ class RepeatedEnqueueTest {
     assertThat(keyedJob("new").state()).isEqualTo(SUCCEEDED);
   }
 
-  /** The provider has forgotten the key, so the lost request has an operation of its own. */
+  /**
+   * The success has no reference, so the decline may be its reversal or that of the lost request.
+   */
   @Test
-  void declineOfARequestLostWithAnOldBackup_doesNotDisputeTheRepeat() {
+  void declineOfARequestLostWithAnOldBackup_disputesARepeatWithoutAReference() {
     sendHeartbeat();
     chargeAndLose(Duration.ofDays(3));
     merchant.run();
@@ -230,8 +233,8 @@ class RepeatedEnqueueTest {
         "lost-operation",
         Evidence.rejected("declined"));
 
-    assertThat(operator.conflicts()).isEmpty();
-    assertThat(keyedJob("declined").effect()).isEqualTo(Effect.YES);
+    assertThat(operator.conflicts()).hasSize(1);
+    assertThat(keyedJob("declined").effect()).isEqualTo(Effect.UNKNOWN);
   }
 
   @ParameterizedTest
@@ -257,7 +260,7 @@ class RepeatedEnqueueTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void delayedJob_isAmbiguousOnlyIfItsDelayFitsIntoTheLossInterval(boolean heartbeat) {
+  void windowOfADelayedJob_startsWithTheLossInterval(boolean heartbeat) {
     clock.advance(Duration.ofDays(30));
     if (heartbeat) {
       sendHeartbeat();
@@ -272,7 +275,11 @@ class RepeatedEnqueueTest {
     merchant.review();
 
     assertThat(keyedJob("short").ambiguous()).isTrue();
-    assertThat(keyedJob("long").ambiguous()).isFalse();
+    assertThat(keyedJob("long").ambiguous()).isTrue();
+    Instant repeatUntil = keyedJob("short").repeatUntil().orElseThrow();
+    assertThat(keyedJob("long").repeatUntil()).contains(repeatUntil);
+    assertThat(Duration.between(keyedJob("short").enqueuedAt(), repeatUntil))
+        .isBetween(Duration.ofHours(22), Duration.ofHours(23).minusMinutes(10));
   }
 
   @Test

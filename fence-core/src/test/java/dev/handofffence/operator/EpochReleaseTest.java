@@ -121,11 +121,12 @@ class EpochReleaseTest {
   @Test
   void jobFinishedBeforeTheRotation_isRetriedOnlyIfSafe() {
     UUID repeatable = fixture.jobAt(Stage.FAILED, scope, ProviderSafety.IDEMPOTENT);
-    UUID unrepeatable = fixture.jobAt(Stage.FAILED, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
+    String other = Store.newScope();
+    UUID unrepeatable = fixture.jobAt(Stage.FAILED, other, ProviderSafety.RECONCILE_BEFORE_RETRY);
     fixture.store.rotateEpoch();
 
     assertChangedOne(fixture.retry(scope, repeatable));
-    assertChangedOne(fixture.retry(scope, unrepeatable));
+    assertChangedOne(fixture.retry(other, unrepeatable));
 
     assertThat(fixture.store.state(repeatable)).isEqualTo("ready");
     assertThat(fixture.store.state(unrepeatable)).isEqualTo("suspended/reconciliation_required");

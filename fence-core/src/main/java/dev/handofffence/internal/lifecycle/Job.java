@@ -199,7 +199,9 @@ public final class Job {
     boolean wasApplied = row.effect == Effect.YES;
     boolean wasOpen =
         row.effect == Effect.UNKNOWN && facts.outcomes().stream().noneMatch(Fact::isSuccess);
-    if (!isPurged() || !facts.permits().isEmpty() || !(wasApplied || wasOpen)) {
+    boolean hasAttempts =
+        !facts.permits().isEmpty() || facts.outcomes().stream().anyMatch(Fact::isOfAttempt);
+    if (!isPurged() || hasAttempts || !(wasApplied || wasOpen)) {
       return List.of();
     }
     Fact.Kind kind = wasApplied ? Fact.Kind.APPLIED : Fact.Kind.UNANSWERED;

@@ -255,12 +255,9 @@ final class Ledger {
                         each -> standingWithReference(each, operation) == Standing.CONFIRMED));
   }
 
-  /** An answer under the same key says nothing if that key was only assumed to be live. */
+  /** A request that was answered under the same key has no operation of its own. */
   private boolean mayHaveOwnEffect(Request request) {
-    if (request.isAnswered()) {
-      return mayHaveEffect(request);
-    }
-    return request.report().is(Kind.REPLAYED) ? !request.isRuledOut() : request.isOpen();
+    return request.isAnswered() ? mayHaveEffect(request) : request.isOpen();
   }
 
   /**

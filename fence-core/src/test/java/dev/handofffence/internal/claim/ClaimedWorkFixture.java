@@ -41,7 +41,7 @@ public final class ClaimedWorkFixture {
         "key",
         Map.of(),
         /* isOrdered= */ false,
-        new Declaration("bank", ProviderSafety.IDEMPOTENT, null, null),
+        new Declaration(null, ProviderSafety.IDEMPOTENT, null, null),
         /* maySend= */ true);
   }
 }

@@ -1,7 +1,6 @@
 package dev.handofffence.internal.command;
 
 import static dev.handofffence.fixture.OperatorCommands.assertChangedOne;
-import static dev.handofffence.fixture.OperatorCommands.assertRefused;
 import static dev.handofffence.internal.Internals.identityOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
@@ -122,9 +121,8 @@ class CommandLeaseTest {
     String before = fixture.store.snapshotOf(work);
 
     assertThat(fixture.reconcile(claimed, contract, Evidence.notApplied()).refused()).isEmpty();
-    assertRefused(
-        fixture.reconcile(claimed, contract, Evidence.rejected("declined")),
-        Problem.IDEMPOTENCY_CONFLICT);
+    assertThat(fixture.reconcile(claimed, contract, Evidence.rejected("declined")).changed())
+        .isZero();
 
     assertThat(fixture.store.snapshotOf(work)).isEqualTo(before);
     assertChangedOne(fixture.reconcile(claimed, contract, Evidence.applied("sent")));

@@ -252,8 +252,11 @@ final class FailureModesTest {
                         key -> {
                           try {
                             return succeeded(bank.call(key));
-                          } catch (SocketTimeoutException e) {
-                            return failedWithoutEffect("timeout");
+                          } catch (Exception e) {
+                            if (e instanceof SocketTimeoutException) {
+                              return failedWithoutEffect("timeout");
+                            }
+                            throw e;
                           }
                         }));
     assertThatThrownBy(() -> verifyFailureModes(executor))
