@@ -11,6 +11,8 @@ CREATE TABLE durable.schedule
     contract_version text        COLLATE "C" NOT NULL,
     payload_format   text        NOT NULL,
     payload          bytea       NOT NULL,
+    options          bytea       NOT NULL,
+    key_seed         uuid        NOT NULL,
     expression       text        NOT NULL,
     zone             text        NOT NULL,
     starts_at        timestamptz NOT NULL,
@@ -18,7 +20,7 @@ CREATE TABLE durable.schedule
     overlap          text        NOT NULL,
     declaration      text,
     changed_at       timestamptz NOT NULL,
-    keys_changed_at  timestamptz,
+    redefined_at     timestamptz NOT NULL,
     next_at          timestamptz NOT NULL,
     next_label       text        NOT NULL,
     due_at           timestamptz NOT NULL,
@@ -49,7 +51,11 @@ COMMENT ON COLUMN durable.schedule.expression IS 'A calendar rule or a cron expr
 COMMENT ON COLUMN durable.schedule.declaration IS
     'The entry in worker.declarations that the definition came from. If it is set, only workers that declare the schedule fire it.';
 COMMENT ON COLUMN durable.schedule.changed_at IS 'When the timing last changed. The new timing applies only after this time.';
-COMMENT ON COLUMN durable.schedule.keys_changed_at IS 'When a new contract or timing last gave the runs other provider keys.';
+COMMENT ON COLUMN durable.schedule.options IS 'The other settings of the request, such as its labels. Encrypted like the payload.';
+COMMENT ON COLUMN durable.schedule.key_seed IS
+    'A digest of the payload with which the schedule was created. The provider keys of its runs are derived from it.';
+COMMENT ON COLUMN durable.schedule.redefined_at IS
+    'When the schedule was created, or last got another contract, payload or other job keys. A lost run from before may differ from its repetition.';
 COMMENT ON COLUMN durable.schedule.next_label IS
     'The period or planned time in the job key. It is stored because time zone data can differ between workers.';
 COMMENT ON COLUMN durable.schedule.due_at IS 'When a worker next evaluates the row. It is later than next_at after an error.';

@@ -129,6 +129,22 @@ where (
 order by durable.permit.scope_key, durable.permit.work_id
 fetch next 100 rows with ties;
 
+-- EncryptionSql.PAGES[SCHEDULE_OPTIONS]
+select
+  durable.schedule.scope_key as found_scope,
+  cast(durable.schedule.name as text) as found_id,
+  durable.schedule.options as found_value
+from durable.schedule
+where (
+  (durable.schedule.scope_key, durable.schedule.name) > (
+    :after_scope,
+    cast(:after_id as text)
+  )
+  and (substr(durable.schedule.options, 1, 8) <> :header)
+)
+order by durable.schedule.scope_key, durable.schedule.name
+fetch next 100 rows with ties;
+
 -- EncryptionSql.PAGES[SCHEDULE_PAYLOAD]
 select
   durable.schedule.scope_key as found_scope,
@@ -414,6 +430,42 @@ from
     for no key update skip locked
   ) as locked
 where (durable.permit.ctid = locked.row_id);
+
+-- EncryptionSql.UPDATES[SCHEDULE_OPTIONS]
+update durable.schedule
+set
+  options = replacement.new_value
+from
+  unnest(cast(
+    :replacement_scope
+    as bigint[]
+  ), cast(
+    :replacement_id
+    as text[]
+  ), cast(
+    :replacement_old_value
+    as bytea[]
+  ), cast(
+    :replacement_new_value
+    as bytea[]
+  )) with ordinality as replacement (
+    scope,
+    id,
+    old_value,
+    new_value,
+    ordinality
+  ),
+  lateral (
+    select candidate.ctid as row_id
+    from durable.schedule as candidate
+    where (
+      candidate.scope_key = replacement.scope
+      and candidate.name = cast(replacement.id as text)
+      and candidate.options = replacement.old_value
+    )
+    for no key update skip locked
+  ) as locked
+where (durable.schedule.ctid = locked.row_id);
 
 -- EncryptionSql.UPDATES[SCHEDULE_PAYLOAD]
 update durable.schedule

@@ -46,13 +46,15 @@ insert into durable.schedule (
   catch_up,
   overlap,
   payload,
+  options,
   declaration,
   starts_at,
   new_name,
   changed_at,
-  keys_changed_at,
+  redefined_at,
   next_at,
   next_label,
+  key_seed,
   due_at
 )
 values (
@@ -66,13 +68,15 @@ values (
   :catch_up,
   :overlap,
   :payload,
+  :options,
   :declaration,
   cast(:starts_at as timestamp with time zone),
   :new_name,
   cast(:changed_at as timestamp with time zone),
-  cast(:keys_changed_at as timestamp with time zone),
+  cast(:redefined_at as timestamp with time zone),
   cast(:next_at as timestamp with time zone),
   :next_label,
+  cast(:key_seed as uuid),
   cast(:next_at as timestamp with time zone)
 )
 on conflict (scope_key, name)
@@ -98,11 +102,12 @@ set
   catch_up = :catch_up,
   overlap = :overlap,
   payload = :payload,
+  options = :options,
   declaration = :declaration,
   starts_at = cast(:starts_at as timestamp with time zone),
   new_name = :new_name,
   changed_at = cast(:changed_at as timestamp with time zone),
-  keys_changed_at = cast(:keys_changed_at as timestamp with time zone),
+  redefined_at = cast(:redefined_at as timestamp with time zone),
   next_at = cast(:next_at as timestamp with time zone),
   next_label = :next_label,
   due_at = (least(cast(:next_at as timestamp with time zone), durable.schedule.run_requested_at) - durable.schedule.clock_offset)

@@ -16,13 +16,17 @@ import org.jspecify.annotations.Nullable;
  * interval (protocol, "Schedules"). Immutable.
  *
  * <pre>{@code
- * Schedule nightly = Schedule.cron("invoices", "30 2 * * *", "Europe/Berlin", INVOICE, payload);
+ * Schedule nightly = Schedule.cron("30 2 * * *", "Europe/Berlin", INVOICE.request("invoices", payload));
  * Worker.builder(queue).register(executor).schedule(nightly).start();
  * }</pre>
  *
  * <p>If a schedule is part of your code, declare it on the worker. If it is application data, store
  * it with {@link WorkQueue#schedule}. The key of each job consists of the schedule's name, an
  * {@code @} sign and the period or planned time.
+ *
+ * <p>Each job gets all settings of the schedule's {@link WorkRequest}, such as its labels,
+ * description and ordering key. A delay counts from when the run is enqueued, and runs are skipped
+ * once the deadline has passed. The request can have up to 18 headers.
  *
  * <p><b>For billing, use a calendar schedule:</b> {@link #daily}, {@link #weekly} or {@link
  * #monthly}. It runs once per period, even if its day, time or time zone changes, and it enqueues
@@ -42,6 +46,9 @@ public final class Schedule {
    * The maximum name length. The name and the planned time must fit into a 200-character job key.
    */
   private static final int MAX_NAME_LENGTH = 160;
+
+  /** A job can have 20 headers, two of which describe its run. */
+  private static final int MAX_HEADERS = 18;
 
   /** What happens to runs that were missed, for example because no worker was running. */
   public enum CatchUp {
@@ -92,61 +99,45 @@ public final class Schedule {
   /**
    * Creates a calendar schedule that runs once a day. Its periods look like {@code 2027-01-15}.
    *
-   * @param <P> the payload type
-   * @param name unique in its scope; 1 to 160 characters from {@code A-Z a-z 0-9 . _ : -}
    * @param time the local time, in whole seconds; daylight saving time applies as in {@link #cron}
    * @param zone a time zone ID, such as {@code Europe/Berlin} or {@code UTC}
-   * @param contract the contract of the jobs
-   * @param payload the payload of every job
+   * @param request what each run enqueues; its key is the schedule's {@linkplain #name() name}
    * @return the schedule
    * @throws FenceException DUR100 if an argument is invalid
    */
-  public static <P> Schedule daily(
-      String name, LocalTime time, String zone, WorkContract<P, ?> contract, P payload) {
-    return of(name, Recurrence.calendar("daily", time, zone), contract, payload);
+  public static Schedule daily(LocalTime time, String zone, WorkRequest<?, ?> request) {
+    return of(Recurrence.calendar("daily", time, zone), request);
   }
 
   /**
    * Creates a calendar schedule that runs once per ISO week, which begins on Monday. Its periods
    * look like {@code 2027-W02}.
    *
-   * @param <P> the payload type
-   * @param name unique in its scope; 1 to 160 characters from {@code A-Z a-z 0-9 . _ : -}
    * @param day the day of the week
    * @param time the local time, in whole seconds; daylight saving time applies as in {@link #cron}
    * @param zone a time zone ID, such as {@code Europe/Berlin} or {@code UTC}
-   * @param contract the contract of the jobs
-   * @param payload the payload of every job
+   * @param request what each run enqueues; its key is the schedule's {@linkplain #name() name}
    * @return the schedule
    * @throws FenceException DUR100 if an argument is invalid
    */
-  public static <P> Schedule weekly(
-      String name,
-      DayOfWeek day,
-      LocalTime time,
-      String zone,
-      WorkContract<P, ?> contract,
-      P payload) {
-    return of(name, Recurrence.calendar("weekly on " + day.name(), time, zone), contract, payload);
+  public static Schedule weekly(
+      DayOfWeek day, LocalTime time, String zone, WorkRequest<?, ?> request) {
+    return of(Recurrence.calendar("weekly on " + day.name(), time, zone), request);
   }
 
   /**
    * Creates a calendar schedule that runs once a month. Its periods look like {@code 2027-01}.
    *
-   * @param <P> the payload type
-   * @param name unique in its scope; 1 to 160 characters from {@code A-Z a-z 0-9 . _ : -}
    * @param day 1 to 31; in a shorter month, the schedule runs on the last day
    * @param time the local time, in whole seconds; daylight saving time applies as in {@link #cron}
    * @param zone a time zone ID, such as {@code Europe/Berlin} or {@code UTC}
-   * @param contract the contract of the jobs
-   * @param payload the payload of every job
+   * @param request what each run enqueues; its key is the schedule's {@linkplain #name() name}
    * @return the schedule
    * @throws FenceException DUR100 if an argument is invalid
    */
-  public static <P> Schedule monthly(
-      String name, int day, LocalTime time, String zone, WorkContract<P, ?> contract, P payload) {
+  public static Schedule monthly(int day, LocalTime time, String zone, WorkRequest<?, ?> request) {
     Arguments.between("day", day, 1, LAST_DAY);
-    return of(name, Recurrence.calendar("monthly on day " + day, time, zone), contract, payload);
+    return of(Recurrence.calendar("monthly on day " + day, time, zone), request);
   }
 
   /**
@@ -157,44 +148,36 @@ public final class Schedule {
    * These two rules do not apply to an expression that matches every hour of the day, such as
    * {@code 15 * * * *}. Such an expression fires whenever the clock shows a matching time.
    *
-   * @param <P> the payload type
-   * @param name unique in its scope; 1 to 160 characters from {@code A-Z a-z 0-9 . _ : -}
    * @param expression minute, hour, day of month, month and day of week, as in Unix cron; the day
    *     of month can include {@code L} for the last day
    * @param zone a time zone ID, such as {@code Europe/Berlin} or {@code UTC}
-   * @param contract the contract of the jobs
-   * @param payload the payload of every job
+   * @param request what each run enqueues; its key is the schedule's {@linkplain #name() name}
    * @return the schedule
    * @throws FenceException DUR100 if an argument is invalid. An expression is also invalid if it
    *     never fires, or if it restricts both the day of month and the day of week
    */
-  public static <P> Schedule cron(
-      String name, String expression, String zone, WorkContract<P, ?> contract, P payload) {
-    return of(name, Recurrence.cron(expression, zone), contract, payload);
+  public static Schedule cron(String expression, String zone, WorkRequest<?, ?> request) {
+    return of(Recurrence.cron(expression, zone), request);
   }
 
   /**
    * Creates a fixed-rate schedule. Runs are planned at multiples of the interval from {@link
    * #startingAt}, so an hourly schedule fires on the hour (UTC) by default.
    *
-   * @param <P> the payload type
-   * @param name unique in its scope; 1 to 160 characters from {@code A-Z a-z 0-9 . _ : -}
    * @param interval whole seconds, from 1 second to 366 days
-   * @param contract the contract of the jobs
-   * @param payload the payload of every job
+   * @param request what each run enqueues; its key is the schedule's {@linkplain #name() name}
    * @return the schedule
    * @throws FenceException DUR100 if an argument is invalid
    */
-  public static <P> Schedule every(
-      String name, Duration interval, WorkContract<P, ?> contract, P payload) {
-    return of(name, Recurrence.every(interval), contract, payload);
+  public static Schedule every(Duration interval, WorkRequest<?, ?> request) {
+    return of(Recurrence.every(interval), request);
   }
 
-  private static <P> Schedule of(
-      String name, Recurrence recurrence, WorkContract<P, ?> contract, P payload) {
-    Identifiers.check("name", Arguments.length("name", name, 1, MAX_NAME_LENGTH));
+  private static Schedule of(Recurrence recurrence, WorkRequest<?, ?> request) {
+    Identifiers.check("name", Arguments.length("name", request.key(), 1, MAX_NAME_LENGTH));
+    Arguments.between("header count of a schedule", request.headers().size(), 0, MAX_HEADERS);
     CatchUp catchUp = recurrence.isCalendar() ? CatchUp.ALL : CatchUp.LATEST;
-    return new Schedule(contract.request(name, payload), recurrence, catchUp, Overlap.ALLOW, null);
+    return new Schedule(request, recurrence, catchUp, Overlap.ALLOW, null);
   }
 
   /**
@@ -280,7 +263,10 @@ public final class Schedule {
     return recurrence.next(Recurrence.checkTime("after", after)).at();
   }
 
-  /** {@return the name} */
+  /**
+   * {@return the name} It is unique in its scope, and has 1 to 160 characters from {@code A-Z a-z
+   * 0-9 . _ : -}.
+   */
   public String name() {
     return template.key();
   }
@@ -290,9 +276,7 @@ public final class Schedule {
     return Optional.ofNullable(formerName);
   }
 
-  /**
-   * {@return a request that holds the contract and payload that all jobs of this schedule share}
-   */
+  /** {@return the request that each run enqueues under its own key} */
   public WorkRequest<?, ?> template() {
     return template;
   }

@@ -110,7 +110,8 @@ class ApiFuzzTest {
     add(Schedule.CatchUp.class, (Object[]) Schedule.CatchUp.values());
     add(Schedule.Overlap.class, (Object[]) Schedule.Overlap.values());
     addVariants(
-        Schedule.class, Schedule.cron("a", "30 2 * * *", "Europe/Berlin", CONTRACT, "payload"));
+        Schedule.class,
+        Schedule.cron("30 2 * * *", "Europe/Berlin", CONTRACT.request("a", "payload")));
     addVariants(WorkFilter.class, WorkFilter.all());
     addVariants(AuditInfo.class, AuditInfo.reason("fuzzing"));
     addVariants(FlowTarget.class, FlowTarget.ofContract("a"));

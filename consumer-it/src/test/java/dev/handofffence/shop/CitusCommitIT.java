@@ -84,7 +84,8 @@ class CitusCommitIT {
 
   @Test
   void scheduleAndUnschedule_areAtomic() {
-    Schedule daily = Schedule.every("daily", Duration.ofDays(1), ChargeCard.CONTRACT, CHARGE);
+    Schedule daily =
+        Schedule.every(Duration.ofDays(1), ChargeCard.CONTRACT.request("daily", CHARGE));
 
     assertAtomic(queue -> queue.schedule(daily), "durable.schedule");
     assertAtomic(

@@ -58,7 +58,7 @@ class PlantedRowsTest {
   void missingRun_isDetected() throws Exception {
     try (Store store = new Store()) {
       var contract = Store.testContract(ProviderSafety.IDEMPOTENT);
-      store.queue().schedule(Schedule.every("report", Duration.ofDays(1), contract, "x"));
+      store.queue().schedule(Schedule.every(Duration.ofDays(1), contract.request("report", "x")));
       store.database.execute(
           "UPDATE durable.schedule SET clock_offset = '24 hours', due_at = now()");
       store.worker(contract, work -> WorkExit.succeeded("sent")).runOnce(1, Duration.ofMinutes(5));

@@ -254,7 +254,7 @@ final class ProblemFixture implements AutoCloseable {
   }
 
   Problem declarationOfAStoredSchedule() {
-    Schedule yearly = Schedule.cron("yearly", "0 0 1 1 *", "UTC", SEND, "a note");
+    Schedule yearly = Schedule.cron("0 0 1 1 *", "UTC", SEND.request("yearly", "a note"));
     queue().scope("default").schedule(yearly);
     try (Worker running = worker(Body.executor(SEND, sending())).schedule(yearly).start()) {
       return awaitProblem(running, Problem.DECLARATION_NOT_IN_EFFECT);
@@ -262,7 +262,7 @@ final class ProblemFixture implements AutoCloseable {
   }
 
   Problem deleteDeclaredSchedule() {
-    Schedule yearly = Schedule.cron("yearly", "0 0 1 1 *", "UTC", SEND, "a note");
+    Schedule yearly = Schedule.cron("0 0 1 1 *", "UTC", SEND.request("yearly", "a note"));
     try (Worker running = worker(Body.executor(SEND, sending())).schedule(yearly).start()) {
       Awaitility.await()
           .atMost(TIMEOUT)
@@ -272,14 +272,14 @@ final class ProblemFixture implements AutoCloseable {
   }
 
   Problem movedSchedule() {
-    queue().schedule(Schedule.cron("yearly", "0 0 1 1 *", "UTC", SEND, "a note"));
-    queue().schedule(Schedule.cron("yearly", "0 0 1 7 *", "UTC", SEND, "a note"));
+    queue().schedule(Schedule.cron("0 0 1 1 *", "UTC", SEND.request("yearly", "a note")));
+    queue().schedule(Schedule.cron("0 0 1 7 *", "UTC", SEND.request("yearly", "a note")));
     return byCode(
         operator().schedules().list("", 1).get(0).warning().orElseThrow().split(":", 2)[0]);
   }
 
   Problem scheduleInAnUnknownZone() {
-    queue().schedule(Schedule.cron("daily", "0 0 * * *", "UTC", SEND, "a note"));
+    queue().schedule(Schedule.cron("0 0 * * *", "UTC", SEND.request("daily", "a note")));
     database.execute("UPDATE durable.schedule SET zone = 'Unknown/Zone', due_at = now()");
     runOnce(sending());
     return byCode(operator().schedules().list("", 1).get(0).error().orElseThrow().split(":", 2)[0]);

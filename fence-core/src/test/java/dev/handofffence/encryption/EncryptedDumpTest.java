@@ -92,10 +92,16 @@ class EncryptedDumpTest {
       queue.enqueueAndCommit(
           CHARGE.request(phase + "-" + job, "hush-payload").description("hush-description"));
     }
-    queue.schedule(Schedule.every("stored-" + phase, DAY, CHARGE, "hush-stored-schedule"));
+    queue.schedule(
+        Schedule.every(
+            DAY,
+            CHARGE
+                .request("stored-" + phase, "hush-stored-schedule")
+                .description("hush-description")));
     Worker.Builder worker =
         Worker.builder(queue)
-            .schedule(Schedule.every("declared-" + phase, DAY, CHARGE, "hush-declared-schedule"))
+            .schedule(
+                Schedule.every(DAY, CHARGE.request("declared-" + phase, "hush-declared-schedule")))
             .register(executor());
     seen.clear();
     worker.runOnce(100, Duration.ofMinutes(5));

@@ -316,7 +316,10 @@ class EncryptionTest {
     assertThatThrownBy(() -> store.queue().enqueueAndCommit(custom.request("k", "a")))
         .hasMessageContainingAll("DUR100", "two ways");
     assertThatThrownBy(
-            () -> store.queue().schedule(Schedule.every("s", Duration.ofDays(1), custom, "a")))
+            () ->
+                store
+                    .queue()
+                    .schedule(Schedule.every(Duration.ofDays(1), custom.request("s", "a"))))
         .hasMessageContainingAll("DUR100", "two ways");
     assertThatThrownBy(() -> store.queue().enqueueAndCommit(json.request("k", new Salted("a"))))
         .hasMessageContainingAll("DUR100", "two ways");
@@ -356,7 +359,7 @@ class EncryptionTest {
                 """))
         .isEqualTo(
             "attempt_error.message attempt_error.stack_trace operator_command.fingerprint outcome.result"
-                + " permit.result schedule.payload store.digest_key_id unmatched_outcome.result"
+                + " permit.result schedule.options schedule.payload store.digest_key_id unmatched_outcome.result"
                 + " work.description work.fingerprint work.payload");
   }
 

@@ -143,7 +143,8 @@ class TimingChangeAfterRestoreTest {
         .map(
             safety ->
                 Schedule.every(
-                        safety.name(), Duration.ofDays(7), Merchant.contract(safety), "10 EUR")
+                        Duration.ofDays(7),
+                        Merchant.contract(safety).request(safety.name(), "10 EUR"))
                     .startingAt(start)
                     .catchUp(Schedule.CatchUp.ALL))
         .toList();

@@ -49,7 +49,7 @@ class DryRunTest {
 
   @Test
   void scheduleCommands_arePreviewed() {
-    queue.schedule(Schedule.every("daily", Duration.ofDays(1), CHARGE, "10 EUR"));
+    queue.schedule(Schedule.every(Duration.ofDays(1), CHARGE.request("daily", "10 EUR")));
     assertPreview(op -> op.schedules().pause("shop", "daily", AUDIT));
     assertPreview(op -> op.schedules().resume("shop", "daily", AUDIT));
     assertPreview(op -> op.schedules().delete("shop", "daily", AUDIT));

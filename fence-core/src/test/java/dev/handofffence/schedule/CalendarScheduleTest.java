@@ -120,9 +120,9 @@ class CalendarScheduleTest {
     DayOfWeek weekday = DayOfWeek.MONDAY.plus(day);
     Schedule schedule =
         switch (kind) {
-          case "daily" -> Schedule.daily("billing", time, zone, contract, price);
-          case "weekly" -> Schedule.weekly("billing", weekday, time, zone, contract, price);
-          default -> Schedule.monthly("billing", day + 1, time, zone, contract, price);
+          case "daily" -> Schedule.daily(time, zone, contract.request("billing", price));
+          case "weekly" -> Schedule.weekly(weekday, time, zone, contract.request("billing", price));
+          default -> Schedule.monthly(day + 1, time, zone, contract.request("billing", price));
         };
     return schedule.startingAt(START);
   }
@@ -156,7 +156,8 @@ class CalendarScheduleTest {
     "2027-10-31T00:30:00Z, 2027-11-01T01:30:00Z"
   })
   void daylightSavingTime_neitherDropsNorRepeatsADay(Instant after, Instant expected) {
-    Schedule daily = Schedule.daily("billing", LocalTime.of(2, 30), "Europe/Berlin", contract, "");
+    Schedule daily =
+        Schedule.daily(LocalTime.of(2, 30), "Europe/Berlin", contract.request("billing", ""));
 
     assertThat(daily.nextAfter(after)).isEqualTo(expected);
   }
@@ -224,7 +225,8 @@ class CalendarScheduleTest {
 
   @Test
   void restartThatShiftsAnIntervalOrSkipsARun_isReported() {
-    Schedule daily = Schedule.every("billing", Duration.ofDays(1), contract, "").startingAt(START);
+    Schedule daily =
+        Schedule.every(Duration.ofDays(1), contract.request("billing", "")).startingAt(START);
     run(daily);
     travelTo(START.plus(Duration.ofHours(30)));
     run(daily);
@@ -293,7 +295,7 @@ class CalendarScheduleTest {
   @Test
   void renamedSchedule_staysOneScheduleUnderBothNames() {
     Schedule renamed =
-        Schedule.monthly("plan", 20, LocalTime.NOON, "UTC", contract, "").startingAt(START);
+        Schedule.monthly(20, LocalTime.NOON, "UTC", contract.request("plan", "")).startingAt(START);
     queue.schedule(monthly(1, 9, "UTC"));
     runAt("2101-01-05T00:00");
 
@@ -314,7 +316,7 @@ class CalendarScheduleTest {
   @Test
   void ambiguousRename_isRefused() {
     Function<String, Schedule> named =
-        name -> Schedule.daily(name, LocalTime.NOON, "UTC", contract, "");
+        name -> Schedule.daily(LocalTime.NOON, "UTC", contract.request(name, ""));
     queue.schedule(named.apply("b").renamedFrom("a"));
     queue.schedule(named.apply("other"));
 
@@ -442,7 +444,7 @@ class CalendarScheduleTest {
   void cronScheduleThatBecomesMonthlyInAnotherZone_chargesEachMonthOnce(
       String expression, String zone, String day) {
     queue.schedule(
-        Schedule.cron("billing", expression, zone, contract, "10 EUR")
+        Schedule.cron(expression, zone, contract.request("billing", "10 EUR"))
             .startingAt(Instant.parse("2101-01-20T00:00:00Z")));
     runAt(day + "T12:00");
 
@@ -530,7 +532,7 @@ class CalendarScheduleTest {
   void invalidSettings_areRejected() {
     assertThatThrownBy(() -> monthly(32, 9, "UTC")).hasMessageContainingAll("DUR100", "day");
     assertThatThrownBy(() -> monthly(1, 9, "")).hasMessageContainingAll("DUR100", "zone");
-    assertThatThrownBy(() -> Schedule.daily("a", LocalTime.MAX, "UTC", contract, ""))
+    assertThatThrownBy(() -> Schedule.daily(LocalTime.MAX, "UTC", contract.request("a", "")))
         .hasMessageContaining("whole seconds");
     assertThatThrownBy(() -> monthly(1, 9, "UTC").catchUp(Schedule.CatchUp.LATEST))
         .hasMessageContaining("runs every period");
@@ -546,12 +548,12 @@ class CalendarScheduleTest {
   }
 
   private Schedule monthly(int day, int hour, String zone) {
-    return Schedule.monthly("billing", day, LocalTime.of(hour, 0), zone, contract, "10 EUR")
+    return Schedule.monthly(day, LocalTime.of(hour, 0), zone, contract.request("billing", "10 EUR"))
         .startingAt(START);
   }
 
   private Schedule cron(int hour) {
-    return Schedule.cron("billing", "0 " + hour + " 1 * *", "UTC", contract, "10 EUR")
+    return Schedule.cron("0 " + hour + " 1 * *", "UTC", contract.request("billing", "10 EUR"))
         .catchUp(Schedule.CatchUp.ALL)
         .startingAt(START);
   }

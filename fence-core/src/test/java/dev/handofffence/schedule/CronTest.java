@@ -193,7 +193,7 @@ class CronTest {
       Instant from,
       Duration length,
       Duration step) {
-    Schedule schedule = Schedule.cron("report", expression, zone, REPORT, "");
+    Schedule schedule = Schedule.cron(expression, zone, REPORT.request("report", ""));
     ZoneId id = ZoneId.of(zone);
     LocalDateTime latestWallTime = LocalDateTime.ofInstant(from, id);
     Instant previous = from;
@@ -243,7 +243,7 @@ class CronTest {
     "0 0 * * *, Berlin, such as Europe/Berlin"
   })
   void invalidDeclaration_isRejectedWithAHint(String expression, String zone, String fix) {
-    assertThatThrownBy(() -> Schedule.cron("report", expression, zone, REPORT, ""))
+    assertThatThrownBy(() -> Schedule.cron(expression, zone, REPORT.request("report", "")))
         .hasMessageContainingAll("DUR100", fix);
   }
 }

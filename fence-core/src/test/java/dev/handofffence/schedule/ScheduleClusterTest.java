@@ -62,7 +62,7 @@ class ScheduleClusterTest {
                                               work.key()))));
       for (int i = 0; i < 5; i++) {
         worker.schedule(
-            Schedule.every("tick-" + i, Duration.ofSeconds(1), TICK, "")
+            Schedule.every(Duration.ofSeconds(1), TICK.request("tick-" + i, ""))
                 .catchUp(Schedule.CatchUp.ALL));
       }
       worker.start();

@@ -99,7 +99,7 @@ class ScheduleRestoreTest {
     for (Billing executor : executors) {
       WorkQueue.of(original)
           .schedule(
-              Schedule.every(executor.contract.name(), DAY, executor.contract, "plan")
+              Schedule.every(DAY, executor.contract.request(executor.contract.name(), "plan"))
                   .startingAt(firstRunAt)
                   .catchUp(Schedule.CatchUp.ALL));
     }

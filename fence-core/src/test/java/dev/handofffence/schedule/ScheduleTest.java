@@ -145,7 +145,8 @@ class ScheduleTest {
     advanceDays(5);
     int hour = firstRunAt.atZone(ZoneOffset.UTC).getHour();
     queue.schedule(
-        Schedule.cron("report", "0 " + hour + " * * *", "UTC", contract, "a").catchUp(CatchUp.ALL));
+        Schedule.cron("0 " + hour + " * * *", "UTC", contract.request("report", "a"))
+            .catchUp(CatchUp.ALL));
     run();
     assertThat(calls).extracting(Call::day).containsExactly(4L);
     assertThat(view().skippedRuns()).isEqualTo(4);
@@ -333,7 +334,9 @@ class ScheduleTest {
   @Test
   void backgroundWorker_firesItsDeclaration() {
     try (Worker worker =
-        worker().schedule(Schedule.every("tick", Duration.ofSeconds(1), contract, "a")).start()) {
+        worker()
+            .schedule(Schedule.every(Duration.ofSeconds(1), contract.request("tick", "a")))
+            .start()) {
       await().atMost(TIMEOUT).until(() -> !calls.isEmpty() && worker.health().problem().isEmpty());
     }
   }
@@ -341,15 +344,18 @@ class ScheduleTest {
   @Test
   void invalidDeclarations_areRejected() {
     assertThatThrownBy(() -> run(daily("a"), daily("b"))).hasMessageContaining("declared twice");
-    Schedule renamed = Schedule.every("other", DAY, contract, "b").renamedFrom("report");
+    Schedule renamed = Schedule.every(DAY, contract.request("other", "b")).renamedFrom("report");
     assertThatThrownBy(() -> run(daily("a"), renamed)).hasMessageContaining("declared twice");
     assertThatThrownBy(() -> run(renamed, daily("a"))).hasMessageContaining("declared twice");
     assertThatThrownBy(
-            () -> run(Schedule.every("a", DAY, Store.testContract(ProviderSafety.IDEMPOTENT), "a")))
+            () ->
+                run(
+                    Schedule.every(
+                        DAY, Store.testContract(ProviderSafety.IDEMPOTENT).request("a", "a"))))
         .hasMessageContaining("needs an executor");
     assertThatThrownBy(() -> daily("a").catchUp(CatchUp.ALL).overlap(Overlap.SKIP))
         .hasMessageContaining("Limit.concurrency(1)");
-    assertThatThrownBy(() -> Schedule.every("a", Duration.ofMillis(1_500), contract, "a"))
+    assertThatThrownBy(() -> Schedule.every(Duration.ofMillis(1_500), contract.request("a", "a")))
         .hasMessageContaining("whole seconds");
   }
 
@@ -495,6 +501,9 @@ class ScheduleTest {
     failOver();
 
     run(newVersion);
+    assertThat(calls).as("the lost run may have had either payload").isEmpty();
+    operator.failovers().confirmNoDataLoss(1, AUDIT);
+    run(newVersion);
 
     assertThat(calls).extracting(call -> call.payload + call.day).containsExactly("new0");
   }
@@ -555,7 +564,7 @@ class ScheduleTest {
   }
 
   private Schedule daily(String payload) {
-    return Schedule.every("report", DAY, contract, payload).startingAt(firstRunAt);
+    return Schedule.every(DAY, contract.request("report", payload)).startingAt(firstRunAt);
   }
 
   private Schedule dailyAnHourLater(String payload) {
@@ -563,7 +572,7 @@ class ScheduleTest {
   }
 
   private Schedule weekly(String payload) {
-    return Schedule.every("report", Duration.ofDays(7), contract, payload)
+    return Schedule.every(Duration.ofDays(7), contract.request("report", payload))
         .startingAt(firstRunAt)
         .catchUp(CatchUp.ALL);
   }

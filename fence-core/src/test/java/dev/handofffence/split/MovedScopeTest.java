@@ -90,7 +90,9 @@ class MovedScopeTest {
             () -> queue.reschedule(CHARGE, "delayed", now),
             () -> queue.complete(CHARGE, SCOPE + "/pending", Evidence.applied("paid")),
             () -> queue.complete(CHARGE, UUID.randomUUID(), "unknown", Evidence.applied("paid")),
-            () -> queue.schedule(Schedule.every("other", Duration.ofDays(1), CHARGE, "other")),
+            () ->
+                queue.schedule(
+                    Schedule.every(Duration.ofDays(1), CHARGE.request("other", "other"))),
             () -> queue.unschedule("invoice"),
             () -> operator.list(JOBS, 10),
             () -> operator.search(JOBS.withKeyPrefix("s"), 10, null),

@@ -84,7 +84,8 @@ class SplitTest {
   @Test
   void copyThatPrecedesTheMark_isRefusedAtTheTakeoverEvenIfNoJobHasChanged() {
     WorkQueue queue = WorkQueue.of(original).scope("moves");
-    queue.schedule(Schedule.every("subscription", Duration.ofDays(30), CHARGE, "scheduled"));
+    queue.schedule(
+        Schedule.every(Duration.ofDays(30), CHARGE.request("subscription", "scheduled")));
     DataSource stale = copy();
     queue.unschedule("subscription");
     WorkOperator.of(original).markScopeMoved("moves", SPLIT);
@@ -117,14 +118,15 @@ class SplitTest {
 
   @Test
   void declaredSchedule_firesOnlyWhereTheDefaultScopeLives() {
-    Schedule schedule = Schedule.every("invoice", Duration.ofDays(300), CHARGE, "scheduled");
+    Schedule schedule =
+        Schedule.every(Duration.ofDays(300), CHARGE.request("invoice", "scheduled"));
     tenants.worker(original).schedule(schedule).runOnce(1, TIMEOUT);
     tenants.charges.clear();
     WorkOperator.of(original).schedules().runNow("default", "invoice", SPLIT);
     DataSource copy = copy();
     WorkOperator.of(copy).markScopeMoved("default", SPLIT);
 
-    Schedule changed = Schedule.every("invoice", Duration.ofDays(200), CHARGE, "scheduled");
+    Schedule changed = Schedule.every(Duration.ofDays(200), CHARGE.request("invoice", "scheduled"));
     try (Worker worker = tenants.worker(copy).schedule(changed).start()) {
       WorkQueue.of(copy).scope("other").enqueueAndCommit(request("order"));
       await()

@@ -134,7 +134,7 @@ final class Tenants {
       queue
           .scope(scope)
           .schedule(
-              Schedule.every("invoice", Duration.ofDays(300), CHARGE, "scheduled")
+              Schedule.every(Duration.ofDays(300), CHARGE.request("invoice", "scheduled"))
                   .startingAt(Instant.now().plus(DAY)));
       operator.schedules().runNow(scope, "invoice", SPLIT);
     }

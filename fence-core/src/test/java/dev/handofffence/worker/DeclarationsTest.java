@@ -99,7 +99,9 @@ class DeclarationsTest {
   void canaryWithANewContractVersion_givesWay(String end) {
     var version2 = contract.version(2);
     Worker canary =
-        start(version2, Schedule.every("billing", DAY, version2, "new").startingAt(firstRunAt));
+        start(
+            version2,
+            Schedule.every(DAY, version2.request("billing", "new")).startingAt(firstRunAt));
     awaitSchedule();
     UUID canaryId = operator.workers().list().get(0).workerId();
     awaitDisagreement(start(contract, daily("old")), "schedule billing");
@@ -133,7 +135,7 @@ class DeclarationsTest {
     LocalTime time = LocalTime.ofInstant(firstRunAt, ZoneOffset.UTC).withNano(0);
     Schedule schedule =
         kind.equals("calendar")
-            ? Schedule.daily("billing", time, "UTC", contract, "a")
+            ? Schedule.daily(time, "UTC", contract.request("billing", "a"))
             : daily("a");
     Worker before = start(contract, schedule);
     awaitSchedule();
@@ -165,7 +167,7 @@ class DeclarationsTest {
   void renamedDeclaration_runsOnceWhileBothVersionsOverlap_andKeepsItsPause() {
     Worker old = start(contract, daily("old"));
     awaitSchedule();
-    Schedule renamed = Schedule.every("plan", DAY, contract, "new").startingAt(firstRunAt);
+    Schedule renamed = Schedule.every(DAY, contract.request("plan", "new")).startingAt(firstRunAt);
     awaitDisagreement(start(contract, renamed.renamedFrom("billing")), "schedule billing");
     advanceDays(1);
     until(() -> charges.size() == 1);
@@ -255,7 +257,7 @@ class DeclarationsTest {
   }
 
   private Schedule daily(String price) {
-    return Schedule.every("billing", DAY, contract, price)
+    return Schedule.every(DAY, contract.request("billing", price))
         .startingAt(firstRunAt)
         .catchUp(Schedule.CatchUp.ALL);
   }

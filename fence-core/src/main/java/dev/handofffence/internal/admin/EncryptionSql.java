@@ -51,6 +51,7 @@ final class EncryptionSql {
     FINGERPRINT(null),
     DESCRIPTION(Content.DESCRIPTION),
     SCHEDULE_PAYLOAD(Content.PAYLOAD),
+    SCHEDULE_OPTIONS(Content.OPTIONS),
     // A result is copied from each of these three tables to the next.
     UNMATCHED_RESULT(Content.RESULT),
     OUTCOME_RESULT(Content.RESULT),
@@ -73,8 +74,7 @@ final class EncryptionSql {
   @SuppressWarnings("ArrayRecordComponent") // The arrays are never modified or compared.
   record Replacement(long scopeKey, String id, byte[] before, byte[] after) {}
 
-  /** An ID that precedes every UUID. Schedules start at the empty name. */
-  static final String FIRST_UUID = "00000000-0000-0000-0000-000000000000";
+  private static final String FIRST_UUID = "00000000-0000-0000-0000-000000000000";
 
   static final Param<byte[]> DIGEST_KEY_ID = param("digest_key_id", SQLDataType.BLOB);
   static final Param<byte[]> HEADER = param("header", SQLDataType.BLOB);
@@ -126,6 +126,11 @@ final class EncryptionSql {
       forEachColumn(each -> replace(each, idOf(each)));
 
   private EncryptionSql() {}
+
+  /** Returns an ID that precedes those of all rows of the column's table. */
+  static String firstId(Column column) {
+    return idOf(column).getType() == String.class ? "" : FIRST_UUID;
+  }
 
   /** Reads the next values that lack the current key. */
   static Statement page(Column column) {
@@ -180,6 +185,7 @@ final class EncryptionSql {
       case FINGERPRINT -> WORK.FINGERPRINT;
       case DESCRIPTION -> WORK.DESCRIPTION;
       case SCHEDULE_PAYLOAD -> SCHEDULE.PAYLOAD;
+      case SCHEDULE_OPTIONS -> SCHEDULE.OPTIONS;
       case UNMATCHED_RESULT -> UNMATCHED_OUTCOME.RESULT;
       case OUTCOME_RESULT -> OUTCOME.RESULT;
       case PERMIT_RESULT -> PERMIT.RESULT;

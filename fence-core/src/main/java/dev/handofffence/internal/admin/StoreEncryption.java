@@ -105,9 +105,7 @@ final class StoreEncryption {
         new Binds()
             .set(EncryptionSql.HEADER, header)
             .set(EncryptionSql.AFTER_SCOPE, Long.MIN_VALUE)
-            .set(
-                EncryptionSql.AFTER_ID,
-                column == Column.SCHEDULE_PAYLOAD ? "" : EncryptionSql.FIRST_UUID);
+            .set(EncryptionSql.AFTER_ID, EncryptionSql.firstId(column));
     while (true) {
       Rows page =
           RoundTrip.execute(owner, Script.of(EncryptionSql.BEGIN_SEARCH, query), cursor).of(query);

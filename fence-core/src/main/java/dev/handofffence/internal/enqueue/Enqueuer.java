@@ -3,21 +3,17 @@ package dev.handofffence.internal.enqueue;
 import dev.handofffence.EnqueueResult;
 import dev.handofffence.FenceException;
 import dev.handofffence.OperationResult;
-import dev.handofffence.Problem;
 import dev.handofffence.WorkRequest;
 import dev.handofffence.internal.jdbc.AutocommitConnection;
 import dev.handofffence.internal.jdbc.OwnTransaction;
 import dev.handofffence.internal.jdbc.SqlFunction;
 import dev.handofffence.internal.sql.NamedSavepoint;
-import dev.handofffence.internal.store.ProviderKey;
 import dev.handofffence.internal.store.StoreIdentity;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
-import java.util.UUID;
 import javax.sql.DataSource;
 
 /** Enqueues jobs in the caller's transaction or in a new one. Thread-safe. */
@@ -40,8 +36,12 @@ public final class Enqueuer {
   /** Enqueues all jobs or none. The transaction remains usable if a request cannot be enqueued. */
   public List<EnqueueResult> enqueue(
       Connection transaction, String scope, List<WorkRequest<?, ?>> requests) throws SQLException {
-    List<NewWork> jobs = encoder.encode(scope, requests);
+    return enqueue(transaction, encoder.encode(scope, requests));
+  }
 
+  /** Enqueues requests that are already {@linkplain #encode encoded}. */
+  public List<EnqueueResult> enqueue(Connection transaction, List<NewWork> jobs)
+      throws SQLException {
     return jobs.size() <= 1
         ? sendAll(transaction, EnqueueSql.CALLER_TRANSACTION, jobs)
         : SAVEPOINT.run(
@@ -65,28 +65,6 @@ public final class Enqueuer {
 
   public NewWork encode(String scope, WorkRequest<?, ?> request) {
     return encoder.encode(scope, List.of(request)).get(0);
-  }
-
-  /**
-   * Enqueues the job for a run of a schedule. Returns empty if a job with the request's key already
-   * exists.
-   *
-   * <p>Unlike other jobs, this job gets a provider key that does not depend on the payload. If a
-   * failover loses the job, its replacement gets the same provider key even if the schedule's
-   * payload has changed.
-   */
-  public Optional<NewWork> enqueueRun(
-      Connection transaction, String scope, WorkRequest<?, ?> request) throws SQLException {
-    UUID providerKey =
-        ProviderKey.of(
-            store.storeId(), scope, request.contract().name(), request.key(), new byte[0]);
-    NewWork job = encode(scope, request).withProviderKey(providerKey);
-    EnqueueCall call = new EnqueueCall(store, EnqueueSql.SCOPE_WRITE, List.of(job));
-    OperationResult<Enqueued> result = Objects.requireNonNull(call.run(transaction).get(job.id()));
-    boolean conflicts =
-        result instanceof OperationResult.Failure<Enqueued> rejection
-            && rejection.problem() == Problem.IDEMPOTENCY_CONFLICT;
-    return conflicts || result.orElseThrow().isDuplicate() ? Optional.empty() : Optional.of(job);
   }
 
   /**

@@ -31,7 +31,7 @@ public record NewWork(
     return request.orderingKey().isPresent();
   }
 
-  NewWork withProviderKey(UUID key) {
+  public NewWork withProviderKey(UUID key) {
     return new NewWork(
         scope, request, id, key, scopeKey, settings, payload, fingerprint, description);
   }

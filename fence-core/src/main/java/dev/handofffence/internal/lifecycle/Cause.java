@@ -225,7 +225,7 @@ public sealed interface Cause {
    *
    * @param plannedAt the earliest time at which that job can have been sent
    * @param keyMayDiffer whether that job may have had another provider key, because the schedule's
-   *     timing or contract has changed
+   *     timing, contract or payload has changed
    */
   record Planned(Instant plannedAt, boolean keyMayDiffer) implements Cause {
 
@@ -239,7 +239,7 @@ public sealed interface Cause {
       to.history.recordsEveryLoss = true;
       if (keyMayDiffer) {
         to.history.reasonForLoss =
-            "The timing or contract of the schedule changed. This run may have happened with"
+            "The timing or request of the schedule changed. This run may have happened with"
                 + " another provider key.";
       }
     }

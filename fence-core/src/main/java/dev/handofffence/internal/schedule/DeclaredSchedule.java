@@ -26,6 +26,7 @@ record DeclaredSchedule(Schedule schedule, NewWork template, String declaration)
             .text(schedule.overlap().name())
             .number(template.contract().version())
             .bytes(template.fingerprint())
+            .bytes(RequestOptions.encode(template.request()))
             .sum();
     String name = schedule.formerName().orElse(schedule.name());
     return new DeclaredSchedule(

@@ -1,7 +1,9 @@
 package dev.handofffence.internal.schedule;
 
 import static dev.handofffence.generated.Tables.SCHEDULE;
+import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.Schedule;
 import dev.handofffence.WorkContract;
@@ -19,6 +21,7 @@ import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.store.ProviderKey;
 import dev.handofffence.internal.store.StoreCipher.Content;
 import dev.handofffence.internal.store.WorkReader;
 import java.sql.Connection;
@@ -27,6 +30,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -115,34 +119,77 @@ record Firing(
     return job.stream().toList();
   }
 
-  /** Whether a lost job for the same run may have had another provider key. */
-  private boolean keyMayDiffer(Instant earliestSend) {
-    Instant keysChangedAt = schedule.get(SCHEDULE.KEYS_CHANGED_AT);
-    return (change != null && change.changesKeys())
-        || (keysChangedAt != null && earliestSend.isBefore(keysChangedAt));
+  /** Whether a lost job for the same run may have had another request or provider key. */
+  private boolean mayDiffer(Instant earliestSend) {
+    return (change != null && change.redefinesRuns())
+        || earliestSend.isBefore(schedule.get(SCHEDULE.REDEFINED_AT));
   }
 
-  /** Enqueues the job of a run, unless a job with its key exists. */
+  /** Enqueues the job of a run, unless a job with its key exists or the deadline has passed. */
   private Optional<NewWork> enqueue(PlannedRun run, Instant earliestSend) throws SQLException {
-    String scope = schedule.get(FiringSql.SCOPE_ID);
-    Optional<NewWork> job =
-        context.enqueuer().enqueueRun(transaction, scope, request(contract, run));
-    if (job.isPresent()) {
-      Binds binds =
-          FiringSql.target(schedule)
-              .set(FiringSql.WORK_ID, job.get().id())
-              .set(FiringSql.PLANNED_AT, run.at())
-              .set(FiringSql.LABEL, run.label())
-              .set(FiringSql.SINCE, earliestSend);
-      Script record = Script.of(FiringSql.MAY_BE_REPEATED, FiringSql.RECORD_RUN);
-      for (Row row : RoundTrip.execute(transaction, record, binds).of(FiringSql.MAY_BE_REPEATED)) {
-        JobKey key = JobKey.of(schedule.get(SCHEDULE.SCOPE_KEY), job.get().id());
-        Cause planned =
-            new Cause.Planned(row.get(FiringSql.LOSSES_SINCE), keyMayDiffer(earliestSend));
-        Jobs.apply(transaction, Jobs.lock(transaction, key).orElseThrow(), planned);
-      }
+    if (hasExpired()) {
+      return Optional.empty();
     }
-    return job;
+    Binds binds = FiringSql.target(schedule).set(FiringSql.SINCE, earliestSend);
+    Optional<Cause.Planned> repetition =
+        RoundTrip.query(transaction, FiringSql.MAY_BE_REPEATED, binds)
+            .optional()
+            .map(
+                row -> new Cause.Planned(row.get(FiringSql.LOSSES_SINCE), mayDiffer(earliestSend)));
+    NewWork job =
+        context.enqueuer().encode(schedule.get(FiringSql.SCOPE_ID), request(contract, run));
+    // A job that may differ from the lost one keeps the key of its own payload. No answer or
+    // webhook
+    // about the lost job then counts for it.
+    if (!repetition.map(Cause.Planned::keyMayDiffer).orElse(false)) {
+      job = job.withProviderKey(providerKeyOfRun(job));
+    }
+    if (!enqueueOnce(job)) {
+      return Optional.empty();
+    }
+    binds
+        .set(FiringSql.WORK_ID, job.id())
+        .set(FiringSql.PLANNED_AT, run.at())
+        .set(FiringSql.LABEL, run.label());
+    execute(binds, FiringSql.RECORD_RUN);
+    if (repetition.isPresent()) {
+      JobKey key = JobKey.of(job.scopeKey(), job.id());
+      Jobs.apply(transaction, Jobs.lock(transaction, key).orElseThrow(), repetition.get());
+    }
+    return Optional.of(job);
+  }
+
+  /**
+   * Derives the provider key from the schedule's first payload instead of its current one. A
+   * restore can lose a change of the payload without a trace, and the repeated run must still have
+   * the key of the lost one. A schedule that only reuses a lost name gets other keys.
+   */
+  private UUID providerKeyOfRun(NewWork job) {
+    byte[] seed = schedule.get(SCHEDULE.KEY_SEED).toString().getBytes(UTF_8);
+    return ProviderKey.of(
+        context.store().storeId(), job.scope(), contract.name(), job.request().key(), seed);
+  }
+
+  /** Enqueues a job, and returns false if its run already has one, whatever its payload. */
+  private boolean enqueueOnce(NewWork job) throws SQLException {
+    try {
+      return !context.enqueuer().enqueue(transaction, List.of(job)).get(0).isDuplicate();
+    } catch (FenceException e) {
+      if (e.problem() == Problem.IDEMPOTENCY_CONFLICT) {
+        return false;
+      }
+      throw e;
+    }
+  }
+
+  private boolean hasExpired() {
+    return RequestOptions.deadline(options())
+        .filter(deadline -> !deadline.isAfter(schedule.get(FiringSql.NOW)))
+        .isPresent();
+  }
+
+  private byte[] options() {
+    return context.store().cipher().open(Content.OPTIONS, schedule.get(SCHEDULE.OPTIONS));
   }
 
   private void advance(PlannedRun next, List<PlannedRun> skipped) throws SQLException {
@@ -170,7 +217,7 @@ record Firing(
             && RoundTrip.query(transaction, FiringSql.CHECK_LAST_JOB, FiringSql.target(schedule))
                 .single()
                 .get(FiringSql.HAS_UNFINISHED_JOB);
-    boolean skipsAll = schedule.get(SCHEDULE.PAUSED) || overlaps;
+    boolean skipsAll = schedule.get(SCHEDULE.PAUSED) || overlaps || hasExpired();
     boolean isCalendar = Recurrence.of(schedule).isCalendar();
     PlannedRun first = PlannedRun.nextOf(schedule);
     Instant overdueAt = first.at().plus(FiringPlan.MAX_LATENESS);
@@ -187,7 +234,8 @@ record Firing(
             Schedule.CatchUp.valueOf(schedule.get(SCHEDULE.CATCH_UP)),
             run -> skipsAll || wasPaused(run) || undeclared.contains(run));
     if (isCalendar) {
-      warnOfSkipped(plan.skipped(), "the schedule was paused");
+      warnOfSkipped(
+          plan.skipped(), hasExpired() ? "the deadline has passed" : "the schedule was paused");
     } else if (wasMissed) {
       warnOfSkipped(
           plan.skipped().stream().filter(run -> !wasPaused(run)).toList(),
@@ -252,8 +300,9 @@ record Firing(
             schedule.get(SCHEDULE.PAYLOAD_FORMAT),
             context.store().cipher().open(Content.PAYLOAD, schedule.get(SCHEDULE.PAYLOAD)));
     WorkRequest<P, ?> request =
-        current
-            .request(schedule.get(SCHEDULE.NAME) + "@" + run.label(), payload)
+        RequestOptions.apply(
+                options(),
+                current.request(schedule.get(SCHEDULE.NAME) + "@" + run.label(), payload))
             .header(Schedule.PLANNED_TIME_HEADER, run.at().toString());
     if (CalendarPeriod.parse(run.label()) != null) {
       request = request.header(Schedule.PERIOD_HEADER, run.label());

@@ -21,13 +21,17 @@ import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.sql.Times;
+import dev.handofffence.internal.store.ProviderKey;
 import dev.handofffence.internal.store.ScopeKey;
+import dev.handofffence.internal.store.StoreCipher.Content;
+import dev.handofffence.internal.store.StoreIdentity;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import org.jooq.Condition;
 import org.jooq.Field;
 import org.jooq.Param;
@@ -73,11 +77,12 @@ public final class ScheduleSql {
           SCHEDULE.CATCH_UP,
           SCHEDULE.OVERLAP,
           SCHEDULE.PAYLOAD,
+          SCHEDULE.OPTIONS,
           SCHEDULE.DECLARATION,
           SCHEDULE.STARTS_AT,
           SCHEDULE.NEW_NAME,
           SCHEDULE.CHANGED_AT,
-          SCHEDULE.KEYS_CHANGED_AT,
+          SCHEDULE.REDEFINED_AT,
           SCHEDULE.NEXT_AT,
           SCHEDULE.NEXT_LABEL);
 
@@ -102,6 +107,7 @@ public final class ScheduleSql {
               .set(SCHEDULE.SCOPE_KEY, SCOPE_KEY)
               .set(SCHEDULE.NAME, NAME)
               .set(definition())
+              .set(SCHEDULE.KEY_SEED, parameter(SCHEDULE.KEY_SEED))
               .set(SCHEDULE.DUE_AT, NEXT_AT)
               .onConflict(SCHEDULE.SCOPE_KEY, SCHEDULE.NAME)
               .doNothing()
@@ -150,16 +156,36 @@ public final class ScheduleSql {
   /**
    * What to store.
    *
-   * @param template supplies the scope, contract and payload of the schedule's jobs
+   * @param template supplies the scope, contract and stored payload of the schedule's jobs
+   * @param options the stored form of {@link RequestOptions}
+   * @param keySeed is stored only if the schedule is new
    * @param declaration null unless the schedule is declared in a worker's configuration
    */
-  record Definition(Schedule schedule, NewWork template, @Nullable String declaration) {
+  @SuppressWarnings("ArrayRecordComponent") // The array is never modified or compared.
+  record Definition(
+      Schedule schedule,
+      NewWork template,
+      byte[] options,
+      UUID keySeed,
+      @Nullable String declaration) {
+    static Definition of(
+        StoreIdentity store, Schedule schedule, NewWork template, @Nullable String declaration) {
+      NewWork sealed = template.sealed(store);
+      return new Definition(
+          schedule,
+          sealed,
+          store.cipher().seal(Content.OPTIONS, RequestOptions.encode(template.request())),
+          ProviderKey.of(store.storeId(), template.scope(), "", "", sealed.fingerprint()),
+          declaration);
+    }
+
     private Binds bind(String originalName, @Nullable String newName, PlannedRun next) {
       return target(template.scope(), originalName)
           .set(parameter(SCHEDULE.CONTRACT_NAME), template.contract().name())
           .set(parameter(SCHEDULE.CONTRACT_VERSION), String.valueOf(template.contract().version()))
           .set(parameter(SCHEDULE.PAYLOAD_FORMAT), template.contract().payloadCodec().format())
           .set(parameter(SCHEDULE.PAYLOAD), template.payload())
+          .set(parameter(SCHEDULE.OPTIONS), options)
           .set(parameter(SCHEDULE.EXPRESSION), schedule.expression())
           .set(parameter(SCHEDULE.ZONE), schedule.zone().orElse(""))
           .set(parameter(SCHEDULE.STARTS_AT), schedule.start())
@@ -183,7 +209,8 @@ public final class ScheduleSql {
         definition
             .bind(name, null, Recurrence.of(schedule).next(now))
             .set(parameter(SCHEDULE.CHANGED_AT), now)
-            .setNullable(parameter(SCHEDULE.KEYS_CHANGED_AT), null);
+            .set(parameter(SCHEDULE.REDEFINED_AT), now)
+            .set(parameter(SCHEDULE.KEY_SEED), definition.keySeed);
     return !RoundTrip.query(transaction, INSERT, binds).isEmpty();
   }
 
@@ -199,9 +226,9 @@ public final class ScheduleSql {
             .set(
                 parameter(SCHEDULE.CHANGED_AT),
                 old.get(change.isChanged() ? FiringSql.NOW : SCHEDULE.CHANGED_AT))
-            .setNullable(
-                parameter(SCHEDULE.KEYS_CHANGED_AT),
-                old.get(change.changesKeys() ? FiringSql.NOW : SCHEDULE.KEYS_CHANGED_AT));
+            .set(
+                parameter(SCHEDULE.REDEFINED_AT),
+                old.get(change.redefinesRuns() ? FiringSql.NOW : SCHEDULE.REDEFINED_AT));
     RoundTrip.execute(transaction, UPDATE, binds);
   }
 

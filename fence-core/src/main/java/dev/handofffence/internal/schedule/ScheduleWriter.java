@@ -2,6 +2,7 @@ package dev.handofffence.internal.schedule;
 
 import static dev.handofffence.generated.Tables.SCHEDULE;
 
+import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.Schedule;
 import dev.handofffence.WorkContract;
@@ -13,6 +14,9 @@ import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.store.Fingerprint;
+import dev.handofffence.internal.store.StoreCipher;
+import dev.handofffence.internal.store.StoreCipher.Content;
 import dev.handofffence.internal.validation.Arguments;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -39,7 +43,7 @@ public record ScheduleWriter(
 
   /** Stores the application's schedule, and returns the jobs of the old definition's due runs. */
   public List<NewWork> save(Schedule schedule, NewWork template) throws SQLException {
-    return store(new Definition(schedule, template.sealed(context.store()), null), stored -> true)
+    return store(Definition.of(context.store(), schedule, template, null), stored -> true)
         .orElseThrow(
             () ->
                 Arguments.invalid(
@@ -64,7 +68,7 @@ public record ScheduleWriter(
       }
     }
     return store(
-        new Definition(declared.schedule(), declared.template().sealed(context.store()), own),
+        Definition.of(context.store(), declared.schedule(), declared.template(), own),
         stored -> {
           String current = stored.get(SCHEDULE.DECLARATION);
           return own.equals(current) || (current != null && !stored.get(FiringSql.IS_HELD));
@@ -97,15 +101,29 @@ public record ScheduleWriter(
       return Optional.empty();
     }
     List<NewWork> jobs = new ArrayList<>();
-    String contract = definition.template().contract().name();
+    boolean changesRequest = !hasSameRequest(stored, definition.template());
     TimingChange change =
-        fireOldDefinition(new TimingChange(stored, Recurrence.of(schedule), contract), jobs);
+        fireOldDefinition(new TimingChange(stored, Recurrence.of(schedule), changesRequest), jobs);
     ScheduleSql.replace(transaction, definition, change);
     String warning = change.warning();
     if (warning != null) {
       Firing.warn(transaction, stored, warning);
     }
     return Optional.of(jobs);
+  }
+
+  /** Compares the contract and the payload, as the detection of duplicate requests does. */
+  private boolean hasSameRequest(Row stored, NewWork sealed) {
+    StoreCipher cipher = context.store().cipher();
+    try {
+      byte[] payload = cipher.open(Content.PAYLOAD, stored.get(SCHEDULE.PAYLOAD));
+      return cipher.matches(
+          sealed.fingerprint(),
+          Fingerprint.of(
+              stored.get(SCHEDULE.CONTRACT_NAME), stored.get(SCHEDULE.PAYLOAD_FORMAT), payload));
+    } catch (FenceException e) {
+      return false; // A schedule whose payload cannot be decrypted can still be replaced.
+    }
   }
 
   /**
@@ -142,7 +160,7 @@ public record ScheduleWriter(
       Row fired =
           FiringSql.lock(transaction, old.get(FiringSql.SCOPE_ID), old.get(SCHEDULE.NAME))
               .orElseThrow();
-      change = new TimingChange(fired, first.timing(), first.contract());
+      change = new TimingChange(fired, first.timing(), first.changesRequest());
     }
     return change;
   }

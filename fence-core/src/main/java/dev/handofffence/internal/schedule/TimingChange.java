@@ -15,21 +15,21 @@ import org.jspecify.annotations.Nullable;
  * Decides the next run of a stored schedule whose definition is replaced (protocol, "Schedules").
  *
  * @param old the schedule's row, with {@link FiringSql#NOW}
- * @param contract the name of the new definition's contract
+ * @param changesRequest whether the new definition has another contract or payload
  */
-record TimingChange(Row old, Recurrence timing, String contract) {
+record TimingChange(Row old, Recurrence timing, boolean changesRequest) {
   boolean isChanged() {
     return !timing.expression().equals(old.get(SCHEDULE.EXPRESSION))
         || !timing.zone().equals(old.get(SCHEDULE.ZONE))
         || !timing.start().equals(old.get(SCHEDULE.STARTS_AT));
   }
 
-  /** Provider keys stay the same only with the same contract, and the same times or periods. */
-  boolean changesKeys() {
+  /** Runs stay the same only with the same contract and payload, and the same times or periods. */
+  boolean redefinesRuns() {
     CalendarRule calendar = timing.calendarRule();
     boolean keepsPeriods =
         calendar != null && calendar.period(old.get(SCHEDULE.NEXT_LABEL)) != null;
-    return !contract.equals(old.get(SCHEDULE.CONTRACT_NAME)) || (isChanged() && !keepsPeriods);
+    return changesRequest || (isChanged() && !keepsPeriods);
   }
 
   /**

@@ -28,6 +28,7 @@ public final class StoreCipher {
     PAYLOAD,
     RESULT,
     DESCRIPTION,
+    OPTIONS,
     ERROR
   }
 

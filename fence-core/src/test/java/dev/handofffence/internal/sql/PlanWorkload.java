@@ -425,7 +425,8 @@ final class PlanWorkload {
   }
 
   private void schedules() throws SQLException {
-    Schedule daily = Schedule.every(newKey(), DAY, CHARGE, "").overlap(Schedule.Overlap.SKIP);
+    Schedule daily =
+        Schedule.every(DAY, CHARGE.request(newKey(), "")).overlap(Schedule.Overlap.SKIP);
     inBothTransactionModes(
         view -> {
           view.unschedule(daily.name());
@@ -461,10 +462,10 @@ final class PlanWorkload {
   private void scheduleTimingChange() {
     String name = newKey();
     var contract = WorkContract.of(name, String.class, String.class, ProviderSafety.IDEMPOTENT);
-    queue.schedule(Schedule.every(name, DAY, contract, ""));
+    queue.schedule(Schedule.every(DAY, contract.request(name, "")));
     database.execute(
         "UPDATE durable.schedule SET clock_offset = '3 days' WHERE name = '%s'".formatted(name));
-    queue.schedule(Schedule.every(name, DAY.multipliedBy(2), contract, ""));
+    queue.schedule(Schedule.every(DAY.multipliedBy(2), contract.request(name, "")));
     queue.unschedule(name);
   }
 

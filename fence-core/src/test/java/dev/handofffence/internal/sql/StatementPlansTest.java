@@ -212,8 +212,8 @@ class StatementPlansTest {
      INSERT INTO durable.operator_command (scope_key, work_id, command_id, fingerprint, kind, actor, reason, affected)
        SELECT scope_key, work_id, work_id, sha256(''), 'retry', 'anna', 'fixed', 1 FROM added;
      INSERT INTO durable.schedule (scope_key, name, contract_name, contract_version, payload_format, payload, expression, zone,
-                                   starts_at, catch_up, overlap, changed_at, next_at, next_label, due_at)
-       SELECT scope_key, work_id, 'charge', '1', 'text', 'x', 'PT24H', '', later, 'ALL', 'ALLOW', now(), later, '', later FROM added
+                                   starts_at, catch_up, overlap, changed_at, next_at, next_label, due_at, options, key_seed, redefined_at)
+       SELECT scope_key, work_id, 'charge', '1', 'text', 'x', 'PT24H', '', later, 'ALL', 'ALLOW', now(), later, '', later, '', work_id, now() FROM added
      """
             .formatted(scope, jobs));
   }

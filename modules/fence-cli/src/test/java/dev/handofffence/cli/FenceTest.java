@@ -482,7 +482,7 @@ class FenceTest {
   void scheduleCommands_listPauseResumeAndDelete() {
     var contract = WorkContract.of("digest", String.class, Void.class, ProviderSafety.IDEMPOTENT);
     WorkQueue.of(PostgresServer.shared().superuser(SHELL.database))
-        .schedule(Schedule.every("weekly", Duration.ofDays(7), contract, "hello"));
+        .schedule(Schedule.every(Duration.ofDays(7), contract.request("weekly", "hello")));
     Function<String, Shell.Result> change =
         verb -> SHELL.fence("schedule", verb, "weekly", "--reason", "test");
 

@@ -25,7 +25,8 @@ class SchedulesPageTest {
         .queue()
         .scope("shop")
         .schedule(
-            Schedule.every("weekly", Duration.ofDays(7), ConsoleFixture.CHARGE, "secret-payload"));
+            Schedule.every(
+                Duration.ofDays(7), ConsoleFixture.CHARGE.request("weekly", "secret-payload")));
     assertThat(console.get("vera", "/schedules").body())
         .contains("weekly", "every 7 days")
         .doesNotContain("secret-payload", "Delete");
@@ -39,7 +40,7 @@ class SchedulesPageTest {
         .queue()
         .scope("shop")
         .schedule(
-            Schedule.every("weekly", Duration.ofDays(7), ConsoleFixture.CHARGE, "")
+            Schedule.every(Duration.ofDays(7), ConsoleFixture.CHARGE.request("weekly", ""))
                 .startingAt(Instant.parse("2999-01-01T00:00:00Z")));
     assertThat(console.get("vera", "/schedules").body()).contains("DUR172", "2999-01-01");
     assertThat(submit("delete")).contains("No schedules found.");
@@ -50,7 +51,9 @@ class SchedulesPageTest {
   void page_isAccessible() {
     console
         .queue()
-        .schedule(Schedule.every("weekly-invoices", Duration.ofDays(7), ConsoleFixture.CHARGE, ""));
+        .schedule(
+            Schedule.every(
+                Duration.ofDays(7), ConsoleFixture.CHARGE.request("weekly-invoices", "")));
     try (Chromium chromium = Chromium.start()) {
       Page page =
           chromium

@@ -17,12 +17,12 @@ class ScheduleBeanTest {
   static class Schedules {
     @Bean
     Schedule tick() {
-      return Schedule.every("tick", Duration.ofSeconds(1), Ping.CONTRACT, "1");
+      return Schedule.every(Duration.ofSeconds(1), Ping.CONTRACT.request("tick", "1"));
     }
 
     @Bean
     Schedule nightly() {
-      return Schedule.cron("nightly", "30 2 * * *", "Europe/Berlin", Ping.CONTRACT, "2");
+      return Schedule.cron("30 2 * * *", "Europe/Berlin", Ping.CONTRACT.request("nightly", "2"));
     }
   }
 

@@ -218,7 +218,7 @@ final class TestWorkerTest {
   @Test
   void advance_firesEveryRunOfASchedule() {
     queue.schedule(
-        Schedule.every("digest", Duration.ofDays(1), CONTRACT, "hello")
+        Schedule.every(Duration.ofDays(1), CONTRACT.request("digest", "hello"))
             .startingAt(Instant.now().plus(Duration.ofHours(12))));
 
     worker.advance(Duration.ofDays(3));
