@@ -52,7 +52,12 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        arguments: ["-Pscale test", "-Psoak -pl modules/fence-test -am", "-Pcitus -pl consumer-it -am"]
+        arguments:
+          - -Pscale test
+          - -Psoak -pl fence-core -am
+          - -Psoak -pl modules/fence-test -am -Dtest=LedgerSoak -Dsoak.histories=50000
+          - -Psoak -pl modules/fence-test -am -Dtest=MutationSoak
+          - -Pcitus -pl consumer-it -am
     steps:
       - uses: actions/checkout@v4
       - uses: ./.github/actions/setup

@@ -155,10 +155,7 @@ select
 from durable.schedule
 where (
   durable.schedule.scope_key = :scope_key
-  and durable.schedule.due_at <= cast(
-    current_timestamp
-    as timestamp with time zone
-  )
+  and durable.schedule.due_at <= pg_catalog.now()
   and (
     select durable.scope.scope_id
     from durable.scope
@@ -220,10 +217,7 @@ select
   ) as seconds_until_due
 from durable.schedule_queue
 where (
-  durable.schedule_queue.due_at <= (cast(
-    current_timestamp
-    as timestamp with time zone
-  ) + make_interval(secs => 60))
+  durable.schedule_queue.due_at <= (pg_catalog.now() + make_interval(secs => 60))
   and ((durable.schedule_queue.contract_name || '/') || durable.schedule_queue.contract_version) = any (
     cast(
       :contracts

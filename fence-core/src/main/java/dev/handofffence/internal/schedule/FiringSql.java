@@ -13,6 +13,7 @@ import static dev.handofffence.internal.schedule.ScheduleSql.NEXT_LABEL;
 import static dev.handofffence.internal.schedule.ScheduleSql.SCOPE_KEY;
 import static dev.handofffence.internal.schedule.ScheduleSql.inDatabaseTime;
 import static dev.handofffence.internal.sql.SessionSettings.clock;
+import static dev.handofffence.internal.sql.SessionSettings.function;
 import static org.jooq.impl.DSL.any;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.greatest;
@@ -65,6 +66,7 @@ final class FiringSql {
                       .and(DISPATCH.WORK_ID.eq(SCHEDULE.LAST_WORK_ID))))
           .as("has_unfinished_job");
 
+  private static final Field<Instant> TRANSACTION_TIME = function("now", SQLDataType.INSTANT);
   private static final int POLL_LIMIT = 100;
   private static final int RETRY_SECONDS = 60;
   private static final Param<String[]> CONTRACTS = param("contracts", SQLDataType.CLOB.array());
@@ -84,8 +86,7 @@ final class FiringSql {
               .from(SCHEDULE_QUEUE)
               .where(
                   SCHEDULE_QUEUE.DUE_AT.le(
-                      Times.plusSeconds(
-                          DSL.currentInstant(), inline(Scheduler.LOOKAHEAD.toSeconds()))))
+                      Times.plusSeconds(TRANSACTION_TIME, inline(Scheduler.LOOKAHEAD.toSeconds()))))
               .and(
                   canFire(
                       SCHEDULE_QUEUE.CONTRACT_NAME,
@@ -104,7 +105,7 @@ final class FiringSql {
               .select(SCOPE_ID, NOW)
               .from(SCHEDULE)
               .where(SCHEDULE.SCOPE_KEY.eq(SCOPE_KEY))
-              .and(SCHEDULE.DUE_AT.le(DSL.currentInstant()))
+              .and(SCHEDULE.DUE_AT.le(TRANSACTION_TIME))
               .and(enabledScope().isNotNull())
               .and(
                   canFire(

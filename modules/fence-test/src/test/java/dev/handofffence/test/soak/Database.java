@@ -2,6 +2,7 @@ package dev.handofffence.test.soak;
 
 import com.zaxxer.hikari.HikariDataSource;
 import dev.handofffence.Effect;
+import dev.handofffence.store.WorkStore;
 import dev.handofffence.testing.PostgresCluster;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -22,104 +23,45 @@ import org.postgresql.ds.PGSimpleDataSource;
  */
 final class Database implements AutoCloseable {
 
-  /**
-   * A query that generates the UPDATE statements for {@link #advanceTime}. It skips {@code
-   * attempt_rollup} and {@code backlog_sample}. Their primary keys contain a timestamp, so the
-   * update could cause a unique violation.
-   */
-  private static final String GENERATE_TIMESTAMP_UPDATES =
-      """
-      SELECT string_agg(format('UPDATE %s SET %s', name, assignments), ';')
-      FROM (SELECT c.oid::regclass AS name, string_agg(format('%1$I = %1$I - interval %2$L', attname, ?::text), ', ') AS assignments
-            FROM pg_class c JOIN pg_attribute ON attrelid = c.oid
-            WHERE relnamespace = 'durable'::regnamespace AND relkind = 'r' AND relpersistence = 'p'
-              AND atttypid = 'timestamptz'::regtype AND attgenerated = ''
-              AND relname NOT IN ('attempt_rollup', 'backlog_sample')
-            GROUP BY 1) s
-      """;
-
-  /** A query that generates a TRUNCATE statement for all tables with data of one round. */
-  private static final String GENERATE_TRUNCATE =
-      """
-      SELECT 'TRUNCATE public.callback, ' || string_agg(c.oid::regclass::text, ', ')
-      FROM pg_class c JOIN pg_attribute ON attrelid = c.oid
-      WHERE relnamespace = 'durable'::regnamespace AND relkind = 'r'
-        AND (attname = 'work_id' OR relname IN ('unmatched_outcome', 'callback') AND attnum = 1)
-      """;
-
   final HikariDataSource pool = new HikariDataSource();
+  final SimulatedClock clock;
 
-  private final PGSimpleDataSource dataSource = new PGSimpleDataSource();
+  private final PGSimpleDataSource owner = new PGSimpleDataSource();
+  private final PGSimpleDataSource superuser = new PGSimpleDataSource();
   private PostgresCluster primary =
-      PostgresCluster.startPrimary(Map.of("fsync", "off", "shared_buffers", "32MB"));
+      PostgresCluster.startPrimary(
+          Map.of("fsync", "off", "shared_buffers", "32MB", "jit", "off", "wal_init_zero", "off"));
   private Optional<PostgresCluster> standby = Optional.empty();
 
-  Database() {
+  /** Starts a server, deploys the schema and then runs the given statements. */
+  Database(List<String> schemaChanges) {
     sql(primary).execute("CREATE ROLE shop LOGIN; ALTER DATABASE postgres OWNER TO shop");
-    dataSource.setUrl(primary.jdbcUrl("postgres", "shop"));
-    pool.setDataSource(dataSource);
+    owner.setUrl(primary.jdbcUrl("postgres", "shop"));
+    superuser.setUrl(primary.jdbcUrl("postgres", "postgres"));
+    clock = new SimulatedClock(superuser);
+    pool.setDataSource(owner);
     pool.setMinimumIdle(0);
     pool.setMaximumPoolSize(40);
-    DSL.using(pool, SQLDialect.POSTGRES)
-        .execute(
-            "CREATE TABLE callback (id serial, order_id text, effect text, was_live boolean, was_paid boolean)");
+    WorkStore.of(pool).deploy();
+    DSLContext sql = DSL.using(pool, SQLDialect.POSTGRES);
+    sql.execute("CREATE TABLE callback (id serial, order_id text, effect text)");
+    schemaChanges.forEach(sql::execute);
   }
 
-  /** A completion callback that has committed, and the provider's ledger at the time. */
-  record Callback(Effect effect, boolean wasLive, boolean wasPaid) {}
-
-  /** Returns the callbacks of each order, oldest first. */
-  Map<String, List<Callback>> callbacks() {
+  /** Returns the effects that each order's committed callbacks were told, oldest first. */
+  Map<String, List<Effect>> callbacks() {
     return DSL.using(pool, SQLDialect.POSTGRES)
         .fetch("SELECT * FROM callback ORDER BY id")
-        .intoGroups(
-            DSL.field("order_id", String.class),
-            row ->
-                new Callback(
-                    row.get("effect", Effect.class),
-                    row.get("was_live", boolean.class),
-                    row.get("was_paid", boolean.class)));
-  }
-
-  /** Simulates elapsed time by moving the stored timestamps into the past. */
-  void advanceTime(Duration time) {
-    executeGenerated(GENERATE_TIMESTAMP_UPDATES, time.toString());
-  }
-
-  void deleteJobs() {
-    executeGenerated(GENERATE_TRUNCATE);
+        .intoGroups(DSL.field("order_id", String.class), row -> row.get("effect", Effect.class));
   }
 
   /** Opens a connection to the current primary, outside the pool. */
   Connection connect() throws SQLException {
-    return dataSource.getConnection();
+    return owner.getConnection();
   }
 
-  /** Has the effect of a day without {@code runOnce}, in which no job becomes due. */
-  void forgetRunOnce() {
-    sql(primary).execute("DELETE FROM durable.witness");
-  }
-
-  /** Skips the five seconds that pass before the witnesses' answers are counted. */
-  void skipDelayOfConclusion() {
-    sql(primary)
-        .execute(
-            "UPDATE durable.failover SET detected_at = least(detected_at, now() - interval '5 seconds')"
-                + " WHERE failover_id = (SELECT failover_no FROM durable.server)");
-  }
-
-  void awaitHeartbeat() {
-    await(
-        primary,
-        "EXISTS (SELECT FROM durable.worker WHERE heartbeat_at > now() - interval '1 hour')");
-  }
-
-  void startStandby(boolean synchronous) {
+  void startStandby() {
     standby = Optional.of(primary.startStandby(Map.of()));
-    if (synchronous) {
-      alterSystem(primary, "synchronous_standby_names = '*'");
-      await(primary, "EXISTS (SELECT FROM pg_stat_replication WHERE sync_state = 'sync')");
-    }
   }
 
   /** Lets the standby catch up and disconnects it. A failover will lose all later commits. */
@@ -132,20 +74,15 @@ final class Database implements AutoCloseable {
     await(replica, "NOT EXISTS (SELECT FROM pg_stat_wal_receiver)");
   }
 
-  /**
-   * Crashes the primary and promotes the standby.
-   *
-   * @param lag the simulated time since replication stopped. The standby missed the updates that
-   *     {@link #advanceTime} made in that period, so this method shifts the standby's timestamps
-   *     after the promotion.
-   */
-  void failOver(Duration lag) {
+  /** Crashes the primary and promotes the standby. */
+  void failOver() {
     primary.close();
     primary = standby.orElseThrow();
     standby = Optional.empty();
     primary.promote();
-    advanceTime(lag);
-    dataSource.setPortNumbers(new int[] {primary.port()});
+    owner.setPortNumbers(new int[] {primary.port()});
+    superuser.setPortNumbers(new int[] {primary.port()});
+    clock.advance(Duration.ZERO);
     pool.getHikariPoolMXBean().softEvictConnections();
   }
 
@@ -153,20 +90,6 @@ final class Database implements AutoCloseable {
     primary.crash();
     primary.start();
     pool.getHikariPoolMXBean().softEvictConnections();
-  }
-
-  /**
-   * Runs a query that returns SQL, and then executes that SQL. Triggers are disabled, because they
-   * would reject changes to the append-only tables.
-   */
-  private void executeGenerated(String query, Object... binds) {
-    sql(primary)
-        .transaction(
-            tx ->
-                tx.dsl()
-                    .execute(
-                        "SET LOCAL session_replication_role = replica; "
-                            + tx.dsl().fetchValue(query, binds)));
   }
 
   private static void alterSystem(PostgresCluster server, String setting) {

@@ -1,170 +1,197 @@
 package dev.handofffence.test.soak;
 
+import static dev.handofffence.ProviderSafety.MANUAL_RESOLUTION;
+
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.operator.FailoverView;
-import dev.handofffence.store.WorkStore;
-import dev.handofffence.test.soak.Account.Operation;
+import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.test.soak.Operation.Status;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Performs the failovers of the soak test. When a failover loses commits, this class also updates
- * the expected state of each order and records any {@link KnownLimit} that now applies to it. A
- * known limit is a documented exception to the library's guarantees.
- *
- * <p>Each {@code traffic} argument simulates application activity, such as enqueueing and running
- * jobs.
+ * Promotes real standbys. When that loses commits, this class resets what the store was {@link
+ * Told}, follows the runbook in docs/high-availability.md, and notes each {@link KnownLimit} that
+ * applies to an order. Each {@code traffic} argument simulates the application's activity.
  */
-record Failovers(Shop shop) {
+final class Failovers {
 
-  /**
-   * The age of a charge above which the test tolerates a second charge. It applies when a failover
-   * loses a keyed job that has no reconciler, and the application enqueues the job again. If the
-   * first charge is older than this, the provider may forget the provider key before the new job
-   * runs.
-   *
-   * <p>According to docs/high-availability.md, that risk begins at an age of about 12 hours (half
-   * the idempotency window). The constant is one hour less, to allow for the attempt timeout and
-   * for the real time that passes during the test.
-   */
+  /** Half of the default idempotency window, less the attempt timeout. */
   private static final Duration OLD_KEY_AGE = Duration.ofHours(11);
 
-  /** The state of an order at the time when replication stopped. */
-  record OrderSnapshot(boolean wasFinished, boolean successReported, boolean canceled) {
-    static final OrderSnapshot NEW = new OrderSnapshot(false, false, false);
+  private final Shop shop;
+  private final Map<Order, Told> replicated = new HashMap<>();
+
+  /** The attempts of releases that will have left no trace after the failover. */
+  private final Map<Order, Set<Endpoint>> unrecorded = new ConcurrentHashMap<>();
+
+  private volatile boolean isReplicationStopped;
+
+  Failovers(Shop shop) {
+    this.shop = shop;
   }
 
-  /**
-   * Promotes a synchronous standby. The declaration alone proves nothing, and {@code runOnce} is no
-   * witness, so the operator has to confirm that no data was lost.
-   */
-  void synchronous(Runnable traffic) {
-    WorkStore store = WorkStore.of(shop.database.pool);
-    shop.database.startStandby(true);
-    store.declareSynchronousReplication(true);
-    traffic.run();
-    new Oracle(shop).check();
-    failOver("synchronous", Duration.ZERO);
-    shop.runWorker();
-    if (latestFailover().acknowledgedAt().isPresent()) {
-      throw new AssertionError(Oracle.VIOLATION + "a failover was acknowledged without evidence");
+  /** Notes the start of an attempt. Any thread can call this method. */
+  void noteClaim(Order order, Endpoint endpoint) {
+    if (!isReplicationStopped) {
+      order.deployment.noteClaim(endpoint, order.scope);
+    } else if (!order.deployment.hasRunIn(order.scope)) {
+      unrecorded.computeIfAbsent(order, key -> ConcurrentHashMap.newKeySet()).add(endpoint);
     }
-    shop.operator.failovers().confirmNoDataLoss(latestFailover().id(), Operator.AUDIT);
-    store.declareSynchronousReplication(false);
   }
 
-  /**
-   * Promotes an asynchronous standby that has received every commit. After some traffic, the
-   * operator confirms that no data was lost.
-   */
+  /** Promotes a standby that has every commit. After some traffic, the operator confirms that. */
   void lossless(Runnable traffic) {
-    shop.database.startStandby(false);
-    shop.database.stopReplication();
-    new Oracle(shop).check();
-    failOver("lossless", Duration.ZERO);
+    shop.database.startStandby();
+    stopReplication();
+    promote("lossless");
     shop.runWorker();
-    shop.hasUnacknowledgedFailover = true;
     traffic.run();
-    shop.hasUnacknowledgedFailover = false;
-    shop.log("the operator confirms that no data was lost");
-    shop.operator.failovers().confirmNoDataLoss(latestFailover().id(), Operator.AUDIT);
+    int id = latestUnacknowledged().id();
+    shop.journal.log("the operator confirms that no data was lost");
+    shop.operator().failovers().confirmNoDataLoss(id, Operator.AUDIT);
+    shop.oracle.forgetJobs();
   }
 
   /**
-   * Stops replication, runs the traffic and promotes the standby. This loses all of the traffic's
-   * commits. The lost jobs are then enqueued again, and a worker runs after the given downtime.
+   * Loses all commits of the traffic, as a restore does, and enqueues the lost jobs again.
+   *
+   * @param pause lets a random time pass
    */
-  void lossy(Duration downtime, Runnable traffic) {
-    Map<Order, OrderSnapshot> replicated = snapshot();
-    shop.database.startStandby(false);
+  void lossy(Runnable traffic, Runnable pause) {
+    // Only a background worker tells the store which contracts have a reconciler.
+    new Instance(shop, "background").stop();
+    List<Deployment> reconciled = shop.deployments.stream().filter(Deployment::reconciles).toList();
+    shop.database.startStandby();
     stopReplication();
-    Duration replicationStoppedAt = shop.now;
     traffic.run();
-    new Oracle(shop).check();
-    promote("lossy", shop.now.minus(replicationStoppedAt), replicated);
-    shop.advanceTime(downtime);
-    shop.runWorker();
-    new Oracle(shop).check();
-    if (latestFailover().acknowledgedAt().isPresent()) {
-      throw new AssertionError(Oracle.VIOLATION + "a lossy failover was not reported");
+    promote("lossy");
+    pause.run();
+    List<Order> reported = new ArrayList<>();
+    for (Order order : lostOrders()) {
+      if (order.isPaid() && shop.random.nextInt(3) == 0) {
+        reported.add(order);
+      } else {
+        repeat(order, reconciled.contains(order.deployment));
+      }
     }
-    shop.operator.failovers().acknowledge(latestFailover().id(), Operator.AUDIT);
+    report(reported);
+    shop.oracle.check();
+    new Reader(shop).expectSameEffectsAfterReviews(someJobs());
+    pause.run();
+    shop.runWorker();
+    shop.oracle.check();
+    shop.operator().failovers().acknowledge(latestUnacknowledged().id(), Operator.AUDIT);
+    // Evidence without a job protects these orders even after the replay period.
+    pause.run();
+    reported.forEach(shop::enqueue);
   }
 
-  Map<Order, OrderSnapshot> snapshot() {
-    new Oracle(shop).check();
-    Map<Order, OrderSnapshot> snapshot = new HashMap<>();
-    for (Order order : shop.orders) {
-      snapshot.put(
-          order, new OrderSnapshot(order.wasFinished, order.successReported, order.canceled));
+  void crash() {
+    shop.journal.log("the server crashes");
+    shop.journal.count("server crashes");
+    shop.stalledWorkers.forEach(StalledWorker::disconnect);
+    shop.database.crashAndRestart();
+  }
+
+  /** Rotates the epoch, and releases the jobs with or without declaring that nothing was lost. */
+  void rotateEpoch() {
+    boolean mayHaveLostData = shop.random.nextBoolean();
+    shop.journal.log("the epoch is rotated" + (mayHaveLostData ? " as after a restore" : ""));
+    shop.journal.count("epoch rotations");
+    shop.store().rotateEpoch("operator", "soak");
+    shop.restart();
+    shop.oracle.forgetJobs();
+    shop.oracle.check();
+    if (mayHaveLostData) {
+      shop.operator().releaseAfterRestore(WorkFilter.all(), Operator.AUDIT);
+    } else {
+      shop.operator().releaseAfterRotation(WorkFilter.all(), Operator.AUDIT);
     }
-    return snapshot;
+    shop.oracle.forgetJobs();
   }
 
   void stopReplication() {
     shop.database.stopReplication();
-    shop.log("replication stops");
-    shop.isReplicationStopped = true;
+    shop.journal.log("replication stops");
+    shop.orders().forEach(order -> order.told().ifPresent(told -> replicated.put(order, told)));
+    isReplicationStopped = true;
   }
 
-  /** Promotes the standby that has the given orders, and enqueues the others again. */
-  void promote(String kind, Duration lag, Map<Order, OrderSnapshot> replicated) {
-    failOver(kind, lag);
-    shop.isReplicationStopped = false;
-    for (Order order : shop.orders) {
-      OrderSnapshot snapshot = replicated.getOrDefault(order, OrderSnapshot.NEW);
-      order.wasFinished = snapshot.wasFinished;
-      order.successReported = snapshot.successReported;
-      order.canceled = snapshot.canceled;
-      if (!replicated.containsKey(order)) {
-        repeatEnqueue(order);
+  void promote(String kind) {
+    shop.journal.log("failover, " + kind);
+    shop.journal.count("failovers, " + kind);
+    shop.stalledWorkers.forEach(StalledWorker::disconnect);
+    shop.database.failOver();
+    isReplicationStopped = false;
+    shop.orders().forEach(order -> order.reset(Optional.ofNullable(replicated.get(order))));
+    unrecorded.forEach((order, endpoints) -> order.forgottenEndpoints.addAll(endpoints));
+    replicated.clear();
+    unrecorded.clear();
+    shop.oracle.ordering.forgetRequests();
+    shop.oracle.forgetJobs();
+  }
+
+  private List<Order> lostOrders() {
+    return shop.orders().stream().filter(it -> !it.isScheduled && it.told().isEmpty()).toList();
+  }
+
+  private List<Order> someJobs() {
+    return shop.orders().stream()
+        .filter(order -> shop.oracle.job(order).isPresent())
+        .filter(order -> shop.random.nextInt(order.isPaid() ? 40 : 6) == 0)
+        .toList();
+  }
+
+  /** Has the provider report the charges of lost jobs, by webhook or in a settlement report. */
+  private void report(List<Order> orders) {
+    List<Order> listed = new ArrayList<>();
+    for (Order order : orders) {
+      shop.journal.count("lost jobs whose charge is reported");
+      if (shop.random.nextBoolean()) {
+        order.records.with(Status.PAID).forEach(each -> shop.webhooks.deliverNow(order, each));
+      } else {
+        listed.add(order);
       }
     }
+    shop.webhooks.report(listed, true);
   }
 
-  private void repeatEnqueue(Order order) {
-    if (order.losesItsKey) {
-      shop.reuseKey(order);
+  private void repeat(Order order, boolean hasReconciler) {
+    if (shop.random.nextInt(10) == 0) {
+      shop.enqueue(shop.reuseKey(order));
       return;
     }
-    for (Operation operation : order.account.live()) {
-      limitThatAllowsASecondCharge(order.deployment, operation)
-          .ifPresent(
-              limit -> {
-                order.limits.add(limit);
-                order.allowedExtraCharges = 1;
-              });
-      shop.count("charged, lost and repeated " + order.deployment.terms, 1);
+    shop.journal.count("lost jobs that are repeated");
+    for (Operation lost : order.records.live()) {
+      ProviderSafety safety = order.deployment.endpoint().safety();
+      if (safety == MANUAL_RESOLUTION) {
+        order.limits.add(KnownLimit.LOST_MANUAL_ENQUEUE);
+      } else if (!hasReconciler
+          && shop.now().isAfter(lost.request.sentAt().plus(OLD_KEY_AGE))) {
+        order.limits.add(KnownLimit.OLD_KEY_WITHOUT_RECONCILER);
+      }
     }
     shop.enqueue(order);
   }
 
-  private Optional<KnownLimit> limitThatAllowsASecondCharge(Deployment deployment, Operation lost) {
-    if (deployment.terms.safety() == ProviderSafety.MANUAL_RESOLUTION) {
-      return Optional.of(KnownLimit.LOST_MANUAL_ENQUEUE);
-    }
-    boolean isOld = shop.now.minus(lost.createdAt).compareTo(OLD_KEY_AGE) > 0;
-    return deployment.terms.safety() == ProviderSafety.PROVIDER_KEYED
-            && !deployment.hasReconciler
-            && isOld
-        ? Optional.of(KnownLimit.OLD_KEY_WITHOUT_RECONCILER)
-        : Optional.empty();
-  }
-
-  private void failOver(String kind, Duration lag) {
-    shop.log("failover, " + kind);
-    shop.count("failovers, " + kind, 1);
-    shop.database.failOver(lag);
-    shop.orders.forEach(order -> order.survivedFailover = true);
-    // For keyed jobs, the replay period lasts at most 12 hours.
-    shop.replayPeriodEnd = shop.now.plusHours(12);
-  }
-
-  FailoverView latestFailover() {
-    return shop.operator.failovers().list().stream()
+  FailoverView latest() {
+    return shop.operator().failovers().list().stream()
         .findFirst()
-        .orElseThrow(() -> new AssertionError(Oracle.VIOLATION + "a failover was not detected"));
+        .orElseThrow(() -> new AssertionError(Journal.VIOLATION + "a failover was not detected"));
+  }
+
+  private FailoverView latestUnacknowledged() {
+    FailoverView failover = latest();
+    if (failover.acknowledgedAt().isPresent()) {
+      throw new AssertionError(Journal.VIOLATION + "a failover was not reported");
+    }
+    return failover;
   }
 }

@@ -1,6 +1,5 @@
 package dev.handofffence.test.soak;
 
-import dev.handofffence.WorkQueue;
 import dev.handofffence.worker.Worker;
 import java.io.Serial;
 import java.sql.Connection;
@@ -8,7 +7,6 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /** An instance of the application with a background worker, which can lose its network or die. */
@@ -34,10 +32,10 @@ final class Instance {
             return connect();
           }
         };
-    shop.log(name + " starts");
+    shop.journal.log(name + " starts");
     // With rare markers, it is often only the last claim that reveals a loss.
     worker =
-        shop.worker(WorkQueue.of(network), Optional.empty())
+        shop.worker(shop.connect(network), StalledWorker.Stall.NEVER)
             .name(name)
             .concurrency(2)
             .heartbeatInterval(Duration.ofMinutes(5))
@@ -74,8 +72,8 @@ final class Instance {
   }
 
   void kill() {
-    shop.log(name + " dies");
-    shop.count("workers that died", 1);
+    shop.journal.log(name + " dies");
+    shop.journal.count("workers that died");
     cut();
     worker.close();
   }

@@ -2,7 +2,7 @@ package dev.handofffence.test.soak;
 
 /**
  * The cases in which a failover that loses commits can cause a second charge or a wrong effect.
- * They are documented in docs/high-availability.md, so the soak test tolerates them.
+ * They are documented in docs/high-availability.md, so the oracle tolerates them.
  */
 enum KnownLimit {
   /**
@@ -18,8 +18,18 @@ enum KnownLimit {
    */
   OLD_KEY_WITHOUT_RECONCILER,
   /**
+   * A failover lost an attempt together with every sign of the release that made it, and a release
+   * with another endpoint then took over the job.
+   */
+  LOST_RELEASE,
+  /**
    * A worker started, charged the customer and died within the interval that a failover lost. The
    * other workers lost nothing and confirmed, so the job ran as if for the first time.
    */
-  UNKNOWN_WORKER
+  UNKNOWN_WORKER;
+
+  /** Returns whether the job can also report no effect, in addition to charging twice. */
+  boolean canHideACharge() {
+    return this != LOST_MANUAL_ENQUEUE;
+  }
 }

@@ -1,26 +1,24 @@
 package dev.handofffence.test.soak;
 
-import java.time.Duration;
+import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * A long-running randomized test that charges orders and compares the store with the provider's
- * ledger. It injects failovers, workers that die and restart, expired idempotency keys, late
- * outcomes, declines, foreign and reordered webhooks, changing declarations, cancellations and
- * random operator commands.
+ * Charges orders with all features and faults at once, and compares the library's answers with the
+ * providers' records. {@link Round} lists what happens, and {@link Oracle} what must hold.
  *
- * <p>Run it with {@code mvn -Psoak -pl modules/fence-test -am -Dtest=LedgerSoak -Dsoak.minutes=15}.
- * Each iteration ({@link Round}) prints its random seed. To repeat a round's random choices, pass
- * that seed as {@code -Dsoak.seed}.
+ * <p>Run it with {@code mvn -Psoak -pl modules/fence-test -am -Dtest=LedgerSoak}. Each round prints
+ * its seed. To repeat one, pass that seed as {@code -Dsoak.seed} with {@code
+ * -Dsoak.histories=1000}.
  */
-@Timeout(value = 1, unit = TimeUnit.DAYS) // soak.minutes sets the duration
+@Timeout(value = 1, unit = TimeUnit.DAYS)
 class LedgerSoak {
 
   @Test
-  void store_matchesTheProviderLedger_exceptInDocumentedCases() {
-    double minutes = Double.parseDouble(System.getProperty("soak.minutes", "15"));
-    new Simulation(Simulation.configuredSeed(), Duration.ofSeconds((long) (minutes * 60))).run();
+  void effects_matchTheProvidersRecords_exceptInDocumentedCases() {
+    long seed = Long.getLong("soak.seed", new Random().nextInt(1_000_000));
+    new Simulation(seed, Integer.getInteger("soak.histories", 10_000)).run();
   }
 }

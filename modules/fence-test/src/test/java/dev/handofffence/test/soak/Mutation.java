@@ -6,7 +6,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import javax.tools.ToolProvider;
 
@@ -17,8 +16,15 @@ import javax.tools.ToolProvider;
 enum Mutation {
   NO_IDEMPOTENCY_WINDOW("lifecycle/Declaration", "window == null || earlier", "true || earlier"),
   NO_HANDOFF_RECORD("lifecycle/Permit", "return handedOff ||", "return true ||"),
-  LATE_EVIDENCE_DISCARDED(
-      "lifecycle/Transition", "!add(attempt.report(", "true || !add(attempt.report("),
+  LATE_EVIDENCE_DISCARDED("lifecycle/Cause", "!to.add(report(", "true || !to.add(report("),
+  NO_DESTINATION("lifecycle/Declaration", "return destination == null", "return true"),
+  REJECTION_IS_PROOF("reconcile/ReconciliationWriter", "isProof = !isRejection && ", "isProof = "),
+  REVERSAL_NEEDS_A_REFERENCE(
+      "lifecycle/Ledger", "rejected.stream().anyMatch(each -> !each.isOfAttempt())", "false"),
+  LOST_JOB_HAD_THE_SAME_DELAY(
+      "lifecycle/Losses",
+      "earliestSend = failover.lostAfter();",
+      "earliestSend = failover.lostAfter().plus(Duration.between(enqueuedAt, row.dueAt));"),
   BULK_COMMAND_IGNORES_PREVIEWED_REVISION(
       "command/BulkCommand", "OptionalLong.of(work.revision())", "OptionalLong.empty()"),
   BULK_RETRY_SKIPS_NOTHING(
@@ -30,6 +36,9 @@ enum Mutation {
   NO_LOSS_INTERVAL(
       "CREATE OR REPLACE FUNCTION durable.loss_interval_start() RETURNS timestamptz RETURN clock_timestamp()"),
   LOST_EFFECT_REPORTED_AS_NONE("lifecycle/Losses", "if (couldHaveRun)", "if (false)");
+
+  /** The size of each round. */
+  static final int HISTORIES = 500;
 
   private static final Path SOURCES =
       Path.of("../../fence-core/src/main/java/dev/handofffence/internal");
@@ -53,17 +62,21 @@ enum Mutation {
     this.replacement = replacement;
   }
 
+  /** Returns whether the text that this mutation replaces is still in the library's source. */
+  boolean isApplicable() throws IOException {
+    return original.isEmpty() || Files.readString(SOURCES.resolve(file)).contains(original);
+  }
+
   /**
-   * Returns a task that runs one iteration of the soak test with this mutation. If the mutation
-   * changes a source file, the changed file is compiled into the given directory, which must be
-   * empty.
+   * Returns a task that runs one round of the soak test with this mutation. If the mutation changes
+   * a source file, the changed file is compiled into the given directory, which must be empty.
    */
   Runnable simulation(Path directory, long seed) throws IOException, ReflectiveOperationException {
     if (original.isEmpty()) {
-      return () -> new Simulation(seed, Duration.ZERO).run(List.of(replacement));
+      return new Simulation(seed, HISTORIES, List.of(replacement));
     }
     String source = Files.readString(SOURCES.resolve(file));
-    assertThat(source).contains(original);
+    assertThat(isApplicable()).as("%s contains %s", file, original).isTrue();
     Path changed =
         Files.writeString(
             directory.resolve(Path.of(file).getFileName()), source.replace(original, replacement));
@@ -81,8 +94,8 @@ enum Mutation {
     return (Runnable)
         new Loader(directory)
             .loadClass(Simulation.class.getName())
-            .getConstructor(long.class, Duration.class)
-            .newInstance(seed, Duration.ZERO);
+            .getConstructor(long.class, int.class, List.class)
+            .newInstance(seed, HISTORIES, List.of());
   }
 
   /**

@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -17,7 +16,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Verifies that the soak test ({@link LedgerSoak}) can find bugs. Each {@link Mutation} adds a
- * deliberate bug to the library, and one of five iterations ({@link Round}) must detect it. To run
+ * deliberate bug to the library, and one of five {@linkplain Round rounds} must detect it. To run
  * only some mutations, set {@code -Dsoak.mutation} to a regular expression that matches their
  * names.
  */
@@ -34,7 +33,7 @@ class MutationSoak {
 
   @Test
   void unchangedLibrary_passesTheRound() {
-    new Simulation(SEED, Duration.ZERO).run();
+    new Simulation(SEED, Mutation.HISTORIES).run();
   }
 
   @ParameterizedTest
@@ -48,7 +47,7 @@ class MutationSoak {
       Path directory = Files.createDirectory(classes.resolve("round" + round));
       failure = catchThrowable(mutation.simulation(directory, SEED + round)::run);
     }
-    assertThat(failure).as("%s", mutation).hasMessageStartingWith(Oracle.VIOLATION);
+    assertThat(failure).as("%s", mutation).hasMessageStartingWith(Journal.VIOLATION);
     Simulation.report(
         mutation
             + ": "

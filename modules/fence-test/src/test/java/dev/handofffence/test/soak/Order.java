@@ -1,181 +1,91 @@
 package dev.handofffence.test.soak;
 
-import dev.handofffence.Evidence;
-import dev.handofffence.WorkContract;
-import java.time.Duration;
-import java.util.EnumSet;
 import java.util.Optional;
-import java.util.Queue;
 import java.util.Random;
 import java.util.Set;
-import java.util.UUID;
-import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.UnaryOperator;
 
 /**
- * An order that the soak test charges, with the faults to inject and the events observed so far.
- * Each order has its own {@link Account}. Duplicate charges are therefore counted even if they come
- * from different jobs or use different provider keys.
+ * An order that the application charges. Its life is one history. Each order has its own {@link
+ * Records}, so a second charge is noticed even if it has another job, provider key or provider.
  */
 final class Order {
 
-  /** The simulated result of one provider call. */
-  enum Response {
-    OK,
-    UNREACHABLE,
-    LOST_REQUEST,
-    LOST_RESPONSE,
-    /**
-     * The provider makes the charge but returns an error. If the provider deduplicates requests,
-     * later calls with the same provider key get the same error.
-     */
-    STORED_ERROR,
-    DECLINED,
-    LOST_DECLINE,
-    PENDING,
-    LOST_PENDING
-  }
-
-  /**
-   * What happens to an attempt for this order on a {@link StalledWorker}, which simulates a worker
-   * that stops responding.
-   */
-  enum Stall {
-    /** The attempt blocks before its handoff. */
-    BEFORE_HANDOFF,
-    /** The attempt throws between the handoff and the provider call, and then blocks. */
-    CRASH_BEFORE_SEND,
-    /** The attempt throws after the provider call, and then blocks. */
-    CRASH_AFTER_SEND,
-    /** The attempt calls the provider, and blocks before it reports the outcome. */
-    SLOW_RESPONSE
-  }
-
-  /** The job's payload. Unlike the key, it is never reused. */
+  /** Identifies the order. Unlike the key, it is never reused. */
   final String id;
 
+  final String scope;
   final String key;
   final Deployment deployment;
+  final Records records;
 
-  /** The job's start time on the simulated clock, {@link Shop#now}. */
-  final Duration startTime;
-
-  final Account account;
-
-  /** The random choices that worker threads make for this order. */
+  /** The source of the order's own faults, which therefore do not depend on other threads. */
   final Random random;
 
   /** Whether attempts and lookups report the references of successes and rejections. */
   final boolean namesOperations;
 
-  /** Whether the reconciler answers "not found", instead of vouching that nothing can arrive. */
-  final boolean hasSearchOnly;
+  final Set<KnownLimit> limits = ConcurrentHashMap.newKeySet();
 
-  /**
-   * The responses to the next provider calls. Once this queue is empty, no more faults are injected
-   * into the calls.
-   */
-  final Queue<Response> responses = new ConcurrentLinkedQueue<>();
+  /** The attempts that have started and not returned. */
+  final AtomicInteger runningAttempts = new AtomicInteger();
 
-  /**
-   * The exceptions to the usual guarantees that apply to this order because a failover lost
-   * commits.
-   */
-  final Set<KnownLimit> limits = EnumSet.noneOf(KnownLimit.class);
+  /** The endpoints of requests that a failover lost together with every sign of their release. */
+  final Set<Endpoint> forgottenEndpoints = ConcurrentHashMap.newKeySet();
 
-  /** The number of duplicate charges that the test tolerates because of {@link #limits}. */
-  int allowedExtraCharges;
+  Optional<String> orderingKey = Optional.empty();
 
-  volatile Stall stall = Stall.SLOW_RESPONSE;
-
-  /** Whether a webhook may arrive before the response to a request. */
-  volatile boolean hasEarlyWebhooks;
-
-  /** Whether another order gets the key if a failover loses this one. */
-  boolean losesItsKey;
+  /** Whether a schedule enqueues the job, so that the application does not know when it exists. */
+  boolean isScheduled;
 
   /** Whether the handoff callback currently denies the charge. */
-  volatile boolean denied;
+  volatile boolean isDenied;
 
-  /** Whether the job was canceled, and no operator has overridden that. */
-  volatile boolean canceled;
+  /** Empty while the store has no job for the order. */
+  private Optional<Told> told = Optional.empty();
 
-  volatile boolean attempted;
-  volatile int handoffs;
-  volatile boolean sentAfterCancellation;
-  volatile boolean sentEarly;
-
-  /** Whether an attempt or a webhook has reported a successful charge to the library. */
-  volatile boolean successReported;
-
-  /**
-   * Whether an attempt said "no answer" or "accepted" after a lookup had found no live operation.
-   * Nothing tells the library whether that request was sent before or after the lookup.
-   */
-  volatile boolean reportedAfterLookup;
-
-  /** Whether such a report was "accepted". For all that is known, the operation is still live. */
-  volatile boolean acceptedAfterLookup;
-
-  /** How many lookups have found no live operation. */
-  volatile int emptyLookups;
-
-  /** Whether somebody other than the job has charged the order, using the job's provider key. */
-  boolean paidElsewhere;
-
-  /** Whether an operator has wrongly declared that the charge was rejected. */
-  boolean wronglyResolved;
-
-  boolean survivedFailover;
-  boolean enqueuedInReplayPeriod;
-
-  /**
-   * Whether the job was enqueued during an unacknowledged failover, and no worker has run since.
-   */
-  boolean awaitsReview;
-
-  // What the oracle has seen
-  boolean wasFinished;
-  boolean finishedBeforeCallbackWasAdded;
-  boolean wasUnsuccessfulDespiteCharge;
-  boolean hasConflict;
-
-  Order(String id, String key, Deployment deployment, Duration startTime, long seed) {
+  Order(String id, String scope, String key, Deployment deployment, long seed) {
     this.id = id;
+    this.scope = scope;
     this.key = key;
     this.deployment = deployment;
-    this.startTime = startTime;
-    this.account = new Account(id);
+    this.records = new Records(id);
     this.random = new Random(seed);
-    this.namesOperations = random.nextBoolean();
-    this.hasSearchOnly = random.nextInt(4) > 0;
+    this.namesOperations = random.nextInt(3) > 0;
   }
 
-  WorkContract<String, String> contract() {
-    return deployment.contract();
+  synchronized Optional<Told> told() {
+    return told;
   }
 
-  boolean isLive() {
-    return !account.live().isEmpty();
+  synchronized void reset(Optional<Told> value) {
+    told = value;
+  }
+
+  synchronized void tell(UnaryOperator<Told> change) {
+    told = told.map(change);
+  }
+
+  boolean isCanceled() {
+    return told().filter(Told::canceled).isPresent();
   }
 
   boolean isPaid() {
-    return !account.receipts().isEmpty();
+    return records.has(Operation.Status.PAID);
   }
 
-  /** Asks the provider, as a reconciler or an operator would. */
-  Evidence<String> lookUp(UUID providerKey, Optional<String> reference) {
-    Evidence<String> evidence = account.lookUp(providerKey, reference, namesOperations);
-    if (reference.isEmpty() && !evidence.isApplied() && !evidence.isUnknown()) {
-      countEmptyLookup();
+  /** Notes that a worker is about to send the order to an endpoint, or to look it up there. */
+  void meet(Endpoint endpoint) {
+    if (forgottenEndpoints.stream().anyMatch(each -> !each.equals(endpoint))) {
+      limits.add(KnownLimit.LOST_RELEASE);
     }
-    return evidence;
   }
 
-  synchronized void countEmptyLookup() {
-    emptyLookups++;
-  }
-
-  synchronized void countHandoff() {
-    handoffs++;
+  @Override
+  public String toString() {
+    return "%s (%s, %s, operations %s)"
+        .formatted(id, deployment.name, namesOperations ? "named" : "unnamed", records.all());
   }
 }

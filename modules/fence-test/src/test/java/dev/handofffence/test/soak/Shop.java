@@ -1,291 +1,248 @@
 package dev.handofffence.test.soak;
 
-import dev.handofffence.Effect;
-import dev.handofffence.ProviderSafety;
+import static dev.handofffence.ProviderSafety.IDEMPOTENT;
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.handofffence.RetryPolicy;
+import dev.handofffence.Schedule;
+import dev.handofffence.Work;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkRequest;
-import dev.handofffence.WorkState;
-import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
-import dev.handofffence.operator.WorkView;
-import dev.handofffence.test.soak.Order.Response;
+import dev.handofffence.store.WorkStore;
 import dev.handofffence.worker.Worker;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalTime;
 import java.util.ArrayList;
-import java.util.EnumMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
-import java.util.Queue;
 import java.util.Random;
-import java.util.TreeMap;
+import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
+import javax.sql.DataSource;
 
-/**
- * The simulated application in one iteration ({@link Round}) of the soak test. It creates orders,
- * enqueues their charges, runs workers and keeps the simulated clock.
- */
+/** The simulated application of one {@link Round}. It enqueues orders and runs workers. */
 final class Shop {
+
+  static final List<String> SCOPES = List.of("north", "south");
+  private static final String SUBSCRIPTION = "subscription-";
+
+  private static final List<Duration> DELAYS =
+      List.of(Duration.ofMinutes(50), Duration.ofHours(6), Duration.ofHours(25));
 
   private static final List<RetryPolicy> POLICIES =
       List.of(
-          Deployment.RETRY_POLICY,
+          RetryPolicy.maxAttempts(1),
           RetryPolicy.maxAttempts(2).backoff(Duration.ofHours(2), Duration.ofHours(9)),
           RetryPolicy.schedule(List.of(Duration.ZERO, Duration.ofDays(3), Duration.ofDays(7))));
 
-  /** A callback's declaration outlives its last worker by seven days. */
-  private static final Duration MAX_TIME_WITHOUT_CALLBACK = Duration.ofDays(6);
-
   final Database database;
-  final WorkQueue queue;
-  final WorkOperator operator;
   final Random random;
+  final Journal journal;
+  final List<Deployment> deployments = Deployment.all();
+  final Bank bank = new Bank(this);
   final Webhooks webhooks = new Webhooks(this);
-  final List<Order> orders = new CopyOnWriteArrayList<>();
+  final Oracle oracle = new Oracle(this);
+  final Failovers failovers = new Failovers(this);
+  final List<StalledWorker> stalledWorkers = new ArrayList<>();
 
-  /** The orders that a failover lost, and whose keys now belong to other orders. */
-  final List<Order> abandonedOrders = new ArrayList<>();
+  /** False once the round only waits for its jobs to finish. */
+  volatile boolean hasFaults = true;
 
-  final List<Deployment> deployments = new ArrayList<>();
-  final Queue<String> log = new ConcurrentLinkedQueue<>();
-
-  /** The simulated clock: the time since the start of the round. */
-  volatile Duration now = Duration.ZERO;
-
-  /** Whether a failover will lose what is committed now. */
-  volatile boolean isReplicationStopped;
-
-  /** The latest end of the replay period of contracts other than RECONCILE_BEFORE_RETRY. */
-  Duration replayPeriodEnd = Duration.ZERO;
-
-  boolean hasUnacknowledgedFailover;
-
-  /** Event counts by name, which are summed over all rounds for the final report. */
-  private final Map<String, Long> totals;
-
-  /** One contract per safety, whose declaration never changes. */
-  private final Map<ProviderSafety, Deployment> stable = new EnumMap<>(ProviderSafety.class);
-
-  private final List<Deployment> changing = new ArrayList<>();
+  private final long seed;
   private final Map<String, Order> ordersById = new ConcurrentHashMap<>();
+  private final List<Order> orders = new CopyOnWriteArrayList<>();
+  private int ordersCreated;
+  private Keys keys = new Keys(1);
+  private volatile WorkQueue queue;
+  private volatile WorkOperator operator;
 
   Shop(Database database, long seed, Map<String, Long> totals) {
     this.database = database;
-    this.queue = WorkQueue.of(database.pool);
-    this.operator = WorkOperator.of(database.pool);
-    this.random = new Random(seed);
-    this.totals = totals;
-    boolean reconcilesKeyedJobs = random.nextBoolean();
-    log(reconcilesKeyedJobs ? "keyed jobs have a reconciler" : "keyed jobs have no reconciler");
-    for (ProviderSafety safety : ProviderSafety.values()) {
-      boolean reconciles = reconcilesKeyedJobs || safety != ProviderSafety.PROVIDER_KEYED;
-      String name = safety.name().toLowerCase(Locale.ROOT);
-      stable.put(safety, new Deployment(name, Terms.of(safety), reconciles));
-    }
-    changing.add(new Deployment("changing", pickRandom(Terms.ALL), true));
-    changing.add(new Deployment("callback-added", pickRandom(Terms.ALL), true));
-    changing.get(1).hasCallback = false;
-    deployments.addAll(stable.values());
-    deployments.addAll(changing);
+    this.seed = new SplittableRandom(seed).nextLong();
+    this.random = new Random(this.seed);
+    this.journal = new Journal(database.clock::now, totals);
+    this.queue = connect(database.pool);
+    this.operator = WorkOperator.of(database.pool).encryption(keys);
   }
 
-  Deployment stable(ProviderSafety safety) {
-    return Objects.requireNonNull(stable.get(safety));
+  static <T> T pick(List<T> choices, Random random) {
+    return choices.get(random.nextInt(choices.size()));
   }
 
-  boolean isStable(Deployment deployment) {
-    return !changing.contains(deployment);
+  Instant now() {
+    return database.clock.now();
   }
 
-  /** Deploys a release with other declarations. Workers that are running keep theirs. */
-  void deployRandomRelease() {
-    for (Deployment deployment : changing) {
-      deploy(deployment, pickRandom(Terms.ALL));
-      // A callback's first declaration counts only if no failover loses it.
-      if (deployment.callbackDeclaredAt.isPresent() || !isReplicationStopped) {
-        deployment.hasCallback = random.nextBoolean();
-      }
-    }
+  // Connections
+
+  WorkQueue connect(DataSource source) {
+    return WorkQueue.builder(source).encryption(keys).build();
   }
 
-  /**
-   * Changes a contract's terms, unless the new ones would hide a lost attempt. A failover loses an
-   * attempt's declaration with the attempt, and the library assumes the job's previous declaration.
-   * A rollback to that one would resend a request that the provider cannot deduplicate.
-   */
-  void deploy(Deployment deployment, Terms terms) {
-    boolean hidesLostAttempt =
-        terms.deduplicates()
-            && orders.stream()
-                .filter(order -> order.deployment == deployment)
-                .filter(
-                    order ->
-                        order.account.live().stream()
-                            .anyMatch(each -> each.isUnrecorded && !each.terms.equals(terms)))
-                .anyMatch(order -> isReplicationStopped || job(order).effect() != Effect.YES);
-    if (!hidesLostAttempt) {
-      log(deployment.name + " is now " + terms);
-      count("deployments", 1);
-      deployment.terms = terms;
-    }
+  /** Restarts the application, which then uses the active epoch and the newest key. */
+  void restart() {
+    queue = connect(database.pool);
+    operator = WorkOperator.of(database.pool).encryption(keys);
   }
 
-  List<Deployment> changingDeployments() {
-    return changing;
+  WorkQueue queue(Order order) {
+    return queue.scope(order.scope);
   }
 
-  /**
-   * Configures a worker of the current release. If {@code pause} is present, each attempt calls
-   * that blocking callback to simulate an unresponsive worker.
-   */
-  Worker.Builder worker(Optional<Runnable> pause) {
-    return worker(queue, pause);
+  WorkOperator operator() {
+    return operator;
   }
 
-  Worker.Builder worker(WorkQueue source, Optional<Runnable> pause) {
+  WorkStore store() {
+    return WorkStore.of(database.pool);
+  }
+
+  /** Turns encryption on or rotates its key, and runs a worker that has not got the new key yet. */
+  void encryptWithANewKey() {
+    Worker.Builder outdated = worker(StalledWorker.Stall.NEVER);
+    keys = new Keys(keys.keyId() + 1);
+    journal.log("the store is encrypted with key " + keys.keyId());
+    journal.count("new encryption keys");
+    restart();
+    store().encrypt(keys);
+    outdated.runOnce(10, Simulation.TIMEOUT);
+  }
+
+  // Workers
+
+  Worker.Builder worker(StalledWorker.Stall stall) {
+    return worker(queue, stall);
+  }
+
+  /** Configures a worker of the current releases. */
+  Worker.Builder worker(WorkQueue source, StalledWorker.Stall stall) {
     Worker.Builder worker = Worker.builder(source);
-    for (Deployment deployment : deployments) {
-      deployment.hasCallback |=
-          deployment
-              .callbackDeclaredAt
-              .filter(at -> now.minus(at).compareTo(MAX_TIME_WITHOUT_CALLBACK) > 0)
-              .isPresent();
-      // A declaration that a failover may lose does not count.
-      if (deployment.hasCallback && !isReplicationStopped) {
-        if (deployment.callbackDeclaredAt.isEmpty()) {
-          new Oracle(this).check(); // notes the jobs that have finished without a callback
-        }
-        deployment.callbackDeclaredAt = Optional.of(now);
-      }
-      worker = worker.register(Charge.of(deployment, this, pause));
+    for (Deployment each : deployments) {
+      worker = worker.register(new Charge(this, each, each.endpoint(), stall).definition());
     }
     return worker;
   }
 
-  /**
-   * Runs a background worker until it has sent a heartbeat. The heartbeat records which contracts
-   * have a reconciler. The rest of the test uses {@code runOnce}, which sends no heartbeats.
-   */
-  void registerWorker() {
-    Worker worker = worker(Optional.empty()).start();
-    try (worker) {
-      database.awaitHeartbeat();
-    }
-  }
-
   void runWorker() {
-    worker(Optional.empty())
-        .concurrency(3)
-        .runOnce(1_000, Simulation.TIMEOUT)
-        .stoppedBy()
-        .ifPresent(
-            problem -> {
-              throw new IllegalStateException("The worker stopped: " + problem);
-            });
-    orders.forEach(order -> order.awaitsReview = false);
+    run(worker(StalledWorker.Stall.NEVER));
   }
 
-  void advanceTime(Duration time) {
-    database.advanceTime(time);
-    now = now.plus(time);
+  /** Runs a worker for another contract, which reviews jobs but claims none. */
+  void runReviews() {
+    var other = WorkContract.of("other", String.class, String.class, IDEMPOTENT);
+    run(Worker.builder(queue).register(WorkDefinition.of(other).alwaysAuthorized().send(w -> "")));
   }
 
-  Order createOrder(ProviderSafety safety, Response... responses) {
-    return createOrder(stable(safety), responses);
+  private static void run(Worker.Builder worker) {
+    assertThat(worker.concurrency(3).runOnce(10_000, Simulation.TIMEOUT).stoppedBy()).isEmpty();
   }
 
-  /** Creates an order that is due immediately. Its first provider calls get the given responses. */
-  Order createOrder(Deployment deployment, Response... responses) {
-    Order order = createDelayedOrder(deployment, Duration.ZERO);
-    order.responses.addAll(List.of(responses));
+  void resumeStalledWorkers() {
+    stalledWorkers.forEach(StalledWorker::resume);
+    stalledWorkers.clear();
+  }
+
+  // Orders
+
+  /** Returns the orders, except those whose key now belongs to another one. */
+  List<Order> orders() {
+    return orders;
+  }
+
+  /** Returns a job's order. The first call for a run of a schedule creates it. */
+  Order order(Work<String, String> work) {
+    return work.key().startsWith(SUBSCRIPTION)
+        ? scheduledOrder(work.scope(), work.key())
+        : requireNonNull(ordersById.get(work.payload()));
+  }
+
+  private synchronized Order scheduledOrder(String scope, String key) {
+    Order order = ordersById.get(key);
+    if (order == null) {
+      String name = key.substring(SUBSCRIPTION.length(), key.indexOf('@'));
+      Deployment deployment =
+          deployments.stream().filter(each -> each.name.equals(name)).findAny().orElseThrow();
+      order = add(key, scope, key, deployment);
+      order.isScheduled = true;
+      journal.count("scheduled runs");
+    }
+    if (order.told().isEmpty()) {
+      order.reset(Optional.of(Told.enqueued(Instant.MIN)));
+    }
     return order;
   }
 
-  Order createDelayedOrder(Deployment deployment, Duration delay) {
-    return createOrder("order-%03d".formatted(ordersById.size()), deployment, delay);
-  }
-
-  private Order createOrder(String key, Deployment deployment, Duration delay) {
-    Order order =
-        new Order(
-            "charge-" + ordersById.size(), key, deployment, now.plus(delay), random.nextLong());
-    order.awaitsReview = hasUnacknowledgedFailover;
-    order.enqueuedInReplayPeriod =
-        now.compareTo(replayPeriodEnd) < 0
-            || (hasUnacknowledgedFailover
-                && deployment.terms.safety() == ProviderSafety.RECONCILE_BEFORE_RETRY);
-    ordersById.put(order.id, order);
-    orders.add(order);
-    enqueue(order);
-    count("orders", 1);
-    return order;
+  /** Creates an order without enqueueing it. */
+  Order createOrder(Deployment deployment) {
+    String id = "order-" + ordersCreated++;
+    return add(id, pick(SCOPES, random), id, deployment);
   }
 
   /** Gives a lost order's key to a new order, as a sequence does that a failover has reset. */
-  void reuseKey(Order lost) {
-    log(lost.key + " now belongs to another customer");
-    count("reused keys", 1);
+  Order reuseKey(Order lost) {
     orders.remove(lost);
-    abandonedOrders.add(lost);
-    createOrder(lost.key, lost.deployment, Duration.ZERO).responses.add(Response.LOST_REQUEST);
+    journal.count("reused keys");
+    return add("order-" + ordersCreated++, lost.scope, lost.key, lost.deployment);
   }
 
-  /** Enqueues the order's job, either for the first time or after a failover has lost it. */
+  private Order add(String id, String scope, String key, Deployment deployment) {
+    Order order =
+        new Order(
+            id, scope, key, deployment, new SplittableRandom(seed + id.hashCode()).nextLong());
+    ordersById.put(id, order);
+    orders.add(order);
+    return order;
+  }
+
+  /** Enqueues an order with random settings. A repeated request often differs from the first. */
   void enqueue(Order order) {
-    log(order.key + " is enqueued as " + order.deployment.terms);
-    WorkRequest<String, String> request = order.contract().request(order.key, order.id);
-    queue.enqueueAndCommit(
-        order.startTime.compareTo(now) > 0
-            ? request.delay(order.startTime.minus(now))
-            : request.retryPolicy(pickRandom(POLICIES)));
+    WorkRequest<String, String> request = request(order).priority(1 + random.nextInt(8));
+    enqueue(
+        order,
+        switch (random.nextInt(order.records.all().isEmpty() ? 7 : 3)) {
+          case 0 -> request.delay(pick(DELAYS, random));
+          case 1, 2 -> request.retryPolicy(pick(POLICIES, random));
+          default -> request;
+        });
   }
 
-  void cancel(Order order) {
-    WorkState state = job(order).state();
-    log(order.key + " is canceled while " + state);
-    count("cancellations, " + state, 1);
-    queue.cancel(order.contract(), order.key);
-    order.canceled = true;
+  void enqueue(Order order, WorkRequest<String, String> request) {
+    Instant startTime = now().plus(request.delay());
+    boolean isDuplicate = queue(order).enqueueAndCommit(request).isDuplicate();
+    journal.log(order, "enqueued in %s with delay %s".formatted(order.scope, request.delay()));
+    journal.require(isDuplicate == order.told().isPresent(), order, "a key was forgotten");
+    if (!isDuplicate) {
+      order.reset(Optional.of(Told.enqueued(startTime)));
+      oracle.ordering.add(order);
+    }
   }
 
-  /** Returns the order with the given {@linkplain Order#id ID}. */
-  Order order(String id) {
-    return Objects.requireNonNull(ordersById.get(id));
+  WorkRequest<String, String> request(Order order) {
+    WorkRequest<String, String> request = order.deployment.contract().request(order.key, order.id);
+    return order.orderingKey.map(request::orderingKey).orElse(request);
   }
 
-  Order order(WorkView job) {
-    return orders.stream().filter(order -> order.key.equals(job.key())).findAny().orElseThrow();
+  // Schedules
+
+  /** Charges a subscription for a contract every day. */
+  void subscribe(Deployment deployment) {
+    String name = SUBSCRIPTION + deployment.name;
+    queue
+        .scope(SCOPES.get(0))
+        .schedule(
+            Schedule.daily(LocalTime.NOON, "UTC", deployment.contract().request(name, name))
+                .catchUp(Schedule.CatchUp.ALL)
+                .overlap(Schedule.Overlap.ALLOW));
   }
 
-  List<Order> recentOrders() {
-    return List.copyOf(orders.subList(Math.max(0, orders.size() - 24), orders.size()));
-  }
-
-  WorkView job(Order order) {
-    return operator.list(WorkFilter.byKey(order.key), 1).get(0);
-  }
-
-  /** Returns all jobs by key. */
-  Map<String, WorkView> jobs() {
-    Map<String, WorkView> jobs = new TreeMap<>();
-    operator.list(WorkFilter.all(), 1_000).forEach(job -> jobs.put(job.key(), job));
-    return jobs;
-  }
-
-  <T> T pickRandom(List<T> choices) {
-    return choices.get(random.nextInt(choices.size()));
-  }
-
-  void log(String event) {
-    log.add(now + " " + event);
-  }
-
-  synchronized void count(String name, long amount) {
-    totals.merge(name, amount, Long::sum);
+  void unsubscribeAll() {
+    deployments.forEach(each -> queue.scope(SCOPES.get(0)).unschedule(SUBSCRIPTION + each.name));
   }
 }

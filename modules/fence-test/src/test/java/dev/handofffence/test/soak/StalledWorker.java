@@ -2,42 +2,70 @@ package dev.handofffence.test.soak;
 
 import dev.handofffence.worker.RunResult;
 import dev.handofffence.worker.Worker;
-import java.util.Optional;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 
-/** A worker that claims jobs and then stops responding until it is resumed. */
+/** A worker that claims one job and then stops responding until it is resumed. */
 final class StalledWorker {
 
-  private final CompletableFuture<Boolean> resumed = new CompletableFuture<>();
-  private final CompletableFuture<RunResult> run;
-
-  /**
-   * Starts the worker and waits until the given number of attempts are blocked. The caller must
-   * ensure that at least that many jobs are due.
-   */
-  StalledWorker(Shop shop, int attempts) {
-    AtomicInteger remaining = new AtomicInteger(attempts);
-    CompletableFuture<Boolean> stalled = new CompletableFuture<>();
-    Runnable pause =
-        () -> {
-          if (remaining.decrementAndGet() == 0) {
-            stalled.complete(true);
-          }
-          resumed.join();
-        };
-    Worker.Builder worker = shop.worker(Optional.of(pause)).concurrency(attempts);
-    run =
-        CompletableFuture.supplyAsync(
-            () -> worker.runOnce(attempts, Simulation.TIMEOUT), task -> new Thread(task).start());
-    await(CompletableFuture.anyOf(stalled, run));
-    shop.count("stalled attempts", attempts);
+  /** Where an attempt can stall. */
+  enum Point {
+    BEFORE_HANDOFF,
+    /** Between the send check and the write of the request. */
+    BEFORE_WRITE,
+    AFTER_RESPONSE
   }
 
-  /** Unblocks the attempts, and waits until they have reported their outcomes. */
+  /** Lets a worker stall during an attempt. */
+  interface Stall {
+    Stall NEVER = (point, order) -> true;
+
+    /**
+     * Blocks if the worker stalls at this point, and returns whether it has kept its database
+     * connections. A worker that loses them must not write its request: docs/sending.md names that
+     * as the remaining gap.
+     */
+    boolean at(Point point, Order order);
+  }
+
+  private final Shop shop;
+  private final Point point;
+  private final CompletableFuture<Void> stalled = new CompletableFuture<>();
+  private final CompletableFuture<Void> resumed = new CompletableFuture<>();
+  private final CompletableFuture<RunResult> run;
+  private volatile boolean isConnected = true;
+
+  /** Starts the worker, and waits until it has stalled or finished. */
+  StalledWorker(Shop shop) {
+    this.shop = shop;
+    this.point = Shop.pick(List.of(Point.values()), shop.random);
+    Worker.Builder worker = shop.worker(this::stall).concurrency(1);
+    run =
+        CompletableFuture.supplyAsync(
+            () -> worker.runOnce(1, Simulation.TIMEOUT), task -> new Thread(task).start());
+    await(CompletableFuture.anyOf(stalled, run));
+  }
+
+  private boolean stall(Point reached, Order order) {
+    if (reached == point && !resumed.isDone()) {
+      shop.journal.log(order, "the worker stalls " + point);
+      shop.journal.count("stalled attempts");
+      stalled.complete(null);
+      resumed.join(); // Like a frozen process, join() ignores interrupts.
+      shop.journal.log(order, "the worker resumes");
+    }
+    return isConnected;
+  }
+
+  /** Notes that the database server has ended the worker's sessions. */
+  void disconnect() {
+    isConnected = false;
+  }
+
+  /** Unblocks the attempt, and waits until the worker has reported its outcome. */
   void resume() {
-    resumed.complete(true);
+    resumed.complete(null);
     await(run);
   }
 

@@ -2,103 +2,128 @@ package dev.handofffence.test.soak;
 
 import dev.handofffence.Evidence;
 import dev.handofffence.OutcomeStatus;
-import dev.handofffence.ProviderSafety;
-import dev.handofffence.test.soak.Account.Operation;
-import dev.handofffence.test.soak.Account.Status;
-import java.time.Duration;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkQueue;
+import dev.handofffence.operator.Settlement;
+import dev.handofffence.operator.SettlementLine;
+import dev.handofffence.operator.SettlementResult;
+import dev.handofffence.test.soak.Operation.Status;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Iterator;
 import java.util.List;
-import java.util.Random;
-import java.util.UUID;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.stream.Collectors;
 
-/** The provider's events. They are true, but may be early, late, repeated, dropped or foreign. */
-record Webhooks(Shop shop) {
+/**
+ * The providers' webhooks and settlement reports. An event was true when it was emitted, but may
+ * arrive early, late, repeatedly, out of order or never.
+ */
+final class Webhooks {
 
-  /** Lets an operation that is still processing succeed or fail. */
-  void settle(Order order, Operation operation, Random random) {
-    if (operation.status == Status.PROCESSING) {
-      operation.status = random.nextBoolean() ? Status.PAID : Status.DECLINED;
-      shop.log(order.key + " now has " + operation);
+  private record Event(Order order, Operation operation, Status status, Evidence<String> outcome) {
+    Event(Order order, Operation operation) {
+      this(order, operation, operation.status, operation.outcome());
     }
   }
 
-  /** Settles some operations, and delivers the events of some, in any order. */
+  private final Shop shop;
+  private final Queue<Event> undelivered = new ConcurrentLinkedQueue<>();
+
+  Webhooks(Shop shop) {
+    this.shop = shop;
+  }
+
+  /** Queues zero, one or two events with the operation's current status. */
+  void emit(Order order, Operation operation) {
+    if (operation.status != Status.PROCESSING) {
+      undelivered.addAll(Collections.nCopies(order.random.nextInt(3), new Event(order, operation)));
+    }
+  }
+
+  /** Delivers some of the queued events. */
   void deliverSome() {
-    for (Order order : shop.recentOrders()) {
-      List<Operation> operations = order.account.operations();
-      for (int event = 0; event < operations.size(); event++) {
-        Operation operation = shop.pickRandom(operations);
-        if (shop.random.nextBoolean()) {
-          settle(order, operation, shop.random);
-        }
-        if (shop.random.nextInt(3) == 0) {
-          deliver(order, operation, shop.random);
-        }
+    for (Iterator<Event> events = undelivered.iterator(); events.hasNext(); ) {
+      Event event = events.next();
+      if (event.order().random.nextInt(5) == 0) {
+        events.remove();
+        deliver(event, event.order().random.nextInt(3) > 0);
       }
     }
   }
 
-  /** Delivers an operation's outcome, either with the provider key or with only the reference. */
-  void deliver(Order order, Operation operation, Random random) {
-    Evidence<String> outcome = operation.outcome();
-    if (outcome.isUnknown()) {
-      return;
+  /** Delivers the operation's current status with its provider key. */
+  void deliverNow(Order order, Operation operation) {
+    if (operation.status != Status.PROCESSING) {
+      deliver(new Event(order, operation), true);
     }
-    boolean hasKey = random.nextBoolean();
+  }
+
+  private void deliver(Event event, boolean hasKey) {
+    Order order = event.order();
+    WorkQueue queue = shop.queue(order);
+    WorkContract<String, String> contract = order.deployment.contract();
+    String reference = event.operation().reference;
     OutcomeStatus status =
         hasKey
-            ? shop.queue.complete(
-                order.contract(), operation.providerKey, operation.reference, outcome)
-            : shop.queue.complete(order.contract(), operation.reference, outcome);
-    shop.log(
-        "%s gets a webhook by %s for %s: %s"
-            .formatted(order.key, hasKey ? "key" : "reference", operation, status));
-    shop.count("webhooks, " + status, 1);
-    if (outcome.isApplied() && (hasKey || status != OutcomeStatus.NOT_FOUND)) {
-      order.successReported = true;
+            ? queue.complete(
+                contract, event.operation().request.providerKey(), reference, event.outcome())
+            : queue.complete(contract, reference, event.outcome());
+    shop.journal.count("webhooks, " + status);
+    note(event, hasKey ? "webhook" : "webhook without a key", status != OutcomeStatus.NOT_FOUND);
+  }
+
+  /** Reconciles a report of the decided operations of some orders. Its period contains no job. */
+  void report(List<Order> orders, boolean hasKeys) {
+    List<Event> events = new ArrayList<>();
+    for (Order order : orders) {
+      order.records.all().stream()
+          .filter(operation -> operation.status != Status.PROCESSING)
+          .forEach(operation -> events.add(new Event(order, operation)));
+    }
+    Collections.shuffle(events, shop.random);
+    Set<String> contracts =
+        shop.deployments.stream().map(each -> each.name).collect(Collectors.toSet());
+    SettlementResult result =
+        shop.operator()
+            .settlements()
+            .reconcile(
+                Settlement.of(contracts, Instant.EPOCH, Instant.ofEpochSecond(1)),
+                events.stream().map(event -> line(event, hasKeys)),
+                Operator.AUDIT);
+    Set<String> withoutJob =
+        result.withoutJob().stream().map(SettlementLine::reference).collect(Collectors.toSet());
+    for (Event event : events) {
+      shop.journal.count("settlement lines");
+      note(
+          event,
+          hasKeys ? "settlement line" : "settlement line without a key",
+          !withoutJob.contains(event.operation().reference));
     }
   }
 
-  /** Delivers events that belong to no job. The oracle notices if one of them finishes a job. */
-  void deliverForeign(Order order) {
-    String reference = "foreign-" + shop.random.nextLong();
-    Evidence<String> paid = Evidence.applied(reference);
-    UUID otherKey = new UUID(shop.random.nextLong(), shop.random.nextLong());
-    UUID ownKey = shop.job(order).providerKey();
-    Deployment other =
-        shop.pickRandom(
-            shop.deployments.stream().filter(each -> each != order.deployment).toList());
-    for (OutcomeStatus status :
-        List.of(
-            shop.queue.complete(order.contract(), otherKey, reference, paid),
-            shop.queue.complete(order.contract(), reference, paid),
-            shop.queue.complete(other.contract(), ownKey, reference, paid),
-            shop.queue.scope("other").complete(order.contract(), ownKey, reference, paid))) {
-      new Oracle(shop).require(status == OutcomeStatus.NOT_FOUND, order, "a foreign event matched");
-      shop.count("webhooks, foreign", 1);
-    }
-    for (Order abandoned : shop.abandonedOrders) {
-      abandoned
-          .account
-          .operations()
-          .forEach(operation -> deliver(abandoned, operation, shop.random));
-    }
+  private static SettlementLine line(Event event, boolean hasKey) {
+    String reference = event.operation().reference;
+    SettlementLine line =
+        event.status() == Status.PAID
+            ? SettlementLine.applied(reference)
+            : SettlementLine.rejected(reference, "declined");
+    return hasKey ? line.withProviderKey(event.operation().request.providerKey()) : line;
   }
 
-  /** Pays a new order by other means, but with its job's provider key. The job must not send. */
-  void payElsewhere() {
-    if (shop.isReplicationStopped) {
-      return; // No library can act on an event that the database has lost.
+  private void note(Event event, String channel, boolean foundJob) {
+    Operation operation = event.operation();
+    shop.journal.log(
+        event.order(),
+        "%s: %s %s%s"
+            .formatted(channel, operation.reference, event.status(), foundJob ? "" : ", no job"));
+    if (foundJob && event.status() == Status.PAID) {
+      event.order().tell(told -> told.withSuccess(operation));
+    } else if (foundJob && event.status() == Status.REVERSED) {
+      event.order().tell(told -> told.withReversal(operation));
     }
-    Order order =
-        shop.createDelayedOrder(shop.pickRandom(shop.deployments), Duration.ofMinutes(35));
-    UUID key = shop.job(order).providerKey();
-    Operation operation =
-        order.account.create(
-            key, Terms.of(ProviderSafety.MANUAL_RESOLUTION), shop.now, Status.PAID);
-    order.paidElsewhere = true;
-    shop.log(order.key + " is paid elsewhere");
-    shop.count("orders paid elsewhere", 1);
-    shop.queue.complete(order.contract(), key, operation.reference, operation.outcome());
-    order.successReported = true;
   }
 }

@@ -1,19 +1,18 @@
 package dev.handofffence.test.soak;
 
 import dev.handofffence.operator.FailoverView;
-import dev.handofffence.store.WorkStore;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
 
 /**
  * Promotes a standby while background workers survive, die or restart. The test knows what was
  * really lost, and checks the library's conclusion. Synchronous replication is declared at random,
- * although the standby is asynchronous.
+ * although the standby is asynchronous. The store must be new, because {@code runOnce} and running
+ * jobs would keep the witnesses from confirming.
  */
-record Witnesses(Shop shop, Failovers failovers) {
+record Witnesses(Shop shop) {
 
   /** Who charges orders after replication has stopped. */
   enum Sender {
@@ -31,10 +30,9 @@ record Witnesses(Shop shop, Failovers failovers) {
 
   void failOver(Sender sender) {
     boolean isDeclared = shop.random.nextBoolean();
-    WorkStore.of(shop.database.pool).declareSynchronousReplication(isDeclared);
-    shop.database.startStandby(false);
-    shop.database.forgetRunOnce();
-    Map<Order, Failovers.OrderSnapshot> replicated = failovers.snapshot();
+    shop.hasFaults = false;
+    shop.store().declareSynchronousReplication(isDeclared);
+    shop.database.startStandby();
     List<Instance> witnesses = new ArrayList<>();
     for (int i = shop.random.nextInt(2); i >= 0; i--) {
       witnesses.add(new Instance(shop, "witness-" + i));
@@ -43,18 +41,18 @@ record Witnesses(Shop shop, Failovers failovers) {
       witnesses.forEach(Instance::cut);
     }
     Duration delay = sender == Sender.WITNESSES ? DELAY : Duration.ZERO;
-    List<Order> orders =
-        shop.deployments.stream().map(each -> shop.createDelayedOrder(each, delay)).toList();
-    orders.forEach(order -> replicated.put(order, Failovers.OrderSnapshot.NEW));
-    shop.advanceTime(Duration.ofSeconds(10)); // the orders must stay older than the failover
-    failovers.stopReplication();
+    List<Order> orders = shop.deployments.stream().map(shop::createOrder).toList();
+    orders.forEach(order -> shop.enqueue(order, shop.request(order).delay(delay)));
+    shop.database.clock.advance(
+        Duration.ofSeconds(10)); // the orders must stay older than the failover
+    shop.failovers.stopReplication();
 
     List<Instance> instances = new ArrayList<>(witnesses);
     if (sender == Sender.NEWCOMER) {
       instances.add(0, new Instance(shop, "newcomer"));
     }
     if (sender == Sender.WITNESSES) {
-      shop.advanceTime(delay);
+      shop.database.clock.advance(delay);
     }
     if (sender != Sender.NOBODY) {
       int charges = 1 + shop.random.nextInt(orders.size());
@@ -72,50 +70,46 @@ record Witnesses(Shop shop, Failovers failovers) {
     boolean allConfirm =
         survivors.equals(witnesses) && sender != Sender.WITNESSES; // a newcomer would contradict
     if (allConfirm && sender == Sender.NEWCOMER) {
-      orders.stream().filter(Order::isPaid).forEach(Witnesses::allowTheGap);
+      orders.stream().filter(Order::isPaid).forEach(it -> it.limits.add(KnownLimit.UNKNOWN_WORKER));
     }
-    failovers.promote("with witnesses", delay, replicated);
+    shop.failovers.promote("with witnesses");
 
     hear(survivors, /* restarts= */ survivors.isEmpty() || shop.random.nextBoolean(), allConfirm);
-    FailoverView failover = failovers.latestFailover();
+    FailoverView failover = shop.failovers.latest();
     String outcome =
         "sent by " + sender + ", " + (failover.sendsIntact() ? "confirmed" : "not confirmed");
-    shop.count("failovers with witnesses, " + outcome, 1);
+    shop.journal.count("failovers with witnesses, " + outcome);
     if (failover.sendsIntact() != allConfirm
         || failover.acknowledgedAt().isPresent() != (allConfirm && isDeclared)) {
       throw new AssertionError(
-          Oracle.VIOLATION + "a wrong conclusion, " + outcome + ": " + failover);
+          Journal.VIOLATION + "a wrong conclusion, " + outcome + ": " + failover);
     }
-    shop.advanceTime(Duration.ofMinutes(1)); // ends the wait for the witnesses
+    shop.database.clock.advance(Duration.ofMinutes(1)); // ends the wait for the witnesses
     shop.runWorker();
-    Oracle oracle = new Oracle(shop);
-    oracle.check();
+    shop.oracle.check();
     for (Order order : allConfirm ? orders : List.<Order>of()) {
-      oracle.require(!shop.job(order).ambiguous(), order, "ambiguous after a confirmation");
+      boolean isAmbiguous = shop.oracle.job(order).orElseThrow().ambiguous();
+      shop.journal.require(!isAmbiguous, order, "ambiguous after a confirmation");
     }
-    shop.operator.failovers().acknowledge(failover.id(), Operator.AUDIT);
-    WorkStore.of(shop.database.pool).declareSynchronousReplication(false);
-  }
-
-  private static void allowTheGap(Order order) {
-    order.limits.add(KnownLimit.UNKNOWN_WORKER);
-    order.allowedExtraCharges = 1;
+    shop.operator().failovers().acknowledge(failover.id(), Operator.AUDIT);
+    shop.store().declareSynchronousReplication(false);
+    shop.hasFaults = true;
   }
 
   /** Lets the survivors answer, one after the other, and gives them time for a conclusion. */
   private void hear(List<Instance> survivors, boolean restarts, boolean allConfirm) {
     List<Instance> running = new ArrayList<>(survivors);
     if (restarts) {
-      shop.count("workers that restarted", 1);
+      shop.journal.count("workers that restarted");
       running.add(new Instance(shop, "restarted"));
     }
     for (Instance survivor : survivors) {
       survivor.reconnect();
       Database.await("the answer of " + survivor.name, () -> hasAnswered(survivor));
     }
-    shop.database.skipDelayOfConclusion();
+    shop.database.clock.advance(Duration.ofSeconds(5)); // the delay before a conclusion
     if (allConfirm) {
-      Database.await("the conclusion", () -> failovers.latestFailover().sendsIntact());
+      Database.await("the conclusion", () -> shop.failovers.latest().sendsIntact());
     } else {
       LockSupport.parkNanos(MARKER_INTERVAL.toNanos());
     }
@@ -123,8 +117,8 @@ record Witnesses(Shop shop, Failovers failovers) {
   }
 
   private boolean hasAnswered(Instance instance) {
-    return shop.operator.failovers().pending().isEmpty()
-        && failovers.latestFailover().witnesses().stream()
+    return shop.operator().failovers().pending().isEmpty()
+        && shop.failovers.latest().witnesses().stream()
             .anyMatch(
                 each ->
                     each.name().equals(instance.name) && each.answer() != FailoverView.Answer.NONE);

@@ -1,0 +1,98 @@
+package dev.handofffence.test.soak;
+
+import dev.handofffence.test.soak.Operation.Request;
+import dev.handofffence.test.soak.Operation.Status;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.SocketTimeoutException;
+import java.time.Duration;
+import java.util.List;
+
+/** The providers' API. It loses requests and responses, but never says anything untrue. */
+record Bank(Shop shop) {
+
+  /** The longest lag of a search. It is shorter than the default "not found" delay. */
+  private static final Duration SEARCH_LAG = Duration.ofMinutes(4);
+
+  /** What happens to a request. */
+  private enum Fate {
+    REFUSED,
+    REQUEST_LOST,
+    RESPONSE_LOST,
+    /** Later requests with the same provider key get the same error. */
+    ERROR_STORED,
+    ANSWERED
+  }
+
+  private static final List<Fate> FATES =
+      List.of(
+          Fate.REFUSED,
+          Fate.REQUEST_LOST,
+          Fate.RESPONSE_LOST,
+          Fate.RESPONSE_LOST,
+          Fate.ERROR_STORED,
+          Fate.ANSWERED,
+          Fate.ANSWERED,
+          Fate.ANSWERED,
+          Fate.ANSWERED);
+
+  private static final List<Status> STATUSES =
+      List.of(Status.PAID, Status.PAID, Status.PROCESSING, Status.DECLINED);
+
+  /**
+   * Handles one request, and returns its operation.
+   *
+   * @throws ConnectException if this request had no effect
+   * @throws SocketTimeoutException if the request or its response was lost
+   */
+  Operation charge(Order order, Request request) throws IOException {
+    Fate fate = shop.hasFaults ? Shop.pick(FATES, order.random) : Fate.ANSWERED;
+    shop.journal.log(order, "request to " + request.endpoint() + ": " + fate);
+    shop.journal.count("requests");
+    if (fate == Fate.REFUSED) {
+      throw new ConnectException();
+    } else if (fate == Fate.REQUEST_LOST) {
+      throw new SocketTimeoutException();
+    }
+    Operation operation =
+        order.records.repeatedBy(request).orElseGet(() -> create(order, request, fate));
+    if (order.random.nextInt(8) == 0) {
+      shop.webhooks.deliverNow(order, operation);
+    }
+    if (fate == Fate.RESPONSE_LOST || (operation.answersWithError && shop.hasFaults)) {
+      throw new SocketTimeoutException();
+    }
+    return operation;
+  }
+
+  private Operation create(Order order, Request request, Fate fate) {
+    boolean lags = fate != Fate.ANSWERED && order.random.nextBoolean();
+    Status status = shop.hasFaults ? Shop.pick(STATUSES, order.random) : Status.PAID;
+    Operation operation =
+        order.records.create(request, shop.now().plus(lags ? SEARCH_LAG : Duration.ZERO), status);
+    operation.answersWithError = fate == Fate.ERROR_STORED;
+    announce(order, operation);
+    return operation;
+  }
+
+  /** Decides some operations that are processing, and reverses a few payments. */
+  void progress(Order order) {
+    for (Operation operation : order.records.live()) {
+      if (operation.status == Status.PROCESSING) {
+        if (!shop.hasFaults || order.random.nextInt(4) == 0) {
+          operation.status = order.random.nextInt(3) > 0 ? Status.PAID : Status.DECLINED;
+          announce(order, operation);
+        }
+      } else if (shop.hasFaults && order.random.nextInt(60) == 0) {
+        operation.status = Status.REVERSED;
+        shop.journal.count("reversals");
+        announce(order, operation);
+      }
+    }
+  }
+
+  private void announce(Order order, Operation operation) {
+    shop.journal.log(order, "the provider has " + operation);
+    shop.webhooks.emit(order, operation);
+  }
+}

@@ -1,0 +1,46 @@
+package dev.handofffence.test.soak;
+
+import dev.handofffence.SendCheck;
+import dev.handofffence.test.soak.Operation.Request;
+import java.io.IOException;
+import java.net.SocketTimeoutException;
+import java.util.UUID;
+import java.util.function.BooleanSupplier;
+
+/**
+ * The application's HTTP client. Each request passes the send check first.
+ *
+ * @param maxRequests how many requests one send can make. The client repeats a request by itself if
+ *     it gets no response, and reports only the fate of the last one.
+ */
+record Client(Shop shop, int maxRequests) {
+
+  /** Returns the client with which an order is sent. */
+  static Client of(Shop shop) {
+    return new Client(shop, 1);
+  }
+
+  /**
+   * Sends an order.
+   *
+   * @param beforeWrite runs between the check and the write of each request, and returns whether
+   *     the request still gets out
+   */
+  Operation send(Order order, Endpoint endpoint, UUID providerKey, BooleanSupplier beforeWrite)
+      throws IOException {
+    for (int number = 1; ; number++) {
+      SendCheck.current().verify();
+      Request request = new Request(endpoint, providerKey, shop.now());
+      try {
+        if (!beforeWrite.getAsBoolean()) {
+          throw new SocketTimeoutException();
+        }
+        return shop.bank.charge(order, request);
+      } catch (SocketTimeoutException e) {
+        if (number == maxRequests) {
+          throw e;
+        }
+      }
+    }
+  }
+}

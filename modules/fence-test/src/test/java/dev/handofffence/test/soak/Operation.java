@@ -1,0 +1,78 @@
+package dev.handofffence.test.soak;
+
+import dev.handofffence.Evidence;
+import java.time.Instant;
+import java.util.UUID;
+
+/** A payment that a request has created at a provider. */
+final class Operation {
+
+  /** {@code PROCESSING} becomes {@code PAID} or {@code DECLINED}, and a payment can be reversed. */
+  enum Status {
+    PROCESSING,
+    PAID,
+    DECLINED,
+    REVERSED
+  }
+
+  final String reference;
+  final Request request;
+
+  /** When lookups start to find the operation. */
+  final Instant visibleAt;
+
+  volatile Status status;
+
+  /** Whether every request with the same key gets an error instead of the operation. */
+  volatile boolean answersWithError;
+
+  /**
+   * A request as the provider sees it.
+   *
+   * @param sentAt the time at which the request left its sender
+   */
+  record Request(Endpoint endpoint, UUID providerKey, Instant sentAt) {}
+
+  Operation(String reference, Request request, Instant visibleAt, Status status) {
+    this.reference = reference;
+    this.request = request;
+    this.visibleAt = visibleAt;
+    this.status = status;
+  }
+
+  /** Whether the operation has charged the customer or may still do so. */
+  boolean isLive() {
+    return status == Status.PROCESSING || status == Status.PAID;
+  }
+
+  /** Whether the provider answers a request with this operation instead of creating another. */
+  boolean isRepeatedBy(Request next) {
+    Endpoint first = request.endpoint();
+    Endpoint second = next.endpoint();
+    if (!first.sharesRecordsWith(second) || first.safety() != second.safety()) {
+      return false;
+    }
+    return switch (first.safety()) {
+      case IDEMPOTENT -> isLive();
+      case PROVIDER_KEYED ->
+          request.providerKey().equals(next.providerKey())
+              && next.sentAt().isBefore(request.sentAt().plus(first.window()))
+              && next.sentAt().isBefore(request.sentAt().plus(second.window()));
+      case RECONCILE_BEFORE_RETRY, MANUAL_RESOLUTION -> false;
+    };
+  }
+
+  /** Returns the current status, without the reference. */
+  Evidence<String> outcome() {
+    return switch (status) {
+      case PROCESSING -> Evidence.unknown();
+      case PAID -> Evidence.applied(reference);
+      case DECLINED, REVERSED -> Evidence.rejected("declined");
+    };
+  }
+
+  @Override
+  public String toString() {
+    return reference + " " + status;
+  }
+}

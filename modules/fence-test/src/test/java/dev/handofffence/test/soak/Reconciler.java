@@ -1,0 +1,60 @@
+package dev.handofffence.test.soak;
+
+import dev.handofffence.CancellationToken;
+import dev.handofffence.Evidence;
+import dev.handofffence.Work;
+import dev.handofffence.WorkReconciler;
+import dev.handofffence.test.soak.Operation.Status;
+import java.util.List;
+import java.util.Optional;
+
+/** Looks up a job at one endpoint, and reports what it sees there in any of the permitted ways. */
+record Reconciler(Shop shop, Endpoint endpoint) implements WorkReconciler<String, String> {
+
+  @Override
+  public Evidence<String> reconcile(Work<String, String> work, CancellationToken cancellation) {
+    Order order = shop.order(work);
+    order.meet(endpoint);
+    List<Operation> found =
+        order.records.search(endpoint, work.providerKey(), shop.now()).stream()
+            .filter(each -> work.reference().map(each.reference::equals).orElse(true))
+            .toList();
+    Evidence<String> evidence = answer(order, found, work.reference().isPresent());
+    shop.journal.log(
+        order,
+        "lookup of %s at %s: %s %s"
+            .formatted(
+                work.reference().orElse("the key"),
+                endpoint,
+                evidence,
+                evidence.reference().orElse("")));
+    shop.journal.count("lookups");
+    return evidence;
+  }
+
+  private Evidence<String> answer(Order order, List<Operation> found, boolean byReference) {
+    Optional<Operation> paid = found.stream().filter(each -> each.status == Status.PAID).findAny();
+    if (paid.isPresent()) {
+      return describe(order, paid.get());
+    } else if (found.stream().anyMatch(Operation::isLive)) {
+      return Evidence.unknown();
+    } else if (!found.isEmpty() && (byReference || order.random.nextBoolean())) {
+      return describe(order, found.get(found.size() - 1));
+    }
+    return canProveAbsence(order) && order.random.nextInt(4) == 0
+        ? Evidence.notApplied()
+        : Evidence.notFound();
+  }
+
+  private static Evidence<String> describe(Order order, Operation operation) {
+    Evidence<String> outcome = operation.outcome();
+    return order.namesOperations ? outcome.withReference(operation.reference) : outcome;
+  }
+
+  /** Returns whether nothing is live at this endpoint, and nothing is on its way there. */
+  private boolean canProveAbsence(Order order) {
+    return order.runningAttempts.get() == 0
+        && order.records.live().stream()
+            .noneMatch(each -> each.request.endpoint().sharesRecordsWith(endpoint));
+  }
+}
