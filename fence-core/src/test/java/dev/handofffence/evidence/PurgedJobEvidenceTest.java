@@ -43,6 +43,24 @@ class PurgedJobEvidenceTest {
             WorkConflict.Kind.REJECTED_EFFECT, WorkConflict.Kind.CALLBACK_SKIPPED);
   }
 
+  /** A failover loses the job during its attempt, which then reports to the repeated job. */
+  @Test
+  void reversal_disputesTheSuccessOfALostAttempt() {
+    shop.disconnectStandby();
+    shop.bank.beforeResponse =
+        operation -> {
+          shop.failOver();
+          shop.enqueue(ORDER, request -> request.delay(Duration.ofHours(1)));
+        };
+    shop.attempt(ORDER);
+    purge();
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.YES);
+
+    shop.webhook(shop.bank.first(ORDER).decline());
+
+    assertCallbackSkipped(Effect.YES, Effect.UNKNOWN);
+  }
+
   @Test
   void resolutionOfAReversal_reportsTheSkippedCallback() {
     shop.attempt(ORDER, ACCEPT);
