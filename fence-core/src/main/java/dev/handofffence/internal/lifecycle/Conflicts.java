@@ -107,7 +107,7 @@ final class Conflicts {
         && ledger.requests.stream().noneMatch(ledger::mayHaveEffect);
   }
 
-  /** Returns the smallest number of operations that explains the successes and acceptances. */
+  /** Returns the smallest number of operations that explains all successes and pending reports. */
   private long countEffects() {
     if (!ledger.requests.isEmpty() && allRequestsAre(ProviderSafety.IDEMPOTENT)) {
       return 0;

@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param attempts the attempts that the provider has answered with this operation
  * @param successes the reported successes, except those that an operator has since ruled out
- * @param rejections the reported rejections, except those that a later acceptance has superseded
+ * @param rejections the reported rejections, except those that a later pending report has
+ *     superseded
  * @param isOpen whether the operation was accepted, and its outcome is missing
  */
 record Operation(
@@ -36,7 +37,7 @@ record Operation(
     List<Fact> successes = only(current, Fact::isSuccess);
     List<Fact> rejections =
         only(reports, report -> report.isRejection() && !isSuperseded(report, attempts));
-    // A finding that voids a success also closes the acceptance that came before it.
+    // A finding that voids a success also closes the pending report that came before it.
     List<Fact> unsettled = only(reports, Fact::isSuccess).isEmpty() ? reports : current;
     boolean isOpen =
         successes.isEmpty()

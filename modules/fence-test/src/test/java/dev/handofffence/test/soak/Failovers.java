@@ -173,8 +173,7 @@ final class Failovers {
       ProviderSafety safety = order.deployment.endpoint().safety();
       if (safety == MANUAL_RESOLUTION) {
         order.limits.add(KnownLimit.LOST_MANUAL_ENQUEUE);
-      } else if (!hasReconciler
-          && shop.now().isAfter(lost.request.sentAt().plus(OLD_KEY_AGE))) {
+      } else if (!hasReconciler && shop.now().isAfter(lost.request.sentAt().plus(OLD_KEY_AGE))) {
         order.limits.add(KnownLimit.OLD_KEY_WITHOUT_RECONCILER);
       }
     }
