@@ -18,6 +18,7 @@ import dev.handofffence.operator.WorkConflict;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkView;
 import java.time.Duration;
+import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -105,11 +106,16 @@ class TombstoneTest {
                 succeeded ? returned : paid))
         .isEqualTo(OutcomeStatus.CONFLICT);
     purgeAfter(Duration.ofDays(30));
-    WorkConflict conflict = fixture.operator().conflicts().get(0);
+    // No worker has run the canceled job, so its contract may have a callback that was skipped.
+    List<WorkConflict> conflicts = fixture.operator().conflicts();
+    assertThat(conflicts).hasSize(state == Stage.CANCELED ? 2 : 1);
+    WorkConflict conflict = conflicts.get(0);
     assertThat(conflict.reference()).contains("pi_1");
     assertThat(conflict.result()).isEmpty();
 
-    assertThat(fixture.operator().acknowledge(conflict, AuditInfo.reason("corrected"))).isTrue();
+    for (WorkConflict each : conflicts) {
+      assertThat(fixture.operator().acknowledge(each, AuditInfo.reason("corrected"))).isTrue();
+    }
     purgeAfter(Duration.ZERO);
     assertThat(queue.find(CHARGE, "order-1")).isEmpty();
     assertThat(fixture.operator().details(conflict.work()).history()).isEmpty();

@@ -25,6 +25,8 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.UUID;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
@@ -75,17 +77,33 @@ class ReconcileCommandTest {
 
     Shell.Result result = Shell.run(shell.environment(), prompt -> "y", reconcile(""));
     assertThat(result.exit()).isEqualTo(ExitCode.PROBLEMS_FOUND);
-    assertThat(result.out()).containsPattern("WITHOUT_JOB +ch,2").doesNotContain("ch_3");
+    assertThat(result.out()).containsPattern("WITHOUT_JOB +ch,2").contains("ch_3");
     assertThat(effect()).isEqualTo(Effect.YES);
-    assertThat(shell.fence("conflicts", "list").out())
-        .contains("FOREIGN_OPERATION", "foreign:/ch,2");
-    assertThat(
-            shell.fence("conflicts", "acknowledge", "foreign:/ch,2", "--reason", "manual").exit())
-        .isZero();
+    String conflicts = shell.fence("conflicts", "list").out();
+    assertThat(conflicts).contains("FOREIGN_OPERATION", "ch,2", "FOREIGN_REJECTION", "ch_3");
+    for (Matcher id = Pattern.compile("foreign:\\S+").matcher(conflicts); id.find(); ) {
+      assertThat(shell.fence("conflicts", "acknowledge", id.group(), "--reason", "manual").exit())
+          .isZero();
+    }
     assertThat(shell.fence("conflicts", "list").out()).isEmpty();
 
     write("reference\nch_1\n");
     assertThat(shell.fence(reconcile("--yes")).exit()).isZero();
+  }
+
+  @Test
+  void correction_withdrawsAnEffectThatAReportHasConfirmed() throws IOException {
+    write("reference,provider_key\nch_1," + ambiguous + "\n");
+    assertThat(shell.fence(reconcile("--yes")).exit()).isZero();
+
+    assertThat(
+            shell.fence("work", "correct", "--all", "--not-applied", "-y", "--reason", "r").exit())
+        .isNotZero();
+    assertThat(effect()).isEqualTo(Effect.YES);
+
+    assertThat(shell.fence("work", "correct", "café", "--not-applied", "--reason", "r").exit())
+        .isZero();
+    assertThat(effect()).isEqualTo(Effect.NO);
   }
 
   @Test
