@@ -825,45 +825,6 @@
       </build>
     </profile>
 
-    <!-- Signs the published modules and uploads them to Maven Central as one bundle. Used by .ci/release. -->
-    <profile>
-      <id>central</id>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-gpg-plugin</artifactId>
-            <version>3.2.8</version>
-            <executions>
-              <execution>
-                <id>sign</id>
-                <goals>
-                  <goal>sign</goal>
-                </goals>
-              </execution>
-            </executions>
-            <configuration>
-              <skip>${maven.deploy.skip}</skip>
-              <signer>bc</signer><!-- reads MAVEN_GPG_KEY and MAVEN_GPG_PASSPHRASE -->
-              <bestPractices>true</bestPractices>
-            </configuration>
-          </plugin>
-          <plugin>
-            <groupId>org.sonatype.central</groupId>
-            <artifactId>central-publishing-maven-plugin</artifactId>
-            <version>0.12.0</version>
-            <extensions>true</extensions>
-            <configuration>
-              <skipPublishing>${maven.deploy.skip}</skipPublishing>
-              <!-- Not "central": Maven would send the token with every download from the repository of that name. -->
-              <publishingServerId>central-portal</publishingServerId>
-              <deploymentName>Handoff Fence ${revision}</deploymentName>
-            </configuration>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-
     <!-- mvn verify -Dapi.baseline=0.1.0: compares the exported packages with a released version.
          Incompatible changes require a new minor version before 1.0, and a new major version afterwards. -->
     <profile>

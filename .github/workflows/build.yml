@@ -23,13 +23,13 @@ jobs:
         java: [17, 25]
         postgresql: [16, 17, 18]
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@11d5960a326750d5838078e36cf38b85af677262 # v4.4.0
       - uses: ./.github/actions/setup
         with:
           java: ${{ matrix.java }}
       - run: .ci/run -Ppg${{ matrix.postgresql }}
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
         with:
           name: reports-jdk${{ matrix.java }}-pg${{ matrix.postgresql }}
           path: "**/target/surefire-reports"

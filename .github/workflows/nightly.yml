@@ -17,7 +17,7 @@ jobs:
       matrix:
         rail: [packed, getting-started, reproducible, jooq, pgjdbc, strict, pgbouncer]
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@11d5960a326750d5838078e36cf38b85af677262 # v4.4.0
       - uses: ./.github/actions/setup
         with:
           java: ${{ matrix.rail == 'jooq' && 21 || 17 }}
@@ -25,7 +25,7 @@ jobs:
         run: sudo apt-get update && sudo apt-get install -y pgbouncer
       - run: mvn -B -q -pl internal/rails -Drail=${{ matrix.rail }}
       - if: always()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
         with:
           name: evidence-${{ matrix.rail }}
           path: |
@@ -36,12 +36,12 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@11d5960a326750d5838078e36cf38b85af677262 # v4.4.0
       - uses: ./.github/actions/setup
         with:
           java: 17
       - run: node internal/site/build.mjs -B -ntp
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
         with:
           name: site
           path: target/site/html
@@ -59,7 +59,7 @@ jobs:
           - -Psoak -pl modules/fence-test -am -Dtest=MutationSoak
           - -Pcitus -pl consumer-it -am
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@11d5960a326750d5838078e36cf38b85af677262 # v4.4.0
       - uses: ./.github/actions/setup
         with:
           java: 17
