@@ -37,11 +37,12 @@ public final class TinkEncryption {
       throw Arguments.invalid(
           "digestKey must never be rotated, but its keyset has " + digestKey.size() + " keys");
     }
+    primaryKeyId("digestKey", digestKey);
     try {
       register();
       Keys keys =
           new Keys(
-              dataKeys.getPrimary().getId(),
+              primaryKeyId("dataKeys", dataKeys),
               dataKeys.getPrimitive(RegistryConfiguration.get(), Aead.class),
               digestKey.getPrimitive(RegistryConfiguration.get(), PrfSet.class));
       keys.digest(new byte[0]);
@@ -78,6 +79,15 @@ public final class TinkEncryption {
     } catch (GeneralSecurityException e) {
       // The cause is omitted, because a parser's message may quote the key.
       throw Arguments.invalid(name + " must be a Tink keyset in cleartext JSON format");
+    }
+  }
+
+  private static int primaryKeyId(String name, KeysetHandle keyset) {
+    try {
+      return keyset.getPrimary().getId();
+    } catch (IllegalStateException e) {
+      throw new FenceException(
+          Problem.INVALID_REQUEST, name + " must have an enabled primary key", e);
     }
   }
 

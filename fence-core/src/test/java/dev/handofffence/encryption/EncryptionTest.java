@@ -6,7 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import com.google.crypto.tink.InsecureSecretKeyAccess;
 import com.google.crypto.tink.KeysetHandle;
+import com.google.crypto.tink.RegistryConfiguration;
+import com.google.crypto.tink.TinkJsonProtoKeysetFormat;
 import dev.handofffence.Encryption;
 import dev.handofffence.EnqueueResult;
 import dev.handofffence.Evidence;
@@ -36,6 +39,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -395,5 +399,24 @@ class EncryptionTest {
         List.of("handoff", "permit", "dispatch", "ordering", "completion_event", "work")) {
       store.database.executeWithoutTriggers("DELETE FROM durable." + table);
     }
+  }
+
+  @Test
+  void keysetWithoutAPrimaryKey_isInvalid() throws GeneralSecurityException {
+    String data = json(keys.oldKey);
+    String digest = json(keys.digestKey);
+    for (String primary : List.of("\"primaryKeyId\": 1,", "")) {
+      UnaryOperator<String> damage = text -> text.replaceFirst("\"primaryKeyId\": ?\\d+,", primary);
+
+      assertThatThrownBy(() -> TinkEncryption.parse(damage.apply(data), digest))
+          .hasMessageStartingWith("DUR100");
+      assertThatThrownBy(() -> TinkEncryption.parse(data, damage.apply(digest)))
+          .hasMessageStartingWith("DUR100");
+    }
+  }
+
+  private static String json(KeysetHandle keyset) throws GeneralSecurityException {
+    return TinkJsonProtoKeysetFormat.serializeKeyset(
+        keyset, RegistryConfiguration.get(), InsecureSecretKeyAccess.get());
   }
 }

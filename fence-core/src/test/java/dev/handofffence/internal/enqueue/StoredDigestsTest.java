@@ -10,14 +10,18 @@ import dev.handofffence.WorkRequest;
 import dev.handofffence.internal.codec.PayloadCodecs;
 import dev.handofffence.internal.store.Fingerprint;
 import dev.handofffence.internal.store.ProviderKey;
+import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Random;
 import java.util.UUID;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /**
  * Tests the hashes that the library stores: fingerprints, provider keys and contract keys. A
@@ -150,5 +154,42 @@ class StoredDigestsTest {
             ProviderKey.of(store, "a", "b", "x", payload),
             ProviderKey.of(store, "a", "b:c", "d", payload),
             ProviderKey.of(store, "a", "b", "c:d", new byte[] {2}));
+  }
+
+  /** Arithmetic on such a number takes a quarter of an hour. */
+  @Test
+  @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+  void numberWithMillionsOfDigits_isFingerprinted() {
+    assertThat(ofJson("1" + "0".repeat(4_000_000))).isEqualTo(ofJson("1E+4000000"));
+  }
+
+  @Test
+  void numbers_areNormalizedLikeBigDecimal() {
+    long seed = System.nanoTime();
+    Random random = new Random(seed);
+    for (int i = 0; i < 20_000; i++) {
+      String number =
+          (random.nextBoolean() ? "-" : "")
+              + digits(random)
+              + (random.nextBoolean() ? "." + digits(random) : "")
+              + (random.nextBoolean() ? "e" + random.nextInt(-150, 150) : "");
+      BigDecimal value = new BigDecimal(number).stripTrailingZeros();
+      String expected = Math.abs(value.scale()) <= 100 ? value.toPlainString() : value.toString();
+
+      assertThat(ofJson(number))
+          .as("%s with seed %d", number, seed)
+          .isEqualTo(Fingerprint.of("name", "text", expected.getBytes(StandardCharsets.UTF_8)));
+    }
+  }
+
+  private static String digits(Random random) {
+    return random
+        .ints(1 + random.nextInt(random.nextBoolean() ? 4 : 130), -9, 10)
+        .mapToObj(digit -> String.valueOf(Math.max(digit, 0)))
+        .collect(Collectors.joining());
+  }
+
+  private static byte[] ofJson(String json) {
+    return Fingerprint.of("name", "json", json.getBytes(StandardCharsets.UTF_8));
   }
 }

@@ -144,7 +144,10 @@ public final class Fence {
                 : CommandLine.defaultFactory().create(type);
           }
         };
-    return new CommandLine(new Fence(), factory).setCaseInsensitiveEnumValuesAllowed(true);
+    // A job's key can start with @, and must not make picocli read a file.
+    return new CommandLine(new Fence(), factory)
+        .setCaseInsensitiveEnumValuesAllowed(true)
+        .setExpandAtFiles(false);
   }
 
   private static int handleUsageError(ParameterException failure, PrintWriter err) {

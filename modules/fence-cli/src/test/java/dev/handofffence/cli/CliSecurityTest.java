@@ -10,11 +10,15 @@ import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.testing.PostgresServer;
 import dev.handofffence.worker.Worker;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -175,5 +179,16 @@ class CliSecurityTest {
     SHELL.fence("scopes", "disable", "--yes", "acme", "--reason", "left");
     assertThat(SHELL.fence(eraseScope).out()).containsPattern("erased +1");
     assertThat(SHELL.fence(eraseJob.split(" ")).exit()).isEqualTo(ExitCode.NO_MATCH);
+  }
+
+  @Test
+  void keyThatStartsWithAnAtSign_isNotReadAsAFile(@TempDir Path folder) throws IOException {
+    Path file = Files.writeString(folder.resolve("pgpass"), "hunter2 hunter3");
+    queue.enqueueAndCommit(CHARGE.request("@" + file, "a note"));
+
+    Shell.Result result = SHELL.fence("work", "show", "--", "@" + file);
+
+    assertThat(result.out() + result.err()).doesNotContain("hunter");
+    assertThat(result.exit()).isEqualTo(ExitCode.OK);
   }
 }
