@@ -141,6 +141,3 @@ where (
   durable.scope.scope_key = :scope_key
   and durable.scope.scope_id = :scope_id
 );
-
--- CommandSql.VALIDATE_JSON
-select pg_catalog.pg_input_is_valid(:text, 'json') as valid_json;

@@ -192,4 +192,15 @@ class EncryptedDumpTest {
   private String sql(String statement) {
     return server.run("psql", "--dbname=postgres", "-At", "-c", statement);
   }
+
+  @Test
+  void serverLog_containsNoMarker() throws IOException {
+    WorkStore.of(database).deploy().encrypt(keys.original());
+    sql("ALTER DATABASE postgres SET log_statement = 'all'");
+
+    writeMarkers(WorkQueue.builder(database).encryption(keys.original()).build(), "after");
+
+    assertThat(server.log()).contains("after-resolved");
+    assertThat(markersIn(server.log())).isEmpty();
+  }
 }

@@ -1,8 +1,13 @@
 package dev.handofffence.internal.codec;
 
+import com.fasterxml.jackson.annotation.JsonAnyGetter;
+import com.fasterxml.jackson.annotation.JsonAnySetter;
 import dev.handofffence.PayloadCodec;
+import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Field;
 import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A JSON codec with the Jackson-specific operations that {@link VerifyingCodec} needs. */
@@ -33,7 +38,24 @@ interface JsonCodec<T> extends PayloadCodec<T> {
    * Formats one step of a {@link #path}. Map keys are omitted because they are application data.
    */
   static String pathSegment(@Nullable Object parent, @Nullable String property) {
-    return property == null || parent instanceof Map ? "[]" : "." + property;
+    return property == null || parent == null || hasKeys(parent) ? "[]" : "." + property;
+  }
+
+  /** Whether an object or class takes the names of its properties from the data. */
+  private static boolean hasKeys(Object parent) {
+    Class<?> type = parent instanceof Class<?> named ? named : parent.getClass();
+    return Map.class.isAssignableFrom(type)
+        || Map.Entry.class.isAssignableFrom(type)
+        || Stream.<Class<?>>iterate(type, Objects::nonNull, Class::getSuperclass)
+            .flatMap(
+                each ->
+                    Stream.<AnnotatedElement[]>of(
+                        each.getDeclaredFields(), each.getDeclaredMethods()))
+            .flatMap(Stream::of)
+            .anyMatch(
+                member ->
+                    member.isAnnotationPresent(JsonAnySetter.class)
+                        || member.isAnnotationPresent(JsonAnyGetter.class));
   }
 
   static <T> T requireValue(@Nullable T value) {

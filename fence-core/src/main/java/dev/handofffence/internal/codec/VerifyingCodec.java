@@ -3,13 +3,21 @@ package dev.handofffence.internal.codec;
 import dev.handofffence.FenceException;
 import dev.handofffence.PayloadCodec;
 import dev.handofffence.Problem;
+import dev.handofffence.internal.log.ApplicationError;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Wraps a JSON codec to detect data that would be lost in serialization. After encoding a value, it
- * decodes the bytes again. If the copy differs from the original, it rejects the value.
+ * decodes the bytes again. If the copy differs from the original, it rejects the value. Its
+ * exceptions name the type and the property, but never a value.
  */
 final class VerifyingCodec<T> implements PayloadCodec<T> {
+
+  /** The only part of a message that is kept. It names a property of the class. */
+  private static final Pattern MISSING_PROPERTY =
+      Pattern.compile("Missing required (creator )?property '[^']*'");
 
   private final String typeName;
   private final boolean isKotlin;
@@ -40,7 +48,7 @@ final class VerifyingCodec<T> implements PayloadCodec<T> {
       bytes = json.encode(value);
       difference = new DeepComparison(fields).difference(value, json.decode(bytes));
     } catch (Exception e) {
-      throw rejected(json.path(e) + " cannot be serialized and deserialized", e);
+      throw rejected(json.path(e) + " cannot be serialized and deserialized", withoutMessages(e));
     }
     if (difference != null) {
       throw rejected(difference, null);
@@ -49,8 +57,23 @@ final class VerifyingCodec<T> implements PayloadCodec<T> {
   }
 
   @Override
-  public T decode(byte[] bytes) throws Exception {
-    return json.decode(bytes);
+  public T decode(byte[] bytes) {
+    try {
+      return json.decode(bytes);
+    } catch (Exception e) {
+      Matcher missing = MISSING_PROPERTY.matcher(String.valueOf(e.getMessage()));
+      throw new IllegalArgumentException(
+          typeName
+              + json.path(e)
+              + " cannot be deserialized"
+              + (missing.lookingAt() ? ": " + missing.group() : ""),
+          withoutMessages(e));
+    }
+  }
+
+  /** Jackson's messages quote the data. So can those of a payload's constructor or getter. */
+  private static Throwable withoutMessages(Exception failure) {
+    return ApplicationError.of(failure, any -> null).throwable();
   }
 
   @Override
@@ -58,7 +81,7 @@ final class VerifyingCodec<T> implements PayloadCodec<T> {
     return json.getClass().getSimpleName();
   }
 
-  private FenceException rejected(String difference, @Nullable Exception cause) {
+  private FenceException rejected(String difference, @Nullable Throwable cause) {
     return new FenceException(
         Problem.INVALID_REQUEST,
         "Payloads and results must survive a JSON round trip, but "

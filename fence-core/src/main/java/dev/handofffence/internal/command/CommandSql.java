@@ -56,7 +56,6 @@ public final class CommandSql {
    */
   static final Param<Long> AFFECTED = param("affected", SQLDataType.BIGINT);
 
-  public static final Param<String> JSON_TEXT = param("text", SQLDataType.CLOB);
   static final Param<String> KIND = param("kind", SQLDataType.VARCHAR);
   public static final Param<String> ACTOR = param("actor", SQLDataType.VARCHAR);
   public static final Param<String> REASON = param("reason", SQLDataType.VARCHAR);
@@ -75,16 +74,6 @@ public final class CommandSql {
 
   /** The targets of a command, which are bound as arrays and queried as a table. */
   static final ArrayTable<Target> TARGETS = new ArrayTable<>(List.of(COMMAND_IDS, WORK_IDS));
-
-  public static final Field<Boolean> IS_VALID_JSON =
-      SessionSettings.function("pg_input_is_valid", SQLDataType.BOOLEAN, JSON_TEXT, inline("json"))
-          .as("valid_json");
-
-  /**
-   * Checks whether a job result that an operator has entered is valid JSON. PostgreSQL parses the
-   * text, because the application may have no JSON library.
-   */
-  public static final Statement VALIDATE_JSON = Statement.ofRows(select(IS_VALID_JSON));
 
   /**
    * The maximum wait for a lock. It is long enough to wait for a handoff in progress, which keeps

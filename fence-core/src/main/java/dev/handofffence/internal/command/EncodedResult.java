@@ -43,13 +43,13 @@ public final class EncodedResult {
    * Encodes an operator's result without the contract's codec. Returns null if the evidence has no
    * result.
    */
-  public static @Nullable EncodedResult of(Evidence<?> evidence, Predicate<String> isJson) {
+  public static @Nullable EncodedResult of(Evidence<?> evidence) {
     Object result = evidence.result().orElse(null);
     if (result == null) {
       return null;
     } else if (result instanceof String text) {
       Arguments.length("result", text, 0, Integer.MAX_VALUE);
-      Set<String> incompatible = isJson.test(text) ? Set.of() : Set.of(JSON);
+      Set<String> incompatible = JsonSyntax.isValid(text) ? Set.of() : Set.of(JSON);
       return new EncodedResult(
           text.getBytes(StandardCharsets.UTF_8), anyFormatExcept(incompatible));
     } else if (result instanceof byte[] bytes) {

@@ -284,13 +284,8 @@ public final class StoreOperator implements WorkOperator {
           "evidence must be applied(), notApplied() or rejected(), but was "
               + (evidence.isUnknown() ? "unknown()" : "notFound()"));
     }
-    EncodedResult result = EncodedResult.of(evidence, this::isJson);
+    EncodedResult result = EncodedResult.of(evidence);
     return result == null ? null : EncodedResult.sealed(result, context.verifyStore().cipher());
-  }
-
-  private boolean isJson(String text) {
-    Binds binds = new Binds().set(CommandSql.JSON_TEXT, text);
-    return context.query(CommandSql.VALIDATE_JSON, binds).single().get(CommandSql.IS_VALID_JSON);
   }
 
   @Override

@@ -188,6 +188,11 @@ public final class PostgresCluster implements AutoCloseable {
     return builder;
   }
 
+  /** Returns what the server has logged so far. */
+  public String log() throws IOException {
+    return Files.readString(serverLog());
+  }
+
   private Path serverLog() {
     return directory.resolve("server.log");
   }
