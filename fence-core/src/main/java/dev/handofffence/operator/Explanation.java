@@ -102,7 +102,7 @@ public final class Explanation {
                   .orElse("Next in line, and waiting for a worker to unblock it"));
       case QUEUED, RETRYING ->
           work.isDue()
-              ? untimed("Waiting for a free worker that has an executor for this contract")
+              ? untimed("Waiting for a free worker that runs this type of job")
               : new Explanation("Backing off", work.dueAt());
       case RUNNING -> untimed("Claimed by a worker");
       case PENDING -> new Explanation("Waiting for the provider's outcome", work.dueAt());

@@ -356,6 +356,11 @@ public interface WorkOperator {
   List<ScopeView> scopes();
 
   /**
+   * {@return whether the store has more than one scope} Unlike {@link #scopes}, it reads only two.
+   */
+  boolean hasSeveralScopes();
+
+  /**
    * Permanently disables a scope. Its jobs are canceled if they had no effect, and suspended if
    * their effect is unknown. No new jobs can be enqueued. Waits up to one minute for open
    * transactions that use the scope.

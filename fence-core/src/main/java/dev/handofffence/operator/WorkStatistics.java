@@ -42,8 +42,8 @@ public interface WorkStatistics {
   List<FailingCall.Count> failingCalls();
 
   /**
-   * {@return the oldest measurement of the backlog in the last five minutes; empty if no worker has
-   * measured it}
+   * {@return the measurement in the last five minutes from which the backlog has moved in its
+   * current direction; empty if no worker has measured it}
    */
   Optional<Long> earlierBacklog();
 

@@ -204,4 +204,16 @@ class OperatorQueriesTest {
   private List<UUID> ids(WorkFilter filter, int limit) {
     return fixture.operator().list(filter, limit).stream().map(work -> work.workId()).toList();
   }
+
+  @Test
+  void secondScope_isNoticed() {
+    try (Store store = new Store()) {
+      var contract = Store.testContract(ProviderSafety.IDEMPOTENT);
+      store.queue().enqueueAndCommit(Store.request(contract));
+      assertThat(store.operator().hasSeveralScopes()).isFalse();
+
+      store.queue().scope("another").enqueueAndCommit(Store.request(contract));
+      assertThat(store.operator().hasSeveralScopes()).isTrue();
+    }
+  }
 }

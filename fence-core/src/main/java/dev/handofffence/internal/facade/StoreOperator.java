@@ -305,6 +305,11 @@ public final class StoreOperator implements WorkOperator {
   }
 
   @Override
+  public boolean hasSeveralScopes() {
+    return context.scopesAfter("", 2).size() > 1;
+  }
+
+  @Override
   public long disableScope(String scope, AuditInfo audit) {
     ScopeDisabler disabler = new ScopeDisabler(context.verifyStore(), context.dataSource());
     Identifiers.check("scope id", scope);

@@ -83,13 +83,19 @@ public record OperatorContext(
 
   public List<ScopeView> allScopes() {
     List<ScopeView> all = new ArrayList<>();
-    Rows page;
+    List<ScopeView> page;
     do {
       String after = all.isEmpty() ? "" : all.get(all.size() - 1).scope();
-      page = query(ScopeListSql.LIST, new Binds().set(SCOPE_ID, after).set(ROW_LIMIT, MAX_ROWS));
-      all.addAll(page.map(ScopeListSql::view));
+      page = scopesAfter(after, MAX_ROWS);
+      all.addAll(page);
     } while (page.size() == MAX_ROWS);
     return all;
+  }
+
+  /** Returns the next scopes in the order of their names. */
+  public List<ScopeView> scopesAfter(String name, int limit) {
+    return query(ScopeListSql.LIST, new Binds().set(SCOPE_ID, name).set(ROW_LIMIT, limit))
+        .map(ScopeListSql::view);
   }
 
   /** Returns the names of the scopes that have not moved. */

@@ -27,9 +27,11 @@ import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.sql.Times;
 import dev.handofffence.internal.view.Views;
 import dev.handofffence.operator.ErrorGroup;
+import dev.handofffence.operator.WorkCount;
 import dev.handofffence.operator.WorkStatistics;
 import dev.handofffence.operator.WorkStatistics.Bucket;
 import dev.handofffence.operator.WorkStatistics.Period;
+import dev.handofffence.operator.WorkStatus;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -137,20 +139,45 @@ public final class StatisticsSql {
     Rows counts = results.of(CountSql.RECENT);
     Predicate<String> isSelected = name -> contract.equals(ALL_CONTRACTS) || contract.equals(name);
     Instant now = results.of(CLOCK).single().get(READ_AT);
+    List<WorkCount> jobs =
+        CountSql.jobs(counts.stream(), RECENT_COUNTS).stream()
+            .filter(count -> isSelected.test(count.contract()))
+            .toList();
     return new Views.WorkStatistics(
         now,
         buckets(results, Resolution.of(period), now),
         results.of(CAUSES).map(StatisticsSql::cause),
         counts.get(0).get(RECENT_COUNTS.COUNTED_AT),
-        CountSql.jobs(counts.stream(), RECENT_COUNTS).stream()
-            .filter(count -> isSelected.test(count.contract()))
-            .toList(),
+        jobs,
         CountSql.calls(counts.stream(), RECENT_COUNTS).stream()
             .filter(count -> isSelected.test(count.contract()))
             .toList(),
-        results.of(RECENT_BACKLOG).stream().findFirst().map(row -> row.get(JOBS)),
+        startOfTrend(results.of(RECENT_BACKLOG).map(row -> row.get(JOBS)), jobs),
         results.of(CONTRACTS).map(row -> row.get(CONTRACT.NAME)),
         Optional.ofNullable(results.of(CLOCK).single().get(PURGED_AT)));
+  }
+
+  /**
+   * Returns the sample from which the backlog has moved in its current direction. The newest sample
+   * is used only if there is no other, because it may be seconds old.
+   */
+  private static Optional<Long> startOfTrend(List<Long> samples, List<WorkCount> jobs) {
+    if (samples.isEmpty()) {
+      return Optional.empty();
+    }
+    long backlog =
+        jobs.stream()
+            .filter(
+                count ->
+                    count.status() == WorkStatus.QUEUED || count.status() == WorkStatus.RETRYING)
+            .mapToLong(WorkCount::count)
+            .sum();
+    int start = Math.max(0, samples.size() - 2);
+    int direction = Long.compare(backlog, samples.get(start));
+    while (start > 0 && Long.compare(samples.get(start), samples.get(start - 1)) == direction) {
+      start--;
+    }
+    return Optional.of(samples.get(start));
   }
 
   private static List<Bucket> buckets(Results results, Resolution resolution, Instant now) {

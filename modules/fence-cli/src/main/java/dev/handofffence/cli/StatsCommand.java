@@ -69,7 +69,7 @@ final class StatsCommand extends StoreCommand {
   private void printSummary(WorkStatistics statistics) {
     out()
         .printf(
-            "Attempts in the last %s: %,d succeeded, %,d with errors, %,d declined%n",
+            "Attempts in the last %s: %,d succeeded, %,d with errors, %,d ended without effect%n",
             coversDay ? "24 hours" : "hour",
             statistics.total(Bucket::succeeded),
             statistics.total(Bucket::errors),
@@ -100,7 +100,7 @@ final class StatsCommand extends StoreCommand {
     for (ErrorGroup group : statistics.errors()) {
       rows.add(
           group.contract(),
-          group.declined() ? "declined" : "error",
+          group.declined() ? "no effect" : "error",
           group.code(),
           group.exceptionClass(),
           group.attempts(),

@@ -60,7 +60,7 @@ class StatsCommandTest {
 
     assertThat(shell.fence("stats").out())
         .containsSubsequence(
-            "1 with errors, 2 declined",
+            "1 with errors, 2 ended without effect",
             "1 queued or retrying, shrinking (-2",
             "FIRST",
             "http_503",

@@ -8,6 +8,7 @@ import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.Consequence;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.operator.WorkStatus;
 import dev.handofffence.operator.WorkView;
 import java.time.Instant;
 import java.time.LocalDateTime;
@@ -34,8 +35,12 @@ enum Action {
     this.bulkLabel = bulkLabel;
   }
 
-  static Optional<Action> of(String value) {
-    return Arrays.stream(values()).filter(action -> action.value().equals(value)).findAny();
+  /** Returns the action with this {@link #value}, or throws DUR100. */
+  static Action of(String value) {
+    return Arrays.stream(values())
+        .filter(action -> action.value().equals(value))
+        .findAny()
+        .orElseThrow(ErrorPage::unknownAction);
   }
 
   /**
@@ -68,6 +73,42 @@ enum Action {
       case REJECTED -> operator.resolve(filter, input.rejected(), audit);
       case CANCEL -> operator.cancel(filter, audit);
     };
+  }
+
+  /** Returns the warning that the user must accept. Each action on jobs can affect a payment. */
+  String warning() {
+    return switch (this) {
+      case RETRY ->
+          "Requests can go to the provider at once. They can charge or pay a customer, and cannot be taken back.";
+      case RESCHEDULE ->
+          "Requests go to the provider at the new time. A customer can be charged or paid earlier or later than agreed.";
+      case APPLIED ->
+          "The provider has not confirmed this, and will not be asked. Your application's completion callbacks"
+              + " run as for a real success, so they can mark an unpaid order as paid and send its receipt.";
+      case NOT_APPLIED ->
+          "The provider has not confirmed this, and will not be asked. If an earlier request did arrive,"
+              + " or still can, a customer can be charged or paid twice.";
+      case REJECTED ->
+          "The provider will not be asked. Your application's completion callbacks run as for a real rejection,"
+              + " so they can mark a paid order as unpaid.";
+      case CANCEL ->
+          "No further request is sent, so a customer may never be charged or paid. A request that was already sent is not taken back.";
+    };
+  }
+
+  /** Returns why the action would change nothing for a job, although the store would accept it. */
+  Optional<String> pointlessFor(WorkView work) {
+    if (this != RETRY || work.state() != WorkState.READY) {
+      return Optional.empty();
+    } else if (work.status() == WorkStatus.BLOCKED) {
+      return Optional.of(
+          "The job is blocked by "
+              + work.blockedBy().orElse("an earlier job")
+              + ", and runs when that has finished.");
+    }
+    return work.isDue() && work.cancelRequestedAt().isEmpty()
+        ? Optional.of("The job is already due.")
+        : Optional.empty();
   }
 
   /** Describes what the action would do to a job, given the consequence that a dry run reported. */

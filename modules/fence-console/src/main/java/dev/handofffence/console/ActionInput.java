@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What an operator has entered for an {@link Action}, apart from the reason.
+ * What an operator has entered for an {@link Action}.
  *
  * @param fields the non-empty values of the form, by field name
  */
@@ -47,6 +47,20 @@ record ActionInput(Map<String, String> fields) {
 
   boolean isChecked(String name) {
     return CHECKED.equals(fields.get(name));
+  }
+
+  /** Renders the values that a preview must repeat. */
+  Html describe(Action action) {
+    boolean namesOperation = action == Action.APPLIED || action == Action.REJECTED;
+    return Html.of(
+        "{}{}{}",
+        describe(action == Action.RESCHEDULE, RUN_AT, "New start time (UTC)"),
+        describe(action == Action.APPLIED, RESULT, "Provider result"),
+        describe(namesOperation, REFERENCE, "Operation ID"));
+  }
+
+  private Html describe(boolean isUsed, String name, String label) {
+    return isUsed && fields.containsKey(name) ? Layout.detail(label, fields.get(name)) : Html.EMPTY;
   }
 
   /** Adds the options of a retry that the operator has selected. */

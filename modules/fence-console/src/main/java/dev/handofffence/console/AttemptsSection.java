@@ -49,7 +49,7 @@ record AttemptsSection(WorkDetails details, List<WorkError> errors, boolean show
     entries.add(Layout.detail("Started", Labels.timestamp(permit.grantedAt())));
     entries.add(
         Layout.detail(
-            "Handoff",
+            "Cleared to send",
             permit.handedOffAt().map(Labels::timestamp).orElse(Html.of("None recorded"))));
     permit
         .settledAt()

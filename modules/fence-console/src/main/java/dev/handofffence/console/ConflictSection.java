@@ -1,7 +1,5 @@
 package dev.handofffence.console;
 
-import dev.handofffence.operator.ForeignOperation;
-import dev.handofffence.operator.SettlementAdmin;
 import dev.handofffence.operator.WorkConflict;
 import dev.handofffence.operator.WorkDetails;
 import java.util.List;
@@ -10,7 +8,7 @@ import java.util.Map;
 /**
  * The part of the job page that shows unacknowledged conflicts, each with a form to acknowledge it.
  */
-final class ConflictSection {
+final class ConflictSection implements Submission {
 
   private final PageContext context;
 
@@ -67,52 +65,40 @@ final class ConflictSection {
     return "conflict " + job + " " + number;
   }
 
-  ConsoleResponse submit() {
-    String subject = subject(context.field("job"), context.field("number"));
-    return context.ifTokenValid(
-        subject,
-        () -> {
-          context.operator().conflicts().stream()
-              .filter(conflict -> subject(conflict).equals(subject))
-              .forEach(conflict -> context.operator().acknowledge(conflict, context.audit()));
-          return ConsoleResponse.redirect(
-              context.path(WorkPage.PATH + context.field("job")) + "?done=1");
-        });
+  @Override
+  public String subject() {
+    return subject(context.field("job"), context.field("number"));
   }
 
-  /** Renders a conflict without a job as a table row. */
-  List<Object> row(ForeignOperation operation) {
-    return List.of(
-        Html.of(
-            "{}{}{}",
-            operation.reference().map(Labels::code),
-            operation
-                .rejectionCode()
-                .map(code -> Html.of("<span class=\"why\">Rejected or reversed: {}</span>", code)),
-            operation
-                .providerKey()
-                .map(key -> Html.of("<span class=\"why\">Provider key {}</span>", key))),
-        String.join(", ", operation.contracts())
-            + operation.scope().map(" in scope "::concat).orElse(""),
-        operation.source(),
-        Labels.timestamp(operation.recordedAt()),
-        context.form(
-            "/foreign",
-            "foreign " + operation.id(),
-            Html.hidden(Map.of("operation", operation.id().toString())),
-            Html.button("acknowledge", "Acknowledge")));
+  @Override
+  public ConsoleResponse preview(ConfirmationPage page) {
+    String job = WorkPage.PATH + context.field("job");
+    List<WorkConflict> conflicts = submitted();
+    if (conflicts.isEmpty()) {
+      return page.unavailable(job, "The conflict is already acknowledged.", Html.EMPTY);
+    }
+    return page.offer(
+        job,
+        Plan.harmless(
+            "Acknowledge",
+            Html.of(
+                "<p>The conflict is no longer listed as a problem. The job does not change, and nothing is sent.</p>{}",
+                Layout.details(
+                    Layout.detail("Job", context.link(conflicts.get(0).work())),
+                    conflicts.stream()
+                        .map(each -> Layout.detail("Conflict", Labels.conflict(each.kind())))
+                        .toList()))));
   }
 
-  ConsoleResponse submitForeignOperation() {
-    String id = context.field("operation");
-    SettlementAdmin settlements = context.operator().settlements();
-    return context.ifTokenValid(
-        "foreign " + id,
-        () -> {
-          settlements.foreignOperations().stream()
-              .filter(operation -> operation.id().toString().equals(id))
-              .forEach(operation -> settlements.acknowledge(operation, context.audit()));
-          return ConsoleResponse.redirect(context.path("/attention"));
-        });
+  @Override
+  public ConsoleResponse execute() {
+    submitted().forEach(conflict -> context.operator().acknowledge(conflict, context.audit()));
+    return ConsoleResponse.redirect(context.path(WorkPage.PATH + context.field("job")) + "?done=1");
+  }
+
+  private List<WorkConflict> submitted() {
+    return context.operator().conflicts().stream()
+        .filter(conflict -> subject(conflict).equals(subject()))
+        .toList();
   }
 }

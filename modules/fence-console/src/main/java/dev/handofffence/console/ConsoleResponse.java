@@ -5,6 +5,8 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An HTTP response. The server must send all headers unchanged, since they include security headers
@@ -32,8 +34,11 @@ public final class ConsoleResponse {
   private final int status;
   private final Map<String, String> headers;
   private final byte[] body;
+  private final @Nullable String refusal;
 
-  private ConsoleResponse(int status, Map<String, String> headers, byte[] body) {
+  private ConsoleResponse(
+      int status, Map<String, String> headers, byte[] body, @Nullable String refusal) {
+    this.refusal = refusal;
     this.status = status;
     this.headers = headers;
     this.body = body;
@@ -58,7 +63,21 @@ public final class ConsoleResponse {
   ConsoleResponse refreshingAfter(Duration delay) {
     Map<String, String> all = new LinkedHashMap<>(headers);
     all.put("Refresh", String.valueOf(delay.toSeconds()));
-    return new ConsoleResponse(status, all, body);
+    return new ConsoleResponse(status, all, body, refusal);
+  }
+
+  /** Returns a copy that is logged as a refused request. */
+  ConsoleResponse refusedBecause(String reason) {
+    return new ConsoleResponse(status, headers, body, reason);
+  }
+
+  Optional<String> refusal() {
+    return Optional.ofNullable(refusal);
+  }
+
+  static ConsoleResponse forbidden(String reason) {
+    return of(
+        403, "text/plain; charset=utf-8", "no-store", reason.getBytes(StandardCharsets.UTF_8));
   }
 
   static ConsoleResponse page(int status, Html page) {
@@ -84,6 +103,6 @@ public final class ConsoleResponse {
     Map<String, String> headers = new LinkedHashMap<>(SECURITY_HEADERS);
     headers.put("Content-Type", type);
     headers.put("Cache-Control", caching);
-    return new ConsoleResponse(status, headers, body);
+    return new ConsoleResponse(status, headers, body, null);
   }
 }

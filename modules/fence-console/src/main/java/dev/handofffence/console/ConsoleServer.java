@@ -85,13 +85,10 @@ public final class ConsoleServer implements AutoCloseable {
         exchange -> {
           try (exchange) {
             if (hasAllowedHost(exchange, hosts)) {
-              handle(
-                  request -> threads.handle(() -> console.handle(request)),
-                  basePath,
-                  headers -> threads.handle(() -> users.apply(headers)),
-                  exchange);
+              handle(console, threads, basePath, users, exchange);
             } else {
-              rejectHost(exchange);
+              send(
+                  exchange, console.refuse("This host name is not in the console's allowedHosts."));
             }
           }
         });
@@ -118,15 +115,9 @@ public final class ConsoleServer implements AutoCloseable {
         || allowedHosts.stream().anyMatch(host::equalsIgnoreCase);
   }
 
-  private static void rejectHost(HttpExchange exchange) throws IOException {
-    byte[] body =
-        "This host name is not in the console's allowedHosts.".getBytes(StandardCharsets.UTF_8);
-    exchange.getResponseHeaders().set("Content-Type", "text/plain; charset=utf-8");
-    send(exchange, 403, body);
-  }
-
   private static void handle(
-      Function<ConsoleRequest, ConsoleResponse> console,
+      FenceConsole console,
+      RequestThreads threads,
       String basePath,
       Function<Map<String, String>, Optional<ConsoleUser>> users,
       HttpExchange exchange)
@@ -135,9 +126,9 @@ public final class ConsoleServer implements AutoCloseable {
     exchange
         .getRequestHeaders()
         .forEach((name, values) -> headers.put(name.toLowerCase(Locale.ROOT), values.get(0)));
-    Optional<ConsoleUser> user = users.apply(headers);
+    Optional<ConsoleUser> user = threads.handle(() -> users.apply(headers));
     if (user.isEmpty()) {
-      exchange.sendResponseHeaders(403, NO_BODY);
+      send(exchange, console.refuse("Authentication required."));
       return;
     }
     byte[] form = exchange.getRequestBody().readNBytes(MAX_FORM_BYTES + 1);
@@ -149,22 +140,22 @@ public final class ConsoleServer implements AutoCloseable {
     Map<String, String> parameters = new HashMap<>();
     addParameters(parameters, uri.getRawQuery());
     addParameters(parameters, new String(form, StandardCharsets.UTF_8));
-    ConsoleResponse response =
-        console.apply(
-            ConsoleRequest.of(
-                    exchange.getRequestMethod(),
-                    basePath,
-                    uri.getPath().substring(basePath.length()),
-                    user.get())
-                .withHeaders(headers)
-                .withParameters(parameters));
-    response.headers().forEach(exchange.getResponseHeaders()::set);
-    send(exchange, response.status(), response.body());
+    ConsoleRequest request =
+        ConsoleRequest.of(
+                exchange.getRequestMethod(),
+                basePath,
+                uri.getPath().substring(basePath.length()),
+                user.get())
+            .withHeaders(headers)
+            .withParameters(parameters);
+    send(exchange, threads.handle(() -> console.handle(request)));
   }
 
-  private static void send(HttpExchange exchange, int status, byte[] body) throws IOException {
+  private static void send(HttpExchange exchange, ConsoleResponse response) throws IOException {
+    response.headers().forEach(exchange.getResponseHeaders()::set);
+    byte[] body = response.body();
     boolean hasBody = body.length > 0 && !exchange.getRequestMethod().equals("HEAD");
-    exchange.sendResponseHeaders(status, hasBody ? body.length : NO_BODY);
+    exchange.sendResponseHeaders(response.status(), hasBody ? body.length : NO_BODY);
     if (hasBody) {
       exchange.getResponseBody().write(body);
     }

@@ -5,7 +5,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A user who was authenticated by the application or a proxy. Every user can view the pages.
+ * A user who was authenticated by the application or a proxy. Every user can view the pages, and
+ * sees the jobs of all scopes.
  *
  * <p>Immutable, and compared by value.
  */
@@ -73,7 +74,10 @@ public final class ConsoleUser {
 
   /** A permission in addition to viewing pages. */
   public enum Permission {
-    /** Change jobs, schedules, pauses, limits and workers; acknowledge conflicts and failovers. */
+    /**
+     * Change jobs, schedules, pauses, limits and workers; acknowledge conflicts and failovers; run
+     * the diagnostics.
+     */
     OPERATE,
     /**
      * Read payloads, results, headers, descriptions, labels, exception messages and stack traces,

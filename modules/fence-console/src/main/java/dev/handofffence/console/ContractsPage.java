@@ -28,19 +28,19 @@ final class ContractsPage {
     if (contracts.isEmpty()) {
       return context.page(
           "/contracts",
-          "Contracts",
+          "Job types",
           Layout.messageBox("plain", "No unfinished, failed or canceled jobs."));
     }
-    List<String> columns = new ArrayList<>(List.of("Contract"));
+    List<String> columns = new ArrayList<>(List.of("Job type"));
     STATES.forEach(state -> columns.add(Labels.capitalized(state)));
 
     List<List<Object>> rows = new ArrayList<>();
     contracts.forEach((name, counts) -> rows.add(row(name, counts)));
     return context.page(
         "/contracts",
-        "Contracts",
+        "Job types",
         Html.of(
-            "<p>Jobs that have not succeeded.</p>{}", Layout.table("Contracts", columns, rows)));
+            "<p>Jobs that have not succeeded.</p>{}", Layout.table("Job types", columns, rows)));
   }
 
   private List<Object> row(String contract, List<WorkCount> counts) {

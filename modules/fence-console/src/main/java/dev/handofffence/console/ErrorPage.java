@@ -1,5 +1,6 @@
 package dev.handofffence.console;
 
+import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 
 /**
@@ -22,7 +23,13 @@ final class ErrorPage {
             "{}<p><a href=\"{}/\">Back to the overview</a></p>",
             Layout.messageBox("bad", text),
             request.basePath());
-    return ConsoleResponse.page(status, Layout.page(request, "", "Request failed", content));
+    ConsoleResponse page =
+        ConsoleResponse.page(status, Layout.page(request, "", "Request failed", content));
+    return status == 403 || status == 429 ? page.refusedBecause(text) : page;
+  }
+
+  static FenceException unknownAction() {
+    return new FenceException(Problem.INVALID_REQUEST, "the action is unknown");
   }
 
   /** Returns the HTTP status code for one of the library's diagnostic codes. */

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 
 /** Lists and retries failing completion callbacks and reconcilers. */
-final class FailingCallsPage {
+final class FailingCallsPage implements Submission {
 
   private static final int MAX_ROWS = 100;
 
@@ -69,7 +69,7 @@ final class FailingCallsPage {
             : "",
         Layout.table(
             "Failing calls",
-            List.of("Key", "Contract", "Call", "Exception", "Calls", "Next call"),
+            List.of("Key", "Job type", "Call", "Exception", "Calls", "Next call"),
             calls.stream().limit(MAX_ROWS).map(this::row).toList()),
         context.form(
             "/calls",
@@ -88,20 +88,41 @@ final class FailingCallsPage {
         Labels.timestamp(call.dueAt()));
   }
 
-  ConsoleResponse submit() {
+  @Override
+  public String subject() {
+    return CSRF_SUBJECT_PREFIX + SearchCriteria.of(context.request()).query();
+  }
+
+  @Override
+  public ConsoleResponse preview(ConfirmationPage page) {
     SearchCriteria criteria = SearchCriteria.of(context.request());
-    return context.ifTokenValid(
-        CSRF_SUBJECT_PREFIX + criteria.query(),
-        () -> {
-          CommandResult result =
-              context.operator().retryCalls(criteria.filter(context), context.audit());
-          return show(
-              Html.of(
-                  "{}{}",
-                  Layout.messageBox(
-                      "good",
-                      Labels.count(result.changed(), "call is due now", "calls are due now")),
-                  BulkActionPage.refused(result)));
-        });
+    String back = "/calls?" + criteria.query();
+    CommandResult dryRun =
+        context.operator().dryRun().retryCalls(criteria.filter(context), context.previewAudit());
+    if (dryRun.changed() == 0) {
+      return page.unavailable(
+          back, "No matching call is waiting for a retry.", BulkActionPage.refused(dryRun));
+    }
+    return page.offer(
+        back,
+        Plan.harmless(
+            "Retry now",
+            Html.of(
+                "{}<p>Their failing callbacks and reconcilers are called now instead of after the backoff. This does not repeat the effect.</p>",
+                new JobsPreview(context, dryRun).render())));
+  }
+
+  @Override
+  public ConsoleResponse execute() {
+    CommandResult result =
+        context
+            .operator()
+            .retryCalls(SearchCriteria.of(context.request()).filter(context), context.audit());
+    return show(
+        Html.of(
+            "{}{}",
+            Layout.messageBox(
+                "good", Labels.count(result.changed(), "call is due now", "calls are due now")),
+            BulkActionPage.refused(result)));
   }
 }

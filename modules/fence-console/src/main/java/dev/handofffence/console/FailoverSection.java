@@ -1,5 +1,6 @@
 package dev.handofffence.console;
 
+import dev.handofffence.operator.FailoverAdmin;
 import dev.handofffence.operator.FailoverView;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkStatus;
@@ -7,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 
 /** The part of the Store page that lists failovers and restores, with forms to acknowledge them. */
-final class FailoverSection {
+final class FailoverSection implements Submission {
 
   /**
    * The form's CSRF token is a signature over this prefix and the failover's ID, so it is valid
@@ -89,14 +90,45 @@ final class FailoverSection {
             "/failovers",
             CSRF_SUBJECT_PREFIX + failover.id(),
             fields,
-            Html.button("acknowledge", "Acknowledge")));
+            Html.button("acknowledge", "Preview")));
   }
 
-  ConsoleResponse submit() {
-    return context.ifTokenValid(CSRF_SUBJECT_PREFIX + context.field("failover"), this::acknowledge);
+  @Override
+  public String subject() {
+    return CSRF_SUBJECT_PREFIX + context.field("failover");
   }
 
-  private ConsoleResponse acknowledge() {
+  @Override
+  public ConsoleResponse preview(ConfirmationPage page) {
+    int id = Integer.parseInt(context.field("failover"));
+    FailoverAdmin failovers = context.operator().dryRun().failovers();
+    if (context.field("loss").equals("none")) {
+      long jobs = failovers.confirmNoDataLoss(id, context.previewAudit());
+      return page.offer(
+          "/store",
+          Plan.dangerous(
+              "Nothing was lost",
+              "You state that the failover lost no commit. If it did, jobs that already ran are sent again,"
+                  + " and customers can be charged or paid twice. This cannot be undone.",
+              Html.of(
+                  "<p>Jobs that continue after failover #{}: <strong>{}</strong></p>",
+                  id,
+                  Labels.count(jobs))));
+    } else if (failovers.list().stream()
+        .noneMatch(each -> each.id() == id && each.acknowledgedAt().isEmpty())) {
+      return page.unavailable("/store", "The failover is already acknowledged.", Html.EMPTY);
+    }
+    return page.offer(
+        "/store",
+        Plan.harmless(
+            "Acknowledge",
+            Html.of(
+                "<p>The alert for failover #{} is cleared. No job changes, and ambiguous jobs stay ambiguous.</p>",
+                id)));
+  }
+
+  @Override
+  public ConsoleResponse execute() {
     int id = Integer.parseInt(context.field("failover"));
     if (context.field("loss").equals("none")) {
       context.operator().failovers().confirmNoDataLoss(id, context.audit());

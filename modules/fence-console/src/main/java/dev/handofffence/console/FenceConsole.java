@@ -20,7 +20,11 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A server-rendered web console for operators. It can be mounted at any path of any HTTP server.
- * The caller authenticates users before calling {@link #handle}. Stateless and thread-safe.
+ * The caller authenticates users before calling {@link #handle}. Thread-safe.
+ *
+ * <p>An instance works on up to three requests of operators and two of viewers at a time, each with
+ * one connection. Another request waits up to 30 seconds, and then gets status 429. Refused
+ * requests are logged at WARN, at most ten a minute.
  *
  * <pre>{@code
  * ConsoleServer server =
@@ -42,6 +46,8 @@ public final class FenceConsole {
   private final DataSource viewer;
   private final FormTokens tokens;
   private final @Nullable Encryption keys;
+  private final RequestLimits limits = new RequestLimits();
+  private final RefusalLog refusals = new RefusalLog();
 
   private FenceConsole(
       DataSource operator, DataSource viewer, FormTokens tokens, @Nullable Encryption keys) {
@@ -112,6 +118,31 @@ public final class FenceConsole {
    * @return the response; database failures are rendered as error pages
    */
   public ConsoleResponse handle(ConsoleRequest request) {
+    ConsoleResponse response = respond(request);
+    response
+        .refusal()
+        .ifPresent(
+            reason ->
+                refusals.refused(
+                    "%s (user %s, %s %s)"
+                        .formatted(
+                            reason, request.user().name(), request.method(), request.path())));
+    return response;
+  }
+
+  /**
+   * Logs and answers a request that the server does not pass to {@link #handle}, for example
+   * because it has no authenticated user.
+   *
+   * @param reason the text for the client and the log
+   * @return a response in plain text with status 403
+   */
+  public ConsoleResponse refuse(String reason) {
+    refusals.refused(reason);
+    return ConsoleResponse.forbidden(reason);
+  }
+
+  private ConsoleResponse respond(ConsoleRequest request) {
     try {
       return switch (request.method()) {
         case "GET", "HEAD" -> get(request);
@@ -133,6 +164,14 @@ public final class FenceConsole {
   }
 
   private ConsoleResponse get(ConsoleRequest request) {
+    return switch (request.path()) {
+      case "/console.css" -> asset("text/css; charset=utf-8", "console.css");
+      case "/icon.svg" -> asset("image/svg+xml", "icon.svg");
+      default -> limits.page(request, () -> page(request));
+    };
+  }
+
+  private ConsoleResponse page(ConsoleRequest request) {
     PageContext context = context(request);
     String path = request.path();
     if (path.startsWith(WorkPage.PATH)) {
@@ -148,8 +187,6 @@ public final class FenceConsole {
       case "/schedules" -> new SchedulesPage(context).show();
       case "/workers" -> new WorkersPage(context).show();
       case "/store" -> new StorePage(context).show();
-      case "/console.css" -> asset("text/css; charset=utf-8", "console.css");
-      case "/icon.svg" -> asset("image/svg+xml", "icon.svg");
       default -> ErrorPage.of(request, 404, "Page not found.");
     };
   }
@@ -161,22 +198,30 @@ public final class FenceConsole {
       return ErrorPage.of(request, 403, "You have read-only access.");
     }
     PageContext context = context(request);
-    String path = request.path();
-    if (path.startsWith(WorkPage.PATH)) {
-      return new WorkPage(context).submit();
+    if (request.path().equals(StorePage.DIAGNOSTICS)) {
+      return limits.diagnostics(
+          request, () -> limits.page(request, new StorePage(context)::diagnose));
     }
-    return switch (path) {
-      case "/work" -> new BulkActionPage(context).submit();
-      case "/schedules" -> new SchedulesPage(context).submit();
-      case "/workers" -> new WorkersPage(context).submit();
-      case "/store" -> new StorePage(context).release();
-      case "/failovers" -> new FailoverSection(context).submit();
-      case "/foreign" -> new ConflictSection(context).submitForeignOperation();
-      case "/conflicts" -> new ConflictSection(context).submit();
-      case "/calls" -> new FailingCallsPage(context).submit();
-      case "/providers" -> new ProvidersPage(context).submit();
-      default -> ErrorPage.of(request, 404, "Page not found.");
-    };
+    return submission(context)
+        .map(form -> limits.page(request, new ConfirmationPage(context, form)::submit))
+        .orElseGet(() -> ErrorPage.of(request, 404, "Page not found."));
+  }
+
+  private static Optional<Submission> submission(PageContext context) {
+    String path = context.request().path();
+    return Optional.ofNullable(
+        switch (path) {
+          case "/work" -> new BulkActionPage(context);
+          case "/schedules" -> new SchedulesPage(context);
+          case "/workers" -> new WorkersPage(context);
+          case "/store" -> new StorePage(context);
+          case "/failovers" -> new FailoverSection(context);
+          case "/foreign" -> new ForeignOperationRow(context);
+          case "/conflicts" -> new ConflictSection(context);
+          case "/calls" -> new FailingCallsPage(context);
+          case "/providers" -> new ProvidersPage(context);
+          default -> path.startsWith(WorkPage.PATH) ? new WorkPage(context) : null;
+        });
   }
 
   private PageContext context(ConsoleRequest request) {

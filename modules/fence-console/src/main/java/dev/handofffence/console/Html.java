@@ -40,6 +40,15 @@ record Html(String markup) {
     return of("<button name=\"action\" value=\"{}\">{}</button>", action, label);
   }
 
+  /** Renders a button of a table row. Screen readers also announce what the row is about. */
+  static Html button(String action, String label, String target) {
+    return of(
+        "<button name=\"action\" value=\"{}\">{}<span class=\"sr-only\"> {}</span></button>",
+        action,
+        label,
+        target);
+  }
+
   static List<Html> hidden(Map<String, String> fields) {
     return fields.entrySet().stream()
         .map(

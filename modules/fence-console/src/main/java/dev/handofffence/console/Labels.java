@@ -65,6 +65,11 @@ final class Labels {
         timestamp(attempt.grantedAt()));
   }
 
+  /** Renders the scope below the name of a job or schedule, unless the store has only one. */
+  static Html scope(String scope, boolean isShown) {
+    return isShown ? Html.of("<span class=\"why\">{}</span>", scope) : Html.EMPTY;
+  }
+
   static Html code(Object text) {
     return Html.of("<code>{}</code>", text);
   }
@@ -189,7 +194,7 @@ final class Labels {
     return switch (event) {
       case "enqueued" -> "Enqueued";
       case "claimed" -> "Attempt started";
-      case "handed_off" -> "Handoff committed";
+      case "handed_off" -> "Cleared to send";
       case "succeeded", "applied" -> "The effect happened";
       case "no_effect" -> "Attempt finished without an effect";
       case "unresolved" -> "Attempt finished with an ambiguous outcome";

@@ -16,7 +16,7 @@ final class Layout {
           new Tab("/", "Overview"),
           new Tab("/attention", "Problems"),
           new Tab("/work", "Jobs"),
-          new Tab("/contracts", "Contracts"),
+          new Tab("/contracts", "Job types"),
           new Tab("/providers", "Providers"),
           new Tab("/schedules", "Schedules"),
           new Tab("/workers", "Workers"),
@@ -101,6 +101,12 @@ final class Layout {
 
   static Html section(Object title, Object content) {
     return Html.of("<section><h2>{}</h2>{}</section>\n", title, content);
+  }
+
+  /** Renders a description list, or nothing if it has no entries. */
+  static Html details(Object... entries) {
+    Html content = Html.of("{}", List.of(entries));
+    return content.equals(Html.EMPTY) ? content : Html.of("<dl>{}</dl>", content);
   }
 
   /** Renders a name and its value as an entry of an HTML description list. */

@@ -101,7 +101,7 @@ final class NeedsAttentionPage {
         advice,
         Layout.table(
             title,
-            List.of("Contract", "Reason", "Effect", "Jobs", isRetrying ? "Failing for" : "Oldest"),
+            List.of("Job type", "Reason", "Effect", "Jobs", isRetrying ? "Failing for" : "Oldest"),
             counts.stream().map(this::row).toList()));
   }
 
@@ -155,7 +155,8 @@ final class NeedsAttentionPage {
 
   private void addForeignOperations() {
     List<ForeignOperation> open = context.operator().settlements().foreignOperations();
-    ConflictSection conflicts = new ConflictSection(context);
+    ForeignOperationRow rows = new ForeignOperationRow(context);
+    boolean showsScopes = !open.isEmpty() && context.showsScopes();
     addSection(
         "Conflicts without a job",
         open.size(),
@@ -163,8 +164,8 @@ final class NeedsAttentionPage {
             + (open.size() > MAX_CONFLICTS ? " The oldest " + MAX_CONFLICTS + " are shown." : ""),
         Layout.table(
             "Conflicts without a job",
-            List.of("Reference", "Contract", "Source", "Reported", "Action"),
-            open.stream().limit(MAX_CONFLICTS).map(conflicts::row).toList()));
+            List.of("Reference", "Job type", "Source", "Reported", "Action"),
+            open.stream().limit(MAX_CONFLICTS).map(each -> rows.row(each, showsScopes)).toList()));
   }
 
   private void addPausesAndHolds() {
@@ -203,7 +204,7 @@ final class NeedsAttentionPage {
         "Failing callbacks and reconcilers",
         counts.stream().mapToLong(FailingCall.Count::count).sum(),
         "Your application has not processed the outcomes of these jobs.",
-        Layout.table("Failing calls", List.of("Contract", "Call", "Failing"), rows));
+        Layout.table("Failing calls", List.of("Job type", "Call", "Failing"), rows));
   }
 
   private void addWorkers() {

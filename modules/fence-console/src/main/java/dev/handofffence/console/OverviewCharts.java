@@ -16,7 +16,8 @@ record OverviewCharts(WorkStatistics statistics) {
 
   private static final Series SUCCEEDED = Series.of("Succeeded", "bar-good", Bucket::succeeded);
   private static final Series ERRORS = Series.of("Errors", "bar-bad", Bucket::errors);
-  private static final Series DECLINED = Series.of("Declined", "bar-plain", Bucket::declined);
+  private static final Series DECLINED =
+      Series.of("Ended without effect", "bar-plain", Bucket::declined);
   private static final Series BACKLOG =
       new Series("Queued or retrying", "bar-run", Bucket::backlog);
 
@@ -33,7 +34,7 @@ record OverviewCharts(WorkStatistics statistics) {
             errors,
             (errors == 1 ? "error, " : "errors, ")
                 + Labels.count(statistics.total(Bucket::declined))
-                + " declined",
+                + " ended without effect",
             unit,
             ERRORS,
             DECLINED),

@@ -49,7 +49,7 @@ final class OverviewPage {
             ? context.operator().statistics(period)
             : context.operator().statistics(period, contract);
     if (!contract.isEmpty() && !statistics.contracts().contains(contract)) {
-      return ErrorPage.of(context.request(), 404, "Contract not found.");
+      return ErrorPage.of(context.request(), 404, "Job type not found.");
     }
     OverviewCharts charts = new OverviewCharts(statistics);
     ConsoleResponse page =
@@ -94,7 +94,7 @@ final class OverviewPage {
         <p>Updated {} UTC · <a href="{}">Turn {} auto-refresh</a></p>
         <nav aria-label="Period">{}{}</nav>
         <form method="get" action="{}">{}
-        <select name="contract" aria-label="Contract"><option value="">All contracts</option>{}</select>
+        <select name="contract" aria-label="Job type"><option value="">All job types</option>{}</select>
         <button>Show</button></form>
         </div>
         """,
@@ -138,7 +138,7 @@ final class OverviewPage {
             ? Html.of("<p>No attempt failed in this period.</p>")
             : Layout.table(
                 "Failures by cause",
-                List.of("Cause", "Contract", "Attempts", "First seen", "Last seen", "Details"),
+                List.of("Cause", "Job type", "Attempts", "First seen", "Last seen", "Details"),
                 groups.stream().map(group -> row(group, statistics.readAt())).toList()),
         groups.size() < MAX_CAUSES
             ? Html.EMPTY
@@ -149,7 +149,7 @@ final class OverviewPage {
     return List.of(
         Html.of(
             "{} {}{}",
-            group.declined() ? Labels.badge("plain", "declined") : Labels.badge("failed", "error"),
+            group.declined() ? Labels.badge("plain", "no effect") : Labels.badge("failed", "error"),
             group.code(),
             group.exceptionClass().map(name -> Html.of("<small>{}</small>", name))),
         Html.of(

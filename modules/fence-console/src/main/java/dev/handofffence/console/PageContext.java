@@ -23,6 +23,11 @@ record PageContext(
     return request.user().has(Permission.READ_PAYLOADS);
   }
 
+  /** Whether scopes are worth showing. It queries the database, so ask once for a list. */
+  boolean showsScopes() {
+    return operator.hasSeveralScopes();
+  }
+
   /** Prefixes a path with the path at which the console is mounted. */
   String path(String relativePath) {
     return request.basePath() + relativePath;
@@ -48,15 +53,15 @@ record PageContext(
   }
 
   /**
-   * Renders a form with a CSRF token and a required Reason field. Renders nothing for a read-only
-   * user. The token is valid only for {@code subject}, which identifies what the form acts on.
+   * Renders a form with a CSRF token, whose buttons lead to a preview. Renders nothing for a
+   * read-only user. The token is valid only for {@code subject}, which identifies what the form
+   * acts on.
    */
   Html form(String relativePath, String subject, Object fields, Object buttons) {
     return canOperate()
         ? Html.of(
             """
-    <form class="inline" method="post" action="{}">{}{}
-    <label class="grow">Reason<input name="reason" required maxlength="2000"></label>{}</form>
+    <form class="inline" method="post" action="{}">{}{}{}</form>
     """,
             path(relativePath),
             token(subject),
@@ -78,6 +83,11 @@ record PageContext(
   /** Returns a request parameter, or an empty string. */
   String field(String name) {
     return request.parameter(name).orElse("");
+  }
+
+  /** Returns the audit information for a dry run, which records nothing. */
+  AuditInfo previewAudit() {
+    return AuditInfo.reason("preview").actor(request.user().name());
   }
 
   AuditInfo audit() {

@@ -25,12 +25,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Shows and changes pauses, limits and circuit breakers. */
-final class ProvidersPage {
+final class ProvidersPage implements Submission {
 
   private static final String PATH = "/providers";
   private static final String PROVIDER_PREFIX = "provider:";
   private static final String CONTRACT_PREFIX = "contract:";
-  private static final String UNCHANGED = "Nothing changed.";
 
   /** The provider of a contract that declares none. */
   private record ImplicitProvider(
@@ -69,11 +68,12 @@ final class ProvidersPage {
       parts.add(
           Layout.table(
               "Providers",
-              List.of("Provider", "Contracts", "State", "Running", "Limit"),
+              List.of("Provider", "Job types", "State", "Running", "Limit"),
               providers.stream().map(provider -> row(provider, counts)).toList()));
       if (context.canOperate()) {
-        parts.add(pauseForm(providers));
-        parts.add(limitForm(providers));
+        boolean showsScopes = context.showsScopes();
+        parts.add(pauseForm(providers, showsScopes));
+        parts.add(limitForm(providers, showsScopes));
       }
     }
     return context.page(status, PATH, "Providers", Html.of("{}", parts));
@@ -139,7 +139,7 @@ final class ProvidersPage {
     return target
             .provider()
             .map("Provider "::concat)
-            .or(() -> target.contract().map("Contract "::concat))
+            .or(() -> target.contract().map("Job type "::concat))
             .orElse("All jobs")
         + inScope(target);
   }
@@ -206,19 +206,22 @@ final class ProvidersPage {
             Html.button("resume", "Resume")));
   }
 
-  private Html pauseForm(List<ProviderView> providers) {
+  private Html pauseForm(List<ProviderView> providers, boolean showsScopes) {
     Html fields =
         Html.of(
             """
     <label>Jobs<select name="jobs" required><option value="">Choose…</option>
-    <optgroup label="Providers">{}</optgroup><optgroup label="Contracts">{}</optgroup>
-    <option value="scope">All jobs of a scope</option></select></label>
-    <label>Scope<input name="scope" placeholder="all scopes"></label>
+    <optgroup label="Providers">{}</optgroup><optgroup label="Job types">{}</optgroup>
+    {}</select></label>{}
     """,
             options(PROVIDER_PREFIX, providers.stream().map(ProviderView::name)),
             options(
                 CONTRACT_PREFIX,
-                providers.stream().flatMap(provider -> provider.contracts().stream())));
+                providers.stream().flatMap(provider -> provider.contracts().stream())),
+            showsScopes
+                ? Html.of("<option value=\"scope\">All jobs of a scope</option>")
+                : Html.EMPTY,
+            scopeField(showsScopes));
     return Layout.section(
         "Pause",
         Html.of(
@@ -226,18 +229,18 @@ final class ProvidersPage {
             context.form(PATH, PATH, fields, Html.button("pause", "Pause"))));
   }
 
-  private Html limitForm(List<ProviderView> providers) {
+  private Html limitForm(List<ProviderView> providers, boolean showsScopes) {
     Html fields =
         Html.of(
             """
     <label>Provider<select name="jobs" required><option value="">Choose…</option>{}</select></label>
-    <label>Scope<input name="scope" placeholder="all scopes"></label>
-    <label>Concurrency<input type="number" name="concurrency" min="1" placeholder="unlimited"></label>
+    {}<label>Concurrency<input type="number" name="concurrency" min="1" placeholder="unlimited"></label>
     <label>Rate<input type="number" name="rate" min="1" placeholder="unlimited"></label>
     <label>Per<select name="seconds"><option value="1">second</option><option value="60">minute</option>
     <option value="3600">hour</option><option value="86400">day</option></select></label>
     """,
-            options(PROVIDER_PREFIX, providers.stream().map(ProviderView::name)));
+            options(PROVIDER_PREFIX, providers.stream().map(ProviderView::name)),
+            scopeField(showsScopes));
     return Layout.section(
         "Override a limit",
         Html.of(
@@ -247,7 +250,16 @@ final class ProvidersPage {
                 PATH,
                 fields,
                 List.of(
-                    Html.button("limit", "Set limit"), Html.button("reset", "Remove override")))));
+                    Html.button("limit", "Set limit"),
+                    providers.stream().anyMatch(ProviderView::overridden)
+                        ? Html.button("reset", "Remove override")
+                        : Html.EMPTY))));
+  }
+
+  private static Html scopeField(boolean isShown) {
+    return isShown
+        ? Html.of("<label>Scope<input name=\"scope\" placeholder=\"all scopes\"></label>")
+        : Html.EMPTY;
   }
 
   private static List<Html> options(String prefix, Stream<String> names) {
@@ -257,37 +269,115 @@ final class ProvidersPage {
         .toList();
   }
 
-  ConsoleResponse submit() {
-    return context.ifTokenValid(
-        PATH,
-        () -> {
-          try {
-            return show(200, Layout.messageBox("good", execute()));
-          } catch (FenceException e) {
-            return show(
-                ErrorPage.status(e.problem()),
-                Layout.messageBox("bad", String.valueOf(e.getMessage())));
-          }
-        });
+  @Override
+  public String subject() {
+    return PATH;
   }
 
-  private String execute() {
-    FlowTarget target =
-        FlowTarget.of(
-            selected(PROVIDER_PREFIX),
-            selected(CONTRACT_PREFIX),
-            context.request().parameter("scope"));
-    WorkOperator operator = context.operator();
-    AuditInfo audit = context.audit();
+  @Override
+  public ConsoleResponse preview(ConfirmationPage page) {
+    String action = context.field("action");
+    try {
+      if (apply(context.operator().dryRun(), context.previewAudit())) {
+        return page.offer(PATH, plan(action));
+      }
+    } catch (FenceException e) {
+      return show(
+          ErrorPage.status(e.problem()), Layout.messageBox("bad", String.valueOf(e.getMessage())));
+    }
+    String state =
+        switch (action) {
+          case "pause" -> " is already paused.";
+          case "resume" -> " is neither paused nor on hold.";
+          default -> " has no override.";
+        };
+    return page.unavailable(PATH, name(target()) + state, Html.EMPTY);
+  }
+
+  private Plan plan(String action) {
+    Html jobs = Html.of("{}{}", Layout.detail("Jobs", name(target())), waitingJobs());
+    return switch (action) {
+      case "pause" ->
+          Plan.dangerous(
+              "Pause",
+              "None of these jobs starts until you resume them, so customers are not charged or paid. Jobs still fail at their deadlines.",
+              Layout.details(jobs));
+      case "resume" ->
+          Plan.dangerous(
+              "Resume",
+              "The waiting jobs can go to the provider at once, and charge or pay customers.",
+              Layout.details(jobs));
+      case "limit" ->
+          Plan.dangerous(
+              "Set limit",
+              "A limit that is too low delays payments, and jobs still fail at their deadlines. The override outlasts deployments.",
+              Layout.details(jobs, Layout.detail("New limit", limit())));
+      default ->
+          Plan.harmless(
+              "Remove override",
+              Html.of(
+                  "<p>The limit that the application declares applies again.</p>{}",
+                  Layout.details(jobs)));
+    };
+  }
+
+  /** Counts the target's queued and retrying jobs. There is no such count for one scope. */
+  private Html waitingJobs() {
+    FlowTarget target = target();
+    if (target.scope().isPresent()) {
+      return Html.EMPTY;
+    }
+    List<WorkCount> counts = context.operator().counts();
+    List<String> contracts = new ArrayList<>(target.contract().stream().toList());
+    providers(List.of(), counts).stream()
+        .filter(provider -> provider.target().equals(target))
+        .forEach(provider -> contracts.addAll(provider.contracts()));
+    long waiting =
+        counts.stream()
+            .filter(count -> contracts.contains(count.contract()))
+            .filter(
+                count ->
+                    count.status() == WorkStatus.QUEUED || count.status() == WorkStatus.RETRYING)
+            .mapToLong(WorkCount::count)
+            .sum();
+    return Html.of(
+        "{}{}",
+        Layout.detail("Job types", String.join(", ", contracts)),
+        Layout.detail("Waiting now", Labels.count(waiting, "job", "jobs")));
+  }
+
+  @Override
+  public ConsoleResponse execute() {
+    String done =
+        switch (context.field("action")) {
+          case "pause" -> "Paused.";
+          case "resume" -> "Resumed.";
+          case "limit" -> "Limit set.";
+          default -> "Override removed.";
+        };
+    return show(
+        200,
+        Layout.messageBox(
+            "good", apply(context.operator(), context.audit()) ? done : "Nothing changed."));
+  }
+
+  private FlowTarget target() {
+    return FlowTarget.of(
+        selected(PROVIDER_PREFIX), selected(CONTRACT_PREFIX), context.request().parameter("scope"));
+  }
+
+  /** Runs the submitted command, and returns whether it changed anything. */
+  private boolean apply(WorkOperator operator, AuditInfo audit) {
+    FlowTarget target = target();
     return switch (context.field("action")) {
-      case "pause" -> operator.flow().pause(target, audit) ? "Paused." : UNCHANGED;
-      case "resume" -> operator.flow().resume(target, audit) ? "Resumed." : UNCHANGED;
-      case "reset" -> operator.flow().resetLimit(target, audit) ? "Override removed." : UNCHANGED;
+      case "pause" -> operator.flow().pause(target, audit);
+      case "resume" -> operator.flow().resume(target, audit);
+      case "reset" -> operator.flow().resetLimit(target, audit);
       case "limit" -> {
         operator.flow().overrideLimit(target, limit(), audit);
-        yield "Limit set.";
+        yield true;
       }
-      default -> throw new FenceException(Problem.INVALID_REQUEST, "the action is unknown");
+      default -> throw ErrorPage.unknownAction();
     };
   }
 

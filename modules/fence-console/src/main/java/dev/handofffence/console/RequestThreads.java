@@ -7,7 +7,6 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -21,16 +20,12 @@ final class RequestThreads implements Executor, AutoCloseable {
   /** The maximum number of concurrent requests, including those waiting for network I/O. */
   private static final int MAX_EXCHANGES = 256;
 
-  /** The maximum number of requests that run application or database code at the same time. */
-  private static final int MAX_HANDLERS = 8;
-
   private static final long SHUTDOWN_TIMEOUT_SECONDS = 5;
 
   private final ThreadPoolExecutor threads =
       new ThreadPoolExecutor(
           MAX_EXCHANGES, MAX_EXCHANGES, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>());
   private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
-  private final Semaphore handlers = new Semaphore(MAX_HANDLERS, true);
   private final Map<Thread, Long> deadlines = new HashMap<>();
   private final long timeoutNanos;
 
@@ -54,17 +49,14 @@ final class RequestThreads implements Executor, AutoCloseable {
   }
 
   /**
-   * Runs application or database code on the current thread. If {@link #MAX_HANDLERS} threads are
-   * already running such code, waits for one of them to finish first. The I/O timeout is disabled
-   * during this call and restarts afterward.
+   * Runs application or database code on the current thread. The I/O timeout is disabled during
+   * this call and restarts afterward.
    */
   <T> T handle(Supplier<T> handler) {
     stopTimeout();
-    handlers.acquireUninterruptibly();
     try {
       return handler.get();
     } finally {
-      handlers.release();
       startTimeout();
     }
   }

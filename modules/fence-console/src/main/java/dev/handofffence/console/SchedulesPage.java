@@ -2,16 +2,19 @@ package dev.handofffence.console;
 
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.ScheduleView;
 import dev.handofffence.operator.WorkOperator;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /** Lists recurring schedules, and runs, pauses, resumes or deletes one. */
-final class SchedulesPage {
+final class SchedulesPage implements Submission {
   private static final String PATH = "/schedules";
   private static final int MAX_ROWS = 100;
+  private static final int MAX_SEARCH = 1_000;
 
   private final PageContext context;
 
@@ -26,60 +29,63 @@ final class SchedulesPage {
   private ConsoleResponse show(Html message) {
     List<ScheduleView> schedules =
         context.operator().schedules().list(context.field("search"), MAX_ROWS);
-    List<Html> parts = new ArrayList<>(List.of(message, search()));
+    boolean showsScopes = context.showsScopes();
+    List<Html> parts = new ArrayList<>(List.of(message, search(showsScopes)));
     if (schedules.isEmpty()) {
       parts.add(Layout.messageBox("plain", "No schedules found."));
     } else {
+      List<String> columns =
+          new ArrayList<>(
+              List.of("Name", "Job type", "Timing", "Status", "Next run", "Last job", "Skipped"));
+      if (context.canOperate()) {
+        columns.add("Actions");
+      }
       parts.add(
           Layout.table(
               "Schedules",
-              List.of(
-                  "Name",
-                  "Scope",
-                  "Contract",
-                  "Timing",
-                  "Status",
-                  "Next run",
-                  "Last job",
-                  "Skipped"),
-              schedules.stream().map(this::row).toList()));
+              columns,
+              schedules.stream().map(each -> row(each, showsScopes)).toList()));
       if (schedules.size() == MAX_ROWS) {
         parts.add(
             Layout.messageBox(
                 "plain",
                 "Showing the " + MAX_ROWS + " that are due first. Filter to find others."));
       }
-      if (context.canOperate()) {
-        parts.add(form(schedules));
-      }
     }
     return context.page(PATH, "Schedules", Html.of("{}", parts));
   }
 
-  private Html search() {
+  private Html search(boolean showsScopes) {
     return Html.of(
         """
         <form class="inline" method="get" action="{}">
-        <label class="grow">Name, scope or contract<input name="search" maxlength="200" value="{}"></label><button>Filter</button></form>
+        <label class="grow">{}<input name="search" maxlength="200" value="{}"></label><button>Filter</button></form>
         """,
         context.path(PATH),
+        showsScopes ? "Name, scope or job type" : "Name or job type",
         context.field("search"));
   }
 
-  private List<Object> row(ScheduleView schedule) {
-    return List.of(
-        schedule.name(),
-        schedule.scope(),
-        schedule.contract(),
-        Labels.code(schedule.timing()),
-        Html.of("{} {}", status(schedule), schedule.warning()),
-        Labels.timestamp(schedule.nextRunAt()),
-        schedule
-            .lastWorkId()
-            .map(
-                id ->
-                    context.link(WorkPage.PATH + id, schedule.lastRunAt().map(Labels::timestamp))),
-        Labels.count(schedule.skippedRuns()));
+  private List<Object> row(ScheduleView schedule, boolean showsScopes) {
+    List<Object> cells =
+        new ArrayList<>(
+            List.of(
+                Html.of("{}{}", schedule.name(), Labels.scope(schedule.scope(), showsScopes)),
+                schedule.contract(),
+                Labels.code(schedule.timing()),
+                Html.of("{} {}", status(schedule), schedule.warning()),
+                Labels.timestamp(schedule.nextRunAt()),
+                schedule
+                    .lastWorkId()
+                    .map(
+                        id ->
+                            context.link(
+                                WorkPage.PATH + id, schedule.lastRunAt().map(Labels::timestamp))),
+                Labels.count(schedule.skippedRuns())));
+    if (context.canOperate()) {
+      cells.add(form(schedule));
+    }
+    return cells;
   }
 
   private static Html status(ScheduleView schedule) {
@@ -94,48 +100,118 @@ final class SchedulesPage {
     };
   }
 
-  private Html form(List<ScheduleView> schedules) {
-    Html fields =
-        Html.of(
-            "<label>Schedule<select name=\"schedule\" required><option value=\"\">Choose…</option>{}</select></label>{}",
-            schedules.stream()
-                .map(each -> Html.of("<option>{}/{}</option>", each.scope(), each.name()))
-                .toList(),
-            Html.hidden(Map.of("search", context.field("search"))));
-    return Layout.section(
-        "Change a schedule",
-        Html.of(
-            "<p>A paused schedule skips its runs. Running a calendar schedule now uses up its current period;"
-                + " any other schedule gets an additional run. Deleting cannot be undone. Existing jobs are not affected.</p>{}",
-            context.form(
-                PATH,
-                PATH,
-                fields,
-                List.of(
-                    Html.button("pause", "Pause"),
-                    Html.button("resume", "Resume"),
-                    Html.button("run", "Run now"),
-                    Html.button("delete", "Delete")))));
+  private Html form(ScheduleView schedule) {
+    String name = schedule.name();
+    return context.form(
+        PATH,
+        subject(schedule.scope(), name),
+        Html.hidden(
+            Map.of("scope", schedule.scope(), "name", name, "search", context.field("search"))),
+        List.of(
+            Html.button("run", "Run now", name),
+            schedule.status() == ScheduleView.Status.PAUSED
+                ? Html.button("resume", "Resume", name)
+                : Html.button("pause", "Pause", name),
+            Html.button("delete", "Delete", name)));
   }
 
-  ConsoleResponse submit() {
-    return context.ifTokenValid(
-        PATH, () -> show(Layout.messageBox("good", execute() ? "Done." : "Nothing changed.")));
+  private static String subject(String scope, String name) {
+    return "schedule " + scope + "/" + name;
   }
 
-  private boolean execute() {
-    String[] target = context.field("schedule").split("/", 2);
-    if (target.length != 2) {
-      throw new FenceException(Problem.INVALID_REQUEST, "choose a schedule");
+  @Override
+  public String subject() {
+    return subject(context.field("scope"), context.field("name"));
+  }
+
+  @Override
+  public ConsoleResponse preview(ConfirmationPage page) {
+    String back = PATH + "?" + OverviewPage.parameter("search", context.field("search"));
+    ScheduleView schedule = find();
+    Html details = describe(schedule);
+    String action = context.field("action");
+    if (!apply(context.operator().dryRun(), context.previewAudit())) {
+      return page.unavailable(
+          back,
+          action.equals("run")
+              ? "The current period has already run, or an earlier request is still waiting for a worker."
+              : "Someone else has already done this.",
+          Layout.section("Schedule", details));
     }
-    WorkOperator operator = context.operator();
-    return switch (context.field("action")) {
-      case "pause" -> operator.schedules().pause(target[0], target[1], context.audit());
-      case "resume" -> operator.schedules().resume(target[0], target[1], context.audit());
-      case "run" -> operator.schedules().runNow(target[0], target[1], context.audit());
-      case "delete" -> operator.schedules().delete(target[0], target[1], context.audit());
+    return page.offer(
+        back,
+        switch (action) {
+          case "run" ->
+              Plan.dangerous(
+                  "Run now",
+                  "A job is enqueued at once, and can charge or pay a customer. A calendar schedule uses up its current period;"
+                      + " any other schedule gets an additional run.",
+                  details);
+          case "pause" ->
+              Plan.dangerous(
+                  "Pause",
+                  "Runs are skipped until you resume the schedule, and are never made up. A customer is not charged or paid for them.",
+                  details);
+          case "resume" ->
+              Plan.dangerous(
+                  "Resume",
+                  "The schedule enqueues jobs again, which can charge or pay a customer. Skipped runs are not made up.",
+                  details);
+          default ->
+              Plan.dangerous(
+                  "Delete",
+                  "The schedule never runs again, so a customer is no longer charged or paid. This cannot be undone. Existing jobs continue.",
+                  details);
+        });
+  }
 
-      default -> throw new FenceException(Problem.INVALID_REQUEST, "the action is unknown");
+  /** A search is truncated, and many scopes can have a schedule of the same name. */
+  private ScheduleView find() {
+    String scope = context.field("scope");
+    String name = context.field("name");
+    return Stream.of(name, scope)
+        .flatMap(search -> context.operator().schedules().list(search, MAX_SEARCH).stream())
+        .filter(each -> each.scope().equals(scope) && each.name().equals(name))
+        .findFirst()
+        .orElseThrow(() -> new FenceException(Problem.SCHEDULE_NOT_FOUND));
+  }
+
+  private Html describe(ScheduleView schedule) {
+    return Layout.details(
+        Layout.detail(
+            "Schedule",
+            Html.of(
+                "{}{}", schedule.name(), Labels.scope(schedule.scope(), context.showsScopes()))),
+        Layout.detail("Job type", schedule.contract()),
+        Layout.detail("Timing", Labels.code(schedule.timing())),
+        schedule.lastRunAt().map(time -> Layout.detail("Last run", Labels.timestamp(time))),
+        Layout.detail("Next run", Labels.timestamp(schedule.nextRunAt())));
+  }
+
+  @Override
+  public ConsoleResponse execute() {
+    if (!apply(context.operator(), context.audit())) {
+      return show(Layout.messageBox("plain", "Nothing changed."));
+    }
+    String done =
+        switch (context.field("action")) {
+          case "run" -> "A worker will now enqueue a job for the schedule %s.";
+          case "pause" -> "The schedule %s is paused.";
+          case "resume" -> "The schedule %s is active again.";
+          default -> "The schedule %s was deleted.";
+        };
+    return show(Layout.messageBox("good", done.formatted(context.field("name"))));
+  }
+
+  private boolean apply(WorkOperator operator, AuditInfo audit) {
+    String scope = context.field("scope");
+    String name = context.field("name");
+    return switch (context.field("action")) {
+      case "pause" -> operator.schedules().pause(scope, name, audit);
+      case "resume" -> operator.schedules().resume(scope, name, audit);
+      case "run" -> operator.schedules().runNow(scope, name, audit);
+      case "delete" -> operator.schedules().delete(scope, name, audit);
+      default -> throw ErrorPage.unknownAction();
     };
   }
 }

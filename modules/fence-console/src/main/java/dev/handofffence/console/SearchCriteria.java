@@ -58,7 +58,7 @@ record SearchCriteria(Map<String, String> fields) {
           EFFECT,
           "Effect",
           CONTRACT,
-          "Contract",
+          "Job type",
           CODE,
           "Code or reason",
           SINCE,

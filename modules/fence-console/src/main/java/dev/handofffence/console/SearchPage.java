@@ -33,11 +33,12 @@ final class SearchPage {
   private static final String CURSOR_PARAMETER = "before";
 
   private static final List<String> COLUMNS =
-      List.of("Key", "Contract", "State", "Effect", "Details", "Attempt", "Changed");
+      List.of("Key", "Job type", "State", "Effect", "Details", "Attempt", "Changed");
 
   private final PageContext context;
   private final SearchCriteria criteria;
   private final int limit;
+  private final boolean showsScopes;
 
   /**
    * Caches the reason why flow control delays a job. The map key consists of the contract name and
@@ -48,6 +49,7 @@ final class SearchPage {
   SearchPage(PageContext context) {
     this.context = context;
     this.criteria = SearchCriteria.of(context.request());
+    this.showsScopes = context.showsScopes();
     this.limit =
         context.request().parameter(SHOW_MORE_PARAMETER).isPresent() ? MAX_LIMIT : DEFAULT_LIMIT;
   }
@@ -120,8 +122,7 @@ final class SearchPage {
         <form class="search" method="get" action="{}" role="search">
         <label class="wide">Search<input type="search" name="q" value="{}" placeholder="{}"></label>
         {}<label>Reference<input name="ref" value="{}"></label>
-        <label>Scope<input name="scope" value="{}"></label>
-        <label>Contract<input name="contract" value="{}"></label>
+        {}<label>Job type<input name="contract" value="{}"></label>
         <input type="hidden" name="state" value="{}">
         <label>Code or reason<input name="code" value="{}"></label>
         <label>Effect<select name="effect">{}</select></label>
@@ -138,7 +139,11 @@ final class SearchPage {
                 criteria.get(SearchCriteria.LABEL))
             : Html.EMPTY,
         criteria.get(SearchCriteria.REFERENCE),
-        criteria.get(SearchCriteria.SCOPE),
+        showsScopes || !criteria.get(SearchCriteria.SCOPE).isEmpty()
+            ? Html.of(
+                "<label>Scope<input name=\"scope\" value=\"{}\"></label>\n",
+                criteria.get(SearchCriteria.SCOPE))
+            : Html.EMPTY,
         criteria.get(SearchCriteria.CONTRACT),
         criteria.get(SearchCriteria.STATE),
         criteria.get(SearchCriteria.CODE),
@@ -264,10 +269,10 @@ final class SearchPage {
   private List<Object> row(WorkView work, Optional<String> description) {
     return List.of(
         Html.of(
-            "<div class=\"job\">{}<div>{}<span class=\"why\">{}</span></div></div>",
+            "<div class=\"job\">{}<div>{}{}</div></div>",
             context.canOperate() ? BulkActionPage.checkbox(work) : Html.EMPTY,
             context.link(work),
-            work.scope()),
+            Labels.scope(work.scope(), showsScopes)),
         work.contractName(),
         Labels.status(work.status()),
         Labels.effect(work.effect()),

@@ -1,8 +1,10 @@
 package dev.handofffence.console;
 
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.WorkCount;
 import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.store.WorkStore.Finding;
 import java.time.Duration;
 import java.util.List;
@@ -13,7 +15,9 @@ import java.util.UUID;
  * Shows failovers, the active epoch, and diagnostics (the checks of {@code fence doctor}). Also
  * lets an operator release the jobs that an epoch rotation has suspended.
  */
-final class StorePage {
+final class StorePage implements Submission {
+
+  static final String DIAGNOSTICS = "/diagnostics";
 
   /** A transaction that has been open for longer than this is reported as a problem. */
   private static final Duration MAX_TRANSACTION_AGE = Duration.ofMinutes(1);
@@ -29,6 +33,10 @@ final class StorePage {
   }
 
   ConsoleResponse show(Html message) {
+    return show(message, diagnosticsForm());
+  }
+
+  private ConsoleResponse show(Html message, Html diagnostics) {
     long suspendedJobs =
         context.operator().counts().stream()
             .filter(count -> count.code().equals(Optional.of("epoch_changed")))
@@ -50,24 +58,25 @@ final class StorePage {
             message,
             new FailoverSection(context).render(),
             suspendedJobs > 0 ? releaseSection(suspendedJobs) : Html.EMPTY,
-            diagnostics(),
+            diagnostics,
             context.store().storeId(),
             context.store().epoch().map(UUID::toString).orElse("none")));
   }
 
-  /**
-   * Renders the results of the diagnostics, or a button to run them. Diagnostics run only on
-   * request because they read every job.
-   */
+  /** Diagnostics run only at an operator's request, because they read every job. */
+  private Html diagnosticsForm() {
+    return Html.of(
+        "<p>An operator can check privileges, server settings and integrity here, like <code>fence doctor</code>."
+            + " This reads every job, so a large store takes time.</p>{}",
+        context.form(
+            DIAGNOSTICS, DIAGNOSTICS, Html.EMPTY, Html.button("diagnose", "Run diagnostics")));
+  }
+
+  ConsoleResponse diagnose() {
+    return context.ifTokenValid(DIAGNOSTICS, () -> show(Html.EMPTY, diagnostics()));
+  }
+
   private Html diagnostics() {
-    if (context.field("diagnose").isEmpty()) {
-      return Html.of(
-          """
-    <p>Checks privileges, server settings and integrity, like <code>fence doctor</code>. It reads every job, so a large store takes time.</p>
-    <form method="get" action="{}"><button name="diagnose" value="1">Run diagnostics</button></form>
-    """,
-          context.path("/store"));
-    }
     List<Finding> findings = context.store().diagnose(MAX_TRANSACTION_AGE);
     return findings.isEmpty()
         ? Html.of(
@@ -91,11 +100,10 @@ final class StorePage {
                 <strong>Yes</strong><span>Jobs run only if they are safe to repeat. The others must be resolved first.</span></label>
                 <label class="choice"><input type="radio" name="restored" value="no" required>
                 <strong>No</strong><span>All jobs continue from their recorded state.</span></label></fieldset>
-                <label>Reason<input name="reason" required maxlength="2000"></label>
-                <button class="strong">Release</button></form>
+                <button class="strong">Preview</button></form>
                 """,
                 context.path("/store"),
-                context.token(releaseSubject()))
+                context.token(subject()))
             : Html.EMPTY;
     return Html.of(
         "<section><h2>Jobs of earlier epochs</h2><p>{}.</p>{}</section>",
@@ -103,29 +111,44 @@ final class StorePage {
         form);
   }
 
-  /**
-   * Returns the text that is signed to create the release form's CSRF token. The text includes the
-   * epoch, so that an old form cannot release jobs that a later rotation has suspended.
-   */
-  private String releaseSubject() {
+  /** Includes the epoch, so that an old form cannot release the jobs of a later rotation. */
+  @Override
+  public String subject() {
     return "release " + context.store().epoch().orElseThrow();
   }
 
-  ConsoleResponse release() {
-    ConsoleRequest request = context.request();
-    Optional<String> restored = request.parameter("restored");
-    if (restored.isEmpty() || !context.tokens().isValid(request, releaseSubject())) {
-      return ErrorPage.of(request, 403, ErrorPage.STALE_FORM);
+  @Override
+  public ConsoleResponse preview(ConfirmationPage page) {
+    CommandResult dryRun = release(context.operator().dryRun(), context.previewAudit());
+    if (dryRun.changed() == 0) {
+      return page.unavailable("/store", "No job can be released.", BulkActionPage.refused(dryRun));
     }
-    CommandResult outcome =
-        restored.get().equals("no")
-            ? context.operator().releaseAfterRotation(WorkFilter.all(), context.audit())
-            : context.operator().releaseAfterRestore(WorkFilter.all(), context.audit());
+    String warning =
+        wasRestored()
+            ? "Jobs that are safe to repeat can go to the provider at once, and charge or pay customers."
+            : "You state that the database lost nothing. If it did, jobs that already ran are sent again, and customers can be charged or paid twice.";
+    return page.offer(
+        "/store", Plan.dangerous("Release", warning, new JobsPreview(context, dryRun).render()));
+  }
+
+  @Override
+  public ConsoleResponse execute() {
+    CommandResult outcome = release(context.operator(), context.audit());
     return show(
         Html.of(
             "{}{}",
             Layout.messageBox(
                 "good", Labels.count(outcome.changed(), "job released", "jobs released")),
             BulkActionPage.refused(outcome)));
+  }
+
+  private boolean wasRestored() {
+    return !context.field("restored").equals("no");
+  }
+
+  private CommandResult release(WorkOperator operator, AuditInfo audit) {
+    return wasRestored()
+        ? operator.releaseAfterRestore(WorkFilter.all(), audit)
+        : operator.releaseAfterRotation(WorkFilter.all(), audit);
   }
 }

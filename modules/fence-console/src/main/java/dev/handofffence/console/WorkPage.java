@@ -7,6 +7,7 @@ import dev.handofffence.WorkState;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.Consequence;
+import dev.handofffence.operator.Explanation;
 import dev.handofffence.operator.WorkContent;
 import dev.handofffence.operator.WorkDetails;
 import dev.handofffence.operator.WorkFilter;
@@ -27,7 +28,7 @@ import java.util.Set;
 import java.util.UUID;
 
 /** Shows one job with its history and available actions. */
-final class WorkPage {
+final class WorkPage implements Submission {
 
   static final String PATH = "/work/";
 
@@ -60,7 +61,7 @@ final class WorkPage {
 
   private Optional<WorkDetails> find() {
     try {
-      UUID id = UUID.fromString(context.request().path().substring(PATH.length()));
+      UUID id = UUID.fromString(id());
       return context.operator().list(WorkFilter.byId(id), 1).stream()
           .findAny()
           .map(context.operator()::details);
@@ -148,7 +149,7 @@ final class WorkPage {
                 "<p>Each of these jobs blocks the ones below it until it finishes.{}</p>{}",
                 jobs.size() > rows.size() ? " The first " + MAX_ORDERED_JOBS + " are shown." : "",
                 Layout.table(
-                    "Jobs in order", List.of("Key", "Contract", "State", "Effect"), rows)));
+                    "Jobs in order", List.of("Key", "Job type", "State", "Effect"), rows)));
   }
 
   private static Html timeline(WorkDetails details) {
@@ -190,6 +191,9 @@ final class WorkPage {
     for (Action action : Action.values()) {
       if (action == Action.RESCHEDULE && work.state() != WorkState.READY) {
         continue; // only ready jobs can be rescheduled, so no dry run is needed
+      } else if (action.pointlessFor(work).isPresent()) {
+        parts.add(unavailable(action, action.pointlessFor(work).get()));
+        continue;
       } else if (action == Action.CANCEL && work.state() == WorkState.SUCCEEDED) {
         continue; // a succeeded job is never retried, so a cancellation would change nothing
       } else if (action == Action.CANCEL && !work.state().isTerminal()) {
@@ -212,11 +216,7 @@ final class WorkPage {
             .keySet()
             .forEach(each -> choices.add(choice(action, work, each)));
       } else if (!NOT_APPLICABLE.contains(refusal.get())) {
-        parts.add(
-            Html.of(
-                "<p class=\"unavailable\"><strong>{}</strong> is unavailable. {}</p>",
-                action.label(),
-                reason(refusal.get())));
+        parts.add(unavailable(action, reason(refusal.get())));
       }
     }
     if (!choices.isEmpty()) {
@@ -229,6 +229,13 @@ final class WorkPage {
     return parts.isEmpty() ? Html.EMPTY : Layout.section("Actions", parts);
   }
 
+  private static Html unavailable(Action action, String reason) {
+    return Html.of(
+        "<p class=\"unavailable\"><strong>{}</strong> is unavailable. {}</p>",
+        action.label(),
+        reason);
+  }
+
   private Html form(WorkView work, List<Html> choices) {
     return Html.of(
         """
@@ -236,8 +243,7 @@ final class WorkPage {
         {}<input type="hidden" name="revision" value="{}">
         <fieldset><legend class="sr-only">Choose one</legend>
         {}</fieldset>
-        {}{}{}{}<label>Reason<input name="reason" value="{}" required maxlength="2000"></label>
-        <button class="strong">Apply</button>
+        {}{}{}{}<button class="strong">Preview</button>
         </form>
         """,
         context.path(PATH + work.workId()),
@@ -247,8 +253,7 @@ final class WorkPage {
         retryOptions(work),
         resultField(work.resultFormat()),
         referenceField(),
-        work.state() == WorkState.READY ? Action.timeField(submitted("runAt")) : Html.EMPTY,
-        submitted("reason"));
+        work.state() == WorkState.READY ? Action.timeField(submitted("runAt")) : Html.EMPTY);
   }
 
   private static List<Html> retryOptions(WorkView work) {
@@ -306,8 +311,7 @@ final class WorkPage {
   }
 
   /**
-   * Makes a dry run of an action with every option selected, and with placeholders for the start
-   * time, reason and actor.
+   * Makes a dry run of an action with every option selected, and a placeholder for the start time.
    */
   private CommandResult dryRun(Action action, WorkView work) {
     Map<String, String> fields = new HashMap<>();
@@ -318,7 +322,7 @@ final class WorkPage {
         context.operator().dryRun(),
         WorkFilter.exactly(List.of(WorkRevision.of(work.scope(), work.workId(), work.revision()))),
         new ActionInput(fields),
-        AuditInfo.reason("-").actor("-"));
+        context.previewAudit());
   }
 
   private Html choice(Action action, WorkView work, Consequence consequence) {
@@ -352,34 +356,71 @@ final class WorkPage {
     return "work " + work + " " + revision;
   }
 
-  ConsoleResponse submit() {
-    ConsoleRequest request = context.request();
-    String id = request.path().substring(PATH.length());
-    String revision = context.field("revision");
-    Optional<Action> action = request.parameter("action").flatMap(Action::of);
-    if (!context.tokens().isValid(request, subject(id, revision)) || action.isEmpty()) {
-      return ErrorPage.of(request, 403, ErrorPage.STALE_FORM);
-    } else if (action.get().lacksTime(context.field("runAt"))) {
+  @Override
+  public String subject() {
+    return subject(id(), context.field("revision"));
+  }
+
+  private String id() {
+    return context.request().path().substring(PATH.length());
+  }
+
+  @Override
+  public ConsoleResponse preview(ConfirmationPage page) {
+    Action action = Action.of(context.field("action"));
+    if (action.lacksTime(context.field("runAt"))) {
       return show(400, Layout.messageBox("bad", ErrorPage.TIME_REQUIRED));
     }
-    WorkOperator operator = context.operator();
-    CommandResult outcome =
-        action
-            .get()
-            .execute(
-                operator,
-                WorkFilter.byId(UUID.fromString(id)).withRevision(Long.parseLong(revision)),
-                ActionInput.forOneJob(request),
-                context.audit());
-    if (outcome.changed() == 1) {
-      return ConsoleResponse.redirect(context.path(PATH + id) + "?done=1");
+    CommandResult dryRun = apply(action, context.operator().dryRun(), context.previewAudit());
+    Optional<WorkView> found = find().map(WorkDetails::work);
+    if (dryRun.changed() == 0 || found.isEmpty()) {
+      return refused(action, dryRun);
     }
-    return show(409, Layout.messageBox("bad", refusalMessage(action.get(), outcome.refused())));
+    WorkView work = found.get();
+    Optional<String> pointless = action.pointlessFor(work);
+    if (pointless.isPresent()) {
+      return page.unavailable(PATH + id(), pointless.get(), Html.EMPTY);
+    }
+    Html details =
+        Html.of(
+            "{}{}",
+            new JobsPreview(context, dryRun).render(),
+            Layout.details(
+                ActionInput.forOneJob(context.request()).describe(action),
+                context
+                    .operator()
+                    .flow()
+                    .waiting(work)
+                    .map(
+                        wait ->
+                            Layout.detail(
+                                "Delayed by", Labels.explanation(Explanation.of(wait))))));
+    return page.offer(PATH + id(), Plan.dangerous(action.label(), action.warning(), details));
+  }
+
+  @Override
+  public ConsoleResponse execute() {
+    Action action = Action.of(context.field("action"));
+    CommandResult outcome = apply(action, context.operator(), context.audit());
+    return outcome.changed() == 1
+        ? ConsoleResponse.redirect(context.path(PATH + id()) + "?done=1")
+        : refused(action, outcome);
+  }
+
+  private CommandResult apply(Action action, WorkOperator operator, AuditInfo audit) {
+    WorkFilter job =
+        WorkFilter.byId(UUID.fromString(id()))
+            .withRevision(Long.parseLong(context.field("revision")));
+    return action.execute(operator, job, ActionInput.forOneJob(context.request()), audit);
+  }
+
+  private ConsoleResponse refused(Action action, CommandResult outcome) {
+    return show(409, Layout.messageBox("bad", refusalMessage(action, outcome.refused())));
   }
 
   private static String refusalMessage(Action action, Map<Problem, Long> refused) {
     if (action == Action.APPLIED && refused.containsKey(Problem.RESULT_INVALID)) {
-      return "Nothing was changed: enter the provider result in the contract's result format.";
+      return "Nothing was changed: enter the provider result in the format of this job type.";
     }
     if (refused.containsKey(Problem.REVISION_CONFLICT)
         || refused.containsKey(Problem.WORK_TERMINAL)) {
@@ -391,11 +432,13 @@ final class WorkPage {
         .orElse("Nothing was changed: the job no longer exists.");
   }
 
-  private static Html detailList(WorkView work) {
+  private Html detailList(WorkView work) {
     List<Html> entries = new ArrayList<>();
 
-    add(entries, "Scope", work.scope());
-    add(entries, "Contract", work.contractName() + ", version " + work.contractVersion());
+    if (context.showsScopes()) {
+      add(entries, "Scope", work.scope());
+    }
+    add(entries, "Job type", work.contractName() + ", version " + work.contractVersion());
     add(entries, "ID", work.workId());
 
     add(entries, "Attempts", Labels.attempts(work));

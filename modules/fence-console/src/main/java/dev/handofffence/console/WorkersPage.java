@@ -3,11 +3,12 @@ package dev.handofffence.console;
 import dev.handofffence.operator.WorkerView;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 
 /** Lists, drains and resumes workers. */
-final class WorkersPage {
+final class WorkersPage implements Submission {
 
   private static final String WORKER = "worker";
   private static final String DRAIN = "drain";
@@ -81,36 +82,69 @@ final class WorkersPage {
   }
 
   private Html form(WorkerView worker) {
-    boolean isDraining = worker.drainRequestedAt().isPresent();
-    return Html.of(
-        """
-        <form method="post" action="{}">{}<input type="hidden" name="worker" value="{}">
-        <button name="action" value="{}">{}<span class="sr-only"> {}</span></button></form>""",
-        context.path("/workers"),
-        context.token(subject(worker.workerId().toString())),
-        worker.workerId(),
-        isDraining ? "resume" : DRAIN,
-        isDraining ? "Resume" : "Drain",
-        worker.displayName());
+    String id = worker.workerId().toString();
+    return context.form(
+        "/workers",
+        subject(id),
+        Html.hidden(Map.of(WORKER, id)),
+        worker.drainRequestedAt().isPresent()
+            ? Html.button("resume", "Resume", worker.displayName())
+            : Html.button(DRAIN, "Drain", worker.displayName()));
   }
 
-  /**
-   * Returns the text that is signed to create the form's CSRF token. The token is then valid only
-   * for this worker.
-   */
   private static String subject(String worker) {
     return "worker " + worker;
   }
 
-  ConsoleResponse submit() {
-    ConsoleRequest request = context.request();
-    Optional<String> worker = request.parameter(WORKER);
-    if (worker.isEmpty() || !context.tokens().isValid(request, subject(worker.get()))) {
-      return ErrorPage.of(request, 403, ErrorPage.STALE_FORM);
+  @Override
+  public String subject() {
+    return subject(context.field(WORKER));
+  }
+
+  @Override
+  public ConsoleResponse preview(ConfirmationPage page) {
+    List<WorkerView> workers = context.operator().workers().list();
+    UUID id = UUID.fromString(context.field(WORKER));
+    Optional<WorkerView> found =
+        workers.stream()
+            .filter(each -> each.workerId().equals(id) && each.stoppedAt().isEmpty())
+            .findAny();
+    if (found.isEmpty()) {
+      return page.unavailable("/workers", "That worker has stopped.", Html.EMPTY);
+    } else if (found.get().drainRequestedAt().isPresent() == isDrain()) {
+      return page.unavailable("/workers", "Someone else has already done this.", Html.EMPTY);
     }
-    UUID id = UUID.fromString(worker.get());
+    long others =
+        workers.stream()
+            .filter(each -> !each.workerId().equals(id) && state(each).equals("running"))
+            .count();
+    Html details =
+        Layout.details(
+            Layout.detail("Worker", found.get().displayName()),
+            Layout.detail(
+                "Other running workers", others == 0 ? Labels.badge("urgent", "none") : others));
+    return page.offer(
+        "/workers",
+        isDrain()
+            ? Plan.dangerous(
+                "Drain",
+                "The worker starts no more jobs. If no other worker runs their type, customers are not charged or paid until you resume it.",
+                details)
+            : Plan.dangerous(
+                "Resume",
+                "The worker starts jobs again, which can charge or pay customers at once.",
+                details));
+  }
+
+  private boolean isDrain() {
+    return context.field("action").equals(DRAIN);
+  }
+
+  @Override
+  public ConsoleResponse execute() {
+    UUID id = UUID.fromString(context.field(WORKER));
     boolean isUpdated =
-        context.field("action").equals(DRAIN)
+        isDrain()
             ? context.operator().workers().drain(id)
             : context.operator().workers().resume(id);
     return show(

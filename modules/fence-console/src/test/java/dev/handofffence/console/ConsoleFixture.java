@@ -129,7 +129,7 @@ final class ConsoleFixture implements AutoCloseable {
     };
   }
 
-  private DataSource dataSource(String suffix) {
+  DataSource dataSource(String suffix) {
     return poolIfEnabled(suffix, server.dataSource(database, prefix + "_" + suffix, PASSWORD));
   }
 
@@ -236,6 +236,24 @@ final class ConsoleFixture implements AutoCloseable {
       request.headers(headers);
     }
     return send(port, request, user, path);
+  }
+
+  /**
+   * Submits a form, and confirms its preview with the form's reason. Returns the first response if
+   * it offers no confirmation.
+   */
+  HttpResponse<String> postAndConfirm(String user, String path, Map<String, String> form) {
+    HttpResponse<String> preview = post(user, path, form);
+    return preview.body().contains("id=\"confirmation\"")
+        ? post(user, path, confirmation(preview, form.getOrDefault("reason", "test")))
+        : preview;
+  }
+
+  /** Returns the form that confirms a preview, filled in. */
+  static Map<String, String> confirmation(HttpResponse<String> preview, String reason) {
+    Map<String, String> form = form(preview, "id=\"confirmation\"");
+    form.putAll(Map.of("reason", reason, "understood", "yes"));
+    return form;
   }
 
   private HttpResponse<String> send(
@@ -396,7 +414,7 @@ final class ConsoleFixture implements AutoCloseable {
                 + " FROM pg_statio_user_tables WHERE schemaname = 'durable'"));
   }
 
-  private int countOtherSessions(String filter) {
+  int countOtherSessions(String filter) {
     return Integer.parseInt(
         query(
             "SELECT count(*) FROM pg_stat_activity WHERE datname = current_database()"
@@ -404,7 +422,7 @@ final class ConsoleFixture implements AutoCloseable {
                 + filter));
   }
 
-  private static void await(BooleanSupplier condition) {
+  static void await(BooleanSupplier condition) {
     long endsAt = System.nanoTime() + TIMEOUT.toNanos();
     while (!condition.getAsBoolean()) {
       assertThat(endsAt - System.nanoTime()).as("nanoseconds left to wait").isPositive();

@@ -2,6 +2,7 @@ package dev.handofffence.console;
 
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
 import static dev.handofffence.console.Locators.button;
+import static dev.handofffence.console.Locators.confirm;
 import static dev.handofffence.console.Locators.field;
 import static dev.handofffence.console.Locators.link;
 import static dev.handofffence.console.Locators.radioButton;
@@ -71,8 +72,8 @@ class ConsoleInBrowserTest {
 
       radioButton(page, "The effect happened").check();
       field(page, "Provider result").fill("ch_17");
-      field(page, "Reason").fill("The charge is in the dashboard");
-      button(page, "Apply").click();
+      button(page, "Preview").click();
+      confirm(page, "The charge is in the dashboard");
 
       assertResolved(page);
     }
@@ -91,8 +92,13 @@ class ConsoleInBrowserTest {
       tabTo(page, radioButton(page, "The effect happened"));
       page.keyboard().press("Space");
       type(page, field(page, "Provider result"), "ch_17");
+      tabTo(page, button(page, "Preview"));
+      page.keyboard().press("Enter");
+      assertThat(page.getByRole(AriaRole.ALERT)).containsText("has not confirmed");
       type(page, field(page, "Reason"), "The charge is in the dashboard");
-      tabTo(page, button(page, "Apply"));
+      tabTo(page, page.getByRole(AriaRole.CHECKBOX));
+      page.keyboard().press("Space");
+      tabTo(page, button(page, "The effect happened"));
       page.keyboard().press("Enter");
 
       assertResolved(page);
@@ -106,14 +112,15 @@ class ConsoleInBrowserTest {
       Page page = context.newPage();
       page.navigate(fixture.url("/work?q=order-5004"));
       radioButton(page, "The effect happened").check();
-      field(page, "Reason").fill("The charge is in the dashboard");
-      button(page, "Apply").click();
+      page.locator("[name=reference]").fill("pi_17");
+      button(page, "Preview").click();
 
       assertThat(page.getByRole(AriaRole.STATUS)).containsText("enter the provider result");
-      assertThat(field(page, "Reason")).hasValue("The charge is in the dashboard");
+      assertThat(page.locator("[name=reference]")).hasValue("pi_17");
       PageChecks.verify(page, "refused");
       field(page, "Provider result").fill("ch_17");
-      button(page, "Apply").click();
+      button(page, "Preview").click();
+      confirm(page, "The charge is in the dashboard");
       assertResolved(page);
     }
   }
@@ -150,7 +157,7 @@ class ConsoleInBrowserTest {
     "succeeded, /work?q=order-89",
     "long-key, /work?q=" + BusyShop.LONG_KEY,
     "contracts, /contracts",
-    "store, /store?diagnose=1",
+    "store, /store",
     "no-page, /other"
   })
   void everyPage_isAccessible(String name, String path) {
@@ -184,11 +191,10 @@ class ConsoleInBrowserTest {
       PageChecks.verify(page, "bulk");
 
       radioButton(page, "Retry jobs").check();
-      field(page, "Reason").fill("The provider accepts cards again");
       button(page, "Preview all matches").click();
       PageChecks.verify(page, "bulk-preview");
 
-      button(page, "Retry jobs").click();
+      confirm(page, "The provider accepts cards again");
       assertThat(page.getByRole(AriaRole.STATUS)).containsText("changed");
       PageChecks.verify(page, "bulk-done");
     }
@@ -207,11 +213,13 @@ class ConsoleInBrowserTest {
       PageChecks.verify(page, "restored");
 
       radioButton(page, "Yes").check();
-      field(page, "Reason").fill("Checked with the provider");
-      button(page, "Release").click();
+      button(page, "Preview").click();
+      confirm(page, "Checked with the provider");
 
       assertThat(page.getByRole(AriaRole.STATUS)).hasText("1 job released");
-      PageChecks.verify(page, "released");
+      button(page, "Run diagnostics").click();
+      page.waitForURL("**/diagnostics");
+      PageChecks.verify(page, "diagnostics");
     }
   }
 

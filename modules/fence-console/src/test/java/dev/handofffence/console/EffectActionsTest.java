@@ -75,11 +75,11 @@ class EffectActionsTest {
     assertThat(preview.body())
         .contains("may have their effect now: <strong>1", "although they were canceled: <strong>1")
         .doesNotContain("although they were rejected");
-    Map<String, String> altered = ConsoleFixture.form(preview);
+    Map<String, String> altered = ConsoleFixture.confirmation(preview, "test");
     altered.put("includeRejected", "yes");
     assertThat(console.post("anna", "/work", altered).statusCode()).isEqualTo(403);
 
-    assertThat(console.post("anna", "/work", ConsoleFixture.form(preview)).body())
+    assertThat(console.post("anna", "/work", ConsoleFixture.confirmation(preview, "test")).body())
         .contains("2 jobs changed");
     assertThat(job("canceled").state()).isEqualTo(WorkState.READY);
     assertThat(job("rejected").state()).isEqualTo(WorkState.FAILED);
@@ -133,7 +133,7 @@ class EffectActionsTest {
     Map<String, String> form = ConsoleFixture.form(console.get("anna", page));
     form.putAll(Map.of("action", action, "reason", "test"));
     form.putAll(fields);
-    return console.post("anna", page, form);
+    return console.postAndConfirm("anna", page, form);
   }
 
   private Work<String, String> job(String key) {

@@ -39,7 +39,8 @@ class FenceConsoleTest {
     assertThat(page.body()).contains("must be resolved manually");
 
     HttpResponse<String> outcome =
-        FIXTURE.post("anna", "/work/" + work, actionForm(page, "applied", "result", "ch_17"));
+        FIXTURE.postAndConfirm(
+            "anna", "/work/" + work, actionForm(page, "applied", "result", "ch_17"));
 
     assertThat(outcome.statusCode()).isEqualTo(303);
     assertThat(FIXTURE.get("vera", "/work/" + work).body())
@@ -51,7 +52,7 @@ class FenceConsoleTest {
   @Test
   void doubleClick_appliesOnce() {
     UUID work = FIXTURE.failedJob("order-double");
-    Map<String, String> form = actionForm(FIXTURE.get("anna", "/work/" + work), "retry");
+    Map<String, String> form = retryConfirmation(work);
 
     assertThat(FIXTURE.post("anna", "/work/" + work, form).statusCode()).isEqualTo(303);
     assertThat(FIXTURE.post("anna", "/work/" + work, form).statusCode()).isEqualTo(303);
@@ -64,7 +65,7 @@ class FenceConsoleTest {
   @Test
   void replayedForm_changesNothing() {
     UUID work = FIXTURE.failedJob("order-replay");
-    Map<String, String> used = actionForm(FIXTURE.get("anna", "/work/" + work), "retry");
+    Map<String, String> used = retryConfirmation(work);
     FIXTURE.post("anna", "/work/" + work, used);
     cancel(work);
 
@@ -78,8 +79,8 @@ class FenceConsoleTest {
   @Test
   void staleForm_isRejectedWithTheCurrentState() {
     UUID work = FIXTURE.failedJob("order-stale");
-    Map<String, String> stale = actionForm(FIXTURE.get("anna", "/work/" + work), "retry");
-    FIXTURE.post(
+    Map<String, String> stale = retryConfirmation(work);
+    FIXTURE.postAndConfirm(
         "anna", "/work/" + work, actionForm(FIXTURE.get("anna", "/work/" + work), "retry"));
 
     HttpResponse<String> response = FIXTURE.post("anna", "/work/" + work, stale);
@@ -96,11 +97,12 @@ class FenceConsoleTest {
     try (ConsoleFixture fixture = new ConsoleFixture()) {
       fixture.queue().enqueueAndCommit(ConsoleFixture.CHARGE.request("order-1", "a note"));
       fixture.rotateEpoch();
-      Map<String, String> outdated = releaseForm(fixture);
+      Map<String, String> outdated =
+          ConsoleFixture.confirmation(fixture.post("anna", "/store", releaseForm(fixture)), "test");
       fixture.rotateEpoch();
 
       assertThat(fixture.post("anna", "/store", outdated).statusCode()).isEqualTo(403);
-      assertThat(fixture.post("anna", "/store", releaseForm(fixture)).body())
+      assertThat(fixture.postAndConfirm("anna", "/store", releaseForm(fixture)).body())
           .contains("1 job released");
     }
   }
@@ -114,7 +116,7 @@ class FenceConsoleTest {
   @Test
   void forgedForm_isRefused() {
     UUID work = FIXTURE.failedJob("order-forged");
-    Map<String, String> form = actionForm(FIXTURE.get("anna", "/work/" + work), "retry");
+    Map<String, String> form = retryConfirmation(work);
 
     for (String field : List.of("token", "revision", "commandId", "issued")) {
       Map<String, String> forged = new HashMap<>(form);
@@ -141,7 +143,7 @@ class FenceConsoleTest {
       })
   void crossSiteForm_isRefused(String header) {
     UUID work = FIXTURE.failedJob("order-" + header.replaceAll("[^A-Za-z]", ""));
-    Map<String, String> form = actionForm(FIXTURE.get("anna", "/work/" + work), "retry");
+    Map<String, String> form = retryConfirmation(work);
 
     assertThat(FIXTURE.post("anna", "/work/" + work, form, header.split("=", 2)).statusCode())
         .isEqualTo(403);
@@ -153,7 +155,7 @@ class FenceConsoleTest {
     assertThat(FIXTURE.get("vera", "/work/" + work).body())
         .contains("You have read-only access")
         .doesNotContain("<form class=\"actions\"");
-    Map<String, String> form = actionForm(FIXTURE.get("anna", "/work/" + work), "retry");
+    Map<String, String> form = retryConfirmation(work);
     assertThat(FIXTURE.post("vera", "/work/" + work, form).statusCode()).isEqualTo(403);
 
     try (ConsoleServer misconfigured = FIXTURE.serveWithViewerRole()) {
@@ -163,7 +165,12 @@ class FenceConsoleTest {
           actionForm(FIXTURE.get(misconfigured, "anna", "/work/" + work), "retry");
 
       HttpResponse<String> response =
-          FIXTURE.post(misconfigured, "anna", "/work/" + work, validForm);
+          FIXTURE.post(
+              misconfigured,
+              "anna",
+              "/work/" + work,
+              ConsoleFixture.confirmation(
+                  FIXTURE.post(misconfigured, "anna", "/work/" + work, validForm), "test"));
 
       assertThat(response.statusCode()).isEqualTo(403);
       assertThat(response.body()).contains("database role lacks the required privileges");
@@ -197,7 +204,7 @@ class FenceConsoleTest {
   @Test
   void markupInAReason_isEscaped() {
     UUID work = FIXTURE.failedJob("order-reason");
-    Map<String, String> form = actionForm(FIXTURE.get("anna", "/work/" + work), "retry");
+    Map<String, String> form = retryConfirmation(work);
     form.put("reason", "<img src=x onerror=alert(1)>");
 
     FIXTURE.post("anna", "/work/" + work, form);
@@ -219,7 +226,7 @@ class FenceConsoleTest {
     assertThat(FIXTURE.get("anna", "/work?q=order-many-1&state=failed").statusCode())
         .isEqualTo(303);
 
-    Map<String, String> confirmed = ConsoleFixture.form(preview);
+    Map<String, String> confirmed = ConsoleFixture.confirmation(preview, "test");
     FIXTURE.failedJob("order-many-late");
     assertThat(FIXTURE.post("anna", "/work", confirmed).body()).contains("changed");
 
@@ -239,14 +246,8 @@ class FenceConsoleTest {
     assertThat(FIXTURE.post("anna", "/work", widerFilter).statusCode()).isEqualTo(403);
 
     // Cancel the retried jobs, so that they do not run during other tests.
-    FIXTURE.post(
-        "anna",
-        "/work",
-        ConsoleFixture.form(
-            FIXTURE.post(
-                "anna",
-                "/work",
-                actionForm(FIXTURE.get("anna", "/work?state=retrying"), "cancel"))));
+    FIXTURE.postAndConfirm(
+        "anna", "/work", actionForm(FIXTURE.get("anna", "/work?state=retrying"), "cancel"));
   }
 
   @ParameterizedTest
@@ -260,7 +261,6 @@ class FenceConsoleTest {
         "/contracts",
         "/workers",
         "/store",
-        "/store?diagnose=1",
         "/console.css",
         "/icon.svg"
       })
@@ -271,7 +271,18 @@ class FenceConsoleTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"/providers", "/calls", "/conflicts", "/failovers"})
+  @ValueSource(
+      strings = {
+        "/providers",
+        "/calls",
+        "/conflicts",
+        "/failovers",
+        "/foreign",
+        "/schedules",
+        "/workers",
+        "/store",
+        "/work"
+      })
   void unsignedForm_isRefused(String path) {
     assertThat(FIXTURE.post("anna", path, Map.of("reason", "forged")).statusCode()).isEqualTo(403);
   }
@@ -300,8 +311,14 @@ class FenceConsoleTest {
     assertThat(FIXTURE.get("vera", "/work?" + query).statusCode()).isEqualTo(400);
   }
 
+  /** Previews a retry, and returns the form that confirms it. */
+  private static Map<String, String> retryConfirmation(UUID work) {
+    Map<String, String> form = actionForm(FIXTURE.get("anna", "/work/" + work), "retry");
+    return ConsoleFixture.confirmation(FIXTURE.post("anna", "/work/" + work, form), "test");
+  }
+
   private static void cancel(UUID work) {
-    FIXTURE.post(
+    FIXTURE.postAndConfirm(
         "anna", "/work/" + work, actionForm(FIXTURE.get("anna", "/work/" + work), "cancel"));
   }
 

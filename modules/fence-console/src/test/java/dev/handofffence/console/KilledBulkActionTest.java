@@ -78,10 +78,9 @@ class KilledBulkActionTest {
     Map<String, String> actionForm =
         ConsoleFixture.form(fixture.get(console.port(), "anna", SEARCH));
     actionForm.put("action", "retry");
-    actionForm.put("reason", "fixed the payload decoder");
     HttpResponse<String> preview = fixture.post(console.port(), "anna", "/work", actionForm);
     assertThat(preview.body()).contains("10,000 jobs would change");
-    return ConsoleFixture.form(preview);
+    return ConsoleFixture.confirmation(preview, "fixed the payload decoder");
   }
 
   /**

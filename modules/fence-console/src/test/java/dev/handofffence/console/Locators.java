@@ -23,6 +23,14 @@ final class Locators {
         AriaRole.RADIO, new Page.GetByRoleOptions().setName(Pattern.compile("^" + labelPrefix)));
   }
 
+  /** Fills in and submits the confirmation of a preview. */
+  static void confirm(Page page, String reason) {
+    Locator form = page.locator("#confirmation");
+    form.getByLabel("Reason").fill(reason);
+    form.getByRole(AriaRole.CHECKBOX).all().forEach(Locator::check);
+    form.getByRole(AriaRole.BUTTON).click();
+  }
+
   static Locator button(Page page, String name) {
     return page.getByRole(
         AriaRole.BUTTON, new Page.GetByRoleOptions().setName(name).setExact(true));

@@ -1,6 +1,7 @@
 package dev.handofffence.console;
 
 import static dev.handofffence.console.Locators.button;
+import static dev.handofffence.console.Locators.confirm;
 import static dev.handofffence.console.Locators.field;
 import static dev.handofffence.console.Locators.link;
 import static dev.handofffence.console.Locators.radioButton;
@@ -125,11 +126,11 @@ class OnCallInBrowserTest {
     openTab("Problems");
     link(page, "failures of the last hour").click();
     radioButton(page, "Retry jobs").check();
-    submit("Preview all matches");
+    button(page, "Preview all matches").click();
     assertThat(text("section"))
         .contains("1 job would change", "provider_503")
         .doesNotContain("account_closed");
-    button(page, "Retry jobs").click();
+    confirm(page, "INC-42");
     assertThat(text(".notice")).isEqualTo("1 job changed");
   }
 
@@ -159,8 +160,8 @@ class OnCallInBrowserTest {
     PageChecks.verify(page, "selection");
     assertThat(text("tr:has(:checked)")).contains("scheduled", "until");
     radioButton(page, "Cancel jobs").check();
-    submit("Preview selected jobs");
-    button(page, "Cancel jobs").click();
+    button(page, "Preview selected jobs").click();
+    confirm(page, "INC-42");
     assertThat(text(".notice")).isEqualTo("1 job changed");
     find("payout-later");
     assertThat(text(".situation")).contains("canceled");
@@ -230,7 +231,7 @@ class OnCallInBrowserTest {
     PageChecks.verify(page, "customer");
     assertThat(page.locator("tbody .description").allInnerTexts())
         .containsExactly("19.99 USD to " + alice, "19.99 USD from " + alice);
-    assertThat(page.locator("[data-column=Contract]").allInnerTexts())
+    assertThat(page.locator("[data-column='Job type']").allInnerTexts())
         .containsExactly("refund-order", "charge-order");
     assertThat(page.locator("[data-column=Effect]").allInnerTexts()).containsExactly("no", "yes");
 
@@ -253,7 +254,7 @@ class OnCallInBrowserTest {
     link(page, "Review the failover").click();
     PageChecks.verify(page, "failover");
     radioButton(page, "Nothing was lost").check();
-    submit("Acknowledge");
+    submit("Preview");
     assertThat(text("table")).contains("None", "olga: INC-42");
   }
 
@@ -274,8 +275,8 @@ class OnCallInBrowserTest {
   }
 
   private static void submit(String buttonName) {
-    form(buttonName).getByLabel("Reason").fill("INC-42");
     button(page, buttonName).click();
+    confirm(page, "INC-42");
   }
 
   private static String text(String selector) {

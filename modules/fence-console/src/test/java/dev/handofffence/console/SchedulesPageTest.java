@@ -34,8 +34,8 @@ class SchedulesPageTest {
 
     assertThat(submit("pause")).contains(">paused<");
     assertThat(submit("resume")).contains(">active<");
-    assertThat(submit("run")).contains("Done.");
-    assertThat(submit("run")).contains("Nothing changed.");
+    assertThat(submit("run")).contains("will now enqueue a job");
+    assertThat(submit("run")).contains("still waiting for a worker");
     console
         .queue()
         .scope("shop")
@@ -70,7 +70,7 @@ class SchedulesPageTest {
   private String submit(String action) {
     Map<String, String> form =
         ConsoleFixture.form(console.get("anna", "/schedules"), "method=\"post\"");
-    form.putAll(Map.of("schedule", "shop/weekly", "action", action, "reason", "test"));
-    return console.post("anna", "/schedules", form).body();
+    form.putAll(Map.of("action", action, "reason", "test"));
+    return console.postAndConfirm("anna", "/schedules", form).body();
   }
 }

@@ -49,7 +49,7 @@ class SettlementConflictsTest {
     Map<String, String> form = ConsoleFixture.form(fixture.get("anna", "/attention"), "/foreign\"");
     form.put("reason", "a manual charge");
     assertThat(fixture.post("vera", "/foreign", form).statusCode()).isEqualTo(403);
-    assertThat(fixture.post("anna", "/foreign", form).statusCode()).isEqualTo(303);
+    assertThat(fixture.postAndConfirm("anna", "/foreign", form).statusCode()).isEqualTo(303);
     assertThat(fixture.get("vera", "/attention").body()).doesNotContain("without a job");
   }
 }

@@ -37,11 +37,10 @@ class WaitingJobsTest {
     Map<String, String> form = ConsoleFixture.form(console.get("anna", page));
     form.putAll(Map.of("action", "reschedule", "reason", "customer asked", "runAt", "tomorrow"));
     assertThat(console.post("anna", page, form).body())
-        .contains(
-            "enter the new start time", "customer asked", "value=\"reschedule\" required checked");
+        .contains("enter the new start time", "value=\"reschedule\" required checked");
     form.put("runAt", "2999-01-31T09:00");
     assertThat(console.post("vera", page, form).statusCode()).isEqualTo(403);
-    console.post("anna", page, form);
+    console.postAndConfirm("anna", page, form);
     assertThat(jobsDueAt("2999-01-31 09:00Z")).isEqualTo("1");
     assertThat(console.get("vera", page).body()).contains("Rescheduled", "anna: customer asked");
 
@@ -53,7 +52,7 @@ class WaitingJobsTest {
     form.put("runAt", "2998-01-01T00:00");
     var preview = console.post("anna", "/work", form);
     assertThat(preview.body()).contains("2 jobs would change", "New start time");
-    console.post("anna", "/work", ConsoleFixture.form(preview));
+    console.post("anna", "/work", ConsoleFixture.confirmation(preview, "maintenance"));
     assertThat(jobsDueAt("2998-01-01 00:00Z")).isEqualTo("2");
   }
 
@@ -96,7 +95,7 @@ class WaitingJobsTest {
     Map<String, String> form =
         ConsoleFixture.form(console.get("anna", "/providers"), "<form class=\"inline\"");
     form.putAll(Map.of("action", "resume", "reason", "recovered"));
-    console.post("anna", "/providers", form);
+    console.postAndConfirm("anna", "/providers", form);
     assertThat(run(contract).claimed()).isOne();
   }
 
@@ -122,7 +121,7 @@ class WaitingJobsTest {
     Map<String, String> form =
         ConsoleFixture.form(console.get("anna", "/calls"), "method=\"post\"");
     form.put("reason", "fixed");
-    assertThat(console.post("anna", "/calls", form).body()).contains("1 call is due now");
+    assertThat(console.postAndConfirm("anna", "/calls", form).body()).contains("1 call is due now");
     assertThat(console.query("SELECT reconcile_at <= now() FROM durable.dispatch")).isEqualTo("t");
   }
 

@@ -9,13 +9,11 @@ import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import java.io.Serial;
-import java.nio.charset.StandardCharsets;
 import java.security.Principal;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.BeanWrapperImpl;
 
@@ -35,21 +33,11 @@ final class ConsoleServlet extends HttpServlet {
   @Override
   protected void service(HttpServletRequest request, HttpServletResponse response)
       throws IOException {
-    Optional<ConsoleUser> user = users.find(request);
-    if (user.isEmpty()) {
-      refuse(request.getUserPrincipal(), response);
-      return;
-    }
     ConsoleResponse result =
-        console.handle(
-            ConsoleRequest.of(
-                    request.getMethod(),
-                    request.getContextPath() + request.getServletPath(),
-                    Objects.requireNonNullElse(request.getPathInfo(), "/"),
-                    user.get())
-                .withHeaders(headers(request))
-                .withParameters(parameters(request))
-                .withFormFields(csrfToken(request)));
+        users
+            .find(request)
+            .map(user -> console.handle(toConsoleRequest(request, user)))
+            .orElseGet(() -> console.refuse(refusal(request.getUserPrincipal())));
     response.setStatus(result.status());
     result.headers().forEach(response::setHeader);
     if (!request.getMethod().equals("HEAD")) {
@@ -57,18 +45,23 @@ final class ConsoleServlet extends HttpServlet {
     }
   }
 
-  private static void refuse(@Nullable Principal user, HttpServletResponse response)
-      throws IOException {
-    String reason =
-        user == null
-            ? "Authentication required. Configure the application to authenticate this path."
-            : user.getName()
-                + " may not access the console. Grant access with fence.console.roles or a"
-                + " ConsoleUsers bean.";
-    response.setStatus(HttpServletResponse.SC_FORBIDDEN);
-    response.setHeader("Content-Type", "text/plain; charset=utf-8");
-    response.setHeader("X-Content-Type-Options", "nosniff");
-    response.getOutputStream().write(reason.getBytes(StandardCharsets.UTF_8));
+  private static ConsoleRequest toConsoleRequest(HttpServletRequest request, ConsoleUser user) {
+    return ConsoleRequest.of(
+            request.getMethod(),
+            request.getContextPath() + request.getServletPath(),
+            Objects.requireNonNullElse(request.getPathInfo(), "/"),
+            user)
+        .withHeaders(headers(request))
+        .withParameters(parameters(request))
+        .withFormFields(csrfToken(request));
+  }
+
+  private static String refusal(@Nullable Principal user) {
+    return user == null
+        ? "Authentication required. Configure the application to authenticate this path."
+        : user.getName()
+            + " may not access the console. Grant access with fence.console.roles or a"
+            + " ConsoleUsers bean.";
   }
 
   private static Map<String, String> headers(HttpServletRequest request) {

@@ -1,0 +1,89 @@
+package dev.handofffence.console;
+
+import dev.handofffence.Effect;
+import dev.handofffence.WorkState;
+import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.Consequence;
+import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkRevision;
+import dev.handofffence.operator.WorkView;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+
+/** Shows what the dry run of a command has found: the jobs, and what would happen to them. */
+record JobsPreview(PageContext context, CommandResult dryRun) {
+
+  private static final int MAX_ROWS = 10;
+
+  Html render() {
+    List<WorkRevision> all = dryRun.preview().jobs();
+    List<WorkView> shown =
+        all.stream()
+            .limit(MAX_ROWS)
+            .map(job -> WorkFilter.byId(job.workId()).withScope(job.scope()))
+            .flatMap(filter -> context.operator().list(filter, 1).stream())
+            .toList();
+    return Html.of(
+        "<h2>{}</h2>{}{}{}{}{}",
+        Labels.count(dryRun.changed(), "job would change", "jobs would change"),
+        dryRun.preview().consequences().entrySet().stream().map(JobsPreview::consequence).toList(),
+        safeRetries(shown),
+        all.size() > MAX_ROWS ? groups() : Html.EMPTY,
+        table(shown),
+        BulkActionPage.refused(dryRun));
+  }
+
+  private static Html consequence(Map.Entry<Consequence, Long> group) {
+    return Html.of(
+        "<p>Jobs that {}: <strong>{}</strong></p>\n",
+        group.getKey().description(),
+        Labels.count(group.getValue()));
+  }
+
+  /** A job that is ready despite an unknown effect needs no operator to find out the truth. */
+  private Html safeRetries(List<WorkView> jobs) {
+    return dryRun.preview().consequences().containsKey(Consequence.MARKED_AS_APPLIED)
+            && jobs.stream()
+                .anyMatch(job -> job.state() == WorkState.READY && job.effect() == Effect.UNKNOWN)
+        ? Html.of(
+            "<p><strong>Jobs that are retrying do not need this action.</strong> Without it, they retry safely and get the provider's answer.</p>\n")
+        : Html.EMPTY;
+  }
+
+  private Html groups() {
+    return Html.of(
+        "<dl>{}</dl><h3>The first {} jobs</h3>",
+        dryRun.preview().counts().entrySet().stream()
+            .map(
+                group ->
+                    Layout.detail(Labels.count(group.getValue(), "job", "jobs"), group.getKey()))
+            .toList(),
+        MAX_ROWS);
+  }
+
+  private Html table(List<WorkView> jobs) {
+    Map<UUID, String> descriptions =
+        context.readsPayloads() ? context.operator().descriptions(jobs) : Map.of();
+    boolean showsScopes = context.showsScopes();
+    return Layout.table(
+        "Jobs that would change",
+        List.of("Key", "Job type", "State", "Effect so far", "Details"),
+        jobs.stream()
+            .map(
+                job ->
+                    List.<Object>of(
+                        Html.of("{}{}", context.link(job), Labels.scope(job.scope(), showsScopes)),
+                        job.contractName(),
+                        Labels.status(job.status()),
+                        Labels.effect(job.effect()),
+                        Html.of(
+                            "{}{}",
+                            Optional.ofNullable(descriptions.get(job.workId()))
+                                .map(
+                                    text -> Html.of("<span class=\"description\">{}</span>", text)),
+                            Labels.outcomeCode(job))))
+            .toList());
+  }
+}
