@@ -191,6 +191,7 @@ CREATE TABLE durable.epoch
     epoch          uuid        NOT NULL,
     previous_epoch uuid,
     activated_at   timestamptz NOT NULL DEFAULT pg_catalog.clock_timestamp(),
+    login          text        NOT NULL DEFAULT session_user,
     actor          text        NOT NULL,
     reason         text        NOT NULL,
     CONSTRAINT epoch_pk PRIMARY KEY (epoch_no),

@@ -257,6 +257,19 @@ BEGIN
 END
 $$;
 
+-- Records that a purge has started. It is kept as long as the other commands.
+CREATE FUNCTION durable.record_purge(policy text) RETURNS void
+    LANGUAGE plpgsql SECURITY DEFINER
+    SET search_path = pg_catalog, pg_temp
+AS
+$$
+BEGIN
+    PERFORM pg_advisory_xact_lock_shared(durable.epoch_lock_key());
+    INSERT INTO durable.operator_command (scope_key, command_id, fingerprint, kind, actor, reason, affected, arguments)
+    VALUES (0, gen_random_uuid(), sha256(''), 'purge', session_user, 'retention policy', 0, policy);
+END
+$$;
+
 -- Deletes one batch of operator commands that are older than ttl_seconds (at least seven days). This is the last phase of a purge,
 -- so the last batch also deletes acknowledged foreign operations of the same age, and records that the purge is complete.
 CREATE FUNCTION durable.remove_commands(ttl_seconds bigint, max_rows integer) RETURNS integer

@@ -115,6 +115,25 @@ $$
     END
 $$;
 
+-- Only the operator role can speak as an operator. The runtime role writes entries only in the library's own names.
+DO
+$$
+    DECLARE
+        rule record;
+    BEGIN
+        FOR rule IN SELECT *
+                    FROM (VALUES ('operator_command', $c$actor IN ('application', 'reconciler') AND kind IN ('cancel', 'reschedule', 'reconcile')$c$),
+                                 ('work_event', $c$(actor IS NULL OR actor IN ('application', 'reconciler', 'settlement', 'store', 'worker', 'workers'))
+                                     AND event NOT IN ('acknowledge', 'correct', 'disable_scope', 'no_data_loss', 'release', 'resolve', 'retry', 'retry_call')$c$),
+                                 ('outcome', $c$source <> 'operator'$c$),
+                                 ('unmatched_outcome', $c$source <> 'operator' AND actor IS NULL AND acknowledged_at IS NULL$c$)) AS r (table_name, is_own)
+            LOOP
+                EXECUTE format('CREATE POLICY own_entries ON durable.%I AS RESTRICTIVE FOR INSERT WITH CHECK ((%s) OR %s)', rule.table_name, rule.is_own,
+                    $c$pg_catalog.has_column_privilege('durable.service_role'::regclass, 'operator', 'SELECT')$c$);
+            END LOOP;
+    END
+$$;
+
 CREATE VIEW durable.open_conflict AS
 SELECT scope_key, work_id, entry, kind
 FROM durable.conflict c

@@ -42,6 +42,19 @@ public interface AuditEntry {
   Optional<String> reason();
 
   /**
+   * {@return the database user that ran the command} The database supplies it, whereas the caller
+   * chooses the {@link #actor}. It is empty for other events, and once retention has removed the
+   * record of the command.
+   */
+  Optional<String> login();
+
+  /**
+   * {@return the arguments of a command as pairs of name and value, such as {@code
+   * finding=not_applied}} Payloads, results and the values of labels are omitted.
+   */
+  Optional<String> arguments();
+
+  /**
    * The job that an entry concerns.
    *
    * <p>Immutable, and compared by value. {@code toString()} omits the keys. Methods may be added to

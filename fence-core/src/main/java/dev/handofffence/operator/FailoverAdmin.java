@@ -74,10 +74,11 @@ public interface FailoverAdmin {
    * wrongly conclude that no jobs had been claimed.
    *
    * @param pause how long to pause, from one second to one hour
+   * @param audit the actor and reason
    * @return true if no attempt is running; false on timeout or interrupt. An attempt that still
    *     runs during the switchover becomes ambiguous unless its worker reports the outcome
    * @throws dev.handofffence.FenceException DUR100 if the pause is out of range; DUR118 if open
    *     transactions block the command for one minute
    */
-  boolean prepareSwitchover(Duration pause);
+  boolean prepareSwitchover(Duration pause, AuditInfo audit);
 }

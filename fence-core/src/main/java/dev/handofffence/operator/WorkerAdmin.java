@@ -16,15 +16,17 @@ public interface WorkerAdmin {
    * Stops a worker from claiming jobs, starting with its next heartbeat.
    *
    * @param workerId the ID from {@link #list}
+   * @param audit the reason and actor to record
    * @return false if the worker is unknown or has stopped
    */
-  boolean drain(UUID workerId);
+  boolean drain(UUID workerId, AuditInfo audit);
 
   /**
    * Lets a drained worker claim jobs again, starting with its next heartbeat.
    *
    * @param workerId the ID from {@link #list}
+   * @param audit the reason and actor to record
    * @return false if the worker is unknown or has stopped
    */
-  boolean resume(UUID workerId);
+  boolean resume(UUID workerId, AuditInfo audit);
 }

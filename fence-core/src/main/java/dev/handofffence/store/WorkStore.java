@@ -119,8 +119,10 @@ public interface WorkStore {
    * 4).
    *
    * @param synchronous whether replication is synchronous; initially false
+   * @param actor who runs the command, 1 to 200 characters
+   * @param reason the reason, 1 to 2,000 characters
    */
-  void declareSynchronousReplication(boolean synchronous);
+  void declareSynchronousReplication(boolean synchronous, String actor, String reason);
 
   /**
    * Enables the sentinel, a row in an unlogged table that PostgreSQL discards during crash
@@ -133,8 +135,10 @@ public interface WorkStore {
    * as possible data loss. The setting is stored in the database.
    *
    * @param enabled whether to use the sentinel; initially false
+   * @param actor who runs the command, 1 to 200 characters
+   * @param reason the reason, 1 to 2,000 characters
    */
-  void useSentinel(boolean enabled);
+  void useSentinel(boolean enabled, String actor, String reason);
 
   /**
    * Turns encryption on permanently, and encrypts every stored value that lacks the current key.
@@ -146,12 +150,14 @@ public interface WorkStore {
    * <b>Repeat it until it returns zero</b>, both initially and before you remove an old key.
    *
    * @param keys the keys that the application uses
+   * @param actor who runs the command, 1 to 200 characters
+   * @param reason the reason, 1 to 2,000 characters
    * @return the number of values that were unencrypted or had another key
    * @throws FenceException DUR436 if the store has another digest key, DUR406 if the wait times
    *     out, or DUR100 if the keys are faulty or the role is not the owner; nothing is changed.
    *     DUR435 if a value cannot be decrypted; the other values are encrypted
    */
-  long encrypt(Encryption keys);
+  long encrypt(Encryption keys, String actor, String reason);
 
   /**
    * Removes data that is older than the policy allows: finished jobs, job keys, and the records of
@@ -161,7 +167,7 @@ public interface WorkStore {
    * <p>Commits after each batch of up to 1,000 rows and skips locked jobs, so it can run
    * concurrently with workers and other purges. If the time runs out or the thread is interrupted,
    * the purge stops early. To resume it, call this method again on the same instance with an equal
-   * policy.
+   * policy. Each call leaves an audit record with its policy.
    *
    * @param policy what to keep, and for how long
    * @param maxTime the time after which no further batch starts; at least one batch always runs

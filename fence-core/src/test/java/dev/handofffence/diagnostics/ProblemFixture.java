@@ -126,13 +126,14 @@ final class ProblemFixture implements AutoCloseable {
   }
 
   Problem enqueueWithoutKeys() {
-    WorkStore.of(database.owner()).encrypt(new Keys().original());
+    WorkStore.of(database.owner()).encrypt(new Keys().original(), "olga", "test");
     return thrownBy(() -> queue().enqueueAndCommit(SEND.request("c", "a note")));
   }
 
   Problem encryptWithAnotherDigestKey() {
-    WorkStore.of(database.owner()).encrypt(new Keys().original());
-    return thrownBy(() -> WorkStore.of(database.owner()).encrypt(new Keys().original()));
+    WorkStore.of(database.owner()).encrypt(new Keys().original(), "olga", "test");
+    return thrownBy(
+        () -> WorkStore.of(database.owner()).encrypt(new Keys().original(), "olga", "test"));
   }
 
   Problem enqueueInAnotherStore() {

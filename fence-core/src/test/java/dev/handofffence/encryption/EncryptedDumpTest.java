@@ -71,15 +71,15 @@ class EncryptedDumpTest {
     String fingerprints = sql("SELECT encode(fingerprint, 'hex') FROM durable.work");
     assertThat(markersIn(dump())).isEqualTo(MARKERS);
 
-    assertThat(store.encrypt(keys.original())).isPositive();
+    assertThat(store.encrypt(keys.original(), "olga", "test")).isPositive();
     assertThat(markersIn(dump())).isEmpty();
     assertThat(dump()).doesNotContain(fingerprints.lines().toList());
 
     writeMarkers(queue, "after");
     assertThat(markersIn(dump())).isEmpty();
-    assertThat(store.encrypt(keys.original())).isZero();
+    assertThat(store.encrypt(keys.original(), "olga", "test")).isZero();
 
-    store.encrypt(keys.rotated());
+    store.encrypt(keys.rotated(), "olga", "test");
     assertThat(markersIn(dump())).isEmpty();
     assertThat(readAll(WorkOperator.of(database).encryption(keys.withoutOldKey())))
         .contains(MARKERS.stream().filter(marker -> !marker.contains("unmatched")).toList())
@@ -195,7 +195,7 @@ class EncryptedDumpTest {
 
   @Test
   void serverLog_containsNoMarker() throws IOException {
-    WorkStore.of(database).deploy().encrypt(keys.original());
+    WorkStore.of(database).deploy().encrypt(keys.original(), "olga", "test");
     sql("ALTER DATABASE postgres SET log_statement = 'all'");
 
     writeMarkers(WorkQueue.builder(database).encryption(keys.original()).build(), "after");

@@ -64,7 +64,7 @@ class EncryptionTest {
 
   @Test
   void requestRepeatedAfterARotation_isADuplicateWithTheSameProviderKey() throws Exception {
-    owner.encrypt(keys.original());
+    owner.encrypt(keys.original(), "olga", "test");
     UUID id = queue(keys.original()).enqueueAndCommit(ORDER).workId();
     run(queue(keys.rotated()));
 
@@ -80,7 +80,7 @@ class EncryptionTest {
 
   @Test
   void oldKey_isNotNeeded_onceEncryptFindsNothing() throws Exception {
-    owner.encrypt(keys.original());
+    owner.encrypt(keys.original(), "olga", "test");
     for (String scope : List.of("a", "b")) {
       queue(keys.original())
           .scope(scope)
@@ -88,9 +88,10 @@ class EncryptionTest {
               IntStream.range(0, 120).mapToObj(n -> CHARGE.request("o" + n, "p" + n)).toList());
     }
 
-    assertThatThrownBy(() -> owner.encrypt(keys.withoutOldKey())).hasMessageContaining("DUR435");
-    assertThat(owner.encrypt(keys.rotated())).isEqualTo(240);
-    assertThat(owner.encrypt(keys.rotated())).isZero();
+    assertThatThrownBy(() -> owner.encrypt(keys.withoutOldKey(), "olga", "test"))
+        .hasMessageContaining("DUR435");
+    assertThat(owner.encrypt(keys.rotated(), "olga", "test")).isEqualTo(240);
+    assertThat(owner.encrypt(keys.rotated(), "olga", "test")).isZero();
     assertThat(queue(keys.withoutOldKey()).scope("b").find(CHARGE, "o119").orElseThrow().payload())
         .isEqualTo("p119");
   }
@@ -102,13 +103,13 @@ class EncryptionTest {
         var sql = tx.createStatement()) {
       tx.setAutoCommit(false);
       sql.execute("SELECT FROM durable.work FOR NO KEY UPDATE");
-      assertThat(owner.encrypt(keys.original())).isEqualTo(2);
+      assertThat(owner.encrypt(keys.original(), "olga", "test")).isEqualTo(2);
       assertThat(queue(keys.original()).enqueueAndCommit(ORDER).isDuplicate()).isTrue();
       tx.rollback();
     }
 
-    assertThat(owner.encrypt(keys.original())).isEqualTo(2);
-    assertThat(owner.encrypt(keys.original())).isZero();
+    assertThat(owner.encrypt(keys.original(), "olga", "test")).isEqualTo(2);
+    assertThat(owner.encrypt(keys.original(), "olga", "test")).isZero();
   }
 
   @Test
@@ -119,7 +120,7 @@ class EncryptionTest {
     assertThat(store.queue().find(CHARGE, "order-1").orElseThrow().payload())
         .isEqualTo("card 4242");
 
-    owner.encrypt(keys.original());
+    owner.encrypt(keys.original(), "olga", "test");
 
     assertThat(queue.enqueueAndCommit(ORDER).isDuplicate()).isTrue();
     assertThatThrownBy(() -> queue.enqueueAndCommit(CHARGE.request("order-1", "another card")))
@@ -135,7 +136,7 @@ class EncryptionTest {
     WorkQueue withoutKeys = store.queue();
     withoutKeys.enqueueAndCommit(ORDER);
     UUID unkeyed = takeProviderKey();
-    owner.encrypt(keys.original());
+    owner.encrypt(keys.original(), "olga", "test");
     queue(keys.rotated()).enqueueAndCommit(ORDER);
     UUID keyed = takeProviderKey();
 
@@ -163,7 +164,7 @@ class EncryptionTest {
     try (Connection tx = store.runtime().getConnection()) {
       tx.setAutoCommit(false);
       store.queue().in(tx).enqueue(ORDER);
-      var encrypting = Background.start(() -> owner.encrypt(keys.original()));
+      var encrypting = Background.start(() -> owner.encrypt(keys.original(), "olga", "test"));
       Waits.untilWaiting(store.database, 1);
       tx.commit();
 
@@ -173,20 +174,20 @@ class EncryptionTest {
 
   @Test
   void restoreThatTurnsEncryptionOff_stopsEnqueueing_untilItIsOnAgain() {
-    owner.encrypt(keys.original());
+    owner.encrypt(keys.original(), "olga", "test");
     WorkQueue queue = queue(keys.original());
     store.database.execute("UPDATE durable.store SET digest_key_id = ''");
 
     assertThatThrownBy(() -> queue.enqueueAndCommit(ORDER)).hasMessageContaining("DUR436");
 
-    owner.encrypt(keys.original());
+    owner.encrypt(keys.original(), "olga", "test");
     assertThat(queue.enqueueAndCommit(ORDER).isDuplicate()).isFalse();
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"no keys", "no old key", "another digest key"})
   void missingKey_suspendsTheJob_andLosesNothing(String fault) {
-    owner.encrypt(keys.original());
+    owner.encrypt(keys.original(), "olga", "test");
     UUID id = queue(keys.original()).enqueueAndCommit(ORDER).workId();
     WorkQueue faulty =
         switch (fault) {
@@ -217,20 +218,20 @@ class EncryptionTest {
     run(
         withoutKeys,
         work -> {
-          owner.encrypt(keys.original());
+          owner.encrypt(keys.original(), "olga", "test");
           assertThatThrownBy(() -> withoutKeys.enqueueAndCommit(ORDER))
               .hasMessageContaining("DUR435");
           return WorkExit.succeeded("receipt");
         });
 
-    assertThat(owner.encrypt(keys.original())).isOne();
+    assertThat(owner.encrypt(keys.original(), "olga", "test")).isOne();
     assertThat(queue(keys.original()).find(CHARGE, "order-1").orElseThrow().result())
         .contains("receipt");
   }
 
   @Test
   void resultWithoutKeys_isRefused_andARepeatedCommandIsRecognized() {
-    owner.encrypt(keys.original());
+    owner.encrypt(keys.original(), "olga", "test");
     WorkQueue queue = queue(keys.original());
     queue.enqueueAndCommit(ORDER);
     run(queue, work -> WorkExit.pending("op-1", Duration.ofDays(1)));
@@ -252,7 +253,7 @@ class EncryptionTest {
   @ParameterizedTest
   @ValueSource(strings = {"receipt", "another receipt"})
   void resultsOfTwoAttempts_areComparedAcrossARotation(String lateResult) throws Exception {
-    owner.encrypt(keys.original());
+    owner.encrypt(keys.original(), "olga", "test");
     UUID id = queue(keys.original()).enqueueAndCommit(ORDER).workId();
     WorkQueue rotated = queue(keys.rotated());
     run(
@@ -282,7 +283,7 @@ class EncryptionTest {
         .runOnce(1, TIMEOUT);
     assertThat(queue.find(contract, "k").orElseThrow().result().orElseThrow()).isEqualTo(bytes);
 
-    owner.encrypt(keys.original());
+    owner.encrypt(keys.original(), "olga", "test");
 
     assertThat(queue.find(contract, "k").orElseThrow().payload()).isEqualTo(bytes);
   }
@@ -346,7 +347,7 @@ class EncryptionTest {
         .hasNoCause();
     assertThatThrownBy(() -> TinkEncryption.parse(System.getenv("UNSET_DATA_KEYS"), ""))
         .hasMessageContainingAll("DUR100", "dataKeys", "null");
-    assertThatThrownBy(() -> WorkStore.of(store.runtime()).encrypt(keys.original()))
+    assertThatThrownBy(() -> WorkStore.of(store.runtime()).encrypt(keys.original(), "olga", "test"))
         .hasMessageContaining("owner");
     assertThat(store.queue().enqueueAndCommit(ORDER).isDuplicate()).isFalse();
   }

@@ -20,6 +20,7 @@ import dev.handofffence.RetryPolicy;
 import dev.handofffence.Work;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.DurableDatabase;
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.FailoverView;
 import dev.handofffence.operator.FailoverView.Kind;
 import dev.handofffence.operator.PermitView;
@@ -285,7 +286,7 @@ class FailoverRecoveryTest {
     for (int i = 0; i < 3; i++) {
       failOver();
       // As a side effect, this call detects and records the failover without running a job.
-      merchant.store.useSentinel(false);
+      merchant.store.useSentinel(false, "olga", "test");
     }
 
     assertThat(operator.failovers().confirmNoDataLoss(3, AUDIT)).isZero();
@@ -331,7 +332,10 @@ class FailoverRecoveryTest {
     List<Long> ambiguousJobs = new CopyOnWriteArrayList<>();
     merchant.afterCharge =
         () -> {
-          drained.set(operator.failovers().prepareSwitchover(Duration.ofSeconds(1)));
+          drained.set(
+              operator
+                  .failovers()
+                  .prepareSwitchover(Duration.ofSeconds(1), AuditInfo.reason("test")));
           database.execute(
               "UPDATE durable.server SET switchover_until = now() + interval '1 hour'");
           merchant.enqueue("waiting");
@@ -376,7 +380,9 @@ class FailoverRecoveryTest {
             });
 
     try {
-      assertThat(WorkOperator.of(slow).failovers().prepareSwitchover(pause)).isTrue();
+      assertThat(
+              WorkOperator.of(slow).failovers().prepareSwitchover(pause, AuditInfo.reason("test")))
+          .isTrue();
     } finally {
       response.complete(null);
     }
@@ -405,10 +411,10 @@ class FailoverRecoveryTest {
     database.execute(
         "REVOKE EXECUTE ON FUNCTION pg_current_wal_lsn, pg_control_system FROM PUBLIC");
     database.execute("UPDATE durable.server SET timeline = NULL, system_id = NULL");
-    merchant.store.declareSynchronousReplication(true);
+    merchant.store.declareSynchronousReplication(true, "olga", "test");
     assertThat(merchant.findings())
         .contains("does not expose its WAL timeline", "synchronous_standby_names is empty");
-    merchant.store.useSentinel(true);
+    merchant.store.useSentinel(true, "olga", "test");
     merchant.enqueue("order");
     assertThat(operator.failovers().list()).isEmpty();
 
@@ -423,7 +429,11 @@ class FailoverRecoveryTest {
   void invalidCommands_areRejected() {
     assertThatThrownBy(() -> operator.failovers().confirmNoDataLoss(7, AUDIT))
         .hasMessageContaining("failover 7 does not exist");
-    assertThatThrownBy(() -> operator.failovers().prepareSwitchover(Duration.ofDays(1)))
+    assertThatThrownBy(
+            () ->
+                operator
+                    .failovers()
+                    .prepareSwitchover(Duration.ofDays(1), AuditInfo.reason("test")))
         .hasMessageContaining("pause");
   }
 

@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.handofffence.Problem;
 import dev.handofffence.fixture.DurableDatabase;
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.FailoverView.Answer;
 import dev.handofffence.operator.FailoverView.Kind;
 import dev.handofffence.testing.PostgresCluster;
@@ -80,8 +81,8 @@ class StandbyFailoverTest extends ReplicatedStore {
 
   @Test
   void synchronousFailover_needsNoOperator() {
-    merchant.store.declareSynchronousReplication(true);
-    merchant.store.useSentinel(true);
+    merchant.store.declareSynchronousReplication(true, "olga", "test");
+    merchant.store.useSentinel(true, "olga", "test");
     set(primary, "synchronous_standby_names = '*'");
     awaitTrue(primary, "SELECT sync_state = 'sync' FROM pg_stat_replication");
     assertThat(merchant.findings()).doesNotContain("synchronous_standby_names");
@@ -116,7 +117,12 @@ class StandbyFailoverTest extends ReplicatedStore {
     merchant.enqueue("backlog");
     primary.crash();
     primary.start();
-    assertThat(merchant.operator.failovers().prepareSwitchover(Duration.ofHours(1))).isTrue();
+    assertThat(
+            merchant
+                .operator
+                .failovers()
+                .prepareSwitchover(Duration.ofHours(1), AuditInfo.reason("test")))
+        .isTrue();
     cutReplication();
     merchant.run();
     primary.stop();
@@ -134,7 +140,7 @@ class StandbyFailoverTest extends ReplicatedStore {
   @Test
   void commitsLostDuringThePause_raiseTheAlert() {
     merchant.enqueue("canceled");
-    merchant.operator.failovers().prepareSwitchover(Duration.ofHours(1));
+    merchant.operator.failovers().prepareSwitchover(Duration.ofHours(1), AuditInfo.reason("test"));
     cutReplication();
     merchant.cancel("canceled");
     merchant.enqueue("lost");
@@ -160,7 +166,7 @@ class StandbyFailoverTest extends ReplicatedStore {
   @CsvSource({"false, false", "true, false", "true, true"})
   void restoreAndPromotion_isNotCoveredBySynchronousReplication(
       boolean isSnapshot, boolean workerSurvives) throws IOException {
-    merchant.store.declareSynchronousReplication(true);
+    merchant.store.declareSynchronousReplication(true, "olga", "test");
     try (Link worker = new Link(merchant, dataSource(DurableDatabase.RUNTIME), "worker")) {
       worker.cut();
       merchant.enqueue("ran");
@@ -207,7 +213,7 @@ class StandbyFailoverTest extends ReplicatedStore {
 
   @Test
   void pointInTimeRecovery_isNotCoveredBySynchronousReplication() {
-    merchant.store.declareSynchronousReplication(true);
+    merchant.store.declareSynchronousReplication(true, "olga", "test");
     merchant.enqueue("ran");
     standby.stop();
     sql(primary, "SELECT pg_create_restore_point('before')");
@@ -225,7 +231,7 @@ class StandbyFailoverTest extends ReplicatedStore {
 
   @Test
   void sentinel_detectsASnapshotButNotACleanRestart() throws IOException {
-    merchant.store.useSentinel(true);
+    merchant.store.useSentinel(true, "olga", "test");
     merchant.enqueue("ran");
     cutReplication();
     primary.stop();

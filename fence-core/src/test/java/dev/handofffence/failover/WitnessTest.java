@@ -64,7 +64,7 @@ class WitnessTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void confirmation_letsJobsContinue_butOnlyTheDeclarationSilencesTheAlert(boolean declared) {
-    merchant.store.declareSynchronousReplication(declared);
+    merchant.store.declareSynchronousReplication(declared, "olga", "test");
     start("stopped").close();
     start("lapsed").kill();
     database.execute("UPDATE durable.witness SET lapses_at = marked_at");
@@ -91,7 +91,7 @@ class WitnessTest {
 
   @Test
   void silentWitness_keepsJobsAmbiguousUntilItAnswers() {
-    merchant.store.declareSynchronousReplication(true);
+    merchant.store.declareSynchronousReplication(true, "olga", "test");
     Link late = start("late");
     Link prompt = start("prompt");
     workers.forEach(Link::cut);
@@ -127,7 +127,7 @@ class WitnessTest {
         ""
       })
   void lostMarkerOrClaim_contradictsTheDeclarationAndTheOperator(String loss) {
-    merchant.store.declareSynchronousReplication(true);
+    merchant.store.declareSynchronousReplication(true, "olga", "test");
     Link worker = start("worker");
     if (loss.isEmpty()) {
       runAndLoseTheAttempt(worker);
@@ -153,7 +153,7 @@ class WitnessTest {
 
   @Test
   void lateContradiction_isAFailoverOfItsOwn() {
-    merchant.store.declareSynchronousReplication(true);
+    merchant.store.declareSynchronousReplication(true, "olga", "test");
     Link unknown = start("unknown");
     Link known = start("known");
     workers.forEach(Link::cut);
@@ -186,7 +186,7 @@ class WitnessTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void restoreOrUseOfRunOnce_cannotBeConfirmed(boolean isRestore) {
-    merchant.store.declareSynchronousReplication(true);
+    merchant.store.declareSynchronousReplication(true, "olga", "test");
     if (!isRestore) {
       merchant.run();
     }
@@ -219,7 +219,7 @@ class WitnessTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void lostHandoffOfADeadWorker_staysAmbiguous(boolean declared) {
-    merchant.store.declareSynchronousReplication(declared);
+    merchant.store.declareSynchronousReplication(declared, "olga", "test");
     Link worker = start("worker");
     CompletableFuture<Void> charged = new CompletableFuture<>();
     CompletableFuture<Void> response = new CompletableFuture<>();

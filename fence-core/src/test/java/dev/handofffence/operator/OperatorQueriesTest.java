@@ -185,7 +185,7 @@ class OperatorQueriesTest {
                 operator::scopes,
                 operator.workers()::list,
                 () -> operator.list(scopeFilter(), 1),
-                () -> operator.workers().drain(UUID.randomUUID())))
+                () -> operator.workers().drain(UUID.randomUUID(), AuditInfo.reason("test"))))
         .allSatisfy(
             query ->
                 assertThatThrownBy(query)

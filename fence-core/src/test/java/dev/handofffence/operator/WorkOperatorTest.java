@@ -367,7 +367,8 @@ class WorkOperatorTest {
     assertThat(operator.dryRun().disableScope("tenant-a", AUDIT)).isOne();
     assertThatThrownBy(() -> operator.dryRun().disableScope("unknown", AUDIT))
         .hasMessageContaining("DUR113");
-    assertThat(operator.dryRun().workers().drain(UUID.randomUUID())).isFalse();
+    assertThat(operator.dryRun().workers().drain(UUID.randomUUID(), AuditInfo.reason("test")))
+        .isFalse();
     assertThat(operator.scopes()).extracting(ScopeView::state).containsExactly(ScopeState.ACTIVE);
   }
 

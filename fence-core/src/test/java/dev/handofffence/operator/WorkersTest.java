@@ -36,14 +36,28 @@ class WorkersTest {
       assertThat(listed.drainRequestedAt()).isEmpty();
       assertThat(listed.sinceHeartbeat()).isLessThan(Duration.ofMinutes(1));
 
-      assertThat(fixture.operator().dryRun().workers().drain(listed.workerId())).isTrue();
+      assertThat(
+              fixture
+                  .operator()
+                  .dryRun()
+                  .workers()
+                  .drain(listed.workerId(), AuditInfo.reason("test")))
+          .isTrue();
       assertThat(fixture.operator().workers().list().get(0).drainRequestedAt()).isEmpty();
-      assertThat(fixture.operator().workers().drain(listed.workerId())).isTrue();
+      assertThat(fixture.operator().workers().drain(listed.workerId(), AuditInfo.reason("test")))
+          .isTrue();
       await(running, State.DRAINING);
-      assertThat(fixture.operator().dryRun().workers().resume(listed.workerId())).isTrue();
+      assertThat(
+              fixture
+                  .operator()
+                  .dryRun()
+                  .workers()
+                  .resume(listed.workerId(), AuditInfo.reason("test")))
+          .isTrue();
       assertThat(fixture.operator().workers().list().get(0).drainRequestedAt()).isPresent();
 
-      assertThat(fixture.operator().workers().resume(listed.workerId())).isTrue();
+      assertThat(fixture.operator().workers().resume(listed.workerId(), AuditInfo.reason("test")))
+          .isTrue();
       await(running, State.HEALTHY);
     }
     assertThat(fixture.operator().workers().list().get(0).stoppedAt()).isPresent();
@@ -51,7 +65,8 @@ class WorkersTest {
 
   @Test
   void drain_returnsFalseForAnUnknownWorker() {
-    assertThat(fixture.operator().workers().drain(UUID.randomUUID())).isFalse();
+    assertThat(fixture.operator().workers().drain(UUID.randomUUID(), AuditInfo.reason("test")))
+        .isFalse();
     assertThat(fixture.operator().workers().list()).isEmpty();
   }
 

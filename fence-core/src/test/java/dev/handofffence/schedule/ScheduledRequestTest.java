@@ -254,7 +254,7 @@ class ScheduledRequestTest {
 
   private void encryptIf(boolean isEncrypted) {
     if (isEncrypted) {
-      store.workStore().encrypt(keys);
+      store.workStore().encrypt(keys, "olga", "test");
     }
   }
 

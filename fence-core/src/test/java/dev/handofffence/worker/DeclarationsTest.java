@@ -107,7 +107,7 @@ class DeclarationsTest {
     awaitDisagreement(start(contract, daily("old")), "schedule billing");
 
     if (end.equals("is drained")) {
-      operator.workers().drain(canaryId);
+      operator.workers().drain(canaryId, AuditInfo.reason("test"));
       until(() -> canary.health().state() == WorkerHealth.State.DRAINING);
     } else {
       canary.close();

@@ -74,18 +74,20 @@ public final class DefaultWorkStore implements WorkStore {
   }
 
   @Override
-  public void declareSynchronousReplication(boolean synchronous) {
-    FailoverDetection.configure(dataSource, ReplicationSql.SET_SYNCHRONOUS, synchronous);
+  public void declareSynchronousReplication(boolean synchronous, String actor, String reason) {
+    FailoverDetection.configure(
+        dataSource, "synchronous", ReplicationSql.SET_SYNCHRONOUS, synchronous, actor, reason);
   }
 
   @Override
-  public void useSentinel(boolean enabled) {
-    FailoverDetection.configure(dataSource, ReplicationSql.SET_SENTINEL, enabled);
+  public void useSentinel(boolean enabled, String actor, String reason) {
+    FailoverDetection.configure(
+        dataSource, "sentinel", ReplicationSql.SET_SENTINEL, enabled, actor, reason);
   }
 
   @Override
-  public long encrypt(Encryption keys) {
-    return StoreEncryption.encrypt(dataSource, Objects.requireNonNull(keys, "keys"));
+  public long encrypt(Encryption keys, String actor, String reason) {
+    return StoreEncryption.encrypt(dataSource, Objects.requireNonNull(keys, "keys"), actor, reason);
   }
 
   @Override

@@ -4,6 +4,7 @@ import static dev.handofffence.generated.Tables.FAILOVER;
 import static dev.handofffence.generated.Tables.SERVER;
 
 import dev.handofffence.Problem;
+import dev.handofffence.internal.command.Command;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
@@ -17,11 +18,16 @@ final class FailoverDetection {
   private FailoverDetection() {}
 
   /** Runs a script of {@link ReplicationSql} that turns a setting on or off. */
-  static void configure(DataSource owner, Script setting, boolean enabled) {
-    SchemaInspection.of(owner).requireUsable();
-    Binds binds = new Binds().set(ReplicationSql.ENABLED, enabled);
+  static void configure(
+      DataSource owner, String name, Script setting, boolean enabled, String actor, String reason) {
+    Command command =
+        Command.ofOwner(
+                SchemaInspection.of(owner).requireUsable(), "configure_failover", actor, reason)
+            .withArguments(name + "=" + enabled);
+    RoundTrip change =
+        new RoundTrip().add(setting, new Binds().set(ReplicationSql.ENABLED, enabled));
     OwnerConnection.with(
-        owner, "Configuring failover detection", c -> RoundTrip.execute(c, setting, binds));
+        owner, "Configuring failover detection", c -> command.record(change, null).send(c, null));
   }
 
   /**
@@ -57,7 +63,7 @@ final class FailoverDetection {
       findings.add(
           "Synchronous replication is declared, but synchronous_standby_names is empty:"
               + " a failover can lose enqueues and cancellations unnoticed.",
-          "Set synchronous_standby_names, or run fence failover configure --synchronous=false.");
+          "Set synchronous_standby_names, or run fence failover configure --synchronous=false --reason TEXT.");
     } else if (isAsynchronous && server.get(ReplicationSql.HAS_STANDBYS)) {
       findings.add(
           "All standbys are asynchronous: a failover can lose enqueues and cancellations.",
@@ -66,7 +72,7 @@ final class FailoverDetection {
     if (server.get(SERVER.TIMELINE) == null && !server.get(SERVER.USE_SENTINEL)) {
       findings.add(
           "The server does not expose its WAL timeline, so failovers are not detected.",
-          "Run fence failover configure --sentinel=true.");
+          "Run fence failover configure --sentinel=true --reason TEXT.");
     }
   }
 }

@@ -9,6 +9,7 @@ import dev.handofffence.internal.jdbc.AutocommitConnection;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.validation.Arguments;
 import dev.handofffence.internal.view.Views;
@@ -100,6 +101,10 @@ final class Retention {
 
     RetentionResult run(Duration maxTime) throws SQLException {
       long start = System.nanoTime();
+      RoundTrip.execute(
+          connection,
+          Script.of(RetentionSql.RECORD_PURGE),
+          new Binds().set(RetentionSql.POLICY, policy.toString()));
       RoundTrip.query(connection, RetentionSql.CONTRACT_NAMES)
           .forEach(row -> contracts.add(row.get(Tables.CONTRACT.NAME)));
       if (!cursors.containsKey(policy)) {

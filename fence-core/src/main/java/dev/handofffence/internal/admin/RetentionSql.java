@@ -8,10 +8,12 @@ import static org.jooq.impl.DSL.selectDistinct;
 
 import dev.handofffence.generated.Routines;
 import dev.handofffence.generated.Tables;
+import dev.handofffence.generated.routines.RecordPurge;
 import dev.handofffence.generated.tables.EraseScope;
 import dev.handofffence.generated.tables.EraseWork;
 import dev.handofffence.generated.tables.RemoveExpiredKeys;
 import dev.handofffence.generated.tables.RemoveFinishedWork;
+import dev.handofffence.internal.sql.FunctionCall;
 import dev.handofffence.internal.sql.Statement;
 import java.util.UUID;
 import org.jooq.Field;
@@ -41,6 +43,12 @@ final class RetentionSql {
 
   static final Field<Integer> REMOVED_WORKERS =
       Routines.removeWorkers(TTL_SECONDS, MAX_ROWS).as("removed");
+
+  static final Param<String> POLICY = param("policy", SQLDataType.CLOB);
+
+  static final Statement RECORD_PURGE =
+      Statement.of(
+          select(new FunctionCall(new RecordPurge()).set(RecordPurge.POLICY, POLICY).build()));
 
   static final Statement REMOVE_WORK =
       Statement.ofRows(select(WORK.LAST_WORK, WORK.EXAMINED, WORK.REMOVED).from(WORK));

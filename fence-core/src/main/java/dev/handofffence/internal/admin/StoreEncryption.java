@@ -6,6 +6,7 @@ import dev.handofffence.Problem;
 import dev.handofffence.generated.tables.records.StoreRecord;
 import dev.handofffence.internal.admin.EncryptionSql.Column;
 import dev.handofffence.internal.admin.EncryptionSql.Replacement;
+import dev.handofffence.internal.command.Command;
 import dev.handofffence.internal.jdbc.LockTimeouts;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.BlockingBackends;
@@ -45,7 +46,7 @@ final class StoreEncryption {
     this.header = Envelope.header(keyId);
   }
 
-  static long encrypt(DataSource owner, Encryption keys) {
+  static long encrypt(DataSource owner, Encryption keys, String actor, String reason) {
     StoreCipher cipher = new StoreCipher(keys);
     // Encryption cannot be turned off again, so the keys are tried first.
     byte[] sample = cipher.digestKeyId();
@@ -56,17 +57,21 @@ final class StoreEncryption {
           "digest() must be deterministic, and decrypt() must reverse encrypt()");
     }
     StoreRecord store = SchemaInspection.of(owner).requireUsable();
+    Command command =
+        Command.ofOwner(store, "encrypt", actor, reason)
+            .withArguments("keyId=" + Integer.toUnsignedString(keys.keyId()));
     return OwnerConnection.with(
         owner,
         "Encrypting the store",
-        connection -> new StoreEncryption(connection, cipher, keys.keyId()).run(store));
+        connection -> new StoreEncryption(connection, cipher, keys.keyId()).run(store, command));
   }
 
-  private long run(StoreRecord store) throws SQLException {
+  private long run(StoreRecord store, Command command) throws SQLException {
     // Row-level security would hide every value from another role, which would then report none.
     if (!RoundTrip.query(owner, EncryptionSql.IS_RESTRICTED).isEmpty()) {
       throw Arguments.invalid("encrypt() must connect as the schema owner");
     }
+    command.record(new RoundTrip(), null).send(owner, null); // first, because many commits follow
     StoreRecord current = store.getDigestKeyId().length == 0 ? turnOn() : store;
     StoreCheck.verify(
         current, new StoreIdentity(store.getStoreId(), store.getActiveEpoch(), cipher));

@@ -87,7 +87,8 @@ public final class BulkCommand {
 
   /** Schedules an immediate retry of the failing calls of the matching jobs. */
   public CommandResult retryCalls(WorkFilter filter) {
-    Command command = Command.of(context, "retry_call", audit);
+    Command command =
+        Command.of(context, "retry_call", audit).withArguments(CommandArguments.of("", filter));
     Search search = Search.of(context, filter, Candidates.FAILING_CALL);
     FailingCalls calls = new FailingCalls(context);
     return run(

@@ -5,6 +5,9 @@ import static dev.handofffence.internal.query.OperatorSql.NO_WORK;
 
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
+import dev.handofffence.generated.tables.records.StoreRecord;
+import dev.handofffence.internal.jdbc.AutocommitConnection;
+import dev.handofffence.internal.jdbc.LockTimeouts;
 import dev.handofffence.internal.lifecycle.Change;
 import dev.handofffence.internal.query.OperatorContext;
 import dev.handofffence.internal.query.OperatorSql;
@@ -14,6 +17,7 @@ import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.store.CanonicalDigest;
+import dev.handofffence.internal.store.ScopeKey;
 import dev.handofffence.internal.store.StoreCheck;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.internal.store.StoreSql;
@@ -28,6 +32,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The identity of an operator command, which makes the command idempotent (protocol section 7).
@@ -39,13 +45,62 @@ import java.util.UUID;
  * @param store the store and epoch in which the command must run
  * @param kind the name of the command in the audit records, such as {@code retry}
  * @param audit must have an actor and a command ID
- * @param arguments any other arguments that belong in the fingerprint
+ * @param arguments what the audit records show; never a payload, a result or the value of a label
+ * @param identity what else belongs in the fingerprint
  */
-public record Command(StoreIdentity store, String kind, AuditInfo audit, String arguments) {
+public record Command(
+    StoreIdentity store, String kind, AuditInfo audit, String arguments, String identity) {
+
+  /** The scope key of a command that concerns the whole store. */
+  private static final long NO_SCOPE = 0;
 
   /** Verifies the store and creates the identity of a command that has no arguments. */
   public static Command of(OperatorContext context, String kind, AuditInfo audit) {
-    return new Command(context.verifyStore(), kind, context.withDefaults(audit), "");
+    return new Command(context.verifyStore(), kind, context.withDefaults(audit), "", "");
+  }
+
+  /** Creates a command of the schema owner, which is recorded with {@link #record}. */
+  public static Command ofOwner(StoreRecord store, String kind, String actor, String reason) {
+    AuditInfo audit = AuditInfo.reason(reason).actor(actor).commandId(UUID.randomUUID().toString());
+    return new Command(
+        new StoreIdentity(store.getStoreId(), store.getActiveEpoch()), kind, audit, "", "");
+  }
+
+  public Command withArguments(String text) {
+    return new Command(store, kind, audit, text, identity);
+  }
+
+  /**
+   * Adds the audit record of this call to the transaction of a change. It is for the commands that
+   * can be repeated safely, and therefore need not find their earlier executions.
+   *
+   * @param scope the scope that the command concerns, or null for the whole store
+   */
+  public RoundTrip record(RoundTrip change, @Nullable String scope) {
+    return record(change, scope, NO_WORK);
+  }
+
+  private RoundTrip record(RoundTrip change, @Nullable String scope, UUID workId) {
+    Binds binds =
+        bind("", List.of(new CommandSql.Target(storedId(UUID.randomUUID()), workId)))
+            .set(OperatorSql.SCOPE_KEY, scope == null ? NO_SCOPE : ScopeKey.of(scope));
+    return change.add(Script.of(OperatorSql.USE_SCOPE).then(CommandSql.RECORD), binds);
+  }
+
+  /** Runs a change and {@linkplain #record records} it, in one transaction and round trip. */
+  public Results execute(
+      DataSource dataSource, @Nullable String scope, Script change, Binds binds) {
+    return execute(dataSource, scope, NO_WORK, change, binds);
+  }
+
+  /** The same for a change of one job. */
+  public Results execute(
+      DataSource dataSource, @Nullable String scope, UUID workId, Script change, Binds binds) {
+    RoundTrip recorded = record(new RoundTrip().add(change, binds), scope, workId);
+    return LockTimeouts.translate(
+        () ->
+            AutocommitConnection.with(
+                dataSource, "The command " + kind, c -> recorded.send(c, null)));
   }
 
   byte[] fingerprint() {
@@ -54,7 +109,7 @@ public record Command(StoreIdentity store, String kind, AuditInfo audit, String 
         .text(audit.commandId().orElseThrow())
         .text(audit.actor().orElseThrow())
         .text(audit.reason())
-        .text(arguments)
+        .text(identity)
         .sum();
   }
 
@@ -77,6 +132,7 @@ public record Command(StoreIdentity store, String kind, AuditInfo audit, String 
         .bind(OperatorSql.binds(scope), targets)
         .set(CommandSql.FINGERPRINT, fingerprint())
         .set(CommandSql.KIND, kind)
+        .set(CommandSql.ARGUMENTS, arguments)
         .set(CommandSql.ACTOR, audit.actor().orElseThrow())
         .set(CommandSql.REASON, audit.reason())
         .set(CommandSql.AFFECTED, 1L);

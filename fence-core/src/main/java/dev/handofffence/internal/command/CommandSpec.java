@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param candidates the set of jobs to search by default. A filter by ID, key, state or effect can
  *     narrow the search.
  * @param result the result of the effect, or null if there is none
- * @param arguments what distinguishes commands of this kind
+ * @param arguments what distinguishes commands of this kind, as the audit records show it
  */
 public record CommandSpec(
     String kind,
@@ -44,13 +44,13 @@ public record CommandSpec(
   public static CommandSpec reschedule(WorkFilter filter, Instant startTime) {
     Cause.Command cause = new Cause.Reschedule(startTime);
     return new CommandSpec(
-        "reschedule", cause, filter, Candidates.UNFINISHED, null, startTime.toString());
+        "reschedule", cause, filter, Candidates.UNFINISHED, null, "runAt=" + startTime);
   }
 
   public static CommandSpec release(WorkFilter filter, boolean wasRestored) {
     Cause.Command cause = new Cause.Release(wasRestored);
     return new CommandSpec(
-        "release", cause, filter, Candidates.OLD_EPOCH, null, String.valueOf(wasRestored));
+        "release", cause, filter, Candidates.OLD_EPOCH, null, "restored=" + wasRestored);
   }
 
   /** Creates the command with which an operator or a reconciler resolves unknown effects. */
@@ -63,7 +63,7 @@ public record CommandSpec(
         filter,
         Candidates.SUSPENDED,
         result,
-        describe(finding, result));
+        CommandArguments.of(finding));
   }
 
   public static CommandSpec correct(
@@ -74,12 +74,7 @@ public record CommandSpec(
         filter,
         Candidates.ALL,
         result,
-        describe(finding, result));
-  }
-
-  private static String describe(Fact finding, @Nullable EncodedResult result) {
-    String resultHex = result == null ? "none" : result.digest();
-    return finding.kind() + " " + finding.code() + " " + resultHex + " " + finding.reference();
+        CommandArguments.of(finding));
   }
 
   /** Whether the command's evidence can be true of only one job. */
@@ -96,7 +91,8 @@ public record CommandSpec(
 
   /** Returns the identity under which this command is stored. */
   public Command toCommand(StoreIdentity store, AuditInfo audit) {
-    return new Command(store, kind, audit, arguments);
+    String identity = result == null ? arguments : arguments + " " + result.digest();
+    return new Command(store, kind, audit, CommandArguments.of(arguments, filter), identity);
   }
 
   /** Returns why the command cannot change a job, or null if it can. */

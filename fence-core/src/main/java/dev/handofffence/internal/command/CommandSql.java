@@ -59,6 +59,7 @@ public final class CommandSql {
   static final Param<String> KIND = param("kind", SQLDataType.VARCHAR);
   public static final Param<String> ACTOR = param("actor", SQLDataType.VARCHAR);
   public static final Param<String> REASON = param("reason", SQLDataType.VARCHAR);
+  static final Param<String> ARGUMENTS = param("arguments", SQLDataType.CLOB);
   static final Param<String> COMMAND_ID = param("command_id", SQLDataType.VARCHAR);
   static final Param<byte[]> FINGERPRINT = param("fingerprint", SQLDataType.BLOB);
 
@@ -217,6 +218,7 @@ public final class CommandSql {
             .set(OPERATOR_COMMAND.ACTOR, ACTOR)
             .set(OPERATOR_COMMAND.REASON, REASON)
             .set(OPERATOR_COMMAND.AFFECTED, AFFECTED)
+            .set(OPERATOR_COMMAND.ARGUMENTS, ARGUMENTS)
             .build(insertInto(OPERATOR_COMMAND), select -> select.from(TARGETS.table())));
   }
 

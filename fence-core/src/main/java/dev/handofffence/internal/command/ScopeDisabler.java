@@ -40,7 +40,7 @@ public record ScopeDisabler(StoreIdentity store, DataSource operator) {
    * @see dev.handofffence.operator.WorkOperator#disableScope
    */
   public long disable(String scope, AuditInfo audit, Duration timeout) {
-    Command command = new Command(store, KIND, audit, "");
+    Command command = new Command(store, KIND, audit, "", "");
     Binds binds = command.bindSetting(scope, NO_WORK);
     binds.set(StoreSql.LOCK_TIMEOUT, TimeUnit.MICROSECONDS.convert(timeout));
     return LockTimeouts.inTransaction(
@@ -49,7 +49,7 @@ public record ScopeDisabler(StoreIdentity store, DataSource operator) {
 
   /** Returns the number of jobs that {@link #disable} would stop, without locking or writing. */
   public long dryRun(String scope, AuditInfo audit) {
-    Command command = new Command(store, KIND, audit, "");
+    Command command = new Command(store, KIND, audit, "", "");
     Binds binds = command.bindSetting(scope, NO_WORK);
     Script read = Script.of(OperatorSql.USE_SCOPE).then(CommandSql.READ);
     return AutocommitConnection.with(

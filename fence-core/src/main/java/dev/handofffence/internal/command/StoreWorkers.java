@@ -2,6 +2,8 @@ package dev.handofffence.internal.command;
 
 import dev.handofffence.internal.query.OperatorContext;
 import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Script;
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.WorkerAdmin;
 import dev.handofffence.operator.WorkerView;
 import java.util.List;
@@ -17,28 +19,30 @@ public record StoreWorkers(OperatorContext context) implements WorkerAdmin {
   }
 
   @Override
-  public boolean drain(UUID workerId) {
-    return setDraining(workerId, true);
+  public boolean drain(UUID workerId, AuditInfo audit) {
+    return setDraining(workerId, true, audit);
   }
 
   @Override
-  public boolean resume(UUID workerId) {
-    return setDraining(workerId, false);
+  public boolean resume(UUID workerId, AuditInfo audit) {
+    return setDraining(workerId, false, audit);
   }
 
-  private boolean setDraining(UUID workerId, boolean drain) {
+  private boolean setDraining(UUID workerId, boolean drain, AuditInfo audit) {
     Objects.requireNonNull(workerId, "workerId");
     if (context.dryRun()) {
       return list().stream()
           .anyMatch(worker -> worker.workerId().equals(workerId) && worker.stoppedAt().isEmpty());
     }
-    context.verifyStore();
+    Command command =
+        Command.of(context, drain ? "drain_worker" : "resume_worker", audit)
+            .withArguments("worker=" + workerId);
     Binds binds =
         new Binds().set(WorkerAdminSql.WORKER_ID, workerId).set(WorkerAdminSql.DRAIN, drain);
-    return context.tryUpdate(
-        "Draining or resuming a worker",
-        WorkerAdminSql.LOCK_EPOCH,
-        WorkerAdminSql.SET_DRAINING,
-        binds);
+    Script change = WorkerAdminSql.LOCK_EPOCH.then(Script.of(WorkerAdminSql.SET_DRAINING));
+    return !command
+        .execute(context.dataSource(), null, change, binds)
+        .of(WorkerAdminSql.SET_DRAINING)
+        .isEmpty();
   }
 }

@@ -36,6 +36,7 @@ import dev.handofffence.internal.settlement.StoreSettlements;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Enums;
 import dev.handofffence.internal.sql.Rows;
+import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.store.Identifiers;
 import dev.handofffence.internal.store.StoreCipher;
 import dev.handofffence.internal.validation.Arguments;
@@ -220,14 +221,19 @@ public final class StoreOperator implements WorkOperator {
                       && open.number() == conflict.number()
                       && open.kind() == conflict.kind());
     }
-    Binds binds =
-        Command.of(context, "acknowledge", audit).bindJobs(conflict.work().scope(), List.of(id));
+    Command command =
+        Command.of(context, "acknowledge", audit)
+            .withArguments("conflict=" + Enums.text(conflict.kind()));
+    Binds binds = command.bindJobs(conflict.work().scope(), List.of(id));
     binds
         .set(WORK_ID, id)
         .set(ConflictSql.ENTRY, conflict.number())
         .set(ConflictSql.CONFLICT_KIND, Enums.text(conflict.kind()));
-    return context.tryUpdate(
-        "Acknowledging a conflict", CommandSql.BEGIN, ConflictSql.ACKNOWLEDGE, binds);
+    Script change = CommandSql.BEGIN.then(Script.of(ConflictSql.ACKNOWLEDGE));
+    return !command
+        .execute(context.dataSource(), conflict.work().scope(), id, change, binds)
+        .of(ConflictSql.ACKNOWLEDGE)
+        .isEmpty();
   }
 
   @Override

@@ -22,7 +22,6 @@ import dev.handofffence.internal.query.OperatorSql;
 import dev.handofffence.internal.query.SearchSql.Candidates;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Enums;
-import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
@@ -81,15 +80,20 @@ public record StoreFailovers(OperatorContext context) implements FailoverAdmin {
   public void acknowledge(int id, AuditInfo audit) {
     Binds binds = bindExisting(id, audit);
     if (!context.dryRun()) {
-      execute(FailoverSql.ACKNOWLEDGE, binds);
+      execute(
+          Command.of(context, "acknowledge_failover", audit).withArguments("failover=" + id),
+          FailoverSql.ACKNOWLEDGE,
+          binds);
     }
   }
 
   @Override
   public long confirmNoDataLoss(int id, AuditInfo audit) {
     Binds binds = bindExisting(id, audit);
+    Command command = Command.of(context, "no_data_loss", audit).withArguments("failover=" + id);
     if (!context.dryRun()) {
-      execute(FailoverSql.CONFIRM_NO_DATA_LOSS, binds); // has no effect if a witness contradicts
+      // This has no effect if a witness contradicts.
+      execute(command, FailoverSql.CONFIRM_NO_DATA_LOSS, binds);
     }
     if (list().stream()
         .filter(failover -> failover.id() == id && !failover.lossless())
@@ -97,7 +101,7 @@ public record StoreFailovers(OperatorContext context) implements FailoverAdmin {
         .anyMatch(witness -> witness.answer() == FailoverView.Answer.CONTRADICTS)) {
       throw new FenceException(Problem.COMMITS_LOST);
     }
-    Change.Audit history = Command.of(context, "no_data_loss", audit).forHistory();
+    Change.Audit history = command.forHistory();
     long cleared = 0;
     for (String scope : context.ownScopes()) {
       for (Statement query :
@@ -133,13 +137,15 @@ public record StoreFailovers(OperatorContext context) implements FailoverAdmin {
   }
 
   @Override
-  public boolean prepareSwitchover(Duration pause) {
+  public boolean prepareSwitchover(Duration pause, AuditInfo audit) {
     Arguments.between("pause", pause, Duration.ofSeconds(1), Duration.ofHours(1));
-    context.verifyStore();
+    Command command =
+        Command.of(context, "prepare_switchover", audit).withArguments("pause=" + pause);
     if (context.dryRun()) {
       return isDrained();
     }
     execute(
+        command,
         FailoverSql.PREPARE_SWITCHOVER,
         new Binds().set(FailoverSql.PAUSE_MICROS, TimeUnit.MICROSECONDS.convert(pause)));
     long deadline = System.nanoTime() + pause.toNanos() / 2;
@@ -172,9 +178,8 @@ public record StoreFailovers(OperatorContext context) implements FailoverAdmin {
         .set(CommandSql.REASON, audit.reason());
   }
 
-  private Results execute(Statement command, Binds binds) {
-    Script begin = Script.of(CommandSql.REQUIRE_DURABLE_COMMIT);
-    return LockTimeouts.translate(
-        () -> context.update("A failover command", begin, command, binds));
+  private void execute(Command command, Statement change, Binds binds) {
+    command.execute(
+        context.dataSource(), null, Script.of(CommandSql.REQUIRE_DURABLE_COMMIT, change), binds);
   }
 }

@@ -16,6 +16,7 @@ import static dev.handofffence.internal.sql.Columns.sameColumn;
 import static org.jooq.impl.DSL.castNull;
 import static org.jooq.impl.DSL.condition;
 import static org.jooq.impl.DSL.field;
+import static org.jooq.impl.DSL.greatest;
 import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.lateral;
 import static org.jooq.impl.DSL.param;
@@ -71,6 +72,8 @@ final class HistoryExportSql {
   private static final Field<String> ACTOR = named("event_actor", SQLDataType.CLOB);
   private static final Field<String> REASON = named("event_reason", SQLDataType.CLOB);
 
+  private static final Field<String> LOGIN = named("event_login", SQLDataType.CLOB);
+  private static final Field<String> ARGUMENTS = named("event_arguments", SQLDataType.CLOB);
   private static final Field<String> NONE = castNull(SQLDataType.CLOB);
 
   /** The columns of {@code work} that identify the job of an event. */
@@ -110,7 +113,9 @@ final class HistoryExportSql {
             Optional.ofNullable(row.get(CODE)),
             Optional.ofNullable(row.get(REFERENCE)),
             Optional.ofNullable(row.get(ACTOR)),
-            Optional.ofNullable(row.get(REASON))));
+            Optional.ofNullable(row.get(REASON)),
+            Optional.ofNullable(row.get(LOGIN)),
+            Optional.ofNullable(row.get(ARGUMENTS)).filter(text -> !text.isEmpty())));
   }
 
   private static SelectSelectStep<Record> event(
@@ -120,6 +125,18 @@ final class HistoryExportSql {
       Field<String> reference,
       Field<String> actor,
       Field<String> reason) {
+    return event(time, name, code, reference, actor, reason, NONE, NONE);
+  }
+
+  private static SelectSelectStep<Record> event(
+      Field<Instant> time,
+      Field<String> name,
+      Field<String> code,
+      Field<String> reference,
+      Field<String> actor,
+      Field<String> reason,
+      Field<String> login,
+      Field<String> arguments) {
     return select(
         List.of(
             time.as(TIME),
@@ -127,7 +144,9 @@ final class HistoryExportSql {
             code.as(CODE),
             reference.as(REFERENCE),
             actor.as(ACTOR),
-            reason.as(REASON)));
+            reason.as(REASON),
+            login.as(LOGIN),
+            arguments.as(ARGUMENTS)));
   }
 
   private static Condition isInPeriod(Field<Instant> time) {
@@ -142,7 +161,9 @@ final class HistoryExportSql {
                 EPOCH.EPOCH_.cast(SQLDataType.CLOB),
                 NONE,
                 EPOCH.ACTOR,
-                EPOCH.REASON)
+                EPOCH.REASON,
+                EPOCH.LOGIN,
+                NONE)
             .from(EPOCH)
             .unionAll(
                 event(
@@ -207,6 +228,20 @@ final class HistoryExportSql {
                             .limit(inline(1)))
                     .isNotNull());
 
+    // A command is recorded right after the entry that it adds, while it still locks the job.
+    var command = OPERATOR_COMMAND;
+    Table<?> record =
+        select(command.LOGIN, command.ARGUMENTS)
+            .from(command)
+            .where(history.ACTOR.isNotNull())
+            .and(command.WORK_ID.eq(history.WORK_ID))
+            .and(Conditions.isTrue(command.SCOPE_KEY.eq(SCOPE_KEY)))
+            .and(Conditions.isTrue(command.PERFORMED_AT.ge(history.RECORDED_AT)))
+            .and(command.KIND.eq(history.EVENT))
+            .and(command.ACTOR.eq(history.ACTOR))
+            .orderBy(greatest(command.PERFORMED_AT, history.RECORDED_AT))
+            .limit(inline(1))
+            .asTable("recorded");
     Table<?> events =
         event(
                 history.RECORDED_AT,
@@ -214,10 +249,14 @@ final class HistoryExportSql {
                 history.CODE,
                 reference,
                 history.ACTOR,
-                when(isReport.not(), history.REASON))
+                when(isReport.not(), history.REASON),
+                column(record, command.LOGIN),
+                column(record, command.ARGUMENTS))
             .select(JOB.stream().map(each -> column(page, each)).toList())
             .select(history.LEASE_GENERATION, history.STEP)
             .from(history)
+            .leftJoin(lateral(record))
+            .on(trueCondition())
             .where(OperatorSql.isJob(history, SCOPE_KEY, id))
             .and(isInPeriod(history.RECORDED_AT))
             .and(column(page, WORK.ENQUEUED_AT).lt(TO))
@@ -240,7 +279,9 @@ final class HistoryExportSql {
             command.KIND,
             command.WORK_ID,
             command.ACTOR,
-            command.REASON);
+            command.REASON,
+            command.LOGIN,
+            command.ARGUMENTS);
     Table<?> job =
         select(JOB)
             .select(field(WORK.PAYLOAD.isNull()).as(WORK_STATE.PURGED))
@@ -255,7 +296,9 @@ final class HistoryExportSql {
                 NONE,
                 NONE,
                 column(page, command.ACTOR),
-                column(page, command.REASON))
+                column(page, command.REASON),
+                column(page, command.LOGIN),
+                column(page, command.ARGUMENTS))
             .select(JOB.stream().map(each -> column(job, each)).toList())
             .from(selectOne().asTable("one").leftJoin(lateral(job)).on(trueCondition()))
             .where(isInPeriod(column(page, command.PERFORMED_AT)))

@@ -209,9 +209,4 @@ public record OperatorContext(
     return AutocommitConnection.with(
         dataSource, operation, connection -> RoundTrip.execute(connection, script, binds));
   }
-
-  /** Runs an update in its own transaction, and returns whether it changed a row. */
-  public boolean tryUpdate(String operation, Script begin, Statement update, Binds binds) {
-    return !update(operation, begin, update, binds).of(update).isEmpty();
-  }
 }

@@ -7,6 +7,7 @@ import dev.handofffence.internal.lifecycle.MatchSql;
 import dev.handofffence.internal.query.OperatorContext;
 import dev.handofffence.internal.query.OperatorSql;
 import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.store.ScopeKey;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.ForeignOperation;
@@ -23,10 +24,25 @@ public record StoreSettlements(OperatorContext context) implements SettlementAdm
   @Override
   public SettlementResult reconcile(
       Settlement settlement, Stream<SettlementLine> lines, AuditInfo audit) {
+    Command command =
+        Command.of(context, "settlement", audit)
+            .withArguments(
+                "contracts=%s from=%s to=%s"
+                    .formatted(
+                        String.join(",", settlement.contracts()),
+                        settlement.from(),
+                        settlement.to()));
+    if (!context.dryRun()) {
+      // The record comes first, because a report commits in many transactions.
+      settlement.scope().ifPresent(context::requireNotMoved);
+      command.execute(
+          context.dataSource(),
+          settlement.scope().orElse(null),
+          Script.of(CommandSql.REQUIRE_DURABLE_COMMIT),
+          new Binds());
+    }
     try (SortedLines sorted = new SortedLines()) {
-      return new SettlementRun(
-              context, Command.of(context, "settlement", audit), settlement, sorted)
-          .run(lines);
+      return new SettlementRun(context, command, settlement, sorted).run(lines);
     }
   }
 
@@ -48,7 +64,13 @@ public record StoreSettlements(OperatorContext context) implements SettlementAdm
     if (context.dryRun()) {
       return foreignOperations().contains(operation);
     }
-    Change.Audit by = Command.of(context, "acknowledge", audit).forHistory();
+    Command command =
+        Command.of(context, "acknowledge_operation", audit)
+            .withArguments(
+                "id="
+                    + operation.id()
+                    + operation.reference().map(" reference="::concat).orElse(""));
+    Change.Audit by = command.forHistory();
     Binds binds =
         new Binds()
             .set(
@@ -57,10 +79,10 @@ public record StoreSettlements(OperatorContext context) implements SettlementAdm
             .set(SettlementSql.OUTCOME_ID, operation.id())
             .set(CommandSql.ACTOR, by.actor())
             .set(CommandSql.REASON, by.reason());
-    return context.tryUpdate(
-        "Acknowledging a foreign operation",
-        CommandSql.BEGIN,
-        SettlementSql.ACKNOWLEDGE_FOREIGN,
-        binds);
+    Script change = CommandSql.BEGIN.then(Script.of(SettlementSql.ACKNOWLEDGE_FOREIGN));
+    return !command
+        .execute(context.dataSource(), operation.scope().orElse(null), change, binds)
+        .of(SettlementSql.ACKNOWLEDGE_FOREIGN)
+        .isEmpty();
   }
 }

@@ -34,7 +34,9 @@ public final class Views {
       Optional<String> code,
       Optional<String> reference,
       Optional<String> actor,
-      Optional<String> reason)
+      Optional<String> reason,
+      Optional<String> login,
+      Optional<String> arguments)
       implements dev.handofffence.operator.AuditEntry {
     @Override
     public String toString() {

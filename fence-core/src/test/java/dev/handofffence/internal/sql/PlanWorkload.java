@@ -491,7 +491,7 @@ final class PlanWorkload {
     await().atMost(TIMEOUT).until(() -> recorder.hasRecorded("WorkerSql.DEREGISTER[0]"));
     UUID id = UUID.fromString(database.queryValue("SELECT worker_id FROM durable.worker"));
     operator.workers().list();
-    operator.workers().drain(id);
+    operator.workers().drain(id, AuditInfo.reason("test"));
   }
 
   /** Has a worker review a ready, a suspended and a running job. */
@@ -522,8 +522,8 @@ final class PlanWorkload {
   }
 
   private void workStore() {
-    store.useSentinel(false);
-    store.declareSynchronousReplication(false);
+    store.useSentinel(false, "olga", "test");
+    store.declareSynchronousReplication(false, "olga", "test");
     store.diagnose(DAY);
     database.execute(
         "INSERT INTO durable.failover (failover_id, lost_after, detected_at, kind, lossless) VALUES (2, now(), now(), 'promotion', false)");
@@ -535,7 +535,7 @@ final class PlanWorkload {
     operator.dryRun().failovers().confirmNoDataLoss(2, AUDIT);
     operator.failovers().confirmNoDataLoss(2, AUDIT);
     queue.cancel(CHARGE, repeated);
-    operator.failovers().prepareSwitchover(TIMEOUT);
+    operator.failovers().prepareSwitchover(TIMEOUT, AuditInfo.reason("test"));
     database.execute(
         "DELETE FROM durable.failover WHERE failover_id = 2; UPDATE durable.server SET switchover_until = NULL");
     store.rotateEpoch("anna", "test");

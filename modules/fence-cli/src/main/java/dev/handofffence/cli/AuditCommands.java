@@ -57,7 +57,9 @@ final class AuditCommands {
               "code",
               "reference",
               "actor",
-              "reason")
+              "reason",
+              "login",
+              "arguments")
           .add(
               entry.recordedAt(),
               entry.event(),
@@ -69,7 +71,9 @@ final class AuditCommands {
               entry.code(),
               entry.reference(),
               entry.actor(),
-              entry.reason())
+              entry.reason(),
+              entry.login(),
+              entry.arguments())
           .printJsonLines(out());
       count++;
       // A PrintWriter hides a full disk and a closed pipe.

@@ -4,6 +4,7 @@ import dev.handofffence.Encryption;
 import dev.handofffence.store.WorkStore;
 import java.sql.SQLException;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 
 /** The {@code fence encrypt} command, which makes one pass over the store. */
 @Command(
@@ -13,13 +14,16 @@ import picocli.CommandLine.Command;
       "FENCE_DATA_KEYS and FENCE_DIGEST_KEY name the files with the Tink keysets.",
       "First give the keys to every process. Repeat until it finds no value."
     })
+@SuppressWarnings("NullAway.Init") // picocli sets the fields
 final class EncryptCommand extends StoreCommand {
+
+  @Mixin private AuditOptions audit;
 
   @Override
   public Integer call() throws SQLException {
     Encryption keys =
         database.keys().orElseThrow(() -> usageError("Set FENCE_DATA_KEYS and FENCE_DIGEST_KEY."));
-    long found = WorkStore.of(SchemaOwner.of(database)).encrypt(keys);
+    long found = WorkStore.of(SchemaOwner.of(database)).encrypt(keys, audit.actor(), audit.reason);
     Rows.of("keyId", "found")
         .add(Integer.toUnsignedLong(keys.keyId()), found)
         .printOne(out(), asJson);

@@ -181,15 +181,18 @@ final class FailoverCommands {
         description = "The length of the pause, such as 2m; at most 1h.")
     private Duration pause;
 
+    @Mixin private AuditOptions audit;
+
     @Override
     int execute() {
-      boolean drained = operator().failovers().prepareSwitchover(pause);
+      boolean drained = operator().failovers().prepareSwitchover(pause, audit.toAuditInfo());
       Rows.of("drained").add(drained).printOne(out(), asJson);
       return drained ? ExitCode.OK : ExitCode.FAILED;
     }
   }
 
   @Command(name = "configure", description = "Changes how failovers are detected.")
+  @SuppressWarnings("NullAway.Init") // picocli sets the fields
   static final class Configure extends StoreCommand {
     @Option(
         names = "--synchronous",
@@ -206,14 +209,18 @@ final class FailoverCommands {
             "Also detects restored disk snapshots, and treats crashes as possible data loss.")
     private @Nullable Boolean sentinel;
 
+    @Mixin private AuditOptions audit;
+
     @Override
     public Integer call() throws SQLException {
       if (synchronous == null && sentinel == null) {
         throw usageError("Specify --synchronous or --sentinel.");
       }
       WorkStore store = WorkStore.of(SchemaOwner.of(database));
-      Optional.ofNullable(synchronous).ifPresent(store::declareSynchronousReplication);
-      Optional.ofNullable(sentinel).ifPresent(store::useSentinel);
+      Optional.ofNullable(synchronous)
+          .ifPresent(on -> store.declareSynchronousReplication(on, audit.actor(), audit.reason));
+      Optional.ofNullable(sentinel)
+          .ifPresent(on -> store.useSentinel(on, audit.actor(), audit.reason));
       err().println("The settings apply to future failovers. Run fence doctor to check them.");
       return ExitCode.OK;
     }

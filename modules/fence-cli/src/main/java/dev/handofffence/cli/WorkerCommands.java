@@ -4,6 +4,7 @@ import dev.handofffence.operator.WorkerView;
 import java.util.List;
 import java.util.UUID;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /** The {@code fence workers} commands, which list, drain and resume workers. */
@@ -58,6 +59,8 @@ final class WorkerCommands {
     @Parameters(paramLabel = "WORKER", description = "The worker's ID or name.")
     private String worker;
 
+    @Mixin AuditOptions audit;
+
     /** Sends the drain or resume request to a worker. Returns false if the worker has stopped. */
     abstract boolean applyTo(UUID id);
 
@@ -89,7 +92,7 @@ final class WorkerCommands {
   static final class Drain extends Change {
     @Override
     boolean applyTo(UUID id) {
-      return operator().workers().drain(id);
+      return operator().workers().drain(id, audit.toAuditInfo());
     }
   }
 
@@ -97,7 +100,7 @@ final class WorkerCommands {
   static final class Resume extends Change {
     @Override
     boolean applyTo(UUID id) {
-      return operator().workers().resume(id);
+      return operator().workers().resume(id, audit.toAuditInfo());
     }
   }
 }

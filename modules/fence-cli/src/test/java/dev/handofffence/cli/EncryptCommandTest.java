@@ -64,9 +64,11 @@ class EncryptCommandTest {
             WorkDefinition.of(CHARGE).authorize((tx, work) -> true).send(work -> "secret-result"))
         .runOnce(1, Duration.ofMinutes(5));
 
-    assertThat(shell.fence("encrypt").exit()).isEqualTo(2);
-    assertThat(Shell.run(withKeys, "encrypt").out()).containsPattern("found +3");
-    assertThat(Shell.run(withKeys, "encrypt").out()).containsPattern("found +0");
+    assertThat(shell.fence("encrypt", "--reason", "test").exit()).isEqualTo(2);
+    assertThat(Shell.run(withKeys, "encrypt", "--reason", "test").out())
+        .containsPattern("found +3");
+    assertThat(Shell.run(withKeys, "encrypt", "--reason", "test").out())
+        .containsPattern("found +0");
 
     assertThat(Shell.run(withKeys, "work", "show", "order-1", "--result").out())
         .contains("secret-result");
@@ -84,7 +86,7 @@ class EncryptCommandTest {
         .contains("secret-payload", "secret-result");
 
     withKeys.put("FENCE_DIGEST_KEY", Files.readString(digest));
-    assertThat(Shell.run(withKeys, "encrypt").err())
+    assertThat(Shell.run(withKeys, "encrypt", "--reason", "test").err())
         .contains("FENCE_DIGEST_KEY must name")
         .doesNotContain("keyData");
   }

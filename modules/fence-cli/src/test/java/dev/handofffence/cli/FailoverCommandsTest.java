@@ -17,14 +17,15 @@ class FailoverCommandsTest {
   void failover_isListedAndAcknowledged() {
     initAndRestore();
 
-    assertThat(shell.fence("failover", "configure").exit()).isEqualTo(ExitCode.USAGE);
-    run("configure --synchronous=false --sentinel=true");
+    assertThat(shell.fence("failover", "configure", "--reason", "test").exit())
+        .isEqualTo(ExitCode.USAGE);
+    run("configure --synchronous=false --sentinel=true --reason test");
     assertThat(run("list")).contains("RECOVERY", "false");
     run("acknowledge 1 --reason compared");
     assertThat(run("list")).contains("compared", "false");
     run("no-data-loss 1 --reason replayed");
     assertThat(run("list --json")).contains("replayed", "true");
-    assertThat(run("prepare --pause 2m")).contains("true");
+    assertThat(run("prepare --pause 2m --reason test")).contains("true");
   }
 
   @Test

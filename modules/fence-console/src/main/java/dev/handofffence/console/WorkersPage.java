@@ -145,8 +145,8 @@ final class WorkersPage implements Submission {
     UUID id = UUID.fromString(context.field(WORKER));
     boolean isUpdated =
         isDrain()
-            ? context.operator().workers().drain(id)
-            : context.operator().workers().resume(id);
+            ? context.operator().workers().drain(id, context.audit())
+            : context.operator().workers().resume(id, context.audit());
     return show(
         isUpdated
             ? Layout.messageBox("good", "The request takes effect at the next heartbeat.")

@@ -29,8 +29,12 @@ final class SchemaDeployment implements InitializingBean {
       try {
         WorkStore store = store().deploy();
         Optional.ofNullable(schema.synchronousReplication())
-            .ifPresent(store::declareSynchronousReplication);
-        Optional.ofNullable(schema.sentinel()).ifPresent(store::useSentinel);
+            .ifPresent(
+                on ->
+                    store.declareSynchronousReplication(
+                        on, "application", "fence.schema.synchronous-replication"));
+        Optional.ofNullable(schema.sentinel())
+            .ifPresent(on -> store.useSentinel(on, "application", "fence.schema.sentinel"));
       } catch (IllegalStateException e) {
         throw e.getCause() instanceof NoClassDefFoundError ? flywayMissing() : e;
       }

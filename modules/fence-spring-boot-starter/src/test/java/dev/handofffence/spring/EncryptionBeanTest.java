@@ -54,7 +54,7 @@ class EncryptionBeanTest {
             SmallContext.OneDatabase.class,
             Base64Keys.class)) {
       DataSource database = context.getBean(DataSource.class);
-      WorkStore.of(database).encrypt(context.getBean(Encryption.class));
+      WorkStore.of(database).encrypt(context.getBean(Encryption.class), "olga", "test");
       var contract = WorkContract.of("note", String.class, String.class, ProviderSafety.IDEMPOTENT);
       context.getBean(WorkQueue.class).enqueueAndCommit(contract.request("one", "secret"));
 

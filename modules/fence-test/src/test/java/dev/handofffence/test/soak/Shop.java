@@ -111,7 +111,7 @@ final class Shop {
     journal.log("the store is encrypted with key " + keys.keyId());
     journal.count("new encryption keys");
     restart();
-    store().encrypt(keys);
+    store().encrypt(keys, "olga", "test");
     outdated.runOnce(10, Simulation.TIMEOUT);
   }
 

@@ -31,7 +31,7 @@ record Witnesses(Shop shop) {
   void failOver(Sender sender) {
     boolean isDeclared = shop.random.nextBoolean();
     shop.hasFaults = false;
-    shop.store().declareSynchronousReplication(isDeclared);
+    shop.store().declareSynchronousReplication(isDeclared, "olga", "test");
     shop.database.startStandby();
     List<Instance> witnesses = new ArrayList<>();
     for (int i = shop.random.nextInt(2); i >= 0; i--) {
@@ -92,7 +92,7 @@ record Witnesses(Shop shop) {
       shop.journal.require(!isAmbiguous, order, "ambiguous after a confirmation");
     }
     shop.operator().failovers().acknowledge(failover.id(), Operator.AUDIT);
-    shop.store().declareSynchronousReplication(false);
+    shop.store().declareSynchronousReplication(false, "olga", "test");
     shop.hasFaults = true;
   }
 

@@ -1,0 +1,62 @@
+package dev.handofffence.internal.command;
+
+import dev.handofffence.internal.lifecycle.Fact;
+import dev.handofffence.internal.sql.Enums;
+import dev.handofffence.operator.WorkFilter;
+import java.util.Optional;
+import java.util.StringJoiner;
+import java.util.stream.Stream;
+
+/** Writes the arguments of a command on jobs for its audit records, without application data. */
+final class CommandArguments {
+
+  private final StringJoiner text = new StringJoiner(" ");
+
+  private CommandArguments() {}
+
+  static String of(Fact finding) {
+    CommandArguments arguments = new CommandArguments();
+    arguments.add(
+        "finding",
+        Optional.of(
+            finding.kind() == Fact.Kind.ABSENT ? "not_applied" : Enums.text(finding.kind())));
+    arguments.add(
+        "code",
+        Optional.ofNullable(finding.code()).filter(code -> finding.kind() == Fact.Kind.REJECTED));
+    arguments.add("reference", Optional.ofNullable(finding.reference()));
+    arguments.add("withResult", finding.result() != null);
+    return arguments.text.toString();
+  }
+
+  /**
+   * Appends a filter to a command's own arguments. A key or ID is omitted: each record has its job.
+   */
+  static String of(String own, WorkFilter filter) {
+    CommandArguments arguments = new CommandArguments();
+    Stream.of(own).filter(each -> !each.isEmpty()).forEach(arguments.text::add);
+    arguments.add("includeCanceled", filter.includesCanceled());
+    arguments.add("includeRejected", filter.includesRejected());
+    arguments.add("includeScheduled", filter.includesScheduled());
+    arguments.add("filter.jobs", filter.jobs().map(jobs -> jobs.size()));
+    arguments.add("filter.scope", filter.scope());
+    arguments.add("filter.contract", filter.contract());
+    arguments.add("filter.keyPrefix", filter.keyPrefix());
+    arguments.add("filter.reference", filter.reference());
+    arguments.add("filter.state", filter.state().map(Enums::text));
+    arguments.add("filter.status", filter.status().map(Enums::text));
+    arguments.add("filter.effect", filter.effect().map(Enums::text));
+    arguments.add("filter.code", filter.code());
+    arguments.add("filter.since", filter.since());
+    filter.labels().keySet().forEach(name -> arguments.add("filter.label", Optional.of(name)));
+    arguments.add("filter.anyLabel", filter.labelValue().isPresent());
+    return arguments.text.toString();
+  }
+
+  private void add(String name, Optional<?> value) {
+    value.ifPresent(present -> text.add(name + "=" + present));
+  }
+
+  private void add(String name, boolean isSet) {
+    add(name, Optional.of(true).filter(unused -> isSet));
+  }
+}
