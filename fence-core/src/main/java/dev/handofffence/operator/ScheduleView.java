@@ -24,6 +24,12 @@ public interface ScheduleView {
   String timing();
 
   /**
+   * {@return the period that {@link ScheduleAdmin#runNow} would use up, such as {@code 2026-12};
+   * empty unless this is a calendar schedule}
+   */
+  Optional<String> currentPeriod();
+
+  /**
    * {@return true if the schedule is declared in code on a worker; false if the application stored
    * it with {@code WorkQueue.schedule}}
    */

@@ -26,6 +26,7 @@ import dev.handofffence.internal.view.Views;
 import dev.handofffence.operator.ScheduleView;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.ZoneId;
 import java.util.Optional;
 import org.jooq.Condition;
 import org.jooq.Field;
@@ -124,6 +125,7 @@ final class ScheduleAdminSql {
   static ScheduleView view(Row row) {
     String expression = row.get(ALL_SCHEDULES.EXPRESSION);
     String zone = row.get(ALL_SCHEDULES.ZONE);
+    CalendarRule calendar = zone.isEmpty() ? null : CalendarRule.parse(expression, ZoneId.of(zone));
     return new Views.ScheduleView(
         row.get(ALL_SCHEDULES.SCOPE_ID),
         row.get(ALL_SCHEDULES.NAME),
@@ -131,6 +133,8 @@ final class ScheduleAdminSql {
         zone.isEmpty()
             ? "every " + Arguments.format(Duration.parse(expression))
             : expression + " " + zone,
+        Optional.ofNullable(calendar)
+            .map(rule -> rule.periodAt(row.get(ALL_SCHEDULES.READ_AT)).label()),
         row.get(ALL_SCHEDULES.DECLARED),
         ScheduleView.Status.valueOf(row.get(STATUS)),
         row.get(ALL_SCHEDULES.NEXT_AT),

@@ -124,6 +124,7 @@ public final class Views {
       String name,
       String contract,
       String timing,
+      Optional<String> currentPeriod,
       boolean declared,
       dev.handofffence.operator.ScheduleView.Status status,
       Instant nextRunAt,

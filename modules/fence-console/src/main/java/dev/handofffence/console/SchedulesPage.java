@@ -4,10 +4,12 @@ import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.ScheduleView;
+import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /** Lists recurring schedules, and runs, pauses, resumes or deletes one. */
@@ -15,6 +17,8 @@ final class SchedulesPage implements Submission {
   private static final String PATH = "/schedules";
   private static final int MAX_ROWS = 100;
   private static final int MAX_SEARCH = 1_000;
+  private static final String PERIOD = "period";
+  private static final String NO_PERIOD = "none";
 
   private final PageContext context;
 
@@ -143,10 +147,16 @@ final class SchedulesPage implements Submission {
         switch (action) {
           case "run" ->
               Plan.dangerous(
-                  "Run now",
-                  "A job is enqueued at once, and can charge or pay a customer. A calendar schedule uses up its current period;"
-                      + " any other schedule gets an additional run.",
-                  details);
+                      "Run now",
+                      "A job is enqueued at once, and can charge or pay a customer. "
+                          + schedule
+                              .currentPeriod()
+                              .map(
+                                  "It is the run of the period %s, which then does not run again."
+                                      ::formatted)
+                              .orElse("It is in addition to the planned runs."),
+                      details)
+                  .pin(PERIOD, schedule.currentPeriod().orElse(NO_PERIOD));
           case "pause" ->
               Plan.dangerous(
                   "Pause",
@@ -176,6 +186,19 @@ final class SchedulesPage implements Submission {
         .orElseThrow(() -> new FenceException(Problem.SCHEDULE_NOT_FOUND));
   }
 
+  /** The description usually has the amount and the customer. */
+  private Optional<String> lastDescription(ScheduleView schedule) {
+    WorkOperator operator = context.operator();
+    return schedule
+        .lastWorkId()
+        .filter(id -> context.readsPayloads())
+        .map(
+            id ->
+                operator
+                    .descriptions(operator.list(WorkFilter.byId(id).withScope(schedule.scope()), 1))
+                    .get(id));
+  }
+
   private Html describe(ScheduleView schedule) {
     return Layout.details(
         Layout.detail(
@@ -185,12 +208,17 @@ final class SchedulesPage implements Submission {
         Layout.detail("Job type", schedule.contract()),
         Layout.detail("Timing", Labels.code(schedule.timing())),
         schedule.lastRunAt().map(time -> Layout.detail("Last run", Labels.timestamp(time))),
+        lastDescription(schedule).map(text -> Layout.detail("Last job", text)),
         Layout.detail("Next run", Labels.timestamp(schedule.nextRunAt())));
   }
 
   @Override
   public ConsoleResponse execute() {
-    if (!apply(context.operator(), context.audit())) {
+    if (context.field("action").equals("run")
+        && !find().currentPeriod().orElse(NO_PERIOD).equals(context.field(PERIOD))) {
+      return ErrorPage.of(
+          context.request(), 409, "Nothing was changed: the period has changed since the preview.");
+    } else if (!apply(context.operator(), context.audit())) {
       return show(Layout.messageBox("plain", "Nothing changed."));
     }
     String done =

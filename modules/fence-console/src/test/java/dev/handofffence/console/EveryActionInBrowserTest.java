@@ -13,8 +13,8 @@ import dev.handofffence.operator.FlowTarget;
 import dev.handofffence.operator.Settlement;
 import dev.handofffence.operator.SettlementLine;
 import dev.handofffence.operator.WorkOperator;
-import java.time.Duration;
 import java.time.Instant;
+import java.time.LocalTime;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -91,7 +91,9 @@ class EveryActionInBrowserTest {
     Incident.create(console);
     WorkOperator operator = WorkOperator.of(console.dataSource("operator"));
     for (String name : List.of("active", "paused")) {
-      console.queue().schedule(Schedule.every(name, Duration.ofDays(7), CHARGE, ""));
+      console
+          .queue()
+          .schedule(Schedule.monthly(1, LocalTime.NOON, "UTC", CHARGE.request(name, "")));
     }
     operator.schedules().pause("default", "paused", AUDIT);
     operator.flow().pause(FlowTarget.ofContract("send-payout"), AUDIT);

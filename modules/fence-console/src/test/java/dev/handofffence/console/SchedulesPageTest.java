@@ -7,6 +7,7 @@ import com.microsoft.playwright.Page;
 import dev.handofffence.Schedule;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.LocalTime;
 import java.util.Map;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
@@ -44,6 +45,30 @@ class SchedulesPageTest {
                 .startingAt(Instant.parse("2999-01-01T00:00:00Z")));
     assertThat(console.get("vera", "/schedules").body()).contains("DUR172", "2999-01-01");
     assertThat(submit("delete")).contains("No schedules found.");
+  }
+
+  @Test
+  void runNow_namesThePeriod_andIsRefusedOnceThatHasEnded() {
+    console
+        .queue()
+        .schedule(
+            Schedule.monthly(1, LocalTime.NOON, "UTC", ConsoleFixture.CHARGE.request("alice", "")));
+    Map<String, String> form =
+        ConsoleFixture.form(console.get("anna", "/schedules"), "method=\"post\"");
+    form.put("action", "run");
+
+    var preview = console.post("anna", "/schedules", form);
+    console.sql("UPDATE durable.schedule SET clock_offset = '32 days'");
+
+    assertThat(preview.body())
+        .contains("alice")
+        .containsPattern("run of the period \\d{4}-\\d\\d,");
+    assertThat(
+            console
+                .post("anna", "/schedules", ConsoleFixture.confirmation(preview, "test"))
+                .statusCode())
+        .isEqualTo(409);
+    assertThat(console.query("SELECT run_requested_at FROM durable.schedule")).isNull();
   }
 
   @Test
