@@ -175,6 +175,7 @@ CREATE TABLE durable.store
     min_writer_version integer     NOT NULL,
     created_at         timestamptz NOT NULL DEFAULT pg_catalog.clock_timestamp(),
     digest_key_id      bytea       NOT NULL DEFAULT '',
+    fully_encrypted    boolean     NOT NULL DEFAULT false,
     CONSTRAINT store_pk PRIMARY KEY (singleton),
     CONSTRAINT store_singleton_check CHECK (singleton),
     CONSTRAINT store_versions_check CHECK (min_reader_version BETWEEN 1 AND min_writer_version AND min_writer_version <= schema_version)
@@ -182,6 +183,7 @@ CREATE TABLE durable.store
 
 COMMENT ON TABLE durable.store IS 'A single row with the store id, active epoch and schema version.';
 COMMENT ON COLUMN durable.store.digest_key_id IS 'Identifies the digest key of an encrypted store. Empty until encryption is turned on.';
+COMMENT ON COLUMN durable.store.fully_encrypted IS 'Whether a pass over the store has found no plaintext. From then on, plaintext is refused.';
 COMMENT ON COLUMN durable.store.epoch_no IS
     'Sequence number of the active epoch, as stored in job rows. Processes compare the UUID, because a restored store reuses numbers.';
 

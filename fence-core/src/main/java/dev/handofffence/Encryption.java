@@ -1,6 +1,7 @@
 package dev.handofffence;
 
 import java.security.GeneralSecurityException;
+import java.util.Set;
 
 /**
  * The keys that encrypt payloads, results, descriptions and stored exceptions. Use {@link
@@ -14,6 +15,12 @@ public interface Encryption {
 
   /** {@return the ID of the key that {@link #encrypt} uses} Each key must have its own ID. */
   int keyId();
+
+  /**
+   * {@return the IDs of the keys that {@link #decrypt} can use, including {@link #keyId}} Workers
+   * register them, so that no process starts to encrypt with a key that a worker lacks.
+   */
+  Set<Integer> decryptionKeyIds();
 
   /**
    * Encrypts a value with an authenticated cipher, such as AES-GCM.

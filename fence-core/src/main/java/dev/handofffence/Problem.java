@@ -409,14 +409,14 @@ public enum Problem {
   ENCRYPTION_KEY_MISSING(
       "DUR435",
       "An encryption key is missing.",
-      "The store is encrypted, and this process has no keys or lacks the one for a value, or the value is damaged. Jobs that no worker can decrypt are suspended.",
+      "The store is encrypted, and this process has no keys or lacks the one for a value, or the value is damaged, unencrypted or copied from another job. Jobs that no worker can decrypt are suspended.",
       "Configure all keys that are in use, then retry the suspended jobs."),
-  /** DUR436: The digest key is not the store's. */
+  /** DUR436: The encryption keys do not match. */
   ENCRYPTION_MISMATCH(
       "DUR436",
-      "The digest key is not the store's.",
-      "This process has another digest key than the one with which encryption was turned on, or a failover or restore has turned encryption off.",
-      "Configure the original digest key. After a failover or restore, run `fence encrypt` again.");
+      "The encryption keys do not match.",
+      "This process has another digest key than the one with which encryption was turned on, a live worker lacks its primary key, or a failover or restore has turned encryption off.",
+      "Configure the original digest key, and give every worker a data key before you make it primary. After a failover or restore, run `fence encrypt` again.");
 
   private static final String PAGE = "docs/diagnostics.md";
 

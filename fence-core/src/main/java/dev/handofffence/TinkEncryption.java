@@ -2,6 +2,7 @@ package dev.handofffence;
 
 import com.google.crypto.tink.Aead;
 import com.google.crypto.tink.InsecureSecretKeyAccess;
+import com.google.crypto.tink.KeyStatus;
 import com.google.crypto.tink.KeysetHandle;
 import com.google.crypto.tink.RegistryConfiguration;
 import com.google.crypto.tink.TinkJsonProtoKeysetFormat;
@@ -10,6 +11,9 @@ import com.google.crypto.tink.prf.PrfConfig;
 import com.google.crypto.tink.prf.PrfSet;
 import dev.handofffence.internal.validation.Arguments;
 import java.security.GeneralSecurityException;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,6 +47,11 @@ public final class TinkEncryption {
       Keys keys =
           new Keys(
               primaryKeyId("dataKeys", dataKeys),
+              IntStream.range(0, dataKeys.size())
+                  .mapToObj(dataKeys::getAt)
+                  .filter(key -> key.getStatus() == KeyStatus.ENABLED)
+                  .map(KeysetHandle.Entry::getId)
+                  .collect(Collectors.toUnmodifiableSet()),
               dataKeys.getPrimitive(RegistryConfiguration.get(), Aead.class),
               digestKey.getPrimitive(RegistryConfiguration.get(), PrfSet.class));
       keys.digest(new byte[0]);
@@ -96,7 +105,8 @@ public final class TinkEncryption {
     PrfConfig.register();
   }
 
-  private record Keys(int keyId, Aead aead, PrfSet prf) implements Encryption {
+  private record Keys(int keyId, Set<Integer> decryptionKeyIds, Aead aead, PrfSet prf)
+      implements Encryption {
 
     @Override
     public byte[] encrypt(byte[] plaintext, byte[] associatedData) throws GeneralSecurityException {

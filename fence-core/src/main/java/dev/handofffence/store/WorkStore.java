@@ -145,19 +145,35 @@ public interface WorkStore {
    * First give the keys to {@linkplain dev.handofffence.WorkQueue.Builder#encryption every queue}.
    * Existing jobs keep their provider keys and stay duplicates (protocol section 4).
    *
-   * <p>The first call waits up to one minute for open transactions. Each call reads all jobs,
-   * commits after about 100 values and skips locked rows, so it can run alongside workers.
-   * <b>Repeat it until it returns zero</b>, both initially and before you remove an old key.
+   * <p>The calls that turn encryption on and that complete it wait up to one minute for open
+   * transactions. Each call reads all jobs, commits after about 100 values and skips locked rows,
+   * so it can run alongside workers. <b>Repeat it until it returns zero</b>, both initially and
+   * before you remove an old key. Once it has, plaintext is refused.
    *
    * @param keys the keys that the application uses
    * @param actor who runs the command, 1 to 200 characters
    * @param reason the reason, 1 to 2,000 characters
    * @return the number of values that were unencrypted or had another key
-   * @throws FenceException DUR436 if the store has another digest key, DUR406 if the wait times
-   *     out, or DUR100 if the keys are faulty or the role is not the owner; nothing is changed.
-   *     DUR435 if a value cannot be decrypted; the other values are encrypted
+   * @throws FenceException as for {@link #verifyKeys}; DUR406 if a wait times out; DUR435 if a
+   *     value cannot be decrypted or is refused as plaintext, after the other values are encrypted
    */
   long encrypt(Encryption keys, String actor, String reason);
+
+  /**
+   * Makes the checks with which {@link #encrypt} starts, and changes nothing.
+   *
+   * @param keys the keys that the application uses
+   * @throws FenceException DUR436 if the store has another digest key, or a live worker could not
+   *     read what the keys encrypt; DUR100 if the keys are faulty or the role is not the owner
+   */
+  void verifyKeys(Encryption keys);
+
+  /**
+   * {@return whether the store is encrypted} Any service role except the retention role may ask.
+   *
+   * @throws FenceException DUR400 to DUR403 if the schema is missing, incompatible or inconsistent
+   */
+  EncryptionState encryptionState();
 
   /**
    * Removes data that is older than the policy allows: finished jobs, job keys, and the records of

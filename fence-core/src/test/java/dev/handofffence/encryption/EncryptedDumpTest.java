@@ -43,6 +43,7 @@ class EncryptedDumpTest {
       List.of(
           "hush-payload",
           "hush-description",
+          "hush-label",
           "hush-attempt-result",
           "hush-webhook-result",
           "hush-unmatched-result",
@@ -90,14 +91,18 @@ class EncryptedDumpTest {
     WorkOperator operator = WorkOperator.of(database).encryption(keys.original());
     for (String job : List.of("succeeds", "pending", "resolved", "reconciled", "throws")) {
       queue.enqueueAndCommit(
-          CHARGE.request(phase + "-" + job, "hush-payload").description("hush-description"));
+          CHARGE
+              .request(phase + "-" + job, "hush-payload")
+              .description("hush-description")
+              .label("customer", "hush-label"));
     }
     queue.schedule(
         Schedule.every(
             DAY,
             CHARGE
                 .request("stored-" + phase, "hush-stored-schedule")
-                .description("hush-description")));
+                .description("hush-description")
+                .label("customer", "hush-label")));
     Worker.Builder worker =
         Worker.builder(queue)
             .schedule(
@@ -111,7 +116,7 @@ class EncryptedDumpTest {
     queue.complete(
         CHARGE, providerKey, phase + "-second", Evidence.applied("hush-conflict-result"));
     operator.resolve(
-        WorkFilter.byKey(phase + "-resolved"),
+        WorkFilter.byKey(phase + "-resolved").withLabel("customer", "hush-label"),
         Evidence.applied("hush-operator-result"),
         AuditInfo.reason("looked up"));
     sql("UPDATE durable.dispatch SET reconcile_at = now() WHERE reconcile_at IS NOT NULL");
@@ -168,6 +173,7 @@ class EncryptedDumpTest {
       WorkContent content = operator.content(job).orElseThrow();
       texts.add(new String(content.payload(), UTF_8));
       content.description().ifPresent(texts::add);
+      texts.addAll(content.labels().values());
       content.result().ifPresent(result -> texts.add(new String(result, UTF_8)));
       operator.errors(job).forEach(error -> texts.add(error.message() + error.stackTrace()));
     }

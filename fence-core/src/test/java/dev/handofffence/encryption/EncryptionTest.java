@@ -176,7 +176,7 @@ class EncryptionTest {
   void restoreThatTurnsEncryptionOff_stopsEnqueueing_untilItIsOnAgain() {
     owner.encrypt(keys.original(), "olga", "test");
     WorkQueue queue = queue(keys.original());
-    store.database.execute("UPDATE durable.store SET digest_key_id = ''");
+    store.database.execute("UPDATE durable.store SET digest_key_id = '', fully_encrypted = false");
 
     assertThatThrownBy(() -> queue.enqueueAndCommit(ORDER)).hasMessageContaining("DUR436");
 
@@ -187,14 +187,14 @@ class EncryptionTest {
   @ParameterizedTest
   @ValueSource(strings = {"no keys", "no old key", "another digest key"})
   void missingKey_suspendsTheJob_andLosesNothing(String fault) {
-    owner.encrypt(keys.original(), "olga", "test");
-    UUID id = queue(keys.original()).enqueueAndCommit(ORDER).workId();
     WorkQueue faulty =
         switch (fault) {
           case "no keys" -> store.queue();
           case "no old key" -> queue(keys.withoutOldKey());
           default -> queue(TinkEncryption.of(keys.oldKey, new Keys().digestKey));
         };
+    owner.encrypt(keys.original(), "olga", "test");
+    UUID id = queue(keys.original()).enqueueAndCommit(ORDER).workId();
     store.change("dispatch", id, "decode_failure_count = 9");
     run(faulty);
 
@@ -363,7 +363,7 @@ class EncryptionTest {
                 WHERE relnamespace = 'durable'::regnamespace AND relkind = 'r' AND atttypid = 'bytea'::regtype
                 """))
         .isEqualTo(
-            "attempt_error.message attempt_error.stack_trace operator_command.fingerprint outcome.result"
+            "attempt_error.message attempt_error.stack_trace label.encrypted_value operator_command.fingerprint outcome.result"
                 + " permit.result schedule.options schedule.payload store.digest_key_id unmatched_outcome.result"
                 + " work.description work.fingerprint work.payload");
   }

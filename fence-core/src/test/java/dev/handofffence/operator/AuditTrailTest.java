@@ -54,7 +54,7 @@ class AuditTrailTest {
           FailoverAdmin.list pending ambiguousJobs
           SettlementAdmin.foreignOperations
           WorkerAdmin.list
-          WorkStore.of roles deploy storeId epoch check diagnose compareWithCopy
+          WorkStore.of roles deploy storeId epoch check diagnose compareWithCopy verifyKeys encryptionState
           """
               .split("\n"));
 

@@ -3,6 +3,7 @@ package dev.handofffence.internal.admin;
 import dev.handofffence.Encryption;
 import dev.handofffence.generated.tables.records.StoreRecord;
 import dev.handofffence.store.DatabaseRoles;
+import dev.handofffence.store.EncryptionState;
 import dev.handofffence.store.RetentionPolicy;
 import dev.handofffence.store.RetentionResult;
 import dev.handofffence.store.WorkStore;
@@ -88,6 +89,16 @@ public final class DefaultWorkStore implements WorkStore {
   @Override
   public long encrypt(Encryption keys, String actor, String reason) {
     return StoreEncryption.encrypt(dataSource, Objects.requireNonNull(keys, "keys"), actor, reason);
+  }
+
+  @Override
+  public void verifyKeys(Encryption keys) {
+    StoreEncryption.verify(dataSource, Objects.requireNonNull(keys, "keys"));
+  }
+
+  @Override
+  public EncryptionState encryptionState() {
+    return StoreEncryption.state(SchemaInspection.of(dataSource).requireUsable());
   }
 
   @Override

@@ -112,6 +112,7 @@ final class Doctor {
         this::checkCopies,
         this::checkDeclarations,
         this::checkRetention,
+        () -> StoreEncryption.diagnose(connection, this::add),
         () -> FailoverDetection.diagnose(connection, this::add),
         this::checkConflicts);
   }

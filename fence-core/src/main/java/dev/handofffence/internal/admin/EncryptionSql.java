@@ -1,6 +1,7 @@
 package dev.handofffence.internal.admin;
 
 import static dev.handofffence.generated.Tables.ATTEMPT_ERROR;
+import static dev.handofffence.generated.Tables.LABEL;
 import static dev.handofffence.generated.Tables.OUTCOME;
 import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.generated.Tables.SCHEDULE;
@@ -9,6 +10,7 @@ import static dev.handofffence.generated.Tables.UNMATCHED_OUTCOME;
 import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.internal.sql.Columns.column;
 import static dev.handofffence.internal.sql.Columns.sameColumn;
+import static org.jooq.impl.DSL.coalesce;
 import static org.jooq.impl.DSL.condition;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
@@ -26,11 +28,11 @@ import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.Envelope;
 import dev.handofffence.internal.store.StoreCipher;
-import dev.handofffence.internal.store.StoreCipher.Content;
 import dev.handofffence.internal.store.StoreSql;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.UUID;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -40,39 +42,33 @@ import org.jooq.Param;
 import org.jooq.Table;
 import org.jooq.TableField;
 import org.jooq.impl.SQLDataType;
-import org.jspecify.annotations.Nullable;
 
 /** Turns encryption on, and finds and replaces the values that lack the current key. */
 final class EncryptionSql {
 
   /** The columns that encryption covers. */
   enum Column {
-    PAYLOAD(Content.PAYLOAD),
-    FINGERPRINT(null),
-    DESCRIPTION(Content.DESCRIPTION),
-    SCHEDULE_PAYLOAD(Content.PAYLOAD),
-    SCHEDULE_OPTIONS(Content.OPTIONS),
+    PAYLOAD,
+    FINGERPRINT,
+    DESCRIPTION,
+    LABEL,
+    SCHEDULE_PAYLOAD,
+    SCHEDULE_OPTIONS,
     // A result is copied from each of these three tables to the next.
-    UNMATCHED_RESULT(Content.RESULT),
-    OUTCOME_RESULT(Content.RESULT),
-    PERMIT_RESULT(Content.RESULT),
-    ERROR_MESSAGE(Content.ERROR),
-    STACK_TRACE(Content.ERROR);
-
-    private final @Nullable Content content;
-
-    Column(@Nullable Content content) {
-      this.content = content;
-    }
-
-    byte[] encrypt(StoreCipher cipher, byte[] stored) {
-      return content == null ? cipher.sealDigest(stored) : cipher.reseal(content, stored);
-    }
+    UNMATCHED_RESULT,
+    OUTCOME_RESULT,
+    PERMIT_RESULT,
+    ERROR_MESSAGE,
+    STACK_TRACE
   }
 
-  /** A new value for the rows of a job, fact or schedule that still have the old one. */
+  /**
+   * A new value for the rows of a job, fact or schedule that still have the old one.
+   *
+   * @param searchable the digest of a label; otherwise empty
+   */
   @SuppressWarnings("ArrayRecordComponent") // The arrays are never modified or compared.
-  record Replacement(long scopeKey, String id, byte[] before, byte[] after) {}
+  record Replacement(long scopeKey, String id, byte[] before, byte[] after, String searchable) {}
 
   private static final String FIRST_UUID = "00000000-0000-0000-0000-000000000000";
 
@@ -85,6 +81,12 @@ final class EncryptionSql {
   static final Field<String> ID = Columns.named("found_id", SQLDataType.CLOB);
   static final Field<byte[]> VALUE = Columns.named("found_value", SQLDataType.BLOB);
 
+  // What the value of a row is bound to. A page has only those that its column needs.
+  static final Field<String> CONTRACT = Columns.named("found_contract", SQLDataType.CLOB);
+  static final Field<String> KEY = Columns.named("found_key", SQLDataType.CLOB);
+  static final Field<UUID> PROVIDER_KEY = Columns.named("found_provider_key", SQLDataType.UUID);
+  static final Field<byte[]> PAYLOAD = Columns.named("found_payload", SQLDataType.BLOB);
+
   private static final int PAGE_SIZE = 100;
 
   private static final ArrayColumn<Replacement, Long> NEW_SCOPE =
@@ -95,8 +97,10 @@ final class EncryptionSql {
       ArrayColumn.of("replacement", "old_value", SQLDataType.BLOB, Replacement::before);
   private static final ArrayColumn<Replacement, byte[]> AFTER =
       ArrayColumn.of("replacement", "new_value", SQLDataType.BLOB, Replacement::after);
+  private static final ArrayColumn<Replacement, String> SEARCHABLE =
+      ArrayColumn.of("replacement", "searchable", SQLDataType.CLOB, Replacement::searchable);
   static final ArrayTable<Replacement> REPLACEMENTS =
-      new ArrayTable<>(List.of(NEW_SCOPE, NEW_ID, BEFORE, AFTER));
+      new ArrayTable<>(List.of(NEW_SCOPE, NEW_ID, BEFORE, AFTER, SEARCHABLE));
 
   /** The exclusive lock waits for the transactions that enqueue unencrypted jobs. */
   static final Script TURN_ON =
@@ -107,6 +111,13 @@ final class EncryptionSql {
               update(STORE)
                   .set(STORE.DIGEST_KEY_ID, DIGEST_KEY_ID)
                   .where(STORE.DIGEST_KEY_ID.eq(inline(new byte[0])))),
+          StoreSql.READ);
+
+  static final Script REFUSE_PLAINTEXT =
+      Script.of(
+          Statement.of(select(StoreSql.durableCommit())),
+          StoreSql.lockExclusively(inline(StoreSql.EPOCH_LOCK_KEY)),
+          Statement.of(update(STORE).set(STORE.FULLY_ENCRYPTED, inline(true))),
           StoreSql.READ);
 
   /** Returns a row if row-level security applies to the current role. */
@@ -138,7 +149,7 @@ final class EncryptionSql {
   }
 
   private static <K> Statement page(Column column, TableField<?, K> id) {
-    TableField<?, byte[]> value = valueOf(column);
+    Field<byte[]> value = storedValue(column, tableOf(id));
     Field<Long> scopeKey = sameColumn(tableOf(id), WORK.SCOPE_KEY);
     Condition lacksKey =
         column == Column.FINGERPRINT
@@ -146,12 +157,54 @@ final class EncryptionSql {
             : condition("substr({0}, 1, {1}) <> {2}", value, inline(Envelope.HEADER_BYTES), HEADER);
     return Statement.ofRows(
         select(scopeKey.as(SCOPE_KEY), id.cast(SQLDataType.CLOB).as(ID), value.as(VALUE))
+            .select(owner(column))
             .from(tableOf(id))
             .where(row(scopeKey, id).gt(row(AFTER_SCOPE, AFTER_ID.cast(id))))
             .and(lacksKey)
             .orderBy(scopeKey, id)
             .limit(inline(PAGE_SIZE))
             .withTies());
+  }
+
+  /** Selects what identifies the job or schedule of a value, apart from its row's key. */
+  private static List<Field<?>> owner(Column column) {
+    Table<?> table = tableOf(valueOf(column));
+    return switch (column) {
+      case PAYLOAD, DESCRIPTION ->
+          List.of(WORK.CONTRACT_NAME.as(CONTRACT), WORK.IDEMPOTENCY_KEY.as(KEY));
+      case SCHEDULE_PAYLOAD, SCHEDULE_OPTIONS -> List.of(SCHEDULE.CONTRACT_NAME.as(CONTRACT));
+      case UNMATCHED_RESULT ->
+          List.of(
+              UNMATCHED_OUTCOME.CONTRACTS.as(CONTRACT),
+              UNMATCHED_OUTCOME.PROVIDER_KEY.as(PROVIDER_KEY));
+      case OUTCOME_RESULT, PERMIT_RESULT ->
+          List.of(
+              ofJob(table, WORK.CONTRACT_NAME).as(CONTRACT),
+              ofJob(table, WORK.IDEMPOTENCY_KEY).as(KEY),
+              ofJob(table, WORK.PROVIDER_KEY).as(PROVIDER_KEY),
+              ofJob(table, WORK.PAYLOAD).as(PAYLOAD));
+      case FINGERPRINT, LABEL, ERROR_MESSAGE, STACK_TRACE -> List.of();
+    };
+  }
+
+  private static <T> Field<T> ofJob(Table<?> table, Field<T> column) {
+    return field(
+        select(column)
+            .from(WORK)
+            .where(WORK.SCOPE_KEY.eq(sameColumn(table, WORK.SCOPE_KEY)))
+            .and(WORK.WORK_ID.eq(sameColumn(table, WORK.WORK_ID))));
+  }
+
+  /** Returns a row's stored value. A label that is not encrypted has it in another column. */
+  private static Field<byte[]> storedValue(Column column, Table<?> table) {
+    Field<byte[]> value = sameColumn(table, valueOf(column));
+    return column == Column.LABEL
+        ? coalesce(
+            value,
+            field(
+                "pg_catalog.convert_to({0}, 'UTF8')",
+                SQLDataType.BLOB, sameColumn(table, LABEL.VALUE)))
+        : value;
   }
 
   /** Writes {@link #REPLACEMENTS}. Skips locked rows, so it cannot cause a deadlock. */
@@ -168,13 +221,14 @@ final class EncryptionSql {
             .from(candidate)
             .where(sameColumn(candidate, WORK.SCOPE_KEY).eq(NEW_SCOPE.field()))
             .and(sameColumn(candidate, id).eq(NEW_ID.field().cast(id)))
-            .and(sameColumn(candidate, valueOf(column)).eq(BEFORE.field()))
+            .and(storedValue(column, candidate).eq(BEFORE.field()))
             .forNoKeyUpdate()
             .skipLocked()
             .asTable("locked");
     return Statement.of(
         update(table)
             .set(valueOf(column), AFTER.field())
+            .set(column == Column.LABEL ? Map.of(LABEL.VALUE, SEARCHABLE.field()) : Map.of())
             .from(REPLACEMENTS.table(), lateral(locked))
             .where("{0}.ctid = {1}", table, column(locked, rowId)));
   }
@@ -184,6 +238,7 @@ final class EncryptionSql {
       case PAYLOAD -> WORK.PAYLOAD;
       case FINGERPRINT -> WORK.FINGERPRINT;
       case DESCRIPTION -> WORK.DESCRIPTION;
+      case LABEL -> LABEL.ENCRYPTED_VALUE;
       case SCHEDULE_PAYLOAD -> SCHEDULE.PAYLOAD;
       case SCHEDULE_OPTIONS -> SCHEDULE.OPTIONS;
       case UNMATCHED_RESULT -> UNMATCHED_OUTCOME.RESULT;

@@ -6,12 +6,15 @@ import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.internal.jdbc.LockTimeouts;
 import dev.handofffence.internal.lifecycle.Cause;
+import dev.handofffence.internal.query.Listing;
 import dev.handofffence.internal.query.OperatorContext;
 import dev.handofffence.internal.query.Search;
 import dev.handofffence.internal.query.SearchSql.Candidates;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.store.Place;
+import dev.handofffence.internal.store.ScopeKey;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.Consequence;
@@ -24,6 +27,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
 
@@ -78,11 +82,27 @@ public final class BulkCommand {
         (scope, jobs) -> {
           Map<UUID, OptionalLong> revisions = new LinkedHashMap<>();
           jobs.forEach(job -> revisions.put(job.workId(), expectedRevision(spec, job)));
-          CommandBatch batch = new CommandBatch(spec, command, scope, revisions);
+          Optional<CommandSpec> stored =
+              spec.result() == null ? Optional.of(spec) : sealed(spec, command, jobs.get(0));
+          if (stored.isEmpty()) {
+            return CommandResult.of(0, Map.of());
+          }
+          CommandBatch batch = new CommandBatch(stored.get(), command, scope, revisions);
           return context.dryRun()
               ? batch.dryRun(context.dataSource(), this::preview)
               : batch.execute(context.dataSource());
         });
+  }
+
+  /** Encrypts a command's result for its job. Returns empty if the job no longer exists. */
+  private Optional<CommandSpec> sealed(CommandSpec spec, Command command, WorkRevision job) {
+    WorkFilter filter = WorkFilter.byId(job.workId()).withScope(job.scope());
+    return Listing.of(context, filter, Candidates.ALL, 1).all().stream()
+        .findFirst()
+        .map(
+            found ->
+                Place.ofResult(ScopeKey.of(job.scope()), found.contractName(), found.providerKey()))
+        .map(place -> spec.sealed(command.store().cipher(), place));
   }
 
   /** Schedules an immediate retry of the failing calls of the matching jobs. */

@@ -6,6 +6,8 @@ import dev.handofffence.internal.lifecycle.Fact;
 import dev.handofffence.internal.lifecycle.Job;
 import dev.handofffence.internal.lifecycle.Preconditions;
 import dev.handofffence.internal.query.SearchSql.Candidates;
+import dev.handofffence.internal.store.Place;
+import dev.handofffence.internal.store.StoreCipher;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.WorkFilter;
@@ -75,6 +77,19 @@ public record CommandSpec(
         Candidates.ALL,
         result,
         CommandArguments.of(finding));
+  }
+
+  /** Returns the command with its result in the form in which one job stores it. */
+  public CommandSpec sealed(StoreCipher cipher, Place place) {
+    if (result == null) {
+      return this;
+    }
+    byte[] stored = cipher.seal(place, result.bytes());
+    Cause.Command sealed =
+        cause instanceof Cause.Corrected corrected
+            ? new Cause.Corrected(corrected.fact().withResult(stored))
+            : new Cause.Resolved(((Cause.Resolved) cause).fact().withResult(stored));
+    return new CommandSpec(kind, sealed, filter, candidates, result, arguments);
   }
 
   /** Whether the command's evidence can be true of only one job. */

@@ -3,6 +3,7 @@ package dev.handofffence.internal.command;
 import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.OPERATOR_COMMAND;
 import static dev.handofffence.generated.Tables.SCOPE;
+import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.generated.Tables.WORK_EVENT;
 import static dev.handofffence.generated.Tables.WORK_STATE;
 import static dev.handofffence.internal.query.OperatorSql.BATCH_SCOPES;
@@ -26,14 +27,19 @@ import dev.handofffence.Problem;
 import dev.handofffence.internal.query.OperatorSql;
 import dev.handofffence.internal.sql.ArrayColumn;
 import dev.handofffence.internal.sql.ArrayTable;
+import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.InsertSelect;
+import dev.handofffence.internal.sql.PlannerSql;
 import dev.handofffence.internal.sql.Results;
+import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.ServerSql;
 import dev.handofffence.internal.store.StoreSql;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Instant;
 import java.util.List;
 import java.util.UUID;
@@ -140,7 +146,20 @@ public final class CommandSql {
   /** Counts the jobs that a command has changed in a batch of scopes. */
   static final Statement COUNT_CHANGED = countChanged();
 
+  private static final Statement PROVIDER_KEY =
+      Statement.ofRows(select(WORK.PROVIDER_KEY).from(WORK).where(OperatorSql.isBoundJob(WORK)));
+
   private CommandSql() {}
+
+  /** Reads the provider key of a job that the transaction has locked. */
+  static UUID providerKey(Connection transaction, long scopeKey, UUID workId) throws SQLException {
+    Binds binds = new Binds().set(SCOPE_KEY, scopeKey).set(OperatorSql.WORK_ID, workId);
+    return RoundTrip.execute(
+            transaction, Script.of(PlannerSql.OVERRIDE, PROVIDER_KEY, PlannerSql.RESTORE), binds)
+        .of(PROVIDER_KEY)
+        .single()
+        .get(WORK.PROVIDER_KEY);
+  }
 
   private static Statement labels() {
     Table<?> job =

@@ -23,8 +23,9 @@ import dev.handofffence.internal.sql.PlannerSql;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.store.Place;
+import dev.handofffence.internal.store.ScopeKey;
 import dev.handofffence.internal.store.StoreCipher;
-import dev.handofffence.internal.store.StoreCipher.Content;
 import dev.handofffence.internal.store.StoreSql;
 import dev.handofffence.internal.view.Views;
 import dev.handofffence.operator.WorkConflict;
@@ -128,6 +129,11 @@ public final class ConflictSql {
         row.get(OUTCOME.SOURCE),
         Optional.ofNullable(row.get(OUTCOME.REFERENCE)),
         Optional.ofNullable(row.get(OUTCOME.RESULT))
-            .map(bytes -> cipher.display(Content.RESULT, bytes)));
+            .map(
+                bytes ->
+                    cipher.display(
+                        Place.ofResult(
+                            ScopeKey.of(job.scope()), job.contractName(), job.providerKey()),
+                        bytes)));
   }
 }

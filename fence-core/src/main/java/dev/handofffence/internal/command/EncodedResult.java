@@ -7,7 +7,6 @@ import dev.handofffence.Problem;
 import dev.handofffence.internal.codec.PayloadCodecs;
 import dev.handofffence.internal.store.CanonicalDigest;
 import dev.handofffence.internal.store.StoreCipher;
-import dev.handofffence.internal.store.StoreCipher.Content;
 import dev.handofffence.internal.validation.Arguments;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
@@ -84,14 +83,16 @@ public final class EncodedResult {
     }
   }
 
-  /** Returns a result in stored form. The store must have been checked. */
-  public static @Nullable EncodedResult sealed(@Nullable EncodedResult result, StoreCipher cipher) {
+  /**
+   * Returns the result with a digest that may be stored. The store must have been checked.
+   *
+   * @throws FenceException DUR435 or DUR436 if this process could not encrypt the result
+   */
+  public static @Nullable EncodedResult withSealedDigest(
+      @Nullable EncodedResult result, StoreCipher cipher) {
     return result == null
         ? null
-        : new EncodedResult(
-            cipher.seal(Content.RESULT, result.bytes),
-            cipher.sealDigest(result.digest),
-            result.isCompatible);
+        : new EncodedResult(result.bytes, cipher.sealDigest(result.digest), result.isCompatible);
   }
 
   /** Returns a value that is the same for equal results, even if they are encrypted. */

@@ -10,12 +10,13 @@ import dev.handofffence.internal.lifecycle.Change;
 import dev.handofffence.internal.lifecycle.Fact;
 import dev.handofffence.internal.lifecycle.Job;
 import dev.handofffence.internal.lifecycle.Jobs;
+import dev.handofffence.internal.store.Place;
 import dev.handofffence.internal.store.StoreCipher;
-import dev.handofffence.internal.store.StoreCipher.Content;
 import dev.handofffence.internal.validation.Arguments;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Optional;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,11 +45,11 @@ public record Report(Fact fact, String resultFormat) {
   }
 
   /** Returns the report with its result in stored form. The store must have been checked. */
-  public Report sealed(StoreCipher cipher) {
+  public Report sealed(StoreCipher cipher, Place place) {
     byte[] result = fact.result();
     return result == null
         ? this
-        : new Report(fact.withResult(cipher.seal(Content.RESULT, result)), resultFormat);
+        : new Report(fact.withResult(cipher.seal(place, result)), resultFormat);
   }
 
   /** Converts evidence other than {@link Evidence#unknown}. */
@@ -68,16 +69,23 @@ public record Report(Fact fact, String resultFormat) {
   }
 
   /**
-   * Adds the outcome to its job, or keeps it if there is none. The transaction must meet the
-   * conditions of {@link Jobs}.
+   * Encrypts the result, and adds the outcome to its job or keeps it if there is none. The
+   * transaction must meet the conditions of {@link Jobs}.
    */
-  public OutcomeStatus record(Connection transaction, Addressee addressee) throws SQLException {
+  public OutcomeStatus record(Connection transaction, Addressee addressee, StoreCipher cipher)
+      throws SQLException {
     Optional<Job> job = addressee.lock(transaction);
+    UUID providerKey = addressee.providerKey();
+    if (providerKey == null && job.isPresent() && fact.result() != null && cipher.isOn()) {
+      providerKey = CommandSql.providerKey(transaction, addressee.scopeKey(), job.get().id());
+    }
+    Report stored =
+        sealed(cipher, Place.ofResult(addressee.scopeKey(), addressee.contract(), providerKey));
     if (job.isEmpty()) {
-      addressee.keep(transaction, fact, resultFormat);
+      addressee.keep(transaction, stored.fact, resultFormat);
       return OutcomeStatus.NOT_FOUND;
     }
-    return apply(transaction, job.get()).status();
+    return stored.apply(transaction, job.get()).status();
   }
 
   /** Adds the outcome to a locked job. */

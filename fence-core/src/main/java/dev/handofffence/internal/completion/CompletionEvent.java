@@ -10,7 +10,7 @@ import dev.handofffence.internal.claim.ContractRow;
 import dev.handofffence.internal.claim.RecordedOutcomes.ClaimedEvent;
 import dev.handofffence.internal.log.JobEvent;
 import dev.handofffence.internal.store.StoreCipher;
-import dev.handofffence.internal.store.StoreCipher.Content;
+import dev.handofffence.internal.store.StoredValues;
 import dev.handofffence.internal.store.StoredWork;
 import dev.handofffence.internal.store.WorkReader;
 import java.util.Optional;
@@ -60,7 +60,15 @@ public record CompletionEvent(
   public static CompletionEvent ofSuccess(
       AttemptOutcome outcome, ContractRow row, ClaimedEvent claimed, StoreCipher cipher) {
     ClaimedWork work = outcome.work();
-    byte[] result = outcome.result();
+    StoredValues values =
+        new StoredValues(
+            cipher,
+            work.claim().scopeKey(),
+            row.name(),
+            work.key(),
+            work.providerKey(),
+            work.payload(),
+            outcome.result());
     Snapshot job =
         new Snapshot() {
           @Override
@@ -72,13 +80,10 @@ public record CompletionEvent(
                 work.key(),
                 () ->
                     WorkReader.payload(
-                        contract,
-                        row.version(),
-                        row.payloadFormat(),
-                        cipher.open(Content.PAYLOAD, work.payload())),
+                        contract, row.version(), row.payloadFormat(), values.openPayload()),
                 WorkState.SUCCEEDED,
                 Effect.YES,
-                () -> WorkReader.result(contract, row.resultFormat(), result, cipher),
+                () -> WorkReader.result(contract, row.resultFormat(), values),
                 /* code= */ Optional.empty(),
                 work.claim().attempt(),
                 /* dueAt= */ Optional.empty(),

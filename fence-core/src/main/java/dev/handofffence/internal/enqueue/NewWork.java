@@ -2,9 +2,9 @@ package dev.handofffence.internal.enqueue;
 
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkRequest;
+import dev.handofffence.internal.store.Place;
 import dev.handofffence.internal.store.ProviderKey;
 import dev.handofffence.internal.store.StoreCipher;
-import dev.handofffence.internal.store.StoreCipher.Content;
 import dev.handofffence.internal.store.StoreIdentity;
 import java.util.Arrays;
 import java.util.UUID;
@@ -52,9 +52,12 @@ public record NewWork(
         needsKey ? providerKey(store, stored) : providerKey,
         scopeKey,
         settings,
-        cipher.seal(Content.PAYLOAD, payload),
+        cipher.seal(Place.ofPayload(scopeKey, contract().name(), request.key()), payload),
         stored,
-        description == null ? null : cipher.seal(Content.DESCRIPTION, description));
+        description == null
+            ? null
+            : cipher.seal(
+                Place.ofDescription(scopeKey, contract().name(), request.key()), description));
   }
 
   private UUID providerKey(StoreIdentity store, byte[] digest) {

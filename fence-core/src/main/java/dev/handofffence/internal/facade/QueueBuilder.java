@@ -11,10 +11,13 @@ import dev.handofffence.internal.enqueue.QueueContext;
 import dev.handofffence.internal.handoff.Endpoint;
 import dev.handofffence.internal.handoff.FenceSettings;
 import dev.handofffence.internal.handoff.HandoffTimeouts;
+import dev.handofffence.internal.jdbc.AutocommitConnection;
 import dev.handofffence.internal.jdbc.DefaultTransactionRunner;
 import dev.handofffence.internal.store.ActiveStore;
+import dev.handofffence.internal.store.KeyIds;
 import dev.handofffence.internal.store.StoreCipher;
 import dev.handofffence.internal.store.StoreIdentity;
+import dev.handofffence.internal.store.WorkerKeysSql;
 import dev.handofffence.internal.validation.Arguments;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -127,6 +130,9 @@ public final class QueueBuilder implements WorkQueue.Builder {
         storeId != null && epoch != null
             ? new StoreIdentity(storeId, epoch, cipher)
             : ActiveStore.find(database, storeId, epoch, cipher);
+    if (encryption != null && cipher.isOn()) {
+      verifyKeys(cipher);
+    }
     return new StoreQueue(
         new QueueContext(
             store,
@@ -137,5 +143,19 @@ public final class QueueBuilder implements WorkQueue.Builder {
             redactor,
             maxPayloadBytes,
             new Enqueuer(store, database, maxPayloadBytes)));
+  }
+
+  /**
+   * A worker that lacks the store's digest key is broken already, and must not prevent a repair.
+   */
+  private void verifyKeys(StoreCipher cipher) {
+    cipher.requireKeys();
+    KeyIds keys = cipher.keyIds();
+    WorkerKeysSql.requireReadable(
+        keys,
+        AutocommitConnection.withAnyIsolation(
+                database, "Comparing encryption keys", WorkerKeysSql::read)
+            .stream()
+            .filter(worker -> worker.keys().digest().equals(keys.digest())));
   }
 }

@@ -283,7 +283,10 @@ public final class StoreOperator implements WorkOperator {
     return Report.fact(Fact.Source.OPERATOR, evidence.reference().orElse(null), evidence, result);
   }
 
-  /** Validates an operator's evidence, and returns its result in stored form. */
+  /**
+   * Validates an operator's evidence, and returns its result. It is encrypted once its job is
+   * known.
+   */
   private @Nullable EncodedResult resultOf(Evidence<?> evidence) {
     if (evidence.isUnknown() || evidence.isNotFound()) {
       throw Arguments.invalid(
@@ -291,7 +294,9 @@ public final class StoreOperator implements WorkOperator {
               + (evidence.isUnknown() ? "unknown()" : "notFound()"));
     }
     EncodedResult result = EncodedResult.of(evidence);
-    return result == null ? null : EncodedResult.sealed(result, context.verifyStore().cipher());
+    return result == null
+        ? null
+        : EncodedResult.withSealedDigest(result, context.verifyStore().cipher());
   }
 
   @Override

@@ -5,8 +5,9 @@ import static org.jooq.impl.DSL.select;
 
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.store.Place;
+import dev.handofffence.internal.store.ScopeKey;
 import dev.handofffence.internal.store.StoreCipher;
-import dev.handofffence.internal.store.StoreCipher.Content;
 import dev.handofffence.operator.WorkView;
 import java.nio.ByteBuffer;
 import java.util.Collections;
@@ -21,7 +22,9 @@ public final class DescriptionSql {
 
   private static final Statement LABELS =
       Statement.ofRows(
-          select(LABEL.NAME, LABEL.VALUE).from(LABEL).where(OperatorSql.isBoundJob(LABEL)));
+          select(LABEL.NAME, LABEL.VALUE, LABEL.ENCRYPTED_VALUE)
+              .from(LABEL)
+              .where(OperatorSql.isBoundJob(LABEL)));
 
   private DescriptionSql() {}
 
@@ -36,7 +39,11 @@ public final class DescriptionSql {
             .ifPresent(
                 stored ->
                     descriptions.put(
-                        job.workId(), cipher.display(Content.DESCRIPTION, bytes(stored))));
+                        job.workId(),
+                        cipher.display(
+                            Place.ofDescription(
+                                ScopeKey.of(job.scope()), job.contractName(), job.key()),
+                            bytes(stored))));
       }
     }
     return Map.copyOf(descriptions);
@@ -51,8 +58,13 @@ public final class DescriptionSql {
   /** Returns the labels of a job, sorted by name. */
   public static Map<String, String> labels(OperatorContext context, WorkView job) {
     Map<String, String> labels = new TreeMap<>();
+    StoreCipher cipher = context.cipher();
+    Place place = Place.ofLabel(ScopeKey.of(job.scope()), job.workId());
     for (Row row : context.query(OperatorSql.USE_SCOPE, LABELS, OperatorSql.binds(job))) {
-      labels.put(row.get(LABEL.NAME), row.get(LABEL.VALUE));
+      byte[] encrypted = row.get(LABEL.ENCRYPTED_VALUE);
+      labels.put(
+          row.get(LABEL.NAME),
+          encrypted == null ? row.get(LABEL.VALUE) : cipher.display(place, encrypted));
     }
     return Collections.unmodifiableMap(labels);
   }

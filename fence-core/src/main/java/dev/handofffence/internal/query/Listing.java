@@ -58,7 +58,7 @@ public final class Listing {
     this.context = context;
     this.filter = filter;
     this.limit = limit;
-    this.source = source(candidates(filter, defaults));
+    this.source = source(candidates(defaults));
   }
 
   /** Creates a listing of up to {@code limit} jobs. {@link Search#of} explains {@code defaults}. */
@@ -102,12 +102,15 @@ public final class Listing {
         : new Views.SearchResult(found, Optional.ofNullable(cursor));
   }
 
-  private static Candidates candidates(WorkFilter filter, Candidates defaults) {
+  private Candidates candidates(Candidates defaults) {
     // These sets include jobs in every state, which a bulk command must not even consider.
     boolean mayUseIndex = defaults == Candidates.ALL && !filter.namesJobs();
     if (mayUseIndex && filter.reference().isPresent()) {
       return Candidates.BY_REFERENCE;
-    } else if (mayUseIndex && (!filter.labels().isEmpty() || filter.labelValue().isPresent())) {
+    } else if (mayUseIndex
+        && SearchSql.needsLabels(filter)
+        && !context.verifyStore().cipher().isPartlyEncrypted()) {
+      // The index finds only one stored form of a value.
       return Candidates.BY_LABEL;
     }
     Candidates candidates = Search.candidates(filter, defaults);
@@ -185,7 +188,7 @@ public final class Listing {
           scopes.stream()
               .flatMap(scope -> byScope.getOrDefault(scope, List.of()).stream())
               .toList();
-      Binds binds = SearchSql.binds(filter).set(SearchSql.PAGE_SIZE, batch.size() + 1);
+      Binds binds = SearchSql.binds(context, filter).set(SearchSql.PAGE_SIZE, batch.size() + 1);
       SearchSql.LOCATIONS.bind(binds, batch);
       List<Row> rows = context.queryScopes(scopes, SearchSql.query(Candidates.LOCATED), binds);
       matches.addAll(Search.matches(context, filter, rows));

@@ -142,7 +142,7 @@ final class LocateSql {
   /** Returns up to {@code size} candidates whose IDs are less than {@code before}, newest first. */
   static List<Location> locate(
       OperatorContext context, WorkFilter filter, Candidates candidates, UUID before, int size) {
-    Binds binds = SearchSql.binds(filter).set(BEFORE, before).set(PAGE_SIZE, size);
+    Binds binds = SearchSql.binds(context, filter).set(BEFORE, before).set(PAGE_SIZE, size);
     return context
         .query(USE_INDEXES, Objects.requireNonNull(QUERIES.get(candidates)), binds)
         .map(LocateSql::location);
@@ -150,7 +150,7 @@ final class LocateSql {
 
   /** Returns up to {@code size} of the jobs whose keys have the filter's prefix, in any order. */
   static List<Location> withKeyPrefix(OperatorContext context, WorkFilter filter, int size) {
-    Binds binds = SearchSql.binds(filter).set(PAGE_SIZE, size);
+    Binds binds = SearchSql.binds(context, filter).set(PAGE_SIZE, size);
     Rows rows =
         filter.scope().isPresent()
             ? context.query(

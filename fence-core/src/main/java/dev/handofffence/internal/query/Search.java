@@ -127,7 +127,9 @@ public record Search(
 
   Page read(List<Long> scopes, UUID cursor, int size) {
     Binds binds =
-        SearchSql.binds(filter).set(SearchSql.BEFORE, cursor).set(SearchSql.PAGE_SIZE, size);
+        SearchSql.binds(context, filter)
+            .set(SearchSql.BEFORE, cursor)
+            .set(SearchSql.PAGE_SIZE, size);
     List<Row> matches = new ArrayList<>();
     UUID next = null;
     for (Row row : context.queryScopes(scopes, SearchSql.query(candidates), binds)) {

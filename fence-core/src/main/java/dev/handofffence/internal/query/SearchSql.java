@@ -46,6 +46,7 @@ import dev.handofffence.internal.sql.Enums;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.sql.Times;
 import dev.handofffence.internal.store.LookupSql;
+import dev.handofffence.internal.store.StoreCipher;
 import dev.handofffence.operator.WorkFilter;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -84,15 +85,27 @@ public final class SearchSql {
 
   static final Param<String> REFERENCE = param("reference", SQLDataType.VARCHAR);
 
-  /** A label that a job must have. The name {@link #ANY} matches every name. */
-  private record Label(String name, String value) {}
+  /**
+   * A label that a job must have. The name {@link #ANY} matches every name.
+   *
+   * @param value the form in which the value is stored now
+   * @param earlierValue the form that it may still have while the store is being encrypted
+   */
+  private record Label(String name, String value, String earlierValue) {
+    static Label of(String name, String value, StoreCipher cipher) {
+      String searchable = cipher.searchable(value);
+      return new Label(name, searchable, cipher.isPartlyEncrypted() ? value : searchable);
+    }
+  }
 
   private static final ArrayColumn<Label, String> LABEL_NAMES =
       ArrayColumn.of("wanted", "name", SQLDataType.VARCHAR, Label::name);
   private static final ArrayColumn<Label, String> LABEL_VALUES =
       ArrayColumn.of("wanted", "value", SQLDataType.VARCHAR, Label::value);
+  private static final ArrayColumn<Label, String> EARLIER_VALUES =
+      ArrayColumn.of("wanted", "earlier_value", SQLDataType.VARCHAR, Label::earlierValue);
   private static final ArrayTable<Label> LABELS =
-      new ArrayTable<>(List.of(LABEL_NAMES, LABEL_VALUES));
+      new ArrayTable<>(List.of(LABEL_NAMES, LABEL_VALUES, EARLIER_VALUES));
 
   /** The value of the filter's first label, which selects the candidates. */
   static final Param<String> FIRST_LABEL = param("first_label", SQLDataType.VARCHAR);
@@ -199,10 +212,17 @@ public final class SearchSql {
     };
   }
 
-  static Binds binds(WorkFilter filter) {
+  static boolean needsLabels(WorkFilter filter) {
+    return !filter.labels().isEmpty() || filter.labelValue().isPresent();
+  }
+
+  static Binds binds(OperatorContext context, WorkFilter filter) {
     List<Label> labels = new ArrayList<>();
-    filter.labels().forEach((name, value) -> labels.add(new Label(name, value)));
-    filter.labelValue().ifPresent(value -> labels.add(new Label(ANY, value)));
+    if (needsLabels(filter)) {
+      StoreCipher cipher = context.verifyStore().cipher();
+      filter.labels().forEach((name, value) -> labels.add(Label.of(name, value, cipher)));
+      filter.labelValue().ifPresent(value -> labels.add(Label.of(ANY, value, cipher)));
+    }
     return LABELS
         .bind(new Binds(), labels)
         .set(FIRST_LABEL, labels.isEmpty() ? ANY : labels.get(0).value())
@@ -274,9 +294,7 @@ public final class SearchSql {
 
   private static Condition hasLabels(Field<Long> scopeKey, Field<UUID> workId) {
     Condition isWanted =
-        LABEL
-            .VALUE
-            .eq(LABEL_VALUES.field())
+        Conditions.isTrue(LABEL.VALUE.in(LABEL_VALUES.field(), EARLIER_VALUES.field()))
             .and(Conditions.isTrue(LABEL_NAMES.field().in(inline(ANY), LABEL.NAME)));
     var missing =
         selectOne().from(LABELS.table()).where(hasRow(LABEL, scopeKey, workId, isWanted).not());

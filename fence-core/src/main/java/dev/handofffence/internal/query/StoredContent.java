@@ -5,8 +5,8 @@ import static dev.handofffence.generated.Tables.WORK;
 
 import dev.handofffence.internal.sql.Headers;
 import dev.handofffence.internal.sql.Row;
-import dev.handofffence.internal.store.StoreCipher;
-import dev.handofffence.internal.store.StoreCipher.Content;
+import dev.handofffence.internal.store.ScopeKey;
+import dev.handofffence.internal.store.StoredValues;
 import dev.handofffence.operator.WorkContent;
 import dev.handofffence.operator.WorkView;
 import java.util.List;
@@ -15,7 +15,7 @@ import java.util.Optional;
 
 /** The application data of a job. */
 public record StoredContent(
-    Row row, StoreCipher cipher, Optional<String> description, Map<String, String> labels)
+    Row row, StoredValues values, Optional<String> description, Map<String, String> labels)
     implements WorkContent {
 
   /** Returns the content in a row, or empty if the job has been purged. */
@@ -27,7 +27,14 @@ public record StoredContent(
     return Optional.of(
         new StoredContent(
             row,
-            context.cipher(),
+            new StoredValues(
+                context.cipher(),
+                ScopeKey.of(work.scope()),
+                work.contractName(),
+                work.key(),
+                work.providerKey(),
+                row.get(WORK.PAYLOAD),
+                row.get(WorkDetailsSql.RESULT)),
             Optional.ofNullable(description),
             DescriptionSql.labels(context, work)));
   }
@@ -39,7 +46,7 @@ public record StoredContent(
 
   @Override
   public byte[] payload() {
-    return cipher.open(Content.PAYLOAD, row.get(WORK.PAYLOAD));
+    return values.openPayload();
   }
 
   @Override
@@ -49,8 +56,7 @@ public record StoredContent(
 
   @Override
   public Optional<byte[]> result() {
-    return Optional.ofNullable(row.get(WorkDetailsSql.RESULT))
-        .map(stored -> cipher.open(Content.RESULT, stored));
+    return values.result() == null ? Optional.empty() : Optional.of(values.openResult());
   }
 
   @Override

@@ -30,8 +30,8 @@ import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.LookupSql;
+import dev.handofffence.internal.store.Place;
 import dev.handofffence.internal.store.StoreCipher;
-import dev.handofffence.internal.store.StoreCipher.Content;
 import dev.handofffence.internal.view.Views;
 import dev.handofffence.operator.ErrorSource;
 import dev.handofffence.operator.PermitState;
@@ -156,13 +156,14 @@ public final class WorkDetailsSql {
   }
 
   public static WorkError error(Row row, StoreCipher cipher) {
+    Place place = Place.ofError(row.get(ATTEMPT_ERROR.SCOPE_KEY), row.get(ATTEMPT_ERROR.WORK_ID));
     return new Views.WorkError(
         row.get(ATTEMPT_ERROR.RECORDED_AT),
         Enums.of(ErrorSource.class, row.get(ATTEMPT_ERROR.SOURCE)),
         row.get(ATTEMPT_ERROR.NUMBER),
         row.get(ATTEMPT_ERROR.EXCEPTION_CLASS),
-        cipher.display(Content.ERROR, row.get(ATTEMPT_ERROR.MESSAGE)),
-        cipher.display(Content.ERROR, row.get(ATTEMPT_ERROR.STACK_TRACE)));
+        cipher.display(place, row.get(ATTEMPT_ERROR.MESSAGE)),
+        cipher.display(place, row.get(ATTEMPT_ERROR.STACK_TRACE)));
   }
 
   public static WorkDetails details(OperatorContext context, WorkView work) {

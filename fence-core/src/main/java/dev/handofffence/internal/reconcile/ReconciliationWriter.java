@@ -26,6 +26,7 @@ import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.store.Place;
 import dev.handofffence.internal.store.ScopeKey;
 import dev.handofffence.internal.store.StoreCheck;
 import dev.handofffence.internal.store.StoreIdentity;
@@ -100,7 +101,8 @@ public record ReconciliationWriter(StoreIdentity store, DataSource runtime) {
           .orElseGet(ReconciliationWriter::unchanged);
     }
     EncodedResult encoded =
-        EncodedResult.sealed(EncodedResult.of(evidence, contract.resultCodec()), store.cipher());
+        EncodedResult.withSealedDigest(
+            EncodedResult.of(evidence, contract.resultCodec()), store.cipher());
     Fact success = Report.fact(RECONCILER, operation, evidence, encoded);
     CommandResult result =
         resolution(
@@ -111,7 +113,11 @@ public record ReconciliationWriter(StoreIdentity store, DataSource runtime) {
                 "The reconciler confirmed that the effect happened")
             .execute(runtime);
     boolean hasChanged = !Collections.disjoint(result.refused().keySet(), JOB_CHANGED);
-    return hasChanged && finishes(work, new Report(success, contract.resultCodec().format()))
+    return hasChanged
+            && finishes(
+                work,
+                new Report(success, contract.resultCodec().format())
+                    .sealed(store.cipher(), placeOfResult(work)))
         ? CommandResult.of(1, Map.of())
         : result;
   }
@@ -149,7 +155,9 @@ public record ReconciliationWriter(StoreIdentity store, DataSource runtime) {
       @Nullable EncodedResult result,
       String reason) {
     AuditInfo audit = AuditInfo.reason(reason).actor(ACTOR).commandId(ACTOR + ":" + revision);
-    CommandSpec spec = CommandSpec.resolve(WorkFilter.byId(work.workId()), finding, result);
+    CommandSpec spec =
+        CommandSpec.resolve(WorkFilter.byId(work.workId()), finding, result)
+            .sealed(store.cipher(), placeOfResult(work));
     Map<UUID, OptionalLong> job = Map.of(work.workId(), OptionalLong.of(revision));
     return new CommandBatch(spec, spec.toCommand(store, audit), work.scope(), job);
   }
@@ -206,6 +214,10 @@ public record ReconciliationWriter(StoreIdentity store, DataSource runtime) {
           waiting.awaitedWorker());
     }
     return unchanged();
+  }
+
+  private static Place placeOfResult(AmbiguousWork work) {
+    return Place.ofResult(ScopeKey.of(work.scope()), work.contractName(), work.providerKey());
   }
 
   private static CommandResult unchanged() {

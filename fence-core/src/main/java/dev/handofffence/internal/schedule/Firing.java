@@ -22,7 +22,6 @@ import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.ProviderKey;
-import dev.handofffence.internal.store.StoreCipher.Content;
 import dev.handofffence.internal.store.WorkReader;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -189,7 +188,7 @@ record Firing(
   }
 
   private byte[] options() {
-    return context.store().cipher().open(Content.OPTIONS, schedule.get(SCHEDULE.OPTIONS));
+    return ScheduleSql.options(schedule, context.store().cipher());
   }
 
   private void advance(PlannedRun next, List<PlannedRun> skipped) throws SQLException {
@@ -298,7 +297,7 @@ record Firing(
             current,
             schedule.get(SCHEDULE.CONTRACT_VERSION),
             schedule.get(SCHEDULE.PAYLOAD_FORMAT),
-            context.store().cipher().open(Content.PAYLOAD, schedule.get(SCHEDULE.PAYLOAD)));
+            ScheduleSql.payload(schedule, context.store().cipher()));
     WorkRequest<P, ?> request =
         RequestOptions.apply(
                 options(),

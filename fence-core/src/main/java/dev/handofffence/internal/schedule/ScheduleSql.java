@@ -21,9 +21,11 @@ import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.sql.Times;
+import dev.handofffence.internal.store.Place;
+import dev.handofffence.internal.store.Place.Content;
 import dev.handofffence.internal.store.ProviderKey;
 import dev.handofffence.internal.store.ScopeKey;
-import dev.handofffence.internal.store.StoreCipher.Content;
+import dev.handofffence.internal.store.StoreCipher;
 import dev.handofffence.internal.store.StoreIdentity;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -156,27 +158,26 @@ public final class ScheduleSql {
   /**
    * What to store.
    *
-   * @param template supplies the scope, contract and stored payload of the schedule's jobs
-   * @param options the stored form of {@link RequestOptions}
-   * @param keySeed is stored only if the schedule is new
+   * @param template supplies the scope and the request of the schedule's jobs
    * @param declaration null unless the schedule is declared in a worker's configuration
    */
-  @SuppressWarnings("ArrayRecordComponent") // The array is never modified or compared.
   record Definition(
-      Schedule schedule,
-      NewWork template,
-      byte[] options,
-      UUID keySeed,
-      @Nullable String declaration) {
-    static Definition of(
-        StoreIdentity store, Schedule schedule, NewWork template, @Nullable String declaration) {
-      NewWork sealed = template.sealed(store);
-      return new Definition(
-          schedule,
-          sealed,
-          store.cipher().seal(Content.OPTIONS, RequestOptions.encode(template.request())),
-          ProviderKey.of(store.storeId(), template.scope(), "", "", sealed.fingerprint()),
-          declaration);
+      StoreIdentity store, Schedule schedule, NewWork template, @Nullable String declaration) {
+
+    /** Returns the seed that is stored if the schedule is new. */
+    private UUID keySeed() {
+      return ProviderKey.of(
+          store.storeId(),
+          template.scope(),
+          "",
+          "",
+          store.cipher().sealDigest(template.fingerprint()));
+    }
+
+    private byte[] seal(Content content, String name, byte[] value) {
+      return store
+          .cipher()
+          .seal(new Place(content, template.scopeKey(), template.contract().name(), name), value);
     }
 
     private Binds bind(String originalName, @Nullable String newName, PlannedRun next) {
@@ -184,8 +185,15 @@ public final class ScheduleSql {
           .set(parameter(SCHEDULE.CONTRACT_NAME), template.contract().name())
           .set(parameter(SCHEDULE.CONTRACT_VERSION), String.valueOf(template.contract().version()))
           .set(parameter(SCHEDULE.PAYLOAD_FORMAT), template.contract().payloadCodec().format())
-          .set(parameter(SCHEDULE.PAYLOAD), template.payload())
-          .set(parameter(SCHEDULE.OPTIONS), options)
+          .set(
+              parameter(SCHEDULE.PAYLOAD),
+              seal(Content.SCHEDULE_PAYLOAD, originalName, template.payload()))
+          .set(
+              parameter(SCHEDULE.OPTIONS),
+              seal(
+                  Content.SCHEDULE_OPTIONS,
+                  originalName,
+                  RequestOptions.encode(template.request())))
           .set(parameter(SCHEDULE.EXPRESSION), schedule.expression())
           .set(parameter(SCHEDULE.ZONE), schedule.zone().orElse(""))
           .set(parameter(SCHEDULE.STARTS_AT), schedule.start())
@@ -210,7 +218,7 @@ public final class ScheduleSql {
             .bind(name, null, Recurrence.of(schedule).next(now))
             .set(parameter(SCHEDULE.CHANGED_AT), now)
             .set(parameter(SCHEDULE.REDEFINED_AT), now)
-            .set(parameter(SCHEDULE.KEY_SEED), definition.keySeed);
+            .set(parameter(SCHEDULE.KEY_SEED), definition.keySeed());
     return !RoundTrip.query(transaction, INSERT, binds).isEmpty();
   }
 
@@ -259,5 +267,23 @@ public final class ScheduleSql {
     Map<Field<?>, Field<?>> values = new LinkedHashMap<>();
     DEFINITION.forEach(column -> values.put(column, parameter(column)));
     return values;
+  }
+
+  /** Returns the payload in a schedule's row. */
+  static byte[] payload(Row schedule, StoreCipher cipher) {
+    return cipher.open(place(Content.SCHEDULE_PAYLOAD, schedule), schedule.get(SCHEDULE.PAYLOAD));
+  }
+
+  /** Returns the encoded {@link RequestOptions} in a schedule's row. */
+  static byte[] options(Row schedule, StoreCipher cipher) {
+    return cipher.open(place(Content.SCHEDULE_OPTIONS, schedule), schedule.get(SCHEDULE.OPTIONS));
+  }
+
+  private static Place place(Content content, Row schedule) {
+    return new Place(
+        content,
+        schedule.get(SCHEDULE.SCOPE_KEY),
+        schedule.get(SCHEDULE.CONTRACT_NAME),
+        schedule.get(SCHEDULE.NAME));
   }
 }

@@ -16,13 +16,13 @@ import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.store.Fingerprint;
 import dev.handofffence.internal.store.StoreCipher;
-import dev.handofffence.internal.store.StoreCipher.Content;
 import dev.handofffence.internal.validation.Arguments;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -43,7 +43,7 @@ public record ScheduleWriter(
 
   /** Stores the application's schedule, and returns the jobs of the old definition's due runs. */
   public List<NewWork> save(Schedule schedule, NewWork template) throws SQLException {
-    return store(Definition.of(context.store(), schedule, template, null), stored -> true)
+    return store(new Definition(context.store(), schedule, template, null), stored -> true)
         .orElseThrow(
             () ->
                 Arguments.invalid(
@@ -68,7 +68,7 @@ public record ScheduleWriter(
       }
     }
     return store(
-        Definition.of(context.store(), declared.schedule(), declared.template(), own),
+        new Definition(context.store(), declared.schedule(), declared.template(), own),
         stored -> {
           String current = stored.get(SCHEDULE.DECLARATION);
           return own.equals(current) || (current != null && !stored.get(FiringSql.IS_HELD));
@@ -113,12 +113,12 @@ public record ScheduleWriter(
   }
 
   /** Compares the contract and the payload, as the detection of duplicate requests does. */
-  private boolean hasSameRequest(Row stored, NewWork sealed) {
+  private boolean hasSameRequest(Row stored, NewWork template) {
     StoreCipher cipher = context.store().cipher();
     try {
-      byte[] payload = cipher.open(Content.PAYLOAD, stored.get(SCHEDULE.PAYLOAD));
-      return cipher.matches(
-          sealed.fingerprint(),
+      byte[] payload = ScheduleSql.payload(stored, cipher);
+      return Arrays.equals(
+          template.fingerprint(),
           Fingerprint.of(
               stored.get(SCHEDULE.CONTRACT_NAME), stored.get(SCHEDULE.PAYLOAD_FORMAT), payload));
     } catch (FenceException e) {

@@ -11,7 +11,8 @@ import java.util.List;
  * (1 byte), the tag and the ciphertext. Any other value is stored as it is, unless it starts like
  * one of the two prefixes, which UTF-8 never does. It then follows {@link #ESCAPED}.
  *
- * @param tag empty, or a keyed digest by which values can be compared without a key
+ * @param tag empty, a keyed digest by which results can be compared without a key, or the mark of a
+ *     payload that is older than encryption
  */
 @SuppressWarnings("ArrayRecordComponent") // The arrays are never modified or compared.
 public record Envelope(int keyId, byte[] tag, byte[] ciphertext) {
@@ -51,6 +52,10 @@ public record Envelope(int keyId, byte[] tag, byte[] ciphertext) {
 
   static boolean isEncrypted(byte[] stored) {
     return stored.length > HEADER_BYTES && startsWith(stored, ENCRYPTED);
+  }
+
+  static boolean hasTag(byte[] stored, byte[] tag) {
+    return isEncrypted(stored) && Arrays.equals(parse(stored).tag, tag);
   }
 
   /** Splits an encrypted value. A truncated one yields a ciphertext that cannot be decrypted. */

@@ -116,6 +116,8 @@ public final class ErrorSql {
         "error",
         column.getName(),
         column.getDataType(),
-        row -> row.cipher.sealError(text.apply(row.entry.error)));
+        row ->
+            row.cipher.sealError(
+                Place.ofError(row.entry.scopeKey, row.entry.workId), text.apply(row.entry.error)));
   }
 }

@@ -27,7 +27,7 @@ public final class StoreCheck {
       return Optional.of(Problem.SCHEMA_INCONSISTENT);
     }
     if (store.getStoreId().equals(expected.storeId())) {
-      expected.cipher().observe(store.getDigestKeyId());
+      expected.cipher().observe(store);
     }
     return schemaProblem(store).or(() -> identityProblem(store, expected));
   }

@@ -5,14 +5,17 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import dev.handofffence.Encryption;
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
+import dev.handofffence.generated.tables.records.StoreRecord;
+import dev.handofffence.internal.store.Place.Content;
 import dev.handofffence.internal.validation.Arguments;
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.UUID;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,24 +26,19 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StoreCipher {
 
-  /** The kinds of encrypted data. The names are authenticated, so they must not change. */
-  public enum Content {
-    PAYLOAD,
-    RESULT,
-    DESCRIPTION,
-    OPTIONS,
-    ERROR
-  }
-
   /** The length of a fingerprint that is not keyed. A keyed one continues with its key's ID. */
   public static final int DIGEST_BYTES = 32;
 
   private static final int DIGEST_KEY_ID_BYTES = 8;
   private static final byte[] EMPTY = {};
 
+  /** The tag of a payload that was stored before encryption was turned on. */
+  private static final byte[] OLDER_THAN_ENCRYPTION = {1};
+
   private final @Nullable Encryption keys;
   private final byte[] ownDigestKeyId;
   private volatile ByteBuffer storedDigestKeyId = ByteBuffer.wrap(EMPTY);
+  private volatile boolean refusesPlaintext;
 
   public StoreCipher(@Nullable Encryption keys) {
     this.keys = keys;
@@ -57,13 +55,28 @@ public final class StoreCipher {
     return ownDigestKeyId.clone();
   }
 
-  void observe(byte[] digestKeyId) {
+  /** Returns the IDs of this process's keys, which other processes compare with theirs. */
+  public KeyIds keyIds() {
+    return keys == null
+        ? KeyIds.NONE
+        : new KeyIds(
+            HexFormat.of().formatHex(ownDigestKeyId),
+            keys.keyId(),
+            Set.copyOf(keys.decryptionKeyIds()));
+  }
+
+  void observe(StoreRecord store) {
+    observe(store.getDigestKeyId());
+    refusesPlaintext = store.getFullyEncrypted();
+  }
+
+  private void observe(byte[] digestKeyId) {
     if (digestKeyId.length > 0) {
       storedDigestKeyId = ByteBuffer.wrap(digestKeyId);
     }
   }
 
-  private boolean isOn() {
+  public boolean isOn() {
     return storedDigestKeyId.hasRemaining();
   }
 
@@ -89,9 +102,9 @@ public final class StoreCipher {
   }
 
   /** Returns the stored form of a value. Throws DUR435 or DUR436 if it cannot be encrypted. */
-  public byte[] seal(Content content, byte[] value) {
+  public byte[] seal(Place place, byte[] value) {
     requireKeys();
-    return isOn() ? encrypt(content, EMPTY, value) : Envelope.escape(value);
+    return isOn() ? encrypt(place, EMPTY, value) : Envelope.escape(value);
   }
 
   /**
@@ -99,59 +112,120 @@ public final class StoreCipher {
    * other attempts. A process without keys gets here only if the attempt started before encryption
    * was turned on. It stores the result unencrypted, because it would otherwise be lost.
    */
-  public byte[] sealResult(UUID providerKey, byte[] result) {
+  public byte[] sealResult(Place place, byte[] result) {
     if (!isOn() || problem().isPresent()) {
       return Envelope.escape(result);
     }
     byte[] tag =
         digest(
-            new CanonicalDigest("handoff-fence-result-1")
-                .text(providerKey.toString())
-                .bytes(result)
-                .sum());
-    return encrypt(Content.RESULT, Arrays.copyOf(tag, DIGEST_BYTES / 2), result);
+            new CanonicalDigest("handoff-fence-result-1").text(place.name()).bytes(result).sum());
+    return encrypt(place, Arrays.copyOf(tag, DIGEST_BYTES / 2), result);
   }
 
   /** Returns the stored form of an error text, or of an explanation if it cannot be encrypted. */
-  public byte[] sealError(String text) {
+  public byte[] sealError(Place place, String text) {
     try {
-      return seal(Content.ERROR, text.getBytes(UTF_8));
+      return seal(place, text.getBytes(UTF_8));
     } catch (FenceException e) {
       return ("Not stored: " + e.getMessage()).getBytes(UTF_8);
     }
   }
 
-  /** Returns the value of a stored form. Throws DUR435 if it cannot be decrypted. */
-  public byte[] open(Content content, byte[] stored) {
+  /**
+   * Returns the value of a stored form.
+   *
+   * @throws FenceException DUR435 if it cannot be decrypted at this place, or is plaintext in a
+   *     fully encrypted store
+   */
+  public byte[] open(Place place, byte[] stored) {
+    if (refusesPlaintext && !Envelope.isEncrypted(stored)) {
+      throw new FenceException(
+          Problem.ENCRYPTION_KEY_MISSING,
+          "a value is not encrypted, so the library did not write it");
+    }
+    return openAny(place, stored);
+  }
+
+  /**
+   * Like {@link #open}, for a job's result. An attempt that began before encryption was turned on
+   * can store plaintext at any later time, so a job that is that old may have such a result.
+   *
+   * @param payload the job's stored payload, or null if it is purged
+   */
+  public byte[] openResult(
+      Place place, byte[] stored, Place payloadPlace, byte @Nullable [] payload) {
+    if (refusesPlaintext
+        && !Envelope.isEncrypted(stored)
+        && payload != null
+        && Envelope.hasTag(payload, OLDER_THAN_ENCRYPTION)) {
+      open(payloadPlace, payload); // authenticates the tag
+      return Envelope.unescape(stored);
+    }
+    return open(place, stored);
+  }
+
+  /** Like {@link #open}, but accepts plaintext. It is for values that nothing acts on. */
+  public byte[] openAny(Place place, byte[] stored) {
     if (!Envelope.isEncrypted(stored)) {
       return Envelope.unescape(stored);
     }
-    Envelope envelope = Envelope.parse(stored);
+    try {
+      return decrypt(place, Envelope.parse(stored));
+    } catch (FenceException e) {
+      if (place.content() != Content.RESULT) {
+        throw e;
+      }
+      // The result may have been reported before any job had its reference.
+      return decrypt(
+          Place.ofResult(place.scopeKey(), place.contract(), null), Envelope.parse(stored));
+    }
+  }
+
+  private byte[] decrypt(Place place, Envelope envelope) {
     String detail =
         "cannot decrypt a value with the key ID " + Integer.toUnsignedString(envelope.keyId());
     if (keys == null) {
       throw new FenceException(Problem.ENCRYPTION_KEY_MISSING, detail);
     }
     try {
-      return keys.decrypt(envelope.ciphertext(), content.name().getBytes(UTF_8));
+      return keys.decrypt(envelope.ciphertext(), place.associatedData(envelope.tag()));
     } catch (GeneralSecurityException | RuntimeException e) {
       throw new FenceException(Problem.ENCRYPTION_KEY_MISSING, detail, e);
     }
   }
 
   /** Returns a stored value as text for an operator, who can act on a job without its keys. */
-  public String display(Content content, byte[] stored) {
+  public String display(Place place, byte[] stored) {
     try {
-      return new String(open(content, stored), UTF_8);
+      return new String(openAny(place, stored), UTF_8);
     } catch (FenceException e) {
       return "(encrypted; " + e.problem().code() + ")";
     }
   }
 
-  /** Encrypts a stored value with the current key. */
-  public byte[] reseal(Content content, byte[] stored) {
-    byte[] tag = Envelope.isEncrypted(stored) ? Envelope.parse(stored).tag() : EMPTY;
-    return encrypt(content, tag, open(content, stored));
+  /** Encrypts the value of a stored form with the current key. */
+  public byte[] reseal(Place place, byte[] stored, byte[] value) {
+    if (Envelope.isEncrypted(stored)) {
+      return encrypt(place, Envelope.parse(stored).tag(), value);
+    }
+    return encrypt(
+        place, place.content() == Content.PAYLOAD ? OLDER_THAN_ENCRYPTION : EMPTY, value);
+  }
+
+  /**
+   * Returns the form of a label's value that searches compare: a keyed digest if encryption is on.
+   */
+  public String searchable(String value) {
+    requireKeys();
+    return isOn()
+        ? HexFormat.of()
+            .formatHex(digest(new CanonicalDigest("handoff-fence-label-1").text(value).sum()))
+        : value;
+  }
+
+  /** Whether encryption is on, but the store may still have values from before. */
+  public boolean isPartlyEncrypted() {
+    return isOn() && !refusesPlaintext;
   }
 
   /** Returns the stored form of a digest of application data. It is keyed if encryption is on. */
@@ -180,10 +254,10 @@ public final class StoreCipher {
         .array();
   }
 
-  private byte[] encrypt(Content content, byte[] tag, byte[] value) {
+  private byte[] encrypt(Place place, byte[] tag, byte[] value) {
     Encryption encryption = Objects.requireNonNull(keys);
     try {
-      byte[] ciphertext = encryption.encrypt(value, content.name().getBytes(UTF_8));
+      byte[] ciphertext = encryption.encrypt(value, place.associatedData(tag));
       return new Envelope(encryption.keyId(), tag, ciphertext).toBytes();
     } catch (GeneralSecurityException | RuntimeException e) {
       throw new FenceException(Problem.ENCRYPTION_KEY_MISSING, "encrypt() failed", e);

@@ -98,7 +98,8 @@ public final class StoreSql {
           STORE.SCHEMA_VERSION,
           STORE.MIN_READER_VERSION,
           STORE.MIN_WRITER_VERSION,
-          STORE.DIGEST_KEY_ID);
+          STORE.DIGEST_KEY_ID,
+          STORE.FULLY_ENCRYPTED);
 
   /** Reads the store's row. */
   public static final Statement READ = Statement.ofRows(select(COLUMNS).from(STORE));

@@ -15,8 +15,8 @@ import dev.handofffence.internal.lifecycle.Exit;
 import dev.handofffence.internal.log.ApplicationError;
 import dev.handofffence.internal.log.Failures;
 import dev.handofffence.internal.store.Fingerprint;
+import dev.handofffence.internal.store.Place;
 import dev.handofffence.internal.store.StoreCipher;
-import dev.handofffence.internal.store.StoreCipher.Content;
 import dev.handofffence.internal.store.WorkReader;
 import java.lang.invoke.MethodHandles;
 import java.util.UUID;
@@ -111,7 +111,10 @@ final class Invoker {
     String failureCode = "encryption_key_missing";
     try {
       cipher.requireKeys();
-      byte[] bytes = cipher.open(Content.PAYLOAD, attempt.work().payload());
+      byte[] bytes =
+          cipher.open(
+              Place.ofPayload(attempt.claim().scopeKey(), row.name(), attempt.work().key()),
+              attempt.work().payload());
       failureCode = "payload_undecodable";
       String mismatch = findMismatch(contract, row, attempt.work(), bytes);
       if (mismatch != null) {
@@ -237,7 +240,10 @@ final class Invoker {
     try {
       byte[] bytes = contract.resultCodec().encode(result);
       if (bytes.length <= maxResultBytes) {
-        attempt.setResult(cipher.sealResult(attempt.work().providerKey(), bytes));
+        Place place =
+            Place.ofResult(
+                attempt.claim().scopeKey(), contract.name(), attempt.work().providerKey());
+        attempt.setResult(cipher.sealResult(place, bytes));
       } else {
         attempt.setOutcome(Exit.SUCCEEDED, "result_too_large");
         LOG.warn(

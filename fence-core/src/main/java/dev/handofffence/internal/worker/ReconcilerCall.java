@@ -13,7 +13,8 @@ import dev.handofffence.internal.log.JobEvent;
 import dev.handofffence.internal.reconcile.AmbiguousWork;
 import dev.handofffence.internal.reconcile.ReconciliationWriter;
 import dev.handofffence.internal.reconcile.Reconciliations.Due;
-import dev.handofffence.internal.store.StoreCipher.Content;
+import dev.handofffence.internal.store.Place;
+import dev.handofffence.internal.store.ScopeKey;
 import dev.handofffence.internal.store.StoredWork;
 import dev.handofffence.internal.store.WorkReader;
 import dev.handofffence.operator.ErrorSource;
@@ -162,7 +163,12 @@ final class ReconcilerCall<P, R> {
                 contract,
                 work.contractVersion(),
                 work.payloadFormat(),
-                config.store().cipher().open(Content.PAYLOAD, work.payload())),
+                config
+                    .store()
+                    .cipher()
+                    .open(
+                        Place.ofPayload(ScopeKey.of(work.scope()), contract.name(), work.key()),
+                        work.payload())),
         WorkState.SUSPENDED,
         Effect.UNKNOWN,
         Optional::empty,

@@ -24,6 +24,7 @@ import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.sql.Times;
+import dev.handofffence.internal.store.KeyIds;
 import dev.handofffence.internal.store.ServerMonitor;
 import dev.handofffence.internal.store.ServerSql;
 import dev.handofffence.internal.store.StoreCheck;
@@ -56,6 +57,9 @@ final class WorkerSql {
       param("reconcilers", SQLDataType.VARCHAR.array());
   private static final Param<String[]> DECLARATIONS =
       param("declarations", SQLDataType.VARCHAR.array());
+  private static final Param<String> DIGEST_KEY_ID = param("digest_key_id", SQLDataType.VARCHAR);
+  private static final Param<Integer> KEY_ID = param("key_id", SQLDataType.INTEGER);
+  private static final Param<Integer[]> KEY_IDS = param("key_ids", SQLDataType.INTEGER.array());
   private static final Param<Long> INTERVAL = param("interval_micros", SQLDataType.BIGINT);
   private static final Param<UUID[]> OVERDUE = param("overdue", SQLDataType.UUID.array());
   private static final Param<Long> TTL = param("ttl_micros", SQLDataType.BIGINT);
@@ -162,7 +166,11 @@ final class WorkerSql {
     Stream<String> contracts = config.registrations().contracts().stream().map(WorkContract::name);
     Stream<String> reconcilers =
         config.registrations().withReconciler().stream().map(Registrations.Key::name);
+    KeyIds keys = config.store().cipher().keyIds();
     return StoreSql.bind(new Binds(), config.store())
+        .set(DIGEST_KEY_ID, keys.digest())
+        .set(KEY_ID, keys.primary())
+        .set(KEY_IDS, keys.readable().toArray(Integer[]::new))
         .set(WORKER_ID, config.workerId())
         .set(DISPLAY_NAME, config.name())
         .set(CONTRACTS, contracts.toArray(String[]::new))
@@ -182,6 +190,9 @@ final class WorkerSql {
             .set(WORKER.CONTRACTS, CONTRACTS)
             .set(WORKER.RECONCILERS, RECONCILERS)
             .set(WORKER.DECLARATIONS, DECLARATIONS)
+            .set(WORKER.DIGEST_KEY_ID, DIGEST_KEY_ID)
+            .set(WORKER.KEY_ID, KEY_ID)
+            .set(WORKER.DECRYPTION_KEY_IDS, KEY_IDS)
             .set(WORKER.HEARTBEAT_INTERVAL, Times.ofMicros(INTERVAL))
             .set(WORKER.IDLE_UNTIL, when(IDLE, Times.plusMicros(NOW, TTL)).otherwise(NOT_IDLE))
             .set(WORKER.POOLED, SessionLockSql.IS_POOLED)

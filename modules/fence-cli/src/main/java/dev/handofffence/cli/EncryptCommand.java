@@ -1,6 +1,7 @@
 package dev.handofffence.cli;
 
 import dev.handofffence.Encryption;
+import dev.handofffence.store.EncryptionState;
 import dev.handofffence.store.WorkStore;
 import java.sql.SQLException;
 import picocli.CommandLine.Command;
@@ -18,20 +19,42 @@ import picocli.CommandLine.Mixin;
 final class EncryptCommand extends StoreCommand {
 
   @Mixin private AuditOptions audit;
+  @Mixin private Confirmation confirmation;
 
   @Override
   public Integer call() throws SQLException {
     Encryption keys =
         database.keys().orElseThrow(() -> usageError("Set FENCE_DATA_KEYS and FENCE_DIGEST_KEY."));
-    long found = WorkStore.of(SchemaOwner.of(database)).encrypt(keys, audit.actor(), audit.reason);
+    WorkStore store = WorkStore.of(SchemaOwner.of(database));
+    store.verifyKeys(keys);
+    if (confirmation.isDryRun) {
+      err()
+          .println(
+              "Neither the store nor a live worker has conflicting keys. Dry run; nothing was changed.");
+      return ExitCode.OK;
+    } else if (store.encryptionState() == EncryptionState.OFF
+        && !confirmation.confirm(this, question())) {
+      return ExitCode.USAGE;
+    }
+    long found = store.encrypt(keys, audit.actor(), audit.reason);
     Rows.of("keyId", "found")
         .add(Integer.toUnsignedLong(keys.keyId()), found)
         .printOne(out(), asJson);
     err()
         .println(
             found == 0
-                ? "Every value has this key."
+                ? "Every value has this key, and plaintext is refused."
                 : "Repeat the command until it finds no value.");
     return ExitCode.OK;
+  }
+
+  private String question() {
+    boolean wereCompared =
+        operator().workers().list().stream()
+            .anyMatch(worker -> worker.stoppedAt().isEmpty() && !worker.isLost());
+    return (wereCompared
+            ? "The live workers have these keys."
+            : "No worker is running, so nothing shows that the application has these keys.")
+        + " Bind the store to them permanently?";
   }
 }

@@ -1,6 +1,7 @@
 package dev.handofffence.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.crypto.tink.InsecureSecretKeyAccess;
 import com.google.crypto.tink.KeysetHandle;
@@ -65,8 +66,12 @@ class EncryptCommandTest {
         .runOnce(1, Duration.ofMinutes(5));
 
     assertThat(shell.fence("encrypt", "--reason", "test").exit()).isEqualTo(2);
-    assertThat(Shell.run(withKeys, "encrypt", "--reason", "test").out())
+    assertThat(Shell.run(withKeys, "encrypt", "--reason", "test", "--dry-run").exit()).isZero();
+    assertThat(Shell.run(withKeys, "encrypt", "--reason", "test").err()).contains("Not confirmed");
+    assertThat(page(FenceConsole.of(database), "/store")).contains("<strong>Off.</strong>");
+    assertThat(Shell.run(withKeys, "encrypt", "--reason", "test", "--yes").out())
         .containsPattern("found +3");
+    assertThat(page(FenceConsole.of(database), "/store")).contains("<strong>Incomplete.</strong>");
     assertThat(Shell.run(withKeys, "encrypt", "--reason", "test").out())
         .containsPattern("found +0");
 
@@ -75,14 +80,19 @@ class EncryptCommandTest {
     assertThat(shell.fence("work", "show", "order-1").exit()).isZero();
     assertThat(shell.fence("work", "show", "order-1", "--result").err()).contains("DUR435");
     FenceConsole console = FenceConsole.of(database);
-    assertThat(page(console, id))
+    assertThat(page(console, "/store")).contains("<strong>On.</strong>");
+    assertThat(page(console, "/work?q=order-")).contains("order-1");
+    assertThatThrownBy(() -> page(console, "/work?q=alice"))
+        .as("a label cannot be ruled out")
+        .hasMessageContaining("503");
+    assertThat(page(console, "/work/" + id))
         .contains("Did the effect happen?", "DUR435")
         .doesNotContain("secret-");
     assertThat(
             page(
                 console.encryption(
                     TinkEncryption.parse(Files.readString(data), Files.readString(digest))),
-                id))
+                "/work/" + id))
         .contains("secret-payload", "secret-result");
 
     withKeys.put("FENCE_DIGEST_KEY", Files.readString(digest));
@@ -100,13 +110,13 @@ class EncryptCommandTest {
             InsecureSecretKeyAccess.get()));
   }
 
-  private static String page(FenceConsole console, UUID job) throws Exception {
+  private static String page(FenceConsole console, String path) throws Exception {
     ConsoleUser user = ConsoleUser.of("olga", Set.of(ConsoleUser.Permission.READ_PAYLOADS));
     InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     try (ConsoleServer server =
             ConsoleServer.start(console, address, "/fence", headers -> Optional.of(user));
         InputStream page =
-            URI.create("http://localhost:" + server.address().getPort() + "/fence/work/" + job)
+            URI.create("http://localhost:" + server.address().getPort() + "/fence" + path)
                 .toURL()
                 .openStream()) {
       return new String(page.readAllBytes(), StandardCharsets.UTF_8);

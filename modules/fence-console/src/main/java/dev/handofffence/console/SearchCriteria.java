@@ -212,10 +212,24 @@ record SearchCriteria(Map<String, String> fields) {
       return filter.withKey(value);
     } else if (!operator.list(WorkFilter.all().withReference(value), 1).isEmpty()) {
       return filter.withReference(value);
-    } else if (context.readsPayloads()
-        && !operator.list(WorkFilter.all().withLabelValue(value), 1).isEmpty()) {
+    } else if (context.readsPayloads() && isLabel(operator, value)) {
       return filter.withLabelValue(value);
     }
     return filter.withKeyPrefix(value);
+  }
+
+  /**
+   * Without the keys of an encrypted store, only a matching key prefix can stand in for a label.
+   */
+  private static boolean isLabel(WorkOperator operator, String value) {
+    try {
+      return !operator.list(WorkFilter.all().withLabelValue(value), 1).isEmpty();
+    } catch (FenceException e) {
+      if (e.problem() != Problem.ENCRYPTION_KEY_MISSING
+          || operator.list(WorkFilter.all().withKeyPrefix(value), 1).isEmpty()) {
+        throw e;
+      }
+      return false;
+    }
   }
 }

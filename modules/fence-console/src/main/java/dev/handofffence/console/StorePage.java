@@ -47,7 +47,8 @@ final class StorePage implements Submission {
         "Store",
         Html.of(
             """
-            {}{}{}<section><h2>Diagnostics</h2>{}</section>
+            {}{}{}<section><h2>Encryption</h2><p>{}</p></section>
+            <section><h2>Diagnostics</h2>{}</section>
             <section id="restored"><h2>After a restore from a backup</h2>
             <p>If the restore is not listed as a failover on this page, rotate the epoch to lock out old processes. Run this as the schema owner:</p>
             <pre>fence epoch rotate --reason "restored the backup"</pre>
@@ -58,9 +59,24 @@ final class StorePage implements Submission {
             message,
             new FailoverSection(context).render(),
             suspendedJobs > 0 ? releaseSection(suspendedJobs) : Html.EMPTY,
+            encryption(),
             diagnostics,
             context.store().storeId(),
             context.store().epoch().map(UUID::toString).orElse("none")));
+  }
+
+  private Html encryption() {
+    return Html.of(
+        switch (context.store().encryptionState()) {
+          case OFF ->
+              "<strong>Off.</strong> Payloads, results, descriptions and labels are stored as plaintext, even if the"
+                  + " application has keys. <code>fence encrypt</code> turns encryption on.";
+          case PARTIAL ->
+              "<strong>Incomplete.</strong> New data is encrypted, but older data may not be. Repeat"
+                  + " <code>fence encrypt</code> until it finds no value.";
+          case FULL ->
+              "<strong>On.</strong> Payloads, results, descriptions and labels are encrypted.";
+        });
   }
 
   /** Diagnostics run only at an operator's request, because they read every job. */

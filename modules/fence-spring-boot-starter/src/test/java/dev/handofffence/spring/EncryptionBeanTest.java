@@ -16,6 +16,7 @@ import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.util.Base64;
 import java.util.Map;
+import java.util.Set;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 
@@ -27,6 +28,11 @@ class EncryptionBeanTest {
     @Override
     public int keyId() {
       return 1;
+    }
+
+    @Override
+    public Set<Integer> decryptionKeyIds() {
+      return Set.of(1);
     }
 
     @Override

@@ -1,0 +1,67 @@
+package dev.handofffence.internal.store;
+
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Where a value belongs. It is authenticated with the value, so a ciphertext cannot be decrypted
+ * anywhere else. Stored ciphertexts depend on its encoding, which must not change.
+ *
+ * @param contract empty if the name is a job ID, which implies the contract
+ */
+public record Place(Content content, long scopeKey, String contract, String name) {
+
+  /** The kinds of encrypted data. */
+  public enum Content {
+    PAYLOAD,
+    DESCRIPTION,
+    RESULT,
+    LABEL,
+    ERROR,
+    SCHEDULE_PAYLOAD,
+    SCHEDULE_OPTIONS
+  }
+
+  public static Place ofPayload(long scopeKey, String contract, String key) {
+    return new Place(Content.PAYLOAD, scopeKey, contract, key);
+  }
+
+  public static Place ofDescription(long scopeKey, String contract, String key) {
+    return new Place(Content.DESCRIPTION, scopeKey, contract, key);
+  }
+
+  /**
+   * Uses the provider key, because a result can arrive before its job is known.
+   *
+   * @param providerKey null if the result has only a reference that no job has yet
+   */
+  public static Place ofResult(long scopeKey, String contract, @Nullable UUID providerKey) {
+    return new Place(
+        Content.RESULT, scopeKey, contract, providerKey == null ? "" : providerKey.toString());
+  }
+
+  public static Place ofLabel(long scopeKey, UUID workId) {
+    return new Place(Content.LABEL, scopeKey, "", workId.toString());
+  }
+
+  public static Place ofError(long scopeKey, UUID workId) {
+    return new Place(Content.ERROR, scopeKey, "", workId.toString());
+  }
+
+  /** Returns the associated data of a ciphertext. It also covers the envelope's tag. */
+  byte[] associatedData(byte[] tag) {
+    return new CanonicalDigest("handoff-fence-place-1")
+        .text(content.name())
+        .number(scopeKey)
+        .text(contract)
+        .text(name)
+        .bytes(tag)
+        .sum();
+  }
+
+  /** Omits the name, which may identify a customer. */
+  @Override
+  public String toString() {
+    return "Place[" + content + "]";
+  }
+}

@@ -1,0 +1,131 @@
+package dev.handofffence.encryption;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.handofffence.Encryption;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.TinkEncryption;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExit;
+import dev.handofffence.WorkQueue;
+import dev.handofffence.fixture.Body;
+import dev.handofffence.fixture.Keys;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.store.WorkStore;
+import dev.handofffence.worker.Worker;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests that keys are compared with those of the live workers before they are used. */
+class KeyAgreementTest {
+
+  private static final WorkContract<String, String> CHARGE =
+      Store.testContract(ProviderSafety.IDEMPOTENT);
+
+  private final Store store = new Store();
+  private final WorkStore owner = store.workStore();
+  private final Keys keys = new Keys();
+  private final List<Worker> workers = new ArrayList<>();
+
+  @AfterEach
+  void close() {
+    workers.forEach(Worker::close);
+    store.close();
+  }
+
+  @Test
+  void keysThatALiveWorkerCannotRead_areRefused_andNothingChanges() throws Exception {
+    start("shop-1", queue(keys.original()));
+    Encryption otherDigest = TinkEncryption.of(keys.oldKey, new Keys().digestKey);
+
+    for (Encryption wrong : List.of(new Keys().original(), otherDigest, keys.rotated())) {
+      assertThatThrownBy(() -> encrypt(wrong)).hasMessageContainingAll("DUR436", "shop-1");
+    }
+
+    assertThat(store.database.queryValue("SELECT length(digest_key_id) FROM durable.store"))
+        .isEqualTo("0");
+    encrypt(keys.original());
+  }
+
+  @Test
+  void workerWithoutKeys_preventsEncryption_untilItStops() {
+    Worker worker = start("shop-1", store.queue());
+    assertThatThrownBy(() -> encrypt(keys.original())).hasMessageContainingAll("DUR436", "shop-1");
+
+    worker.close();
+
+    encrypt(keys.original());
+  }
+
+  @Test
+  void startingProcess_isRefused_ifItsWritesWouldBeUnreadable() throws Exception {
+    encrypt(keys.original());
+    Worker old = start("shop-1", queue(keys.original()));
+
+    assertThatThrownBy(() -> queue(keys.rotated())).hasMessageContainingAll("DUR436", "shop-1");
+    assertThatThrownBy(() -> queue(new Keys().original())).hasMessageContaining("DUR436");
+
+    start("shop-2", queue(keys.added()));
+    old.close();
+    start("shop-3", store.queue()); // a worker that is misconfigured must not prevent a deployment
+    queue(keys.rotated());
+  }
+
+  @Test
+  void doctor_comparesTheWorkers_andReportsEachUnfinishedStep() {
+    start("shop-1", queue(keys.original()));
+    store
+        .queue()
+        .enqueueAndCommit(Store.testContract(ProviderSafety.IDEMPOTENT).request("order-1", ""));
+    assertThat(findings()).contains("encryption is off");
+
+    Worker stranger = start("shop-2", queue(new Keys().original()));
+    assertThat(findings()).contains("shop-1", "shop-2", "cannot read");
+    stranger.close();
+
+    encrypt(keys.original());
+    assertThat(findings()).contains("may be unencrypted").doesNotContain("cannot read");
+    encrypt(keys.original());
+    assertThat(findings()).doesNotContain("ncrypt");
+
+    start("shop-3", store.queue());
+    assertThat(findings()).contains("shop-3", "cannot read");
+  }
+
+  private String findings() {
+    return owner.diagnose(Duration.ofHours(1)).stream()
+        .map(WorkStore.Finding::message)
+        .collect(Collectors.joining("\n"));
+  }
+
+  private void encrypt(Encryption encryption) {
+    owner.encrypt(encryption, "olga", "test");
+  }
+
+  private WorkQueue queue(Encryption encryption) {
+    return WorkQueue.builder(store.runtime()).encryption(encryption).build();
+  }
+
+  private Worker start(String name, WorkQueue queue) {
+    Worker worker =
+        Worker.builder(queue)
+            .name(name)
+            .dispatcher(store.dispatcher())
+            .register(Body.executor(CHARGE, work -> WorkExit.succeeded("ok")))
+            .start();
+    workers.add(worker);
+    await()
+        .atMost(Duration.ofMinutes(5))
+        .until(
+            () ->
+                store.operator().workers().list().stream()
+                    .anyMatch(each -> each.displayName().equals(name)));
+    return worker;
+  }
+}
