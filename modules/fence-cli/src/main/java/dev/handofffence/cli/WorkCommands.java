@@ -398,6 +398,11 @@ final class WorkCommands {
 
     @Override
     CommandResult execute(WorkOperator operator, WorkFilter filter, AuditInfo audit) {
+      // A result or a reference limits the command to one job.
+      if (outcome.isApplied && result == null && reference == null && !filter.namesJobs()) {
+        throw usageError(
+            "A filter cannot show that effects happened. Name one job, or use fence reconcile with the provider's settlement report.");
+      }
       return operator.resolve(filter, finding(), audit);
     }
 

@@ -200,4 +200,12 @@ class EffectCommandsTest {
   private Shell.Result change(String command) {
     return shell.fence(("work " + command + " --reason test").split(" "));
   }
+
+  @Test
+  void successOfAllMatches_cannotBeRecorded() {
+    Shell.Result result = change("resolve --effect unknown --applied --yes");
+
+    assertThat(result.exit()).isEqualTo(ExitCode.USAGE);
+    assertThat(result.err()).contains("settlement report");
+  }
 }
