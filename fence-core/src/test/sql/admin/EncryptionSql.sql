@@ -37,7 +37,9 @@ where (pg_catalog.row_security_active('durable.work'));
 select
   durable.work.scope_key as found_scope,
   cast(durable.work.work_id as text) as found_id,
-  durable.work.description as found_value
+  durable.work.description as found_value,
+  durable.work.contract_name as found_contract,
+  durable.work.idempotency_key as found_key
 from durable.work
 where (
   (durable.work.scope_key, durable.work.work_id) > (
@@ -81,11 +83,65 @@ where (
 order by durable.work.scope_key, durable.work.work_id
 fetch next 100 rows with ties;
 
+-- EncryptionSql.PAGES[LABEL]
+select
+  durable.label.scope_key as found_scope,
+  cast(durable.label.work_id as text) as found_id,
+  coalesce(
+    durable.label.encrypted_value,
+    pg_catalog.convert_to(durable.label.value, 'UTF8')
+  ) as found_value
+from durable.label
+where (
+  (durable.label.scope_key, durable.label.work_id) > (
+    :after_scope,
+    cast(:after_id as uuid)
+  )
+  and (substr(coalesce(
+    durable.label.encrypted_value,
+    pg_catalog.convert_to(durable.label.value, 'UTF8')
+  ), 1, 8) <> :header)
+)
+order by durable.label.scope_key, durable.label.work_id
+fetch next 100 rows with ties;
+
 -- EncryptionSql.PAGES[OUTCOME_RESULT]
 select
   durable.outcome.scope_key as found_scope,
   cast(durable.outcome.work_id as text) as found_id,
-  durable.outcome.result as found_value
+  durable.outcome.result as found_value,
+  (
+    select durable.work.contract_name
+    from durable.work
+    where (
+      durable.work.scope_key = durable.outcome.scope_key
+      and durable.work.work_id = durable.outcome.work_id
+    )
+  ) as found_contract,
+  (
+    select durable.work.idempotency_key
+    from durable.work
+    where (
+      durable.work.scope_key = durable.outcome.scope_key
+      and durable.work.work_id = durable.outcome.work_id
+    )
+  ) as found_key,
+  (
+    select durable.work.provider_key
+    from durable.work
+    where (
+      durable.work.scope_key = durable.outcome.scope_key
+      and durable.work.work_id = durable.outcome.work_id
+    )
+  ) as found_provider_key,
+  (
+    select durable.work.payload
+    from durable.work
+    where (
+      durable.work.scope_key = durable.outcome.scope_key
+      and durable.work.work_id = durable.outcome.work_id
+    )
+  ) as found_payload
 from durable.outcome
 where (
   (durable.outcome.scope_key, durable.outcome.work_id) > (
@@ -101,7 +157,9 @@ fetch next 100 rows with ties;
 select
   durable.work.scope_key as found_scope,
   cast(durable.work.work_id as text) as found_id,
-  durable.work.payload as found_value
+  durable.work.payload as found_value,
+  durable.work.contract_name as found_contract,
+  durable.work.idempotency_key as found_key
 from durable.work
 where (
   (durable.work.scope_key, durable.work.work_id) > (
@@ -117,7 +175,39 @@ fetch next 100 rows with ties;
 select
   durable.permit.scope_key as found_scope,
   cast(durable.permit.work_id as text) as found_id,
-  durable.permit.result as found_value
+  durable.permit.result as found_value,
+  (
+    select durable.work.contract_name
+    from durable.work
+    where (
+      durable.work.scope_key = durable.permit.scope_key
+      and durable.work.work_id = durable.permit.work_id
+    )
+  ) as found_contract,
+  (
+    select durable.work.idempotency_key
+    from durable.work
+    where (
+      durable.work.scope_key = durable.permit.scope_key
+      and durable.work.work_id = durable.permit.work_id
+    )
+  ) as found_key,
+  (
+    select durable.work.provider_key
+    from durable.work
+    where (
+      durable.work.scope_key = durable.permit.scope_key
+      and durable.work.work_id = durable.permit.work_id
+    )
+  ) as found_provider_key,
+  (
+    select durable.work.payload
+    from durable.work
+    where (
+      durable.work.scope_key = durable.permit.scope_key
+      and durable.work.work_id = durable.permit.work_id
+    )
+  ) as found_payload
 from durable.permit
 where (
   (durable.permit.scope_key, durable.permit.work_id) > (
@@ -133,7 +223,8 @@ fetch next 100 rows with ties;
 select
   durable.schedule.scope_key as found_scope,
   cast(durable.schedule.name as text) as found_id,
-  durable.schedule.options as found_value
+  durable.schedule.options as found_value,
+  durable.schedule.contract_name as found_contract
 from durable.schedule
 where (
   (durable.schedule.scope_key, durable.schedule.name) > (
@@ -149,7 +240,8 @@ fetch next 100 rows with ties;
 select
   durable.schedule.scope_key as found_scope,
   cast(durable.schedule.name as text) as found_id,
-  durable.schedule.payload as found_value
+  durable.schedule.payload as found_value,
+  durable.schedule.contract_name as found_contract
 from durable.schedule
 where (
   (durable.schedule.scope_key, durable.schedule.name) > (
@@ -181,7 +273,9 @@ fetch next 100 rows with ties;
 select
   durable.unmatched_outcome.scope_key as found_scope,
   cast(durable.unmatched_outcome.id as text) as found_id,
-  durable.unmatched_outcome.result as found_value
+  durable.unmatched_outcome.result as found_value,
+  durable.unmatched_outcome.contracts as found_contract,
+  durable.unmatched_outcome.provider_key as found_provider_key
 from durable.unmatched_outcome
 where (
   (durable.unmatched_outcome.scope_key, durable.unmatched_outcome.id) > (
@@ -192,6 +286,27 @@ where (
 )
 order by durable.unmatched_outcome.scope_key, durable.unmatched_outcome.id
 fetch next 100 rows with ties;
+
+-- EncryptionSql.REFUSE_PLAINTEXT[0]
+select (case
+  when pg_catalog.current_setting('synchronous_commit') in (
+    'on', 'remote_apply'
+  ) then ''
+  else pg_catalog.set_config('synchronous_commit', 'on', true)
+end || pg_catalog.set_config('client_min_messages', 'warning', true));
+
+-- EncryptionSql.REFUSE_PLAINTEXT[1]
+select durable.lock_exclusively(
+  7521414230330205697,
+  (:lock_timeout_micros * interval '1 microsecond')
+);
+
+-- EncryptionSql.REFUSE_PLAINTEXT[2]
+update durable.store
+set
+  fully_encrypted = true;
+
+-- EncryptionSql.REFUSE_PLAINTEXT[3]: StoreSql.READ
 
 -- EncryptionSql.TURN_ON[0]
 select (case
@@ -220,23 +335,33 @@ update durable.work
 set
   description = replacement.new_value
 from
-  unnest(cast(
-    :replacement_scope
-    as bigint[]
-  ), cast(
-    :replacement_id
-    as text[]
-  ), cast(
-    :replacement_old_value
-    as bytea[]
-  ), cast(
-    :replacement_new_value
-    as bytea[]
-  )) with ordinality as replacement (
+  unnest(
+    cast(
+      :replacement_scope
+      as bigint[]
+    ),
+    cast(
+      :replacement_id
+      as text[]
+    ),
+    cast(
+      :replacement_old_value
+      as bytea[]
+    ),
+    cast(
+      :replacement_new_value
+      as bytea[]
+    ),
+    cast(
+      :replacement_searchable
+      as text[]
+    )
+  ) with ordinality as replacement (
     scope,
     id,
     old_value,
     new_value,
+    searchable,
     ordinality
   ),
   lateral (
@@ -256,23 +381,33 @@ update durable.attempt_error
 set
   message = replacement.new_value
 from
-  unnest(cast(
-    :replacement_scope
-    as bigint[]
-  ), cast(
-    :replacement_id
-    as text[]
-  ), cast(
-    :replacement_old_value
-    as bytea[]
-  ), cast(
-    :replacement_new_value
-    as bytea[]
-  )) with ordinality as replacement (
+  unnest(
+    cast(
+      :replacement_scope
+      as bigint[]
+    ),
+    cast(
+      :replacement_id
+      as text[]
+    ),
+    cast(
+      :replacement_old_value
+      as bytea[]
+    ),
+    cast(
+      :replacement_new_value
+      as bytea[]
+    ),
+    cast(
+      :replacement_searchable
+      as text[]
+    )
+  ) with ordinality as replacement (
     scope,
     id,
     old_value,
     new_value,
+    searchable,
     ordinality
   ),
   lateral (
@@ -292,23 +427,33 @@ update durable.work
 set
   fingerprint = replacement.new_value
 from
-  unnest(cast(
-    :replacement_scope
-    as bigint[]
-  ), cast(
-    :replacement_id
-    as text[]
-  ), cast(
-    :replacement_old_value
-    as bytea[]
-  ), cast(
-    :replacement_new_value
-    as bytea[]
-  )) with ordinality as replacement (
+  unnest(
+    cast(
+      :replacement_scope
+      as bigint[]
+    ),
+    cast(
+      :replacement_id
+      as text[]
+    ),
+    cast(
+      :replacement_old_value
+      as bytea[]
+    ),
+    cast(
+      :replacement_new_value
+      as bytea[]
+    ),
+    cast(
+      :replacement_searchable
+      as text[]
+    )
+  ) with ordinality as replacement (
     scope,
     id,
     old_value,
     new_value,
+    searchable,
     ordinality
   ),
   lateral (
@@ -323,28 +468,88 @@ from
   ) as locked
 where (durable.work.ctid = locked.row_id);
 
+-- EncryptionSql.UPDATES[LABEL]
+update durable.label
+set
+  encrypted_value = replacement.new_value,
+  value = replacement.searchable
+from
+  unnest(
+    cast(
+      :replacement_scope
+      as bigint[]
+    ),
+    cast(
+      :replacement_id
+      as text[]
+    ),
+    cast(
+      :replacement_old_value
+      as bytea[]
+    ),
+    cast(
+      :replacement_new_value
+      as bytea[]
+    ),
+    cast(
+      :replacement_searchable
+      as text[]
+    )
+  ) with ordinality as replacement (
+    scope,
+    id,
+    old_value,
+    new_value,
+    searchable,
+    ordinality
+  ),
+  lateral (
+    select candidate.ctid as row_id
+    from durable.label as candidate
+    where (
+      candidate.scope_key = replacement.scope
+      and candidate.work_id = cast(replacement.id as uuid)
+      and coalesce(
+        candidate.encrypted_value,
+        pg_catalog.convert_to(candidate.value, 'UTF8')
+      ) = replacement.old_value
+    )
+    for no key update skip locked
+  ) as locked
+where (durable.label.ctid = locked.row_id);
+
 -- EncryptionSql.UPDATES[OUTCOME_RESULT]
 update durable.outcome
 set
   result = replacement.new_value
 from
-  unnest(cast(
-    :replacement_scope
-    as bigint[]
-  ), cast(
-    :replacement_id
-    as text[]
-  ), cast(
-    :replacement_old_value
-    as bytea[]
-  ), cast(
-    :replacement_new_value
-    as bytea[]
-  )) with ordinality as replacement (
+  unnest(
+    cast(
+      :replacement_scope
+      as bigint[]
+    ),
+    cast(
+      :replacement_id
+      as text[]
+    ),
+    cast(
+      :replacement_old_value
+      as bytea[]
+    ),
+    cast(
+      :replacement_new_value
+      as bytea[]
+    ),
+    cast(
+      :replacement_searchable
+      as text[]
+    )
+  ) with ordinality as replacement (
     scope,
     id,
     old_value,
     new_value,
+    searchable,
     ordinality
   ),
   lateral (
@@ -364,23 +569,33 @@ update durable.work
 set
   payload = replacement.new_value
 from
-  unnest(cast(
-    :replacement_scope
-    as bigint[]
-  ), cast(
-    :replacement_id
-    as text[]
-  ), cast(
-    :replacement_old_value
-    as bytea[]
-  ), cast(
-    :replacement_new_value
-    as bytea[]
-  )) with ordinality as replacement (
+  unnest(
+    cast(
+      :replacement_scope
+      as bigint[]
+    ),
+    cast(
+      :replacement_id
+      as text[]
+    ),
+    cast(
+      :replacement_old_value
+      as bytea[]
+    ),
+    cast(
+      :replacement_new_value
+      as bytea[]
+    ),
+    cast(
+      :replacement_searchable
+      as text[]
+    )
+  ) with ordinality as replacement (
     scope,
     id,
     old_value,
     new_value,
+    searchable,
     ordinality
   ),
   lateral (
@@ -400,23 +615,33 @@ update durable.permit
 set
   result = replacement.new_value
 from
-  unnest(cast(
-    :replacement_scope
-    as bigint[]
-  ), cast(
-    :replacement_id
-    as text[]
-  ), cast(
-    :replacement_old_value
-    as bytea[]
-  ), cast(
-    :replacement_new_value
-    as bytea[]
-  )) with ordinality as replacement (
+  unnest(
+    cast(
+      :replacement_scope
+      as bigint[]
+    ),
+    cast(
+      :replacement_id
+      as text[]
+    ),
+    cast(
+      :replacement_old_value
+      as bytea[]
+    ),
+    cast(
+      :replacement_new_value
+      as bytea[]
+    ),
+    cast(
+      :replacement_searchable
+      as text[]
+    )
+  ) with ordinality as replacement (
     scope,
     id,
     old_value,
     new_value,
+    searchable,
     ordinality
   ),
   lateral (
@@ -436,23 +661,33 @@ update durable.schedule
 set
   options = replacement.new_value
 from
-  unnest(cast(
-    :replacement_scope
-    as bigint[]
-  ), cast(
-    :replacement_id
-    as text[]
-  ), cast(
-    :replacement_old_value
-    as bytea[]
-  ), cast(
-    :replacement_new_value
-    as bytea[]
-  )) with ordinality as replacement (
+  unnest(
+    cast(
+      :replacement_scope
+      as bigint[]
+    ),
+    cast(
+      :replacement_id
+      as text[]
+    ),
+    cast(
+      :replacement_old_value
+      as bytea[]
+    ),
+    cast(
+      :replacement_new_value
+      as bytea[]
+    ),
+    cast(
+      :replacement_searchable
+      as text[]
+    )
+  ) with ordinality as replacement (
     scope,
     id,
     old_value,
     new_value,
+    searchable,
     ordinality
   ),
   lateral (
@@ -472,23 +707,33 @@ update durable.schedule
 set
   payload = replacement.new_value
 from
-  unnest(cast(
-    :replacement_scope
-    as bigint[]
-  ), cast(
-    :replacement_id
-    as text[]
-  ), cast(
-    :replacement_old_value
-    as bytea[]
-  ), cast(
-    :replacement_new_value
-    as bytea[]
-  )) with ordinality as replacement (
+  unnest(
+    cast(
+      :replacement_scope
+      as bigint[]
+    ),
+    cast(
+      :replacement_id
+      as text[]
+    ),
+    cast(
+      :replacement_old_value
+      as bytea[]
+    ),
+    cast(
+      :replacement_new_value
+      as bytea[]
+    ),
+    cast(
+      :replacement_searchable
+      as text[]
+    )
+  ) with ordinality as replacement (
     scope,
     id,
     old_value,
     new_value,
+    searchable,
     ordinality
   ),
   lateral (
@@ -508,23 +753,33 @@ update durable.attempt_error
 set
   stack_trace = replacement.new_value
 from
-  unnest(cast(
-    :replacement_scope
-    as bigint[]
-  ), cast(
-    :replacement_id
-    as text[]
-  ), cast(
-    :replacement_old_value
-    as bytea[]
-  ), cast(
-    :replacement_new_value
-    as bytea[]
-  )) with ordinality as replacement (
+  unnest(
+    cast(
+      :replacement_scope
+      as bigint[]
+    ),
+    cast(
+      :replacement_id
+      as text[]
+    ),
+    cast(
+      :replacement_old_value
+      as bytea[]
+    ),
+    cast(
+      :replacement_new_value
+      as bytea[]
+    ),
+    cast(
+      :replacement_searchable
+      as text[]
+    )
+  ) with ordinality as replacement (
     scope,
     id,
     old_value,
     new_value,
+    searchable,
     ordinality
   ),
   lateral (
@@ -544,23 +799,33 @@ update durable.unmatched_outcome
 set
   result = replacement.new_value
 from
-  unnest(cast(
-    :replacement_scope
-    as bigint[]
-  ), cast(
-    :replacement_id
-    as text[]
-  ), cast(
-    :replacement_old_value
-    as bytea[]
-  ), cast(
-    :replacement_new_value
-    as bytea[]
-  )) with ordinality as replacement (
+  unnest(
+    cast(
+      :replacement_scope
+      as bigint[]
+    ),
+    cast(
+      :replacement_id
+      as text[]
+    ),
+    cast(
+      :replacement_old_value
+      as bytea[]
+    ),
+    cast(
+      :replacement_new_value
+      as bytea[]
+    ),
+    cast(
+      :replacement_searchable
+      as text[]
+    )
+  ) with ordinality as replacement (
     scope,
     id,
     old_value,
     new_value,
+    searchable,
     ordinality
   ),
   lateral (

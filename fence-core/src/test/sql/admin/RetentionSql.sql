@@ -16,6 +16,9 @@ from durable.erase_work(
   :reason
 );
 
+-- RetentionSql.RECORD_PURGE
+select durable.record_purge(:policy);
+
 -- RetentionSql.REMOVE_COMMANDS
 select durable.remove_commands(
   ttl_seconds := :ttl_seconds,

@@ -94,6 +94,14 @@ from
     fetch next 1 rows only
   ) as previous;
 
+-- CommandSql.PROVIDER_KEY
+select durable.work.provider_key
+from durable.work
+where (
+  durable.work.scope_key = :scope_key
+  and durable.work.work_id = cast(:work_id as uuid)
+);
+
 -- CommandSql.READ[0]: StoreSql.READ
 -- CommandSql.READ[1]: CommandSql.PREVIOUS_COMMANDS
 -- CommandSql.READ[2]: CommandSql.SCOPE_STATE
@@ -107,7 +115,8 @@ insert into durable.operator_command (
   work_id,
   actor,
   reason,
-  affected
+  affected,
+  arguments
 )
 select
   :scope_key,
@@ -117,7 +126,8 @@ select
   nullif(target.work_id, cast('00000000-0000-0000-0000-000000000000' as uuid)),
   :actor,
   :reason,
-  :affected
+  :affected,
+  :arguments
 from unnest(cast(
   :target_command_id
   as varchar[]

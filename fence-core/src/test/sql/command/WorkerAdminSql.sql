@@ -15,6 +15,9 @@ select
   durable.worker.pooled,
   durable.worker.overdue_jobs,
   durable.worker.stopped_at,
+  durable.worker.digest_key_id,
+  durable.worker.key_id,
+  durable.worker.decryption_key_ids,
   (pg_catalog.clock_timestamp() - durable.worker.heartbeat_at) as since_heartbeat
 from durable.worker
 order by durable.worker.heartbeat_at desc

@@ -1,25 +1,46 @@
 -- LabelSql.INSERT[0]: PlannerSql.OVERRIDE
 -- LabelSql.INSERT[1]
-insert into durable.label (scope_key, work_id, name, value)
-select given.scope_key, given.work_id, given.name, given.value
+insert into durable.label (
+  scope_key,
+  work_id,
+  name,
+  value,
+  encrypted_value
+)
+select
+  given.scope_key,
+  given.work_id,
+  given.name,
+  given.value,
+  given.encrypted_value
 from
-  unnest(cast(
-    :given_scope_key
-    as bigint[]
-  ), cast(
-    :given_work_id
-    as uuid[]
-  ), cast(
-    :given_name
-    as text[]
-  ), cast(
-    :given_value
-    as text[]
-  )) with ordinality as given (
+  unnest(
+    cast(
+      :given_scope_key
+      as bigint[]
+    ),
+    cast(
+      :given_work_id
+      as uuid[]
+    ),
+    cast(
+      :given_name
+      as text[]
+    ),
+    cast(
+      :given_value
+      as text[]
+    ),
+    cast(
+      :given_encrypted_value
+      as bytea[]
+    )
+  ) with ordinality as given (
     scope_key,
     work_id,
     name,
     value,
+    encrypted_value,
     ordinality
   ),
   lateral (

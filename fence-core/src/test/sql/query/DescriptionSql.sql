@@ -1,5 +1,5 @@
 -- DescriptionSql.LABELS
-select durable.label.name, durable.label.value
+select durable.label.name, durable.label.value, durable.label.encrypted_value
 from durable.label
 where (
   durable.label.scope_key = :scope_key

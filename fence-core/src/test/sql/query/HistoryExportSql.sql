@@ -8,6 +8,8 @@ select
   events.event_reference,
   events.event_actor,
   events.event_reason,
+  events.event_login,
+  events.event_arguments,
   events.work_id,
   events.contract_name,
   events.idempotency_key,
@@ -20,7 +22,9 @@ from (
     durable.operator_command.kind,
     durable.operator_command.work_id,
     durable.operator_command.actor,
-    durable.operator_command.reason
+    durable.operator_command.reason,
+    durable.operator_command.login,
+    durable.operator_command.arguments
   from durable.operator_command
   where (
     durable.operator_command.scope_key = :scope_key
@@ -37,6 +41,8 @@ from (
       cast(null as text) as event_reference,
       page.actor as event_actor,
       page.reason as event_reason,
+      page.login as event_login,
+      page.arguments as event_arguments,
       job.work_id,
       job.contract_name,
       job.idempotency_key,
@@ -85,6 +91,8 @@ select
   events.event_reference,
   events.event_actor,
   events.event_reason,
+  events.event_login,
+  events.event_arguments,
   events.work_id,
   events.contract_name,
   events.idempotency_key,
@@ -115,6 +123,8 @@ from (
       page.reference as event_reference,
       page.source as event_actor,
       cast(null as text) as event_reason,
+      cast(null as text) as event_login,
+      cast(null as text) as event_arguments,
       cast(null as uuid) as work_id,
       cast(null as text) as contract_name,
       cast(null as text) as idempotency_key,
@@ -131,6 +141,8 @@ from (
       page.reference as event_reference,
       page.actor as event_actor,
       page.reason as event_reason,
+      cast(null as text) as event_login,
+      cast(null as text) as event_arguments,
       cast(null as uuid) as work_id,
       cast(null as text) as contract_name,
       cast(null as text) as idempotency_key,
@@ -157,6 +169,8 @@ select
   events.event_reference,
   events.event_actor,
   events.event_reason,
+  events.event_login,
+  events.event_arguments,
   events.work_id,
   events.contract_name,
   events.idempotency_key,
@@ -206,6 +220,8 @@ from (
           'outcome', 'late_outcome'
         )) then durable.work_history.reason
       end as event_reason,
+      recorded.login as event_login,
+      recorded.arguments as event_arguments,
       page.work_id,
       page.contract_name,
       page.idempotency_key,
@@ -213,6 +229,21 @@ from (
       durable.work_history.lease_generation,
       durable.work_history.step
     from durable.work_history
+      left outer join lateral (
+        select durable.operator_command.login, durable.operator_command.arguments
+        from durable.operator_command
+        where (
+          durable.work_history.actor is not null
+          and durable.operator_command.work_id = durable.work_history.work_id
+          and ((durable.operator_command.scope_key = :scope_key) is true)
+          and ((durable.operator_command.performed_at >= durable.work_history.recorded_at) is true)
+          and durable.operator_command.kind = durable.work_history.event
+          and durable.operator_command.actor = durable.work_history.actor
+        )
+        order by greatest(durable.operator_command.performed_at, durable.work_history.recorded_at)
+        fetch next 1 rows only
+      ) as recorded
+        on true
     where (
       durable.work_history.scope_key = :scope_key
       and durable.work_history.work_id = page.work_id
@@ -251,6 +282,8 @@ select
   events.event_reference,
   events.event_actor,
   events.event_reason,
+  events.event_login,
+  events.event_arguments,
   cast(null as uuid) as work_id,
   cast(null as text) as contract_name,
   cast(null as text) as idempotency_key,
@@ -262,7 +295,9 @@ from (
     cast(durable.epoch.epoch as text) as event_code,
     cast(null as text) as event_reference,
     durable.epoch.actor as event_actor,
-    durable.epoch.reason as event_reason
+    durable.epoch.reason as event_reason,
+    durable.epoch.login as event_login,
+    cast(null as text) as event_arguments
   from durable.epoch
   union all
   select
@@ -271,7 +306,9 @@ from (
     durable.failover.kind as event_code,
     cast(null as text) as event_reference,
     cast(null as text) as event_actor,
-    cast(null as text) as event_reason
+    cast(null as text) as event_reason,
+    cast(null as text) as event_login,
+    cast(null as text) as event_arguments
   from durable.failover
   union all
   select
@@ -280,7 +317,9 @@ from (
     durable.failover.kind as event_code,
     cast(null as text) as event_reference,
     durable.failover.actor as event_actor,
-    durable.failover.reason as event_reason
+    durable.failover.reason as event_reason,
+    cast(null as text) as event_login,
+    cast(null as text) as event_arguments
   from durable.failover
 ) as events
 where (((

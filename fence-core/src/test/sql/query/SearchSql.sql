@@ -43,14 +43,19 @@ select
       ), cast(
         :wanted_value
         as varchar[]
-      )) with ordinality as wanted (name, value, ordinality)
+      ), cast(
+        :wanted_earlier_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, earlier_value, ordinality)
       where not ((
         select 1 as one
         from durable.label
         where (
           durable.label.scope_key = examined.scope_key
           and durable.label.work_id = examined.id
-          and durable.label.value = wanted.value
+          and ((durable.label.value in (
+            wanted.value, wanted.earlier_value
+          )) is true)
           and ((wanted.name in (
             '', durable.label.name
           )) is true)
@@ -354,14 +359,19 @@ where (
       ), cast(
         :wanted_value
         as varchar[]
-      )) with ordinality as wanted (name, value, ordinality)
+      ), cast(
+        :wanted_earlier_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, earlier_value, ordinality)
       where not ((
         select 1 as one
         from durable.label
         where (
           durable.label.scope_key = examined.scope_key
           and durable.label.work_id = examined.id
-          and durable.label.value = wanted.value
+          and ((durable.label.value in (
+            wanted.value, wanted.earlier_value
+          )) is true)
           and ((wanted.name in (
             '', durable.label.name
           )) is true)
@@ -443,14 +453,19 @@ select
       ), cast(
         :wanted_value
         as varchar[]
-      )) with ordinality as wanted (name, value, ordinality)
+      ), cast(
+        :wanted_earlier_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, earlier_value, ordinality)
       where not ((
         select 1 as one
         from durable.label
         where (
           durable.label.scope_key = examined.scope_key
           and durable.label.work_id = examined.id
-          and durable.label.value = wanted.value
+          and ((durable.label.value in (
+            wanted.value, wanted.earlier_value
+          )) is true)
           and ((wanted.name in (
             '', durable.label.name
           )) is true)
@@ -730,14 +745,19 @@ where (
       ), cast(
         :wanted_value
         as varchar[]
-      )) with ordinality as wanted (name, value, ordinality)
+      ), cast(
+        :wanted_earlier_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, earlier_value, ordinality)
       where not ((
         select 1 as one
         from durable.label
         where (
           durable.label.scope_key = examined.scope_key
           and durable.label.work_id = examined.id
-          and durable.label.value = wanted.value
+          and ((durable.label.value in (
+            wanted.value, wanted.earlier_value
+          )) is true)
           and ((wanted.name in (
             '', durable.label.name
           )) is true)
@@ -819,14 +839,19 @@ select
       ), cast(
         :wanted_value
         as varchar[]
-      )) with ordinality as wanted (name, value, ordinality)
+      ), cast(
+        :wanted_earlier_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, earlier_value, ordinality)
       where not ((
         select 1 as one
         from durable.label
         where (
           durable.label.scope_key = examined.scope_key
           and durable.label.work_id = examined.id
-          and durable.label.value = wanted.value
+          and ((durable.label.value in (
+            wanted.value, wanted.earlier_value
+          )) is true)
           and ((wanted.name in (
             '', durable.label.name
           )) is true)
@@ -1093,14 +1118,19 @@ where (
       ), cast(
         :wanted_value
         as varchar[]
-      )) with ordinality as wanted (name, value, ordinality)
+      ), cast(
+        :wanted_earlier_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, earlier_value, ordinality)
       where not ((
         select 1 as one
         from durable.label
         where (
           durable.label.scope_key = examined.scope_key
           and durable.label.work_id = examined.id
-          and durable.label.value = wanted.value
+          and ((durable.label.value in (
+            wanted.value, wanted.earlier_value
+          )) is true)
           and ((wanted.name in (
             '', durable.label.name
           )) is true)
@@ -1182,14 +1212,19 @@ select
       ), cast(
         :wanted_value
         as varchar[]
-      )) with ordinality as wanted (name, value, ordinality)
+      ), cast(
+        :wanted_earlier_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, earlier_value, ordinality)
       where not ((
         select 1 as one
         from durable.label
         where (
           durable.label.scope_key = examined.scope_key
           and durable.label.work_id = examined.id
-          and durable.label.value = wanted.value
+          and ((durable.label.value in (
+            wanted.value, wanted.earlier_value
+          )) is true)
           and ((wanted.name in (
             '', durable.label.name
           )) is true)
@@ -1456,14 +1491,19 @@ where (
       ), cast(
         :wanted_value
         as varchar[]
-      )) with ordinality as wanted (name, value, ordinality)
+      ), cast(
+        :wanted_earlier_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, earlier_value, ordinality)
       where not ((
         select 1 as one
         from durable.label
         where (
           durable.label.scope_key = examined.scope_key
           and durable.label.work_id = examined.id
-          and durable.label.value = wanted.value
+          and ((durable.label.value in (
+            wanted.value, wanted.earlier_value
+          )) is true)
           and ((wanted.name in (
             '', durable.label.name
           )) is true)
@@ -1545,14 +1585,19 @@ select
       ), cast(
         :wanted_value
         as varchar[]
-      )) with ordinality as wanted (name, value, ordinality)
+      ), cast(
+        :wanted_earlier_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, earlier_value, ordinality)
       where not ((
         select 1 as one
         from durable.label
         where (
           durable.label.scope_key = examined.scope_key
           and durable.label.work_id = examined.id
-          and durable.label.value = wanted.value
+          and ((durable.label.value in (
+            wanted.value, wanted.earlier_value
+          )) is true)
           and ((wanted.name in (
             '', durable.label.name
           )) is true)
@@ -1835,14 +1880,19 @@ where (
       ), cast(
         :wanted_value
         as varchar[]
-      )) with ordinality as wanted (name, value, ordinality)
+      ), cast(
+        :wanted_earlier_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, earlier_value, ordinality)
       where not ((
         select 1 as one
         from durable.label
         where (
           durable.label.scope_key = examined.scope_key
           and durable.label.work_id = examined.id
-          and durable.label.value = wanted.value
+          and ((durable.label.value in (
+            wanted.value, wanted.earlier_value
+          )) is true)
           and ((wanted.name in (
             '', durable.label.name
           )) is true)
@@ -1924,14 +1974,19 @@ select
       ), cast(
         :wanted_value
         as varchar[]
-      )) with ordinality as wanted (name, value, ordinality)
+      ), cast(
+        :wanted_earlier_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, earlier_value, ordinality)
       where not ((
         select 1 as one
         from durable.label
         where (
           durable.label.scope_key = examined.scope_key
           and durable.label.work_id = examined.id
-          and durable.label.value = wanted.value
+          and ((durable.label.value in (
+            wanted.value, wanted.earlier_value
+          )) is true)
           and ((wanted.name in (
             '', durable.label.name
           )) is true)
@@ -2199,14 +2254,19 @@ where (
       ), cast(
         :wanted_value
         as varchar[]
-      )) with ordinality as wanted (name, value, ordinality)
+      ), cast(
+        :wanted_earlier_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, earlier_value, ordinality)
       where not ((
         select 1 as one
         from durable.label
         where (
           durable.label.scope_key = examined.scope_key
           and durable.label.work_id = examined.id
-          and durable.label.value = wanted.value
+          and ((durable.label.value in (
+            wanted.value, wanted.earlier_value
+          )) is true)
           and ((wanted.name in (
             '', durable.label.name
           )) is true)
@@ -2288,14 +2348,19 @@ select
       ), cast(
         :wanted_value
         as varchar[]
-      )) with ordinality as wanted (name, value, ordinality)
+      ), cast(
+        :wanted_earlier_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, earlier_value, ordinality)
       where not ((
         select 1 as one
         from durable.label
         where (
           durable.label.scope_key = examined.scope_key
           and durable.label.work_id = examined.id
-          and durable.label.value = wanted.value
+          and ((durable.label.value in (
+            wanted.value, wanted.earlier_value
+          )) is true)
           and ((wanted.name in (
             '', durable.label.name
           )) is true)
@@ -2562,14 +2627,19 @@ where (
       ), cast(
         :wanted_value
         as varchar[]
-      )) with ordinality as wanted (name, value, ordinality)
+      ), cast(
+        :wanted_earlier_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, earlier_value, ordinality)
       where not ((
         select 1 as one
         from durable.label
         where (
           durable.label.scope_key = examined.scope_key
           and durable.label.work_id = examined.id
-          and durable.label.value = wanted.value
+          and ((durable.label.value in (
+            wanted.value, wanted.earlier_value
+          )) is true)
           and ((wanted.name in (
             '', durable.label.name
           )) is true)
@@ -2651,14 +2721,19 @@ select
       ), cast(
         :wanted_value
         as varchar[]
-      )) with ordinality as wanted (name, value, ordinality)
+      ), cast(
+        :wanted_earlier_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, earlier_value, ordinality)
       where not ((
         select 1 as one
         from durable.label
         where (
           durable.label.scope_key = examined.scope_key
           and durable.label.work_id = examined.id
-          and durable.label.value = wanted.value
+          and ((durable.label.value in (
+            wanted.value, wanted.earlier_value
+          )) is true)
           and ((wanted.name in (
             '', durable.label.name
           )) is true)
@@ -2922,14 +2997,19 @@ where (
       ), cast(
         :wanted_value
         as varchar[]
-      )) with ordinality as wanted (name, value, ordinality)
+      ), cast(
+        :wanted_earlier_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, earlier_value, ordinality)
       where not ((
         select 1 as one
         from durable.label
         where (
           durable.label.scope_key = examined.scope_key
           and durable.label.work_id = examined.id
-          and durable.label.value = wanted.value
+          and ((durable.label.value in (
+            wanted.value, wanted.earlier_value
+          )) is true)
           and ((wanted.name in (
             '', durable.label.name
           )) is true)
@@ -3011,14 +3091,19 @@ select
       ), cast(
         :wanted_value
         as varchar[]
-      )) with ordinality as wanted (name, value, ordinality)
+      ), cast(
+        :wanted_earlier_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, earlier_value, ordinality)
       where not ((
         select 1 as one
         from durable.label
         where (
           durable.label.scope_key = examined.scope_key
           and durable.label.work_id = examined.id
-          and durable.label.value = wanted.value
+          and ((durable.label.value in (
+            wanted.value, wanted.earlier_value
+          )) is true)
           and ((wanted.name in (
             '', durable.label.name
           )) is true)
@@ -3276,14 +3361,19 @@ where (
       ), cast(
         :wanted_value
         as varchar[]
-      )) with ordinality as wanted (name, value, ordinality)
+      ), cast(
+        :wanted_earlier_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, earlier_value, ordinality)
       where not ((
         select 1 as one
         from durable.label
         where (
           durable.label.scope_key = examined.scope_key
           and durable.label.work_id = examined.id
-          and durable.label.value = wanted.value
+          and ((durable.label.value in (
+            wanted.value, wanted.earlier_value
+          )) is true)
           and ((wanted.name in (
             '', durable.label.name
           )) is true)
@@ -3365,14 +3455,19 @@ select
       ), cast(
         :wanted_value
         as varchar[]
-      )) with ordinality as wanted (name, value, ordinality)
+      ), cast(
+        :wanted_earlier_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, earlier_value, ordinality)
       where not ((
         select 1 as one
         from durable.label
         where (
           durable.label.scope_key = examined.scope_key
           and durable.label.work_id = examined.id
-          and durable.label.value = wanted.value
+          and ((durable.label.value in (
+            wanted.value, wanted.earlier_value
+          )) is true)
           and ((wanted.name in (
             '', durable.label.name
           )) is true)
@@ -3658,14 +3753,19 @@ where (
       ), cast(
         :wanted_value
         as varchar[]
-      )) with ordinality as wanted (name, value, ordinality)
+      ), cast(
+        :wanted_earlier_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, earlier_value, ordinality)
       where not ((
         select 1 as one
         from durable.label
         where (
           durable.label.scope_key = examined.scope_key
           and durable.label.work_id = examined.id
-          and durable.label.value = wanted.value
+          and ((durable.label.value in (
+            wanted.value, wanted.earlier_value
+          )) is true)
           and ((wanted.name in (
             '', durable.label.name
           )) is true)
@@ -3747,14 +3847,19 @@ select
       ), cast(
         :wanted_value
         as varchar[]
-      )) with ordinality as wanted (name, value, ordinality)
+      ), cast(
+        :wanted_earlier_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, earlier_value, ordinality)
       where not ((
         select 1 as one
         from durable.label
         where (
           durable.label.scope_key = examined.scope_key
           and durable.label.work_id = examined.id
-          and durable.label.value = wanted.value
+          and ((durable.label.value in (
+            wanted.value, wanted.earlier_value
+          )) is true)
           and ((wanted.name in (
             '', durable.label.name
           )) is true)
@@ -4024,14 +4129,19 @@ where (
       ), cast(
         :wanted_value
         as varchar[]
-      )) with ordinality as wanted (name, value, ordinality)
+      ), cast(
+        :wanted_earlier_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, earlier_value, ordinality)
       where not ((
         select 1 as one
         from durable.label
         where (
           durable.label.scope_key = examined.scope_key
           and durable.label.work_id = examined.id
-          and durable.label.value = wanted.value
+          and ((durable.label.value in (
+            wanted.value, wanted.earlier_value
+          )) is true)
           and ((wanted.name in (
             '', durable.label.name
           )) is true)
@@ -4113,14 +4223,19 @@ select
       ), cast(
         :wanted_value
         as varchar[]
-      )) with ordinality as wanted (name, value, ordinality)
+      ), cast(
+        :wanted_earlier_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, earlier_value, ordinality)
       where not ((
         select 1 as one
         from durable.label
         where (
           durable.label.scope_key = examined.scope_key
           and durable.label.work_id = examined.id
-          and durable.label.value = wanted.value
+          and ((durable.label.value in (
+            wanted.value, wanted.earlier_value
+          )) is true)
           and ((wanted.name in (
             '', durable.label.name
           )) is true)
@@ -4387,14 +4502,19 @@ where (
       ), cast(
         :wanted_value
         as varchar[]
-      )) with ordinality as wanted (name, value, ordinality)
+      ), cast(
+        :wanted_earlier_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, earlier_value, ordinality)
       where not ((
         select 1 as one
         from durable.label
         where (
           durable.label.scope_key = examined.scope_key
           and durable.label.work_id = examined.id
-          and durable.label.value = wanted.value
+          and ((durable.label.value in (
+            wanted.value, wanted.earlier_value
+          )) is true)
           and ((wanted.name in (
             '', durable.label.name
           )) is true)
@@ -4476,14 +4596,19 @@ select
       ), cast(
         :wanted_value
         as varchar[]
-      )) with ordinality as wanted (name, value, ordinality)
+      ), cast(
+        :wanted_earlier_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, earlier_value, ordinality)
       where not ((
         select 1 as one
         from durable.label
         where (
           durable.label.scope_key = examined.scope_key
           and durable.label.work_id = examined.id
-          and durable.label.value = wanted.value
+          and ((durable.label.value in (
+            wanted.value, wanted.earlier_value
+          )) is true)
           and ((wanted.name in (
             '', durable.label.name
           )) is true)
@@ -4750,14 +4875,19 @@ where (
       ), cast(
         :wanted_value
         as varchar[]
-      )) with ordinality as wanted (name, value, ordinality)
+      ), cast(
+        :wanted_earlier_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, earlier_value, ordinality)
       where not ((
         select 1 as one
         from durable.label
         where (
           durable.label.scope_key = examined.scope_key
           and durable.label.work_id = examined.id
-          and durable.label.value = wanted.value
+          and ((durable.label.value in (
+            wanted.value, wanted.earlier_value
+          )) is true)
           and ((wanted.name in (
             '', durable.label.name
           )) is true)
@@ -4839,14 +4969,19 @@ select
       ), cast(
         :wanted_value
         as varchar[]
-      )) with ordinality as wanted (name, value, ordinality)
+      ), cast(
+        :wanted_earlier_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, earlier_value, ordinality)
       where not ((
         select 1 as one
         from durable.label
         where (
           durable.label.scope_key = examined.scope_key
           and durable.label.work_id = examined.id
-          and durable.label.value = wanted.value
+          and ((durable.label.value in (
+            wanted.value, wanted.earlier_value
+          )) is true)
           and ((wanted.name in (
             '', durable.label.name
           )) is true)
@@ -5172,14 +5307,19 @@ where (
       ), cast(
         :wanted_value
         as varchar[]
-      )) with ordinality as wanted (name, value, ordinality)
+      ), cast(
+        :wanted_earlier_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, earlier_value, ordinality)
       where not ((
         select 1 as one
         from durable.label
         where (
           durable.label.scope_key = examined.scope_key
           and durable.label.work_id = examined.id
-          and durable.label.value = wanted.value
+          and ((durable.label.value in (
+            wanted.value, wanted.earlier_value
+          )) is true)
           and ((wanted.name in (
             '', durable.label.name
           )) is true)
@@ -5261,14 +5401,19 @@ select
       ), cast(
         :wanted_value
         as varchar[]
-      )) with ordinality as wanted (name, value, ordinality)
+      ), cast(
+        :wanted_earlier_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, earlier_value, ordinality)
       where not ((
         select 1 as one
         from durable.label
         where (
           durable.label.scope_key = examined.scope_key
           and durable.label.work_id = examined.id
-          and durable.label.value = wanted.value
+          and ((durable.label.value in (
+            wanted.value, wanted.earlier_value
+          )) is true)
           and ((wanted.name in (
             '', durable.label.name
           )) is true)
@@ -5553,14 +5698,19 @@ where (
       ), cast(
         :wanted_value
         as varchar[]
-      )) with ordinality as wanted (name, value, ordinality)
+      ), cast(
+        :wanted_earlier_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, earlier_value, ordinality)
       where not ((
         select 1 as one
         from durable.label
         where (
           durable.label.scope_key = examined.scope_key
           and durable.label.work_id = examined.id
-          and durable.label.value = wanted.value
+          and ((durable.label.value in (
+            wanted.value, wanted.earlier_value
+          )) is true)
           and ((wanted.name in (
             '', durable.label.name
           )) is true)
@@ -5642,14 +5792,19 @@ select
       ), cast(
         :wanted_value
         as varchar[]
-      )) with ordinality as wanted (name, value, ordinality)
+      ), cast(
+        :wanted_earlier_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, earlier_value, ordinality)
       where not ((
         select 1 as one
         from durable.label
         where (
           durable.label.scope_key = examined.scope_key
           and durable.label.work_id = examined.id
-          and durable.label.value = wanted.value
+          and ((durable.label.value in (
+            wanted.value, wanted.earlier_value
+          )) is true)
           and ((wanted.name in (
             '', durable.label.name
           )) is true)
@@ -5916,14 +6071,19 @@ where (
       ), cast(
         :wanted_value
         as varchar[]
-      )) with ordinality as wanted (name, value, ordinality)
+      ), cast(
+        :wanted_earlier_value
+        as varchar[]
+      )) with ordinality as wanted (name, value, earlier_value, ordinality)
       where not ((
         select 1 as one
         from durable.label
         where (
           durable.label.scope_key = examined.scope_key
           and durable.label.work_id = examined.id
-          and durable.label.value = wanted.value
+          and ((durable.label.value in (
+            wanted.value, wanted.earlier_value
+          )) is true)
           and ((wanted.name in (
             '', durable.label.name
           )) is true)

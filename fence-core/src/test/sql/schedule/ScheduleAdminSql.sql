@@ -55,6 +55,7 @@ select
   durable.all_schedules.last_skipped_at,
   durable.all_schedules.error,
   durable.all_schedules.warning,
+  durable.all_schedules.read_at,
   case
     when durable.all_schedules.paused = true then 'PAUSED'
     when durable.all_schedules.error is not null then 'FAILING'

@@ -5,7 +5,8 @@ select
   durable.store.schema_version,
   durable.store.min_reader_version,
   durable.store.min_writer_version,
-  durable.store.digest_key_id
+  durable.store.digest_key_id,
+  durable.store.fully_encrypted
 from durable.store;
 
 -- StoreSql.SET_READ_COMMITTED

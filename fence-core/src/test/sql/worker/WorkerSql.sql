@@ -35,6 +35,9 @@ insert into durable.worker (
   contracts,
   reconcilers,
   declarations,
+  digest_key_id,
+  key_id,
+  decryption_key_ids,
   heartbeat_interval,
   idle_until,
   pooled,
@@ -56,6 +59,12 @@ select
   cast(
     :declarations
     as varchar[]
+  ),
+  :digest_key_id,
+  :key_id,
+  cast(
+    :key_ids
+    as int[]
   ),
   (:interval_micros * interval '1 microsecond'),
   case

@@ -64,6 +64,8 @@ class StatementPlansTest {
   private static final Map<String, String> NOT_EXECUTED =
       Map.ofEntries(
           entry("WitnessSql.UNRECEIVED", "follows a claim that failed, and reads only leased jobs"),
+          entry(
+              "CommandSql.PROVIDER_KEY", "reads one job by its ID, and only in an encrypted store"),
           entry("DataNodeSql.IS_DATA_NODE", "reads one row of the catalog, and only on Citus"),
           entry("CopyComparisonSql.PAGE", "needs a second database, and scans a whole scope"),
           entry("CopyComparisonSql.MISSING", "needs a second database, and scans a whole scope"),
