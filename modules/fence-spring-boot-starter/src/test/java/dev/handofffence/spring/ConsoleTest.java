@@ -121,7 +121,8 @@ class ConsoleTest {
     UUID work = enqueue("order-1");
     HttpResponse<String> page = get("anna", "/work/" + work);
     assertThat(page.body()).contains("href=\"" + BASE + "/console.css\"");
-    Map<String, String> form = form(page);
+    Map<String, String> form = form(post("anna", "/work/" + work, form(page)));
+    form.put("understood", "yes");
 
     assertThat(post("anna", "/work/" + work, form).statusCode()).isEqualTo(303);
 
