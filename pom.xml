@@ -42,6 +42,7 @@
     <module>fence-core</module>
     <module>modules/fence-test</module>
     <module>modules/fence-okhttp</module>
+    <module>modules/fence-httpclient5</module>
     <module>modules/fence-telemetry</module>
     <module>modules/fence-jta</module>
     <module>modules/fence-spring-boot-starter</module>
@@ -68,7 +69,7 @@
     <flatten.mode>resolveCiFriendliesOnly</flatten.mode>
     <javadoc.doclint>all</javadoc.doclint>
     <!-- The compiler requires complete Javadoc in these packages. -->
-    <javadoc.packages>dev.handofffence,dev.handofffence.worker,dev.handofffence.operator,dev.handofffence.store,dev.handofffence.stripe,dev.handofffence.mail,dev.handofffence.test,dev.handofffence.okhttp,dev.handofffence.telemetry,dev.handofffence.jta,dev.handofffence.console,dev.handofffence.codegen,dev.handofffence.cli,dev.handofffence.spring</javadoc.packages>
+    <javadoc.packages>dev.handofffence,dev.handofffence.worker,dev.handofffence.operator,dev.handofffence.store,dev.handofffence.stripe,dev.handofffence.mail,dev.handofffence.test,dev.handofffence.okhttp,dev.handofffence.httpclient5,dev.handofffence.telemetry,dev.handofffence.jta,dev.handofffence.console,dev.handofffence.codegen,dev.handofffence.cli,dev.handofffence.spring</javadoc.packages>
 
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
@@ -86,6 +87,7 @@
     <flyway.version>13.12.0</flyway.version>
     <google-java-format.version>1.28.0</google-java-format.version><!-- latest version that supports JDK 17 -->
     <hikaricp.version>7.1.0</hikaricp.version>
+    <httpclient5.version>5.5.2</httpclient5.version><!-- that of the oldest supported Spring Boot -->
     <jacoco.version>0.8.15</jacoco.version>
     <jackson.version>2.23.0</jackson.version>
     <jackson3.version>3.3.0</jackson3.version>
@@ -170,6 +172,11 @@
       <dependency>
         <groupId>dev.handofffence</groupId>
         <artifactId>fence-okhttp</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.handofffence</groupId>
+        <artifactId>fence-httpclient5</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -55,6 +55,11 @@
       </dependency>
       <dependency>
         <groupId>dev.handofffence</groupId>
+        <artifactId>fence-httpclient5</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.handofffence</groupId>
         <artifactId>fence-telemetry</artifactId>
         <version>${project.version}</version>
       </dependency>

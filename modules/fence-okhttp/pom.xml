@@ -12,28 +12,12 @@
 
   <artifactId>fence-okhttp</artifactId>
   <name>Handoff Fence: OkHttp</name>
-  <description>Keeps OkHttp from sending a request after its handoff has expired.</description>
+  <description>Keeps OkHttp from sending a request that its handoff does not permit.</description>
 
   <properties>
     <maven.deploy.skip>false</maven.deploy.skip>
     <flatten.mode>ossrh</flatten.mode>
   </properties>
-
-  <dependencyManagement>
-    <dependencies>
-      <!-- OkHttp, Okio and Testcontainers ask for different versions of these. -->
-      <dependency>
-        <groupId>org.jetbrains.kotlin</groupId>
-        <artifactId>kotlin-stdlib-jdk8</artifactId>
-        <version>1.9.10</version>
-      </dependency>
-      <dependency>
-        <groupId>org.jetbrains</groupId>
-        <artifactId>annotations</artifactId>
-        <version>17.0.0</version>
-      </dependency>
-    </dependencies>
-  </dependencyManagement>
 
   <dependencies>
     <dependency>
@@ -44,6 +28,25 @@
       <groupId>com.squareup.okhttp3</groupId>
       <artifactId>okhttp</artifactId>
       <version>${okhttp.version}</version>
+      <exclusions>
+        <!-- OkHttp and Okio ask for different versions of Kotlin. -->
+        <exclusion>
+          <groupId>org.jetbrains.kotlin</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>org.jetbrains.kotlin</groupId>
+      <artifactId>kotlin-stdlib</artifactId>
+      <version>1.9.10</version>
+      <exclusions>
+        <!-- Needed only by a compiler. Testcontainers asks for another version. -->
+        <exclusion>
+          <groupId>org.jetbrains</groupId>
+          <artifactId>annotations</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <dependency>
       <groupId>org.jspecify</groupId>

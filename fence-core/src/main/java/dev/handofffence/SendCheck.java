@@ -1,28 +1,35 @@
 package dev.handofffence;
 
 import dev.handofffence.internal.handoff.Invocation;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The last check before a request leaves the process (protocol section 8). A transport calls it
- * after connecting and right before it writes the request body. The check does not access the
- * database. Thread-safe.
+ * The last check before a request leaves the process (protocol section 8). The modules {@code
+ * fence-okhttp} and {@code fence-httpclient5} call it for you. It does not access the database.
+ * Thread-safe.
  *
  * <pre>{@code
- * connection.connect();
- * SendCheck.current().verify();
- * connection.getOutputStream().write(body);
+ * SendCheck check = SendCheck.current();
+ * check.begin();
+ * socket.connect(address);
+ * check.verify();
+ * socket.getOutputStream().write(request);
  * }</pre>
  *
- * <p>The library remembers the check's answers, so you need not map its exception. If the check
- * refuses and no earlier check of the handoff has passed, the attempt has sent nothing, and the job
- * runs a new handoff unless it was canceled. If an earlier check has passed, the attempt is
- * ambiguous unless it reports the provider's answer.
+ * <p>A handoff permits one request, unless the contract is {@link ProviderSafety#IDEMPOTENT} or
+ * {@link ProviderSafety#PROVIDER_KEYED}. The library remembers what it has permitted and corrects
+ * the attempt's exit, so you need not map the check's exception or a failure to connect:
+ *
+ * <ul>
+ *   <li>If a call has begun and no request was permitted, nothing was sent.
+ *   <li>If another request was attempted after a permitted one, an exit that reports no effect or a
+ *       rejection becomes ambiguous, because it may be about the later request.
+ * </ul>
  *
  * <p><b>Check every request that can cause the effect, or none.</b> This includes retries and
- * redirects. If one request bypasses the check and the check then refuses another, the library
+ * redirects. If one request bypasses the check and a checked one is then not permitted, the library
  * concludes that nothing was sent.
  */
-@FunctionalInterface
 public interface SendCheck {
 
   /**
@@ -38,12 +45,54 @@ public interface SendCheck {
   }
 
   /**
-   * Verifies that the request may be written now. A refusal is permanent for the handoff.
+   * Runs a request that cannot cause the effect, such as one for an access token or a lookup. It is
+   * neither counted nor refused. If it follows a permitted request, the attempt can no longer
+   * report that it had no effect, but it can still report the provider's rejection.
    *
-   * @throws SendRefusedException if the contract's {@linkplain WorkContract#sendTimeLimit() time
-   *     limit} has passed, the attempt's {@linkplain WorkContext#cancellation() token} is canceled,
-   *     its lease has expired or the send has already returned; write nothing more and close the
-   *     connection
+   * @param <T> the result type
+   * @param <X> the exception type
+   * @param request runs on this thread, where {@link #current} then always passes
+   * @return the request's result
+   * @throws X if the request throws it
+   */
+  static <T extends @Nullable Object, X extends Exception> T exempt(Exempt<T, X> request) throws X {
+    return Invocation.withoutCheck(request);
+  }
+
+  /**
+   * Reports that a request is about to be attempted. Call it before connecting, and again for each
+   * retry. <b>It is a promise that no byte that can cause the effect is written before {@link
+   * #verify} has returned.</b> In HTTP, that includes the headers. Without this promise, an attempt
+   * whose check was refused is ambiguous.
+   */
+  void begin();
+
+  /**
+   * Asks for permission to write one request now. Call it once per request, after connecting. A
+   * refusal is permanent for the handoff.
+   *
+   * @throws SendRefusedException if the handoff's only request has been permitted already, the
+   *     contract's {@linkplain WorkContract#sendTimeLimit() time limit} has passed, the attempt's
+   *     {@linkplain WorkContext#cancellation() token} is canceled, its lease has expired or the
+   *     send has already returned; write nothing more and close the connection
    */
   void verify() throws SendRefusedException;
+
+  /**
+   * A request that cannot cause the effect.
+   *
+   * @param <T> the result type
+   * @param <X> the exception type
+   */
+  @FunctionalInterface
+  interface Exempt<T extends @Nullable Object, X extends Exception> {
+
+    /**
+     * Sends the request.
+     *
+     * @return its result
+     * @throws X if it fails
+     */
+    T send() throws X;
+  }
 }

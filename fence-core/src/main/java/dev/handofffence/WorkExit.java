@@ -169,6 +169,37 @@ public sealed interface WorkExit<R> {
   }
 
   /**
+   * Maps an HTTP status other than a success, by its meaning in RFC 9110 section 15 and RFC 6585
+   * section 4. The code is {@code http_} and the status. Handle first the statuses to which your
+   * provider gives another meaning.
+   *
+   * <ul>
+   *   <li>400, 402, 413, 415 and 422 blame the request: {@link #failedWithoutEffect}.
+   *   <li>401, 403, 404, 405 and 407 may blame your settings: {@link #retryBeforeEffect}.
+   *   <li>429: {@link #throttled}.
+   *   <li>Every other status is {@link #ambiguous}, including redirects, 408, 409 and 503.
+   * </ul>
+   *
+   * @param <R> the result type
+   * @param status the status of the response
+   * @param retryAfter the {@code Retry-After} header; unless it is a number of seconds, the delay
+   *     is 30 seconds
+   * @return the exit
+   */
+  static <R> WorkExit<R> ofHttpError(int status, @Nullable String retryAfter) {
+    String code = "http_" + status;
+    return switch (status) {
+      case 400, 402, 413, 415, 422 -> failedWithoutEffect(code);
+      case 401, 403, 404, 405, 407 -> retryBeforeEffect(code);
+      case 429 -> {
+        boolean isSeconds = retryAfter != null && retryAfter.matches("\\d{1,9}");
+        yield throttled(code, Duration.ofSeconds(isSeconds ? Long.parseLong(retryAfter) : 30));
+      }
+      default -> ambiguous(code);
+    };
+  }
+
+  /**
    * An exit that guarantees the attempt had no effect.
    *
    * @param <R> the result type

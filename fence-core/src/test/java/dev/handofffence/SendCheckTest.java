@@ -2,7 +2,6 @@ package dev.handofffence;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import dev.handofffence.fixture.Application;
@@ -38,22 +37,40 @@ class SendCheckTest {
           .retryPolicy(RetryPolicy.maxAttempts(1))
           .sendTimeLimit(Duration.ofDays(1));
 
-  /** In the first column, P is a check that passes, and R is one that refuses. */
+  /**
+   * In the first column, B begins a call and L is an exempt lookup. P is a check that passes, R is
+   * one that refuses after a cancellation, and X is one that refuses a second request.
+   */
   @ParameterizedTest
   @CsvSource({
-    "R, throws, ready",
-    "RR, throws, ready",
-    "R, failedWithoutEffect, ready",
-    "R, rejected, ready",
-    "R, reconcile, ready",
-    "R, succeeded, suspended/manual_resolution",
-    "R, pending, pending/awaiting_outcome",
+    "BR, throws, ready",
+    "BRBR, throws, ready",
+    "BR, failedWithoutEffect, ready",
+    "BR, rejected, ready",
+    "BR, reconcile, ready",
+    "BR, succeeded, suspended/manual_resolution",
+    "BR, pending, pending/awaiting_outcome",
+    "R, throws, suspended/manual_resolution",
+    "R, retryBeforeEffect, suspended/manual_resolution",
+    "R, rejected, suspended/manual_resolution",
+    "B, throws, ready",
+    "BB, rejected, ready",
+    "B, failedWithoutEffect, failed",
+    "BL, succeeded, succeeded",
+    "L, throws, suspended/manual_resolution",
     "PR, throws, suspended/manual_resolution",
     "PR, retryBeforeEffect, suspended/manual_resolution",
-    "PPRR, failedWithoutEffect, suspended/manual_resolution",
+    "PXRR, failedWithoutEffect, suspended/manual_resolution",
     "PR, succeeded, succeeded",
-    "PR, rejected, failed",
+    "PR, rejected, suspended/manual_resolution",
     "PR, pending, pending/awaiting_outcome",
+    "PX, rejected, suspended/manual_resolution",
+    "PX, succeeded, succeeded",
+    "BPB, retryBeforeEffect, suspended/manual_resolution",
+    "BPL, retryBeforeEffect, suspended/manual_resolution",
+    "BPL, rejected, failed",
+    "BLP, retryBeforeEffect, ready",
+    "BP, rejected, failed",
     "P, throws, suspended/manual_resolution",
     "P, failedWithoutEffect, failed",
     "'', throws, suspended/manual_resolution"
@@ -69,7 +86,7 @@ class SendCheckTest {
                 stop.cancel();
                 await().until(work.cancellation()::isCancelled);
               }
-              answers.append(catchThrowable(SendCheck.current()::verify) == null ? 'P' : 'R');
+              answers.append(perform(checks.charAt(i)));
             }
             return exit(exit);
           };
@@ -91,6 +108,69 @@ class SendCheckTest {
       assertThat(answers).hasToString(checks);
       assertThat(APPLICATION.store.state(job)).as("managed: %s", isManaged).isEqualTo(state);
     }
+  }
+
+  /** Returns the step, or for a check the letter of its answer. */
+  private static char perform(char step) {
+    if (step == 'B') {
+      SendCheck.current().begin();
+      return step;
+    } else if (step == 'L') {
+      return SendCheck.exempt(() -> SendCheck.exempt(() -> perform('P') == 'P' ? step : '?'));
+    }
+    try {
+      SendCheck.current().verify();
+      return 'P';
+    } catch (SendRefusedException e) {
+      return e.toString().contains("permits one request") ? 'X' : 'R';
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "PROVIDER_KEYED, retryBeforeEffect",
+    "PROVIDER_KEYED, failedWithoutEffect",
+    "PROVIDER_KEYED, rejected",
+    "IDEMPOTENT, retryBeforeEffect",
+    "IDEMPOTENT, rejected"
+  })
+  void answerToARepeat_provesNothingAboutTheFirstRequest(ProviderSafety safety, String exit) {
+    StringBuilder answers = new StringBuilder();
+
+    UUID job =
+        run(
+            Application.contract(safety).sendTimeLimit(Duration.ofDays(1)),
+            shutdown,
+            work ->
+                work.handOff(tx -> true)
+                    .thenSubmit(
+                        key -> {
+                          answers.append(perform('P')).append(perform('P'));
+                          return exit(exit);
+                        }));
+
+    assertThat(answers).hasToString("PP");
+    assertThat(APPLICATION.store.history(job)).endsWith("unresolved:request_repeated");
+  }
+
+  @Test
+  void secondHandoff_permitsASecondRequest_whoseAnswerDoesNotHideTheFirst() {
+    StringBuilder answers = new StringBuilder();
+
+    UUID job =
+        run(
+            contract,
+            shutdown,
+            work -> {
+              for (int i = 0; i < 2; i++) {
+                work.fence().requireCommitted(handOffInOwnTransaction(work));
+                answers.append(perform('P'));
+              }
+              return exit("rejected");
+            });
+
+    assertThat(answers).hasToString("PP");
+    assertThat(APPLICATION.store.state(job)).isEqualTo("suspended/manual_resolution");
   }
 
   private static WorkExit<String> exit(String name) throws IOException {

@@ -77,7 +77,12 @@ public final class FenceLibrary extends Library {
       shop.provider().reportPoint(id, Point.BEFORE_CHECK);
       return job.handOff(tx -> Shop.isAuthorized(tx, id))
           .ifThrown(NotChargedException.class, e -> WorkExit.retryBeforeEffect("unavailable"))
-          .thenSend(key -> shop.provider().charge(id, key.toString(), SendCheck.current()::verify));
+          .thenSend(
+              key -> {
+                SendCheck check = SendCheck.current();
+                check.begin(); // this provider acts only on the body, which follows the check
+                return shop.provider().charge(id, key.toString(), check::verify);
+              });
     }
 
     @Override

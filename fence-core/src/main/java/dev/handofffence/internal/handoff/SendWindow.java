@@ -11,8 +11,9 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The time during which one handoff authorizes a send (protocol section 8). It answers the
- * transport's checks, and derives from those answers whether anything was written. Thread-safe.
+ * What one handoff authorizes: a period of time, and one request unless repeats are safe (protocol
+ * section 8). It answers the transport's checks, and derives from those answers what the exit of
+ * the send can prove. Thread-safe.
  */
 final class SendWindow implements SendCheck {
 
@@ -20,15 +21,33 @@ final class SendWindow implements SendCheck {
   static final String EXPIRED = "send_time_limit_passed";
 
   private static final String CANCELED = "canceled";
+  private static final String NOT_SENT = "not_sent";
+  private static final String REPEATED = "request_repeated";
+
+  /** The progress of the attempt's requests, over all of its handoffs. It never moves back. */
+  private enum Requests {
+    NONE,
+    ONE,
+    ONE_AND_A_LOOKUP,
+    /** Another request was attempted after the first, whether or not it was permitted. */
+    SEVERAL
+  }
 
   private final Duration timeLimit;
+  private final boolean allowsRepeats;
   private final LongPredicate isCurrentAt;
   private final LongSupplier clock;
   private final long openedAt;
 
   private @Nullable String refusal;
+  private Requests requests = Requests.NONE;
+
+  /** Whether nothing can be written without a check. */
+  private boolean isWatched;
+
+  private boolean hasPermittedRequest;
   private boolean hasRefusedRequest;
-  private boolean mayHaveWritten;
+  private boolean mayHaveSentEarlier;
   private boolean isClosed;
 
   /**
@@ -37,8 +56,10 @@ final class SendWindow implements SendCheck {
    * @param isCurrentAt whether the attempt holds its lease at a time of the clock, and is not
    *     canceled
    */
-  SendWindow(Duration timeLimit, LongPredicate isCurrentAt, LongSupplier clock) {
+  SendWindow(
+      Duration timeLimit, boolean allowsRepeats, LongPredicate isCurrentAt, LongSupplier clock) {
     this.timeLimit = timeLimit;
+    this.allowsRepeats = allowsRepeats;
     this.isCurrentAt = isCurrentAt;
     this.clock = clock;
     this.openedAt = clock.getAsLong();
@@ -64,14 +85,48 @@ final class SendWindow implements SendCheck {
   }
 
   @Override
+  public synchronized void begin() {
+    if (!isClosed) {
+      isWatched = true;
+      noteRepeat();
+    }
+  }
+
+  @Override
   public synchronized void verify() throws SendRefusedException {
     if (isClosed) {
       throw new SendRefusedException("The request was not sent: its send has already returned");
-    } else if (refusal() != null) {
-      hasRefusedRequest = true;
-      throw new SendRefusedException("The request was not sent: " + describeRefusal());
     }
-    mayHaveWritten = true;
+    noteRepeat();
+    if (refusal() != null) {
+      throw refuse(describeRefusal());
+    } else if (hasPermittedRequest && !allowsRepeats) {
+      throw refuse(
+          "the handoff permits one request, which has been sent. If one of the two cannot cause the"
+              + " effect, run it with SendCheck.exempt(..)");
+    }
+    hasPermittedRequest = true;
+    if (requests == Requests.NONE) {
+      requests = Requests.ONE;
+    }
+  }
+
+  private void noteRepeat() {
+    if (requests != Requests.NONE) {
+      requests = Requests.SEVERAL;
+    }
+  }
+
+  private SendRefusedException refuse(String reason) {
+    hasRefusedRequest = true;
+    return new SendRefusedException("The request was not sent: " + reason);
+  }
+
+  /** Notes a request that is exempt from the check. */
+  synchronized void noteLookup() {
+    if (requests == Requests.ONE) {
+      requests = Requests.ONE_AND_A_LOOKUP;
+    }
   }
 
   /** Returns the code of the reason why nothing more may be sent, or null if there is none. */
@@ -109,19 +164,24 @@ final class SendWindow implements SendCheck {
 
   /** Closes a window whose send was never called. */
   synchronized void closeUnused() {
-    hasRefusedRequest = true;
+    isWatched = true;
     close();
   }
 
   /** Closes the window of the attempt's previous handoff, which may have led to a request. */
   synchronized void takeOverFrom(SendWindow earlier) {
     earlier.close();
-    mayHaveWritten = !earlier.provesNotSent();
+    mayHaveSentEarlier = !earlier.provesNotSent();
+    requests = earlier.requests();
   }
 
-  /** Whether a request was refused, and none was allowed. */
+  private synchronized Requests requests() {
+    return requests;
+  }
+
+  /** Whether every request needed a check, and none has passed. */
   synchronized boolean provesNotSent() {
-    return hasRefusedRequest && !mayHaveWritten;
+    return isWatched && !hasPermittedRequest && !mayHaveSentEarlier;
   }
 
   /**
@@ -131,15 +191,41 @@ final class SendWindow implements SendCheck {
   synchronized <R> WorkExit<R> close(WorkExit<R> exit) {
     boolean wasOpen = !isClosed;
     close();
-    if (!wasOpen || refusal == null || exit instanceof WorkExit.Pending) {
+    if (!wasOpen || exit instanceof WorkExit.Pending) {
       return exit;
-    } else if (mayHaveWritten) {
-      return exit instanceof WorkExit.NoEffect ? WorkExit.ambiguous(refusal) : exit;
-    } else if (!hasRefusedRequest) {
-      return exit;
+    } else if (provesNotSent()) {
+      return notSent(exit);
     }
-    return exit instanceof WorkExit.Succeeded
-        ? WorkExit.ambiguous(Problem.EXIT_CONTRADICTS_SEND.code())
-        : WorkExit.retryBeforeEffect(refusal);
+    String doubt =
+        exit instanceof WorkExit.NoEffect
+            ? doubtAboutNoEffect()
+            : exit instanceof WorkExit.Rejected ? doubtAboutAnswer() : null;
+    return doubt == null ? exit : WorkExit.ambiguous(doubt);
+  }
+
+  private <R> WorkExit<R> notSent(WorkExit<R> exit) {
+    if (exit instanceof WorkExit.Succeeded) { // without a refusal, a lookup may have found it
+      return hasRefusedRequest ? WorkExit.ambiguous(Problem.EXIT_CONTRADICTS_SEND.code()) : exit;
+    } else if (refusal != null) {
+      return WorkExit.retryBeforeEffect(refusal);
+    }
+    return exit instanceof WorkExit.NoEffect ? exit : WorkExit.retryBeforeEffect(NOT_SENT);
+  }
+
+  /** Returns why the exit may not be the answer to the attempt's only request, or null. */
+  private @Nullable String doubtAboutAnswer() {
+    if (requests == Requests.SEVERAL) {
+      return REPEATED;
+    }
+    return hasRefusedRequest ? refusal : null;
+  }
+
+  /** Also doubts an exit that may describe a lookup, or a later handoff that was stopped. */
+  private @Nullable String doubtAboutNoEffect() {
+    if (requests == Requests.ONE_AND_A_LOOKUP) {
+      return "request_before_lookup";
+    }
+    String doubt = doubtAboutAnswer();
+    return doubt == null && (hasPermittedRequest || mayHaveSentEarlier) ? refusal : doubt;
   }
 }

@@ -129,7 +129,9 @@ final class Invoker {
         return null;
       }
       failureCode = "executor_unavailable";
-      var limits = new Invocation.Limits(contract.sendTimeLimit(), now -> isCurrent(attempt, now));
+      var limits =
+          new Invocation.Limits(
+              contract.sendTimeLimit(), contract.providerSafety(), now -> isCurrent(attempt, now));
       Invocation invocation = binder.prepare(attempt.claim(), limits);
       return new RunningWork<>(attempt, payload, invocation);
     } catch (Throwable e) { // including Errors such as NoClassDefFoundError

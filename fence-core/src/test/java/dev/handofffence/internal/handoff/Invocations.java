@@ -2,6 +2,7 @@ package dev.handofffence.internal.handoff;
 
 import static dev.handofffence.internal.Internals.identityOf;
 
+import dev.handofffence.ProviderSafety;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.RunningJob;
 import dev.handofffence.internal.claim.Claim;
@@ -44,6 +45,6 @@ public final class Invocations {
         store,
         settings,
         new CommitVerifier(database.runtime(), store),
-        new Invocation.Limits(Duration.ofDays(1), now -> true));
+        new Invocation.Limits(Duration.ofDays(1), ProviderSafety.IDEMPOTENT, now -> true));
   }
 }

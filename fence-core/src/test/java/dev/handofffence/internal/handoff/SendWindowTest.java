@@ -21,10 +21,14 @@ class SendWindowTest {
 
   private SendWindow open() {
     return new SendWindow(
-        LIMIT, now -> leaseEndsAt - now > 0, SendWindow.newClock(() -> nanos, () -> wallMillis));
+        LIMIT,
+        false,
+        now -> leaseEndsAt - now > 0,
+        SendWindow.newClock(() -> nanos, () -> wallMillis));
   }
 
   private static boolean passes(SendWindow checked) {
+    checked.begin();
     return catchThrowable(checked::verify) == null;
   }
 

@@ -19,6 +19,7 @@ final class Published {
           "fence-mail",
           "fence-test",
           "fence-okhttp",
+          "fence-httpclient5",
           "fence-telemetry",
           "fence-jta",
           "fence-spring-boot-starter",

@@ -10,7 +10,6 @@ import dev.handofffence.CancellationToken;
 import dev.handofffence.Effect;
 import dev.handofffence.RetryPolicy;
 import dev.handofffence.SendCheck;
-import dev.handofffence.SendRefusedException;
 import dev.handofffence.Work;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
@@ -19,20 +18,11 @@ import dev.handofffence.WorkExit;
 import dev.handofffence.WorkState;
 import dev.handofffence.worker.Worker;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublisher;
-import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse.BodyHandlers;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.UUID;
@@ -79,8 +69,7 @@ class SendChecksTest {
     DELETE,
     EXPECT_CONTINUE,
     TAGGED_GET,
-    ASYNCHRONOUS,
-    JDK_CLIENT
+    ASYNCHRONOUS
   }
 
   @ParameterizedTest
@@ -128,11 +117,14 @@ class SendChecksTest {
     AtomicInteger requests = new AtomicInteger();
     OkHttpClient client =
         client(
-            () -> {
-              if (requests.incrementAndGet() == 2) {
-                stopTheWorker();
-              }
-            });
+                () -> {
+                  if (requests.incrementAndGet() == 2) {
+                    stopTheWorker();
+                  }
+                })
+            .newBuilder()
+            .followRedirects(true)
+            .build();
 
     run(NO_LIMIT, () -> execute(client, request("redirect").post(body("42"))));
 
@@ -179,31 +171,6 @@ class SendChecksTest {
             .isInstanceOf(SocketException.class);
       }
     }
-  }
-
-  @Test
-  void documentedWrapperForTheJdkClient_isTheOneUnderTest() throws IOException {
-    String page = Files.readString(Path.of("../../docs/sending.md"));
-    int start = page.indexOf("static BodyPublisher checked");
-    String documented = page.substring(start, page.indexOf("```", start));
-
-    assertThat(Path.of("src/test/java/dev/handofffence/okhttp/SendChecksTest.java"))
-        .content()
-        .containsIgnoringWhitespaces(documented);
-  }
-
-  static BodyPublisher checked(BodyPublisher body) {
-    SendCheck check = SendCheck.current();
-    return BodyPublishers.fromPublisher(
-        subscriber -> {
-          try {
-            check.verify();
-          } catch (SendRefusedException e) {
-            throw new UncheckedIOException(e);
-          }
-          body.subscribe(subscriber);
-        },
-        body.contentLength());
   }
 
   /** Runs an attempt that stalls before the last check for longer than the time limit. */
@@ -261,14 +228,6 @@ class SendChecksTest {
       case TAGGED_GET -> execute(client, request.tag(SendCheck.class, SendCheck.current()));
       case ASYNCHRONOUS ->
           enqueue(client, request.post(body("42")).tag(SendCheck.class, SendCheck.current()));
-      case JDK_CLIENT -> {
-        HttpRequest post =
-            HttpRequest.newBuilder(URI.create(PROVIDER.url("charge", order)))
-                .POST(checked(BodyPublishers.ofString("42")))
-                .build();
-        beforeCheck.run();
-        yield HttpClient.newHttpClient().send(post, BodyHandlers.ofString()).body();
-      }
     };
   }
 

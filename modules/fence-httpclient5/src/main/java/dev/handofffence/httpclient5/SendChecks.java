@@ -1,0 +1,118 @@
+package dev.handofffence.httpclient5;
+
+import dev.handofffence.SendCheck;
+import java.io.IOException;
+import org.apache.hc.client5.http.classic.ExecChain;
+import org.apache.hc.client5.http.impl.ChainElement;
+import org.apache.hc.client5.http.impl.classic.CloseableHttpClient;
+import org.apache.hc.client5.http.impl.classic.HttpClientBuilder;
+import org.apache.hc.client5.http.io.ManagedHttpClientConnection;
+import org.apache.hc.core5.http.ClassicHttpRequest;
+import org.apache.hc.core5.http.ClassicHttpResponse;
+import org.apache.hc.core5.http.HttpException;
+import org.apache.hc.core5.http.HttpHeaders;
+import org.apache.hc.core5.http.Method;
+import org.apache.hc.core5.http.impl.io.HttpRequestExecutor;
+import org.apache.hc.core5.http.io.HttpClientConnection;
+import org.apache.hc.core5.http.io.HttpResponseInformationCallback;
+import org.apache.hc.core5.http.io.support.ClassicRequestBuilder;
+import org.apache.hc.core5.http.protocol.HttpContext;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes a classic Apache HttpClient call the {@link SendCheck} (protocol section 8).
+ *
+ * <pre>{@code
+ * CloseableHttpClient http = SendChecks.build(HttpClients.custom());
+ * RestClient bank = RestClient.builder()
+ *     .requestFactory(new HttpComponentsClientHttpRequestFactory(http)).build();
+ * }</pre>
+ */
+public final class SendChecks {
+
+  /** More than the 25 connections of a default pool, all of which a server may have closed. */
+  private static final int MAX_STALE_CONNECTIONS = 32;
+
+  private SendChecks() {}
+
+  /**
+   * Builds the client of one provider.
+   *
+   * <ul>
+   *   <li>Each request is checked after connecting, right before its headers are written. Its
+   *       {@code Expect} header is removed, so that the body does not wait.
+   *   <li>The client neither retries a request nor follows a redirect.
+   *   <li>A pooled connection that the server has closed is replaced before the check.
+   *   <li>Closing a socket resets the connection, so the kernel discards the unsent part of a
+   *       request that has timed out.
+   * </ul>
+   *
+   * <p>The check is {@link SendCheck#current} of the calling thread. Requests with a safe method,
+   * such as {@code GET}, are {@linkplain SendCheck#exempt exempt}. Send credentials with the first
+   * request, because the answer to an authentication challenge is a second request.
+   *
+   * @param client a builder with your own settings; its request executor is replaced. Do not use it
+   *     again.
+   * @return the client
+   */
+  public static CloseableHttpClient build(HttpClientBuilder client) {
+    return client
+        .disableAutomaticRetries()
+        .disableRedirectHandling()
+        .addExecInterceptorBefore(ChainElement.CONNECT.name(), "SEND_CHECK", SendChecks::begin)
+        .setRequestExecutor(new CheckedExecutor())
+        .build();
+  }
+
+  private static ClassicHttpResponse begin(
+      ClassicHttpRequest request, ExecChain.Scope scope, ExecChain chain)
+      throws IOException, HttpException {
+    if (Method.isSafe(request.getMethod())) {
+      SendCheck.exempt(() -> true); // tells the check about the lookup
+      return chain.proceed(request, scope);
+    }
+    SendCheck.current().begin();
+    for (int i = 0; ; i++) {
+      try {
+        // The rest of the chain adds headers, and refuses a request that already has them.
+        return chain.proceed(ClassicRequestBuilder.copy(request).build(), scope);
+      } catch (StaleConnectionException e) {
+        if (i == MAX_STALE_CONNECTIONS) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  /** Runs after every interceptor, and is the only part of the client that writes. */
+  private static final class CheckedExecutor extends HttpRequestExecutor {
+
+    @Override
+    public ClassicHttpResponse execute(
+        ClassicHttpRequest request,
+        HttpClientConnection connection,
+        @Nullable HttpResponseInformationCallback informationCallback,
+        HttpContext context)
+        throws IOException, HttpException {
+      // CONNECT only opens a tunnel through a proxy.
+      if (!Method.isSafe(request.getMethod()) && !Method.CONNECT.isSame(request.getMethod())) {
+        if (connection.isStale()) {
+          throw new StaleConnectionException();
+        } else if (connection instanceof ManagedHttpClientConnection managed) {
+          managed.getSocket().setSoLinger(true, 0);
+        }
+        request.removeHeaders(HttpHeaders.EXPECT);
+        SendCheck.current().verify();
+      }
+      return super.execute(request, connection, informationCallback, context);
+    }
+  }
+
+  private static final class StaleConnectionException extends IOException {
+    private static final long serialVersionUID = 1L;
+
+    StaleConnectionException() {
+      super("The server closed the connection before the request was written");
+    }
+  }
+}

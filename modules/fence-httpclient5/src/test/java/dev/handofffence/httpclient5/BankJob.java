@@ -1,0 +1,55 @@
+package dev.handofffence.httpclient5;
+
+import dev.handofffence.Evidence;
+import dev.handofffence.Work;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
+import dev.handofffence.WorkExit;
+import java.util.UUID;
+import org.apache.hc.client5.http.impl.classic.HttpClients;
+import org.springframework.http.client.HttpComponentsClientHttpRequestFactory;
+import org.springframework.web.client.RestClient;
+
+/** The job of the guide. */
+@SuppressWarnings("NullAway") // a response without a body throws, which is ambiguous
+final class BankJob {
+
+  record Order(UUID reference, long cents) {}
+
+  record Transfer(String id) {}
+
+  WorkDefinition<Long, String> transfer(WorkContract<Long, String> contract, String url) {
+    var http = new HttpComponentsClientHttpRequestFactory(SendChecks.build(HttpClients.custom()));
+    RestClient bank = RestClient.builder().baseUrl(url).requestFactory(http).build();
+    return WorkDefinition.of(contract)
+        .alwaysAuthorized()
+        .submit(
+            work ->
+                bank.post()
+                    .uri("/transfers")
+                    .body(new Order(work.providerKey(), work.payload()))
+                    .exchange(
+                        (request, response) ->
+                            switch (response.getStatusCode().value()) {
+                              case 200, 201 ->
+                                  WorkExit.succeeded(response.bodyTo(Transfer.class).id());
+                              default ->
+                                  WorkExit.ofHttpError(
+                                      response.getStatusCode().value(),
+                                      response.getHeaders().getFirst("Retry-After"));
+                            }))
+        .withReference(id -> id)
+        .reconcile((work, cancellation) -> find(bank, work));
+  }
+
+  private static Evidence<String> find(RestClient bank, Work<Long, String> work) {
+    Transfer[] found =
+        bank.get()
+            .uri("/transfers?reference={key}", work.providerKey())
+            .retrieve()
+            .body(Transfer[].class);
+    return found.length == 0
+        ? Evidence.notFound()
+        : Evidence.applied(found[0].id()).withReference(found[0].id());
+  }
+}

@@ -1,0 +1,333 @@
+package dev.handofffence.httpclient5;
+
+import static dev.handofffence.Effect.NO;
+import static dev.handofffence.Effect.UNKNOWN;
+import static dev.handofffence.Effect.YES;
+import static dev.handofffence.ProviderSafety.MANUAL_RESOLUTION;
+import static dev.handofffence.ProviderSafety.PROVIDER_KEYED;
+import static dev.handofffence.ProviderSafety.RECONCILE_BEFORE_RETRY;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import dev.handofffence.CancellationSource;
+import dev.handofffence.Effect;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.RetryPolicy;
+import dev.handofffence.SendCheck;
+import dev.handofffence.Work;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
+import dev.handofffence.WorkExit;
+import dev.handofffence.WorkQueue;
+import dev.handofffence.WorkState;
+import dev.handofffence.httpclient5.Client.Caller;
+import dev.handofffence.test.FenceTest;
+import dev.handofffence.test.TestWorker;
+import dev.handofffence.worker.Worker;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.HttpURLConnection;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import org.apache.hc.client5.http.impl.classic.HttpClients;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.springframework.http.client.HttpComponentsClientHttpRequestFactory;
+import org.springframework.web.client.RestClient;
+
+/**
+ * The contract of a checked HTTP client. Runs every client that the guides mention against a real
+ * socket, and judges each job by the bank's transfers.
+ */
+@FenceTest(migrations = {})
+@Timeout(300)
+class HttpClientsTest {
+
+  private record Form(String method, String body) {}
+
+  private static final List<Form> FORMS =
+      List.of(new Form("POST", "42"), new Form("POST", ""), new Form("DELETE", ""));
+
+  /** What makes clients repeat a request that may have had its effect. */
+  private static final List<String> FAULTS =
+      List.of(
+          "503|Retry-After: 0",
+          "408",
+          "302|Location: /done",
+          "303|Location: /done",
+          "307|Location: /transfers",
+          Bank.DROP,
+          Bank.CRASH);
+
+  private static final Duration AN_HOUR = Duration.ofHours(1);
+
+  @AutoClose private final Bank bank = new Bank();
+  private TestWorker worker;
+  private WorkQueue queue;
+
+  /** Stops the worker of the running attempt, and returns when the attempt has noticed. */
+  private Runnable stopAttempt = () -> {};
+
+  @BeforeEach
+  void connect(TestWorker worker, WorkQueue queue) {
+    this.worker = worker;
+    this.queue = queue;
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void answer_decides(Client client) {
+    Caller http = client.create(AN_HOUR, () -> {});
+    for (Form form : FORMS) {
+      bank.answer("200", "422", "429");
+      assertThat(run(MANUAL_RESOLUTION, () -> transfer(http, bank, form)).effect()).isEqualTo(YES);
+      assertThat(run(MANUAL_RESOLUTION, () -> transfer(http, bank, form)).code())
+          .contains("http_422");
+      assertThat(run(MANUAL_RESOLUTION, () -> transfer(http, bank, form)).effect()).isEqualTo(NO);
+    }
+    assertThat(bank.transfers).hasValue(9);
+    assertThat(bank.headers).noneMatch(header -> header.startsWith("expect"));
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void fault_neverCausesASecondTransferOrANo(Client client) throws IOException {
+    for (String fault : FAULTS) {
+      for (Form form : FORMS) {
+        assertAmbiguous(client, MANUAL_RESOLUTION, form, fault, "200");
+      }
+      assertAmbiguous(client, PROVIDER_KEYED, FORMS.get(0), fault, "429");
+    }
+  }
+
+  private void assertAmbiguous(Client client, ProviderSafety safety, Form form, String... answers)
+      throws IOException {
+    try (Bank own = new Bank()) {
+      Caller http = client.create(AN_HOUR, () -> {});
+      http.call("GET", own.url(), ""); // some clients retry only on a pooled connection
+      own.answer(answers);
+      Effect effect = run(safety, () -> transfer(http, own, form)).effect();
+      assertThat(effect).as("%s %s %s", safety, form, List.of(answers)).isEqualTo(UNKNOWN);
+      if (safety != PROVIDER_KEYED) {
+        assertThat(own.transfers).as("%s %s", form, List.of(answers)).hasValue(1);
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void challenge_isNotAnsweredWithASecondTransfer(Client client) throws IOException {
+    for (Form form : FORMS) {
+      try (Bank own = new Bank()) {
+        own.answer("401|WWW-Authenticate: Basic realm=\"bank\"");
+        Caller http = client.create(AN_HOUR, () -> {});
+        assertThat(run(MANUAL_RESOLUTION, () -> transfer(http, own, form)).effect())
+            .isNotEqualTo(YES);
+        assertThat(own.transfers).hasValue(1);
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void staleConnection_isReplaced(Client client) throws IOException {
+    Caller http = client.create(AN_HOUR, () -> {});
+    for (Form form : FORMS) {
+      http.call("GET", bank.url(), "");
+      bank.closeConnections();
+      assertThat(run(MANUAL_RESOLUTION, () -> transfer(http, bank, form)).effect()).isEqualTo(YES);
+    }
+    assertThat(bank.transfers).hasValue(3);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void refusedConnection_isRetriedWithoutAMapping(Client client) throws IOException {
+    bank.close();
+    Caller http = client.create(AN_HOUR, () -> {});
+    for (Form form : FORMS) {
+      Work<?, ?> job =
+          run(
+              MANUAL_RESOLUTION,
+              () -> {
+                throw new IllegalStateException(
+                    "wrapped by an SDK", catchThrowable(() -> transfer(http, bank, form)));
+              });
+      assertThat(job.state()).isEqualTo(WorkState.READY);
+      assertThat(job.code()).contains("not_sent");
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void refusedCheck_writesNoHeader(Client client) {
+    Caller http = client.create(AN_HOUR, () -> stopAttempt.run());
+    for (Form form : FORMS) {
+      assertThat(run(MANUAL_RESOLUTION, () -> transfer(http, bank, form)).effect()).isEqualTo(NO);
+    }
+    bank.resets.acquireUninterruptibly(3);
+    assertThat(bank.headers).isEmpty();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void timeout_isAmbiguousAndResetsTheConnection(Client client) {
+    Caller http = client.create(Duration.ofMillis(100), () -> {});
+    bank.answer(Bank.SILENCE);
+    assertThat(run(MANUAL_RESOLUTION, () -> transfer(http, bank, FORMS.get(0))).effect())
+        .isEqualTo(UNKNOWN);
+    bank.resets.acquireUninterruptibly();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void tokenRequestsAndLookups_areNotCounted(Client client) {
+    Caller http = client.create(AN_HOUR, () -> {});
+    for (String lookup : List.of("200", "429")) {
+      bank.answer("200", "200", "200", lookup);
+      Work<?, ?> job =
+          run(
+              MANUAL_RESOLUTION,
+              () -> {
+                SendCheck.exempt(() -> http.call("POST", bank.url() + "/token", "42"));
+                http.call("GET", bank.url(), "");
+                transfer(http, bank, FORMS.get(0));
+                return http.call("GET", bank.url(), "");
+              });
+      assertThat(job.effect()).isEqualTo(lookup.equals("200") ? YES : UNKNOWN);
+    }
+    assertThat(bank.transfers).hasValue(2);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "201, SUCCEEDED",
+    "503|Retry-After: 0, SUSPENDED",
+    "302|Location: /, SUSPENDED",
+    "drop, SUSPENDED"
+  })
+  void jobOfTheGuide_transfersOnce(String answer, WorkState afterTheAttempt) {
+    var contract = WorkContract.of("transfer", Long.class, String.class, RECONCILE_BEFORE_RETRY);
+    worker.register(new BankJob().transfer(contract, bank.url()));
+    bank.answer(answer);
+    assertThat(worker.run(contract.request("order-1", 1999L)).state()).isEqualTo(afterTheAttempt);
+    worker.advance(AN_HOUR);
+    assertThat(queue.find(contract, "order-1").orElseThrow().reference()).contains("tr_1");
+    assertThat(bank.transfers).hasValue(1);
+  }
+
+  @Test
+  void jobOfTheGuide_isShortAndIsTheOneUnderTest() throws IOException {
+    String page = Files.readString(Path.of("../../docs/sending.md"));
+    int start = page.indexOf("WorkDefinition<Long, String> transfer");
+    String documented = page.substring(start, page.indexOf("```", start));
+
+    assertThat(documented.lines()).hasSizeLessThanOrEqualTo(15);
+    assertThat(Path.of("src/test/java/dev/handofffence/httpclient5/BankJob.java"))
+        .content()
+        .containsIgnoringWhitespaces(documented);
+  }
+
+  @Test
+  void unsafe_springInterceptorDoesNotSeeRetries() {
+    RestClient rest =
+        RestClient.builder()
+            .requestFactory(new HttpComponentsClientHttpRequestFactory(HttpClients.createDefault()))
+            .requestInterceptor(
+                (request, body, next) -> {
+                  SendCheck.current().verify();
+                  return next.execute(request, body);
+                })
+            .build();
+    bank.answer("503|Retry-After: 0");
+    run(
+        MANUAL_RESOLUTION,
+        () ->
+            rest.post()
+                .uri(bank.url() + "/transfers")
+                .body("42")
+                .retrieve()
+                .toBodilessEntity()
+                .getStatusCode()
+                .value());
+    assertThat(bank.transfers).hasValue(2);
+  }
+
+  @Test
+  void unsafe_httpUrlConnectionRepeatsAPost() {
+    bank.answer(Bank.DROP);
+    run(
+        MANUAL_RESOLUTION,
+        () -> {
+          var request =
+              (HttpURLConnection) URI.create(bank.url() + "/transfers").toURL().openConnection();
+          request.setDoOutput(true);
+          request.connect();
+          SendCheck.current().verify();
+          request.getOutputStream().write(42);
+          return request.getResponseCode();
+        });
+    assertThat(bank.transfers).hasValue(2);
+  }
+
+  /** The body's publisher is the only code of ours that this client calls after connecting. */
+  @Test
+  void unsafe_jdkClientWritesTheHeadersBeforeAnyCheck() {
+    var neverPermitted = BodyPublishers.fromPublisher(subscriber -> {}, 2);
+    var request =
+        HttpRequest.newBuilder(URI.create(bank.url() + "/transfers")).POST(neverPermitted);
+    var call = HttpClient.newHttpClient().sendAsync(request.build(), BodyHandlers.discarding());
+    bank.transferred.acquireUninterruptibly();
+    call.cancel(true);
+    assertThat(bank.transfers).hasValue(1);
+  }
+
+  private static int transfer(Caller http, Bank bank, Form form) throws IOException {
+    return http.call(form.method(), bank.url() + "/transfers", form.body());
+  }
+
+  /** Runs one attempt of a job whose author trusts that a failure to connect has sent nothing. */
+  private Work<String, String> run(ProviderSafety safety, Callable<Integer> send) {
+    var contract =
+        WorkContract.of("job-" + UUID.randomUUID(), String.class, String.class, safety)
+            .sendTimeLimit(AN_HOUR)
+            .retryPolicy(RetryPolicy.maxAttempts(2).backoff(AN_HOUR, AN_HOUR));
+    CancellationSource shutdown = new CancellationSource();
+    WorkDefinition<String, String> definition =
+        WorkDefinition.of(contract)
+            .alwaysAuthorized()
+            .submit(
+                work -> {
+                  var stopped = new CompletableFuture<Boolean>();
+                  work.cancellation().onCancel(() -> stopped.complete(true));
+                  stopAttempt =
+                      () -> {
+                        shutdown.cancel();
+                        stopped.join();
+                      };
+                  int status = send.call();
+                  return status == 200
+                      ? WorkExit.succeeded("tr_1")
+                      : WorkExit.ofHttpError(status, null);
+                })
+            .ifThrown(ConnectException.class, e -> WorkExit.retryBeforeEffect("unreachable"));
+    queue.enqueueAndCommit(contract.request("order-1", "42"));
+    Worker.builder(queue).register(definition).runOnce(1, Duration.ofMinutes(5), shutdown.token());
+    return queue.find(contract, "order-1").orElseThrow();
+  }
+}

@@ -1,0 +1,16 @@
+package dev.handofffence.httpclient5;
+
+import dev.handofffence.testing.PublicApi;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Detects unintended changes to this module's public API by comparing it with a checked-in
+ * snapshot.
+ */
+class PublicApiTest {
+
+  @Test
+  void api_matchesSnapshot() throws Exception {
+    PublicApi.verifySnapshot(SendChecks.class);
+  }
+}
