@@ -45,6 +45,17 @@
 
     <dependency>
       <groupId>dev.handofffence</groupId>
+      <artifactId>fence-test</artifactId>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion><!-- Only the fake providers are used. -->
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>dev.handofffence</groupId>
       <artifactId>test-support</artifactId>
       <scope>test</scope>
       <exclusions>

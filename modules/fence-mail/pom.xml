@@ -12,7 +12,7 @@
 
   <artifactId>fence-mail</artifactId>
   <name>Handoff Fence: email</name>
-  <description>Email over SMTP with Jakarta Mail: outcome mapping and a fake server.</description>
+  <description>Email over SMTP with Jakarta Mail, with the outcome of each reply.</description>
 
   <properties>
     <maven.deploy.skip>false</maven.deploy.skip>
@@ -42,6 +42,12 @@
     <dependency>
       <groupId>dev.handofffence</groupId>
       <artifactId>fence-test</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework</groupId>
+      <artifactId>spring-context-support</artifactId>
+      <version>${spring.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>

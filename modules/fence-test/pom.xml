@@ -50,6 +50,20 @@
       <artifactId>junit-jupiter-api</artifactId>
       <scope>provided</scope>
     </dependency>
+    <!-- For the fake providers. fence-mail and fence-stripe include these dependencies. -->
+    <dependency>
+      <groupId>jakarta.mail</groupId>
+      <artifactId>jakarta.mail-api</artifactId>
+      <version>2.1.5</version>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>com.google.code.gson</groupId>
+      <artifactId>gson</artifactId>
+      <version>2.10.1</version>
+      <optional>true</optional>
+    </dependency>
+
     <!-- The application adds one of these dependencies or sets FENCE_TEST_JDBC_URL. -->
     <dependency>
       <groupId>io.zonky.test</groupId>

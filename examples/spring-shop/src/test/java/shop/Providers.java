@@ -1,7 +1,7 @@
 package shop;
 
-import dev.handofffence.mail.FakeMailServer;
 import dev.handofffence.stripe.FakeStripe;
+import dev.handofffence.test.FakeMailServer;
 import java.util.List;
 
 /** The fake Stripe and mail servers that a shop talks to. */

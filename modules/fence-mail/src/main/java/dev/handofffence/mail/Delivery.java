@@ -10,28 +10,24 @@ import jakarta.mail.URLName;
 import jakarta.mail.internet.MimeMessage;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.util.Objects;
+import java.util.Optional;
 import org.eclipse.angus.mail.smtp.SMTPTransport;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The SMTP conversation of one attempt. It notes how far it got and what the server replied, since
- * the exception that ends it may be about a later command, such as RSET.
+ * The SMTP conversation of one attempt. It notes what the server replied, since the exception that
+ * ends it may be about a later command, such as RSET.
  */
 final class Delivery extends SMTPTransport {
 
   private static final System.Logger LOG = System.getLogger(Delivery.class.getName());
-  private static final int NO_REPLY = -1;
 
-  private enum Stage {
-    CONNECTING,
-    SENDER,
-    RECIPIENTS,
-    DATA,
-    ENDED
-  }
+  private Reply.To stage = Reply.To.LOGIN;
 
-  private Stage stage = Stage.CONNECTING;
-  private boolean hasRead;
-  private int reply = NO_REPLY;
+  /** The first reply of the stage. Among the recipients, it is the gravest. */
+  private @Nullable Reply reply;
+
   private OutputStream body = OutputStream.nullOutputStream();
 
   Delivery(Session session, String protocol) {
@@ -43,74 +39,58 @@ final class Delivery extends SMTPTransport {
   }
 
   WorkExit<Void> deliver(MimeMessage message, Address[] recipients) throws MessagingException {
-    enter(Stage.SENDER);
-    try {
-      sendMessage(message, recipients);
-    } catch (RuntimeException e) { // for example from an attachment's data source
-      throw new MessagingException("The message could not be written", e);
-    }
-    return WorkExit.succeeded(null);
+    SendCheck.current().begin(); // nothing before the final dot has an effect
+    enter(Reply.To.SENDER);
+    sendMessage(message, recipients);
+    return Optional.ofNullable(reply)
+        .flatMap(Reply::queueId)
+        .map(id -> WorkExit.<Void>succeeded(null, id))
+        .orElse(WorkExit.succeeded(null));
   }
 
-  /** Maps a failure to an exit by RFC 5321 sections 4.2.1 and 4.2.5. */
+  /** Without an error reply, the send check knows whether the final dot was written. */
   WorkExit<Void> exitOf(MessagingException failure) {
-    String code = "smtp_" + reply;
-    if (stage == Stage.CONNECTING) {
+    if (stage == Reply.To.LOGIN) {
       return WorkExit.retryBeforeEffect(
           failure instanceof AuthenticationFailedException ? "smtp_login" : "smtp_unreachable");
-    } else if (isPermanent(reply)) {
-      return WorkExit.rejected(code);
-    } else if (isError(reply)) {
-      return WorkExit.retryBeforeEffect(code);
+    } else if (reply == null || !reply.isError()) {
+      return WorkExit.ambiguous("smtp_no_reply");
     }
-    return stage == Stage.ENDED
-        ? WorkExit.ambiguous("smtp_no_reply")
-        : WorkExit.retryBeforeEffect("smtp_interrupted");
+    String code = "smtp_" + reply.code();
+    return reply.blamesTheMessage()
+        ? WorkExit.failedWithoutEffect(code)
+        : WorkExit.retryBeforeEffect(code);
   }
 
-  private static boolean isError(int code) {
-    return code >= 400 && code <= 599;
-  }
-
-  /**
-   * A refused sender or a missing login (530) affects every message until the configuration is
-   * fixed. To a recipient, 552 means "too many recipients" (RFC 5321 section 4.5.3.1.10).
-   */
-  private boolean isPermanent(int code) {
-    return isError(code)
-        && code >= 500
-        && code != 530
-        && stage != Stage.SENDER
-        && !(stage == Stage.RECIPIENTS && code == 552);
-  }
-
-  private void enter(Stage next) {
+  private void enter(Reply.To next) {
     stage = next;
-    hasRead = false;
-    reply = NO_REPLY;
+    reply = null;
   }
 
-  /** Keeps the first reply of a stage. Among the recipients, it keeps the gravest. */
   @Override
   protected int readServerResponse() throws MessagingException {
-    boolean isFirst = !hasRead;
-    hasRead = true;
+    Reply earlier = reply;
+    if (earlier == null) {
+      reply = new Reply(stage, -1, ""); // if this read fails, no later one takes its place
+    }
     int code = super.readServerResponse();
-    if (isFirst || (stage == Stage.RECIPIENTS && isError(code) && !isPermanent(reply))) {
-      reply = code;
+    Reply next = new Reply(stage, code, Objects.toString(getLastServerResponse(), ""));
+    if (earlier == null
+        || (stage == Reply.To.RECIPIENT && next.isError() && !earlier.blamesTheMessage())) {
+      reply = next;
     }
     return code;
   }
 
   @Override
   protected void rcptTo() throws MessagingException {
-    enter(Stage.RECIPIENTS);
+    enter(Reply.To.RECIPIENT);
     super.rcptTo();
   }
 
   @Override
   protected OutputStream data() throws MessagingException {
-    enter(Stage.DATA);
+    enter(Reply.To.DATA);
     body = super.data();
     return body;
   }
@@ -120,7 +100,7 @@ final class Delivery extends SMTPTransport {
   protected void finishData() throws IOException, MessagingException {
     body.flush();
     SendCheck.current().verify();
-    enter(Stage.ENDED);
+    enter(Reply.To.CONTENT);
     super.finishData();
   }
 

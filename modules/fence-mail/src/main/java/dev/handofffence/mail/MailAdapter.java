@@ -8,15 +8,13 @@ import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExit;
 import jakarta.mail.Address;
 import jakarta.mail.MessagingException;
-import jakarta.mail.Session;
 import jakarta.mail.internet.AddressException;
-import jakarta.mail.internet.InternetAddress;
-import jakarta.mail.internet.MimeMessage;
-import java.util.UUID;
 
 /** Composes a job's message, connects, and sends the message after the handoff. */
 record MailAdapter<P>(MailServer server, MailServer.Composer<P> composer)
     implements ProviderAdapter<P, Void> {
+
+  private static final System.Logger LOG = System.getLogger(MailAdapter.class.getName());
 
   @Override
   public ProviderAdapter<P, Void> forContract(WorkContract<P, Void> contract) {
@@ -31,14 +29,17 @@ record MailAdapter<P>(MailServer server, MailServer.Composer<P> composer)
   @Override
   public WorkExit<Void> execute(WorkContext<P, Void> work, Handoff<Void, Void> handoff)
       throws Exception {
-    MimeMessage message = new KeyedMessage(server.session(), work.providerKey());
+    JobMessage message = new JobMessage(server.session(), work.providerKey());
     Address[] recipients;
     try {
       composer.compose(message, work);
-      message.saveChanges();
+      message.encode();
       recipients = message.getAllRecipients();
     } catch (AddressException e) {
       return WorkExit.failedWithoutEffect("invalid_address");
+    } catch (JobMessage.UnencodableException e) {
+      LOG.log(System.Logger.Level.WARNING, "Job {0}: {1}", work.id(), e.getMessage());
+      return WorkExit.failedWithoutEffect("unencodable_text");
     }
     if (recipients == null || recipients.length == 0) {
       return WorkExit.failedWithoutEffect("no_recipient");
@@ -54,7 +55,7 @@ record MailAdapter<P>(MailServer server, MailServer.Composer<P> composer)
    * ambiguous. A failure is thrown from the send, where the library records and maps it.
    */
   private Handoff.Send<WorkExit<Void>> connect(
-      Delivery delivery, MimeMessage message, Address[] recipients) {
+      Delivery delivery, JobMessage message, Address[] recipients) throws MessagingException {
     try {
       server.connect(delivery);
     } catch (MessagingException e) {
@@ -62,28 +63,9 @@ record MailAdapter<P>(MailServer server, MailServer.Composer<P> composer)
         throw e;
       };
     }
+    if (message.needsUtf8() && !delivery.supportsExtension("SMTPUTF8")) {
+      return key -> WorkExit.failedWithoutEffect("smtputf8_unsupported");
+    }
     return key -> delivery.deliver(message, recipients);
-  }
-
-  /** A message that has the same ID on every attempt. */
-  private static final class KeyedMessage extends MimeMessage {
-
-    private final UUID providerKey;
-
-    KeyedMessage(Session session, UUID providerKey) {
-      super(session);
-      this.providerKey = providerKey;
-    }
-
-    @Override
-    protected void updateMessageID() throws MessagingException {
-      Address[] from = getFrom();
-      if (from == null || from.length == 0) {
-        throw new MessagingException("The message has no sender; call setFrom(..)");
-      }
-      String sender = ((InternetAddress) from[0]).getAddress();
-      String domain = sender.substring(sender.lastIndexOf('@') + 1);
-      setHeader("Message-ID", "<" + providerKey + "@" + domain + ">");
-    }
   }
 }

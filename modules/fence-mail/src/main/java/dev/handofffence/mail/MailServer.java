@@ -36,7 +36,9 @@ import org.jspecify.annotations.Nullable;
  * <p>A server takes a message only at the dot that ends its data (RFC 5321 section 4.2.5). The
  * adapter runs the send check before it writes that dot. An attempt is ambiguous only if the dot
  * was written and no valid reply arrived. The effect is that the server took the message; a later
- * bounce is not detected.
+ * bounce is not detected. The job fails only if the reply's enhanced status code (RFC 3463) blames
+ * a recipient or the content, or the message is too large. Its reference is the queue ID of Postfix
+ * or Exim.
  *
  * <p>Each attempt opens its own connection. A message goes to all of its recipients or to none.
  * Unless the session sets other timeouts, connecting may take 10 seconds, and each read or write 2
@@ -87,7 +89,7 @@ public final class MailServer {
    * @param host the host, or null for the session's
    * @param port the port, or -1 for the session's
    * @return the server
-   * @throws FenceException DUR100 if the protocol or port is invalid
+   * @throws FenceException DUR100 if the protocol, port or envelope sender is invalid
    */
   public static MailServer of(
       Session session, @Nullable String protocol, @Nullable String host, int port) {
@@ -99,12 +101,17 @@ public final class MailServer {
     } else if (port != -1 && (port < 1 || port > 65_535)) {
       throw invalid("port must be -1 or between 1 and 65,535, but was " + port);
     }
-    return new MailServer(copy(session, "mail." + name + "."), name, host, port, null, null);
+    Session copy = copy(session, "mail." + name + ".");
+    if (!JobMessage.isAscii(requireNonNullElse(copy.getProperty("mail." + name + ".from"), ""))) {
+      throw invalid("mail." + name + ".from must be an ASCII address");
+    }
+    return new MailServer(copy, name, host, port, null, null);
   }
 
   /**
-   * Creates the contract of an email job. It belongs to the provider {@code mail}, and a handoff
-   * allows one minute for the upload of the message.
+   * Creates the contract of an email job. It belongs to the provider {@code mail}, whose circuit
+   * breaker opens for 30 seconds after five failures in a row. A handoff allows one minute for the
+   * upload of the message.
    *
    * @param <P> the payload type
    * @param name the contract name, as for {@link WorkContract#of(String, Class, Class,
@@ -118,7 +125,7 @@ public final class MailServer {
   public static <P> WorkContract<P, Void> contract(
       String name, Class<P> payload, ProviderSafety safety) {
     return WorkContract.of(name, payload, Void.class, safety)
-        .provider(Provider.named("mail"))
+        .provider(Provider.named("mail").circuitBreaker(5, Duration.ofSeconds(30)))
         .sendTimeLimit(Duration.ofMinutes(1));
   }
 
@@ -204,7 +211,8 @@ public final class MailServer {
 
     /**
      * Sets the sender, recipients, subject and content. Runs before the handoff of every attempt,
-     * outside a transaction.
+     * outside a transaction. Subjects, names and strings are encoded in UTF-8 where necessary. A
+     * recipient's address must be ASCII, unless the session sets {@code mail.mime.allowutf8}.
      *
      * @param message an empty message
      * @param work the job

@@ -10,6 +10,7 @@ import static dev.handofffence.WorkState.FAILED;
 import static dev.handofffence.WorkState.READY;
 import static dev.handofffence.WorkState.SUCCEEDED;
 import static dev.handofffence.WorkState.SUSPENDED;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -20,7 +21,8 @@ import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkState;
-import dev.handofffence.mail.FakeMailServer.Step;
+import dev.handofffence.test.FakeMailServer;
+import dev.handofffence.test.FakeMailServer.Step;
 import dev.handofffence.test.FenceTest;
 import dev.handofffence.test.TestWorker;
 import dev.handofffence.worker.Worker;
@@ -28,21 +30,30 @@ import jakarta.activation.DataHandler;
 import jakarta.mail.Authenticator;
 import jakarta.mail.Message.RecipientType;
 import jakarta.mail.MessagingException;
+import jakarta.mail.Multipart;
 import jakarta.mail.PasswordAuthentication;
 import jakarta.mail.Session;
+import jakarta.mail.internet.InternetAddress;
 import jakarta.mail.internet.MimeMessage;
+import jakarta.mail.internet.ParameterList;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.core.io.ByteArrayResource;
+import org.springframework.mail.javamail.MimeMessageHelper;
 
 /**
  * Tests the replies of RFC 5321 section 4.3.2 and RFC 4954 at each step, and judges by the messages
@@ -56,6 +67,7 @@ class MailServerTest {
       MailServer.contract("receipt", String.class, MANUAL_RESOLUTION);
 
   private static final String ADA = "ada@example.com";
+  private static final String TEXT = "Grüße, Miloš, 19,99 €";
 
   private final FakeMailServer smtp = FakeMailServer.start();
   private final Properties properties = new Properties();
@@ -103,13 +115,27 @@ class MailServerTest {
     "RECIPIENT, 455, smtp_455",
     "RECIPIENT, 530, smtp_530",
     "RECIPIENT, 552, smtp_552",
+    "RECIPIENT, 501, smtp_501",
+    "RECIPIENT, 550, smtp_550",
+    "RECIPIENT, 553, smtp_553",
+    "RECIPIENT, 554 5.7.1, smtp_554",
+    "RECIPIENT, 550 5.1.0, smtp_550",
+    "RECIPIENT, 553 5.1.8, smtp_553",
+    "RECIPIENT, 550 5.1.11, smtp_550",
+    "RECIPIENT, 450 4.1.1, smtp_450",
+    "SENDER, 550 5.1.1, smtp_550",
+    "DATA, 503, smtp_503",
+    "DATA, 554, smtp_554",
+    "END_OF_DATA, 550 5.7.26, smtp_550",
+    "END_OF_DATA, 552 5.7.0, smtp_552",
+    "END_OF_DATA, 554, smtp_554",
     "DATA, 451, smtp_451",
     "END_OF_DATA, 421, smtp_421",
     "END_OF_DATA, 450, smtp_450",
     "END_OF_DATA, 451, smtp_451",
     "END_OF_DATA, 452, smtp_452"
   })
-  void temporaryFailure_isRetried(Step step, int reply, String code) {
+  void replyThatDoesNotBlameTheMessage_isRetried(Step step, String reply, String code) {
     smtp.replyNext(step, reply + " Not now");
     send(ADA);
     assertJob(READY, NO, 0);
@@ -120,24 +146,22 @@ class MailServerTest {
 
   @ParameterizedTest
   @CsvSource({
-    "RECIPIENT, 501",
-    "RECIPIENT, 503",
-    "RECIPIENT, 550",
-    "RECIPIENT, 551",
-    "RECIPIENT, 553",
-    "RECIPIENT, 554",
-    "RECIPIENT, 555",
-    "DATA, 503",
-    "DATA, 554",
-    "END_OF_DATA, 550",
+    "RECIPIENT, 550 5.1.1",
+    "RECIPIENT, 550 5.1.2",
+    "RECIPIENT, 501 5.1.3",
+    "RECIPIENT, 551 5.1.6",
+    "RECIPIENT, 556 5.1.10",
+    "RECIPIENT, 550 5.2.1",
+    "END_OF_DATA, 550 5.1.1",
     "END_OF_DATA, 552",
-    "END_OF_DATA, 554"
+    "END_OF_DATA, 552 5.3.4",
+    "END_OF_DATA, 554 5.6.0"
   })
-  void permanentFailure_failsTheJob(Step step, int reply) {
+  void replyThatBlamesTheMessage_failsTheJob(Step step, String reply) {
     smtp.replyNext(step, reply + " Never");
     send(ADA);
     assertJob(FAILED, NO, 0);
-    assertThat(job().code()).contains("smtp_" + reply);
+    assertThat(job().code()).contains("smtp_" + reply.substring(0, 3));
   }
 
   @ParameterizedTest
@@ -174,12 +198,12 @@ class MailServerTest {
     "250, 251, SUCCEEDED, YES, 1",
     "250, 451, READY, NO, 0",
     "451, 250, READY, NO, 0",
-    "250, 550, FAILED, NO, 0",
-    "550, 451, FAILED, NO, 0",
-    "451, 550, FAILED, NO, 0"
+    "250, 550 5.1.1, FAILED, NO, 0",
+    "550 5.1.1, 451, FAILED, NO, 0",
+    "451, 550 5.1.1, FAILED, NO, 0"
   })
   void message_goesToAllRecipientsOrNone(
-      int first, int second, WorkState state, Effect effect, int messages) {
+      String first, String second, WorkState state, Effect effect, int messages) {
     properties.put("mail.smtp.sendpartial", "true");
     worker.register(define(RECEIPT, MailServerTest::compose));
     smtp.replyNext(Step.RECIPIENT, first + " First");
@@ -189,11 +213,136 @@ class MailServerTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"'ada@@example.com', invalid_address", "'', no_recipient"})
+  @CsvSource({
+    "ada@@example.com, invalid_address",
+    "miloš@x.test, invalid_address",
+    "anna@škoda.test, invalid_address",
+    "'friends: miloš@x.test;', invalid_address",
+    "'', no_recipient"
+  })
   void badAddress_failsTheJob(String address, String code) {
     send(address);
     assertJob(FAILED, NO, 0);
     assertThat(job().code()).contains(code);
+  }
+
+  @Test
+  void wrongPassword_opensTheCircuit() {
+    AtomicInteger logins = new AtomicInteger();
+    for (int i = 0; i < 100; i++) {
+      smtp.replyNext(Step.LOGIN, () -> "535 Failure " + logins.incrementAndGet());
+    }
+    for (int i = 0; i < 10; i++) {
+      queue.enqueueAndCommit(RECEIPT.request("order-" + i, ADA));
+    }
+    worker.advance(Duration.ofMinutes(1));
+    assertThat(logins).hasValueBetween(5, 20);
+
+    smtp.reset();
+    worker.advance(Duration.ofHours(1));
+    assertThat(smtp.messages()).hasSize(10);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"250 OK id=1tQx2b-000Ab3-0K, 1tQx2b-000Ab3-0K", "250 2.0.0 OK,"})
+  void queueId_isTheReference(String reply, @Nullable String id) {
+    smtp.replyNext(Step.END_OF_DATA, reply);
+    send(ADA);
+    assertJob(SUCCEEDED, YES, 1);
+    assertThat(job().reference()).isEqualTo(Optional.ofNullable(id));
+  }
+
+  @Test
+  void messageFromSpringsHelper_keepsItsCharacters() throws Exception {
+    byte[] latin1 = "Grüße".getBytes(ISO_8859_1);
+    sendComposed(
+        (message, work) -> {
+          var helper = new MimeMessageHelper(message, MimeMessageHelper.MULTIPART_MODE_MIXED);
+          helper.setFrom("Škoda <orders@shop.example>");
+          helper.setTo("Miloš <milos@x.test>");
+          helper.setSubject(TEXT + "?");
+          helper.setText(TEXT, true);
+          helper.addAttachment("list.csv", new ByteArrayResource(latin1), "text/csv");
+        });
+
+    MimeMessage received = smtp.messages().get(0);
+    Multipart parts = (Multipart) received.getContent();
+    assertThat(received.getSubject()).isEqualTo(TEXT + "?");
+    assertThat(((InternetAddress) received.getFrom()[0]).getPersonal()).isEqualTo("Škoda");
+    assertThat(((InternetAddress) received.getAllRecipients()[0]).getPersonal()).isEqualTo("Miloš");
+    assertThat(parts.getBodyPart(0).getContent()).isEqualTo(TEXT);
+    assertThat(parts.getBodyPart(1).getInputStream()).hasBinaryContent(latin1);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "text/html,",
+    "text/plain; charset=ISO-8859-1,",
+    "text/plain; charset=ISO-8859-2,",
+    "text/plain; charset=UTF-8,",
+    "text/plain; charset=UTF-8, text/html",
+    "text/plain, text/html; charset=UTF-8"
+  })
+  void text_keepsItsCharacters(String type, @Nullable String header) throws Exception {
+    sendComposed(
+        (message, work) -> {
+          compose(message, work);
+          message.setContent(TEXT + "\r\n", type);
+          if (header != null) {
+            message.setHeader("Content-Type", header);
+          }
+        });
+    assertThat(smtp.messages().get(0).getContent()).isEqualTo(TEXT + "\r\n");
+    assertThat(smtp.messages().get(0).getContentType())
+        .startsWith(header == null ? type.split(";", 2)[0] : "text/html");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"header", "name", "file name", "subject", "text"})
+  void textThatWouldBeDamaged_failsTheJob(String where) {
+    sendComposed(
+        (message, work) -> {
+          compose(message, work);
+          switch (where) {
+            case "header" -> message.setHeader("X-Customer", "Miloš");
+            case "name" ->
+                message.setRecipient(
+                    RecipientType.CC, new InternetAddress(ADA, "Miloš", "ISO-8859-1"));
+            case "file name" -> {
+              var parameters = new ParameterList();
+              parameters.set("filename", "Miloš.txt", "us-ascii");
+              message.setHeader("Content-Disposition", "attachment" + parameters);
+            }
+            case "subject" -> message.setSubject("half of \uD83D");
+            default -> message.setText("half of \uD83D");
+          }
+        });
+    assertJob(FAILED, NO, 0);
+    assertThat(job().code()).contains("unencodable_text");
+  }
+
+  @Test
+  void senderThatIsNotAscii_isRetried() {
+    sendComposed(
+        (message, work) -> {
+          compose(message, work);
+          message.setFrom("shop@škoda.test");
+        });
+    assertJob(READY, NO, 0);
+  }
+
+  @Test
+  void utf8Address_failsIfTheServerLacksTheExtension() {
+    properties.put("mail.mime.allowutf8", "true");
+    worker.register(define(RECEIPT, MailServerTest::compose));
+    send("miloš@x.test");
+    assertJob(FAILED, NO, 0);
+    assertThat(job().code()).contains("smtputf8_unsupported");
+  }
+
+  private void sendComposed(MailServer.Composer<String> composer) {
+    worker.register(define(RECEIPT, composer));
+    send(ADA);
   }
 
   @Test
@@ -295,6 +444,8 @@ class MailServerTest {
         .hasMessageContaining("DUR100");
     assertThatThrownBy(() -> MailServer.of(session, "smtps", null, 0))
         .hasMessageContaining("DUR100");
+    properties.put("mail.smtp.from", "shop@škoda.test");
+    assertThatThrownBy(this::server).hasMessageContaining("mail.smtp.from");
   }
 
   private static void compose(MimeMessage message, Work<String, Void> work)

@@ -1,4 +1,4 @@
-package dev.handofffence.mail;
+package dev.handofffence.test;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A local SMTP server for tests. It accepts any login and every message, unless you plan another
- * reply. It has no TLS. Thread-safe.
+ * reply. It has no TLS. It needs Jakarta Mail, which {@code fence-mail} includes. Thread-safe.
  */
 public final class FakeMailServer implements AutoCloseable {
 
@@ -88,7 +88,7 @@ public final class FakeMailServer implements AutoCloseable {
    * server takes the message unless the reply starts with 4 or 5. After 421, it disconnects.
    *
    * @param step when to reply
-   * @param reply the line to send, such as {@code 550 No such user}
+   * @param reply the line to send, such as {@code 550 5.1.1 No such user}
    */
   public void replyNext(Step step, String reply) {
     replyNext(step, () -> reply);

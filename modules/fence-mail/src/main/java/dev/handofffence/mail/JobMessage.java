@@ -1,0 +1,191 @@
+package dev.handofffence.mail;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import jakarta.activation.DataHandler;
+import jakarta.mail.Address;
+import jakarta.mail.Header;
+import jakarta.mail.MessagingException;
+import jakarta.mail.Multipart;
+import jakarta.mail.Part;
+import jakarta.mail.Session;
+import jakarta.mail.internet.AddressException;
+import jakarta.mail.internet.ContentType;
+import jakarta.mail.internet.InternetAddress;
+import jakarta.mail.internet.MimeMessage;
+import jakarta.mail.internet.MimeUtility;
+import java.io.IOException;
+import java.nio.charset.Charset;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Locale;
+import java.util.UUID;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A message that has the same ID on every attempt, and keeps its characters. Left to itself,
+ * Jakarta Mail drops the high byte of each character in an address or header, and replaces what a
+ * charset lacks with a question mark.
+ */
+final class JobMessage extends MimeMessage {
+
+  private static final List<String> RECIPIENTS = List.of("To", "Cc", "Bcc");
+  private static final List<String> SENDERS = List.of("From", "Sender", "Reply-To");
+
+  // In an encoded word (RFC 2047) or parameter (RFC 2231) whose charset is not Unicode, a question
+  // mark may stand for a character that was lost before this class saw the header.
+  private static final Pattern ENCODED_WORD =
+      Pattern.compile("=\\?(?!utf-)[^?\\s]+\\?[bq]\\?[^?\\s]*\\?=", Pattern.CASE_INSENSITIVE);
+
+  private static final Pattern LOSSY_PARAMETER =
+      Pattern.compile("\\*=(?!utf-)[\\w.:-]+'[\\w-]*'[^;\\s]*%3F", Pattern.CASE_INSENSITIVE);
+
+  /** The message has text that would not arrive as it was written. */
+  static final class UnencodableException extends MessagingException {
+    private static final long serialVersionUID = 1L;
+
+    UnencodableException(String where) {
+      super(where + " has characters that its encoding would lose; encode it in UTF-8");
+    }
+  }
+
+  private final UUID providerKey;
+
+  /** Whether the session lets headers and addresses contain UTF-8 (RFC 6531). */
+  private final boolean allowsUtf8;
+
+  JobMessage(Session session, UUID providerKey) {
+    super(session);
+    this.providerKey = providerKey;
+    this.allowsUtf8 =
+        Boolean.parseBoolean(String.valueOf(session.getProperties().get("mail.mime.allowutf8")));
+  }
+
+  /** Ignores the charset, whose default depends on the machine. */
+  @Override
+  public void setSubject(@Nullable String subject, @Nullable String charset)
+      throws MessagingException {
+    if (subject != null && !UTF_8.newEncoder().canEncode(subject)) {
+      throw new UnencodableException("The subject");
+    }
+    super.setSubject(subject, UTF_8.name());
+  }
+
+  @Override
+  protected void updateMessageID() throws MessagingException {
+    Address[] from = getFrom();
+    if (from == null || from.length == 0) {
+      throw new MessagingException("The message has no sender; call setFrom(..)");
+    }
+    String sender = ((InternetAddress) from[0]).getAddress();
+    String domain = sender.substring(sender.lastIndexOf('@') + 1);
+    setHeader("Message-ID", "<" + providerKey + "@" + domain + ">");
+  }
+
+  /**
+   * Encodes the composed message.
+   *
+   * @throws AddressException if a recipient's address cannot be sent
+   * @throws UnencodableException if other text would be damaged
+   */
+  void encode() throws MessagingException, IOException {
+    for (String name : RECIPIENTS) {
+      encodeAddresses(name);
+    }
+    try {
+      for (String name : SENDERS) {
+        encodeAddresses(name);
+      }
+    } catch (AddressException e) { // every message has it, so do not fail them all
+      throw new MessagingException("The sender's address is invalid or is not ASCII", e);
+    }
+    for (Part part : partsOf(this)) {
+      encodeText(part);
+    }
+    saveChanges();
+    for (Part part : partsOf(this)) {
+      for (Header header : Collections.list(part.getAllHeaders())) {
+        check(header);
+      }
+    }
+  }
+
+  /** Returns whether the server must support SMTPUTF8. */
+  boolean needsUtf8() throws MessagingException {
+    return !Collections.list(getAllHeaderLines()).stream().allMatch(JobMessage::isAscii);
+  }
+
+  private void encodeAddresses(String name) throws MessagingException, IOException {
+    String header = getHeader(name, ",");
+    if (header == null || isAscii(header)) {
+      return;
+    }
+    InternetAddress[] addresses = InternetAddress.parseHeader(header, true);
+    for (InternetAddress address : addresses) {
+      String text = address.getAddress();
+      if (!isAscii(text) && !(allowsUtf8 && UTF_8.newEncoder().canEncode(text))) {
+        throw new AddressException("An address in " + name + " is not ASCII");
+      }
+      address.setPersonal(address.getPersonal(), UTF_8.name());
+    }
+    setHeader(name, InternetAddress.toString(addresses, name.length() + 2));
+  }
+
+  private static List<Part> partsOf(Part part) throws MessagingException, IOException {
+    List<Part> parts = new ArrayList<>(List.of(part));
+    DataHandler content = part.getDataHandler();
+    if (hasType(content, "multipart/") && part.getContent() instanceof Multipart children) {
+      for (int i = 0; i < children.getCount(); i++) {
+        parts.addAll(partsOf(children.getBodyPart(i)));
+      }
+    }
+    return parts;
+  }
+
+  /** Switches a string to UTF-8 unless its charset can encode it. Bytes are left as they are. */
+  private static void encodeText(Part part) throws MessagingException, IOException {
+    DataHandler content = part.getDataHandler();
+    if (!hasType(content, "text/") || content.getName() != null) {
+      return;
+    }
+    Object value = content.getContent();
+    // A handler of bytes decodes them anew for each call.
+    if (!(value instanceof String text) || value != content.getContent() || isAscii(text)) {
+      return;
+    } else if (!UTF_8.newEncoder().canEncode(text)) {
+      throw new UnencodableException("A part of the message");
+    }
+    String[] header = part.getHeader("Content-Type");
+    ContentType label = new ContentType(header == null ? content.getContentType() : header[0]);
+    String charset = new ContentType(content.getContentType()).getParameter("charset");
+    if (charset == null
+        || !charset.equalsIgnoreCase(label.getParameter("charset"))
+        || !Charset.forName(MimeUtility.javaCharset(charset)).newEncoder().canEncode(text)) {
+      label.setParameter("charset", UTF_8.name());
+      part.setContent(text, label.toString());
+    }
+  }
+
+  private void check(Header header) throws MessagingException, IOException {
+    String value = header.getValue();
+    boolean isLossy =
+        !(isAscii(value) || (allowsUtf8 && UTF_8.newEncoder().canEncode(value)))
+            || LOSSY_PARAMETER.matcher(value).find();
+    for (var words = ENCODED_WORD.matcher(value); !isLossy && words.find(); ) {
+      isLossy = MimeUtility.decodeText(words.group()).contains("?");
+    }
+    if (isLossy) {
+      throw new UnencodableException("The header " + header.getName());
+    }
+  }
+
+  private static boolean hasType(DataHandler content, String prefix) {
+    return String.valueOf(content.getContentType()).toLowerCase(Locale.ROOT).startsWith(prefix);
+  }
+
+  static boolean isAscii(String text) {
+    return text.chars().allMatch(c -> c < 128);
+  }
+}
