@@ -12,7 +12,7 @@
 
   <artifactId>fence-stripe</artifactId>
   <name>Handoff Fence: Stripe</name>
-  <description>Payments and refunds with stripe-java: outcome mapping, webhooks, a reconciler and a fake server.</description>
+  <description>Payments, captures and refunds with stripe-java: outcome mapping, webhooks and a reconciler.</description>
 
   <properties>
     <maven.deploy.skip>false</maven.deploy.skip>
@@ -23,6 +23,10 @@
     <dependency>
       <groupId>dev.handofffence</groupId>
       <artifactId>fence-core</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.handofffence</groupId>
+      <artifactId>fence-okhttp</artifactId>
     </dependency>
     <dependency>
       <groupId>com.stripe</groupId>

@@ -1,7 +1,7 @@
 package shop;
 
-import dev.handofffence.stripe.FakeStripe;
 import dev.handofffence.test.FakeMailServer;
+import dev.handofffence.test.FakeStripe;
 import java.util.List;
 
 /** The fake Stripe and mail servers that a shop talks to. */
@@ -15,8 +15,9 @@ record Providers(FakeStripe stripe, FakeMailServer mail) implements AutoCloseabl
   List<String> arguments() {
     return List.of(
         "--fence.stripe.url=" + stripe.url(),
+        "--fence.stripe.account=" + FakeStripe.ACCOUNT,
         "--fence.stripe.api-key=sk_test_example",
-        "--fence.stripe.webhook-secret=" + FakeStripe.WEBHOOK_SECRET,
+        "--fence.stripe.webhook-secret=" + stripe.webhookSecret(),
         "--spring.mail.port=" + mail.port());
   }
 

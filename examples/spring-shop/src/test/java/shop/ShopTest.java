@@ -11,8 +11,8 @@ import dev.handofffence.WorkState;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
-import dev.handofffence.stripe.FakeStripe;
 import dev.handofffence.test.FakeMailServer;
+import dev.handofffence.test.FakeStripe;
 import dev.handofffence.test.FenceTest;
 import dev.handofffence.test.TestWorker;
 import java.time.Duration;
@@ -91,7 +91,7 @@ class ShopTest {
   @ParameterizedTest
   @CsvSource({
     "pm_card_visa, paid, 1",
-    "pm_card_chargeDeclined, card_declined, 0",
+    "pm_card_chargeDeclined, generic_decline, 0",
     "pm_usBankAccount_success, open, 0"
   })
   void payment_updatesTheOrderAndSendsAReceipt(String method, String payment, int charges) {
@@ -128,7 +128,7 @@ class ShopTest {
   @ParameterizedTest
   @CsvSource({
     "succeeded, paid, 1",
-    "requires_payment_method, card_declined, 0",
+    "requires_payment_method, generic_decline, 0",
     "canceled, canceled, 0"
   })
   void repeatedWebhook_completesThePaymentOnce(String status, String payment, int charges)
@@ -147,7 +147,7 @@ class ShopTest {
   void forgedWebhook_isRejected() throws Exception {
     pay(DEBIT);
     String event = stripe.update("pi_1", "succeeded").body();
-    String forged = FakeStripe.sign("{}", Instant.now()).signature();
+    String forged = stripe.sign("{}", Instant.now()).signature();
     assertThat(client.webhook(event, forged).statusCode()).isEqualTo(400);
     assertThat(job().state()).isEqualTo(WorkState.PENDING);
   }

@@ -177,9 +177,14 @@ public final class WorkDefinition<P, R> implements WorkExecutor<P, R> {
     return contract;
   }
 
+  /** {@return the adapter that makes the provider call} */
+  public ProviderAdapter<P, R> adapter() {
+    return adapter;
+  }
+
   @Override
   public WorkExit<R> execute(WorkContext<P, R> work) throws Exception {
-    return adapter.execute(work, new AdapterHandoff<>(handoff.apply(work)));
+    return adapter.execute(contract, work, new AdapterHandoff<>(handoff.apply(work)));
   }
 
   @Override
@@ -265,7 +270,7 @@ public final class WorkDefinition<P, R> implements WorkExecutor<P, R> {
      */
     public WorkDefinition<P, R> send(Call<P, R, R> call) {
       requireNonNull(call, "call");
-      return sendWith((work, handoff) -> handoff.thenSend(key -> call.call(work)));
+      return sendWith(new PlainCall<>((work, handoff) -> handoff.thenSend(key -> call.call(work))));
     }
 
     /**
@@ -276,7 +281,8 @@ public final class WorkDefinition<P, R> implements WorkExecutor<P, R> {
      */
     public WorkDefinition<P, R> submit(Call<P, R, WorkExit<R>> call) {
       requireNonNull(call, "call");
-      return sendWith((work, handoff) -> handoff.thenSubmit(key -> call.call(work)));
+      return sendWith(
+          new PlainCall<>((work, handoff) -> handoff.thenSubmit(key -> call.call(work))));
     }
 
     /**
@@ -287,12 +293,12 @@ public final class WorkDefinition<P, R> implements WorkExecutor<P, R> {
      * @throws FenceException DUR100 if the contract does not suit the provider
      */
     public WorkDefinition<P, R> sendWith(ProviderAdapter<P, R> adapter) {
-      ProviderAdapter<P, R> bound = requireNonNull(adapter, "adapter").forContract(contract);
+      requireNonNull(adapter, "adapter").checkContract(contract);
       return new WorkDefinition<>(
           contract,
           work -> work.handOff(tx -> authorization.allows(tx, work)),
-          bound,
-          bound.reconciler().orElse(null),
+          adapter,
+          adapter.reconciler().orElse(null),
           null,
           null);
     }

@@ -245,7 +245,9 @@ class ExceptionMappingTest {
     return WorkDefinition.of(newContract())
         .alwaysAuthorized()
         .sendWith(
-            (work, handoff) -> handoff.ifThrown(type, e -> exit).thenSend(key -> fail(thrown)));
+            new PlainCall<>(
+                (work, handoff) ->
+                    handoff.ifThrown(type, e -> exit).thenSend(key -> fail(thrown))));
   }
 
   private static WorkContract<String, String> newContract() {

@@ -148,8 +148,18 @@ class WorkDefinitionTest {
 
   private static final class LosesReplies implements ProviderAdapter<String, String> {
     @Override
+    public void checkContract(WorkContract<String, String> contract) {}
+
+    @Override
+    public Optional<String> account(String scope) {
+      return Optional.empty();
+    }
+
+    @Override
     public WorkExit<String> execute(
-        WorkContext<String, String> work, Handoff<Void, String> handoff) {
+        WorkContract<String, String> contract,
+        WorkContext<String, String> work,
+        Handoff<Void, String> handoff) {
       return handoff.thenSubmit(key -> WorkExit.ambiguous("lost"));
     }
 

@@ -6,9 +6,11 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExit;
+import dev.handofffence.WorkReconciler;
 import jakarta.mail.Address;
 import jakarta.mail.MessagingException;
 import jakarta.mail.internet.AddressException;
+import java.util.Optional;
 
 /** Composes a job's message, connects, and sends the message after the handoff. */
 record MailAdapter<P>(MailServer server, MailServer.Composer<P> composer)
@@ -17,17 +19,27 @@ record MailAdapter<P>(MailServer server, MailServer.Composer<P> composer)
   private static final System.Logger LOG = System.getLogger(MailAdapter.class.getName());
 
   @Override
-  public ProviderAdapter<P, Void> forContract(WorkContract<P, Void> contract) {
+  public void checkContract(WorkContract<P, Void> contract) {
     if (contract.providerSafety() == ProviderSafety.PROVIDER_KEYED) {
       throw MailServer.invalid(
           "contract %s is PROVIDER_KEYED, but SMTP has no idempotency keys; declare MANUAL_RESOLUTION or IDEMPOTENT"
               .formatted(contract.name()));
     }
-    return this;
   }
 
   @Override
-  public WorkExit<Void> execute(WorkContext<P, Void> work, Handoff<Void, Void> handoff)
+  public Optional<String> account(String scope) {
+    return Optional.empty();
+  }
+
+  @Override
+  public Optional<WorkReconciler<P, Void>> reconciler() {
+    return Optional.empty();
+  }
+
+  @Override
+  public WorkExit<Void> execute(
+      WorkContract<P, Void> contract, WorkContext<P, Void> work, Handoff<Void, Void> handoff)
       throws Exception {
     JobMessage message = new JobMessage(server.session(), work.providerKey());
     Address[] recipients;

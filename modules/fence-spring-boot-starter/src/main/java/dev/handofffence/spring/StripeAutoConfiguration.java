@@ -20,7 +20,13 @@ class StripeAutoConfiguration {
   @ConditionalOnMissingBean
   StripeAccount stripeAccount(FenceProperties properties) {
     StripeSettings settings = properties.stripe();
-    StripeAccount account = StripeAccount.of(Objects.requireNonNull(settings.apiKey()));
+    if (settings.account() == null) {
+      throw new SetupException(
+          "fence.stripe.api-key is set, but fence.stripe.account is not.",
+          "Set fence.stripe.account to the ID of your Stripe account, which starts with acct_.");
+    }
+    StripeAccount account =
+        StripeAccount.of(settings.account(), Objects.requireNonNull(settings.apiKey()));
     if (settings.url() != null) {
       account = account.url(settings.url());
     }

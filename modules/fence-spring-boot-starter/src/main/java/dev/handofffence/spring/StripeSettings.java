@@ -7,6 +7,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 /**
  * Settings of fence-stripe.
  *
+ * @param account ID of the Stripe account, which starts with acct_. Required with an API key.
  * @param apiKey Secret or restricted API key. If unset, there is no StripeAccount bean.
  * @param url Address of the API. Defaults to Stripe's.
  * @param timeout Time limit of a request. Defaults to 80 s.
@@ -14,6 +15,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param webhookPath Path of the webhook endpoint.
  */
 record StripeSettings(
+    @Nullable String account,
     @Nullable String apiKey,
     @Nullable String url,
     @Nullable Duration timeout,

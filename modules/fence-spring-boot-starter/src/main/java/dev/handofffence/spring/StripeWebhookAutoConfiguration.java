@@ -1,8 +1,8 @@
 package dev.handofffence.spring;
 
-import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkQueue;
+import dev.handofffence.stripe.StripeAccount;
 import dev.handofffence.stripe.StripeWebhook;
 import jakarta.servlet.http.HttpServletRequest;
 import java.util.List;
@@ -12,6 +12,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
+import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.annotation.Bean;
 import org.springframework.http.MediaType;
 import org.springframework.web.servlet.function.RouterFunction;
@@ -25,37 +26,29 @@ import org.springframework.web.servlet.function.ServerResponse;
 @ConditionalOnBean({Database.class, WorkExecutor.class})
 class StripeWebhookAutoConfiguration {
 
-  /** Anyone can call the endpoint. A longer body is cut off, so its signature does not match. */
-  private static final int MAX_BODY_BYTES = 4 << 20;
-
   // On the class, this condition would resolve the secret even if there is no queue.
   @Bean
   @ConditionalOnProperty("fence.stripe.webhook-secret")
   RouterFunction<ServerResponse> fenceStripeWebhook(
-      FenceProperties properties, WorkQueue queue, List<WorkExecutor<?, ?>> executors) {
+      FenceProperties properties,
+      WorkQueue queue,
+      StripeAccount account,
+      List<WorkExecutor<?, ?>> executors,
+      ApplicationEventPublisher events) {
+    String secret = Objects.requireNonNull(properties.stripe().webhookSecret());
     StripeWebhook webhook =
-        StripeWebhook.of(
-            queue,
-            Objects.requireNonNull(properties.stripe().webhookSecret()),
-            executors.stream().map(StripeWebhookAutoConfiguration::contract).toList());
+        StripeWebhook.of(queue, account, secret, executors).onCustomerAction(events::publishEvent);
     return RouterFunctions.route()
         .POST(
             properties.stripe().webhookPath(),
             request -> {
               HttpServletRequest servlet = request.servletRequest();
               StripeWebhook.Response response =
-                  webhook.receive(
-                      servlet.getInputStream().readNBytes(MAX_BODY_BYTES),
-                      servlet.getHeader("Stripe-Signature"));
+                  webhook.receive(servlet.getInputStream(), servlet.getHeader("Stripe-Signature"));
               return ServerResponse.status(response.status())
                   .contentType(MediaType.TEXT_PLAIN)
                   .body(response.body());
             })
         .build();
-  }
-
-  @SuppressWarnings("unchecked") // an event names only a contract that has a Stripe adapter
-  private static WorkContract<?, String> contract(WorkExecutor<?, ?> executor) {
-    return (WorkContract<?, String>) executor.contract();
   }
 }

@@ -11,21 +11,27 @@ import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.mail.MailServer;
-import dev.handofffence.stripe.FakeStripe;
 import dev.handofffence.stripe.StripeAccount;
+import dev.handofffence.stripe.StripeWebhook;
 import dev.handofffence.test.FakeMailServer;
+import dev.handofffence.test.FakeStripe;
 import jakarta.mail.Message.RecipientType;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.event.EventListener;
 
 /** Verifies that properties alone connect an application to Stripe and to a mail server. */
 class ProviderBeansTest {
@@ -37,6 +43,13 @@ class ProviderBeansTest {
 
   @EnableAutoConfiguration
   static class Jobs {
+    final List<String> awaited = new CopyOnWriteArrayList<>();
+
+    @EventListener
+    void askCustomer(StripeWebhook.CustomerAction action) {
+      awaited.add(action.paymentIntent());
+    }
+
     @Bean
     WorkDefinition<String, String> charge(StripeAccount stripe, WorkQueue queue) {
       var params = PaymentIntentCreateParams.builder().setAmount(1999L).setCurrency("usd");
@@ -72,18 +85,24 @@ class ProviderBeansTest {
                         "--fence.schema.mode=deploy",
                         "--spring.flyway.enabled=false",
                         "--server.port=0",
+                        "--fence.stripe.account=" + FakeStripe.ACCOUNT,
                         "--fence.stripe.api-key=sk_test_1",
                         "--fence.stripe.url=" + stripe.url(),
                         "--fence.stripe.timeout=5m",
-                        "--fence.stripe.webhook-secret=" + FakeStripe.WEBHOOK_SECRET,
+                        "--fence.stripe.webhook-secret=" + stripe.webhookSecret(),
                         "--fence.stripe.webhook-path=/events",
                         "--spring.mail.host=localhost",
                         "--spring.mail.port=" + mail.port()))) {
       String url = "http://localhost:" + context.getEnvironment().getProperty("local.server.port");
-      context.getBean(WorkQueue.class).enqueueAndCommit(CHARGE.request("1", "pm_usBankAccount"));
+      context
+          .getBean(WorkQueue.class)
+          .enqueueAndCommit(CHARGE.request("1", "pm_card_authenticationRequired"));
       Eventually.that(() -> assertThat(stripe.payments()).hasSize(1));
+      FakeStripe.Event failure = stripe.update("pi_1", "requires_payment_method");
       FakeStripe.Event event = stripe.update("pi_1", "succeeded");
 
+      assertThat(post(url + "/events", failure.body(), failure.signature())).isEqualTo(200);
+      assertThat(context.getBean(Jobs.class).awaited).containsExactly("pi_1");
       assertThat(post(url + "/events", event.body(), "t=1,v1=0")).isEqualTo(400);
       assertThat(post(url + "/events", event.body(), event.signature())).isEqualTo(200);
 
@@ -96,7 +115,13 @@ class ProviderBeansTest {
     try (var context =
         SmallContext.start(
             TestDatabase.create(),
-            Map.of("fence.enabled", "false", "fence.stripe.api-key", "sk_test_1"),
+            Map.of(
+                "fence.enabled",
+                "false",
+                "fence.stripe.account",
+                "acct_1",
+                "fence.stripe.api-key",
+                "sk_test_1"),
             StripeAutoConfiguration.class,
             MailAutoConfiguration.class)) {
       assertThat(context.getBeansOfType(StripeAccount.class)).hasSize(1);
@@ -128,6 +153,7 @@ class ProviderBeansTest {
                         "--fence.schema.mode=deploy",
                         "--spring.flyway.enabled=false",
                         "--server.port=0",
+                        "--fence.stripe.account=" + FakeStripe.ACCOUNT,
                         "--fence.stripe.api-key=sk_test_1",
                         "--fence.stripe.webhook-secret=${UNSET_SECRET}"))
                 .close();
@@ -137,6 +163,27 @@ class ProviderBeansTest {
     assertThatThrownBy(() -> start.accept(true))
         .rootCause()
         .hasMessageContaining("Could not resolve placeholder 'UNSET_SECRET'");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "--fence.stripe.account=acct_1, secret must be the signing secret",
+    "--fence.stripe.timeout=5m, fence.stripe.account"
+  })
+  void guessableSecretOrMissingAccount_failsStartup(String setting, String message) {
+    String[] settings =
+        TestDatabase.create()
+            .settings(
+                setting,
+                "--fence.schema.mode=deploy",
+                "--spring.flyway.enabled=false",
+                "--server.port=0",
+                "--fence.stripe.api-key=sk_live_1",
+                "--fence.stripe.webhook-secret=whsec_fake");
+
+    assertThatThrownBy(() -> SpringApplication.run(Refunds.class, settings).close())
+        .rootCause()
+        .hasMessageContaining(message);
   }
 
   private static int post(String url, String body, String signature) throws Exception {

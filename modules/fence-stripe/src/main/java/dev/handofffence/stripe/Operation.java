@@ -7,25 +7,30 @@ import com.stripe.model.PaymentIntent;
 import com.stripe.model.Refund;
 import com.stripe.model.StripeError;
 import dev.handofffence.Evidence;
-import dev.handofffence.Work;
 import dev.handofffence.WorkExit;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A PaymentIntent or refund. Responses, lookups and events all take its outcome from here.
+ * A PaymentIntent or refund. Responses, lookups and events all take its outcome from here. See
+ * https://docs.stripe.com/payments/paymentintents/lifecycle for the statuses.
  *
- * @param failure Stripe's reason if the operation has failed
+ * @param failure Stripe's reason if the last attempt to pay or refund has failed
  */
 record Operation(String id, String status, @Nullable String failure, Map<String, String> metadata) {
 
-  static final String PROVIDER_KEY = "fence_provider_key";
-  static final String CONTRACT = "fence_contract";
-  static final String SCOPE = "fence_scope";
-
   /** A new and a failed PaymentIntent both have this status. Only a failed one has an error. */
   static final String NEEDS_METHOD = "requires_payment_method";
+
+  /** From https://docs.stripe.com/declines/codes and https://docs.stripe.com/error-codes. */
+  private static final Set<String> AUTHENTICATION_CODES =
+      Set.of(
+          "authentication_required",
+          "authentication_not_handled",
+          "payment_intent_authentication_failure");
 
   Operation {
     requireNonNull(id, "Stripe's object has no ID");
@@ -37,7 +42,7 @@ record Operation(String id, String status, @Nullable String failure, Map<String,
     return new Operation(
         payment.getId(),
         payment.getStatus(),
-        error == null ? null : requireNonNullElse(error.getCode(), "payment_failed"),
+        error == null ? null : reason(error.getCode(), error.getDeclineCode(), "payment_failed"),
         requireNonNullElse(payment.getMetadata(), Map.of()));
   }
 
@@ -49,28 +54,59 @@ record Operation(String id, String status, @Nullable String failure, Map<String,
         requireNonNullElse(refund.getMetadata(), Map.of()));
   }
 
-  /** Returns the metadata by which lookups and events identify a job. */
-  static Map<String, String> metadataOf(String contract, Work<?, ?> work) {
-    return Map.of(
-        PROVIDER_KEY, work.providerKey().toString(), CONTRACT, contract, SCOPE, work.scope());
+  /** Prefers the decline code, because the error code of most declines is card_declined. */
+  static String reason(@Nullable String code, @Nullable String declineCode, String fallback) {
+    return isAboutAuthentication(code) || declineCode == null || declineCode.isEmpty()
+        ? requireNonNullElse(code, fallback)
+        : declineCode;
   }
 
-  boolean belongsTo(Work<?, ?> work) {
-    return work.providerKey().toString().equals(metadata.get(PROVIDER_KEY));
+  static boolean isAboutAuthentication(@Nullable String code) {
+    return code != null && AUTHENTICATION_CODES.contains(code);
   }
 
-  Evidence<String> evidence() {
+  Operation failedWith(String code) {
+    return new Operation(id, status, code, metadata);
+  }
+
+  boolean names(Kind kind, UUID providerKey) {
+    return providerKey.toString().equals(metadata.get(kind.providerKey));
+  }
+
+  /**
+   * Once a bank has asked for authentication, the customer can try this PaymentIntent again and
+   * again. No failure is then final (https://docs.stripe.com/payments/save-and-reuse).
+   */
+  <X extends Exception> boolean awaitsCustomer(Charges<X> charges) throws X {
+    return status.equals("requires_action")
+        || (status.equals(NEEDS_METHOD)
+            && failure != null
+            && (isAboutAuthentication(failure) || charges.askedForAuthentication()));
+  }
+
+  <X extends Exception> Evidence<String> evidence(Kind kind, Charges<X> charges) throws X {
+    Evidence<String> applied = Evidence.applied(id).withReference(id);
+    if (kind == Kind.CANCELLATION) {
+      return status.equals("canceled") ? applied : Evidence.unknown();
+    }
     return switch (status) {
-      case "succeeded" -> Evidence.applied(id).withReference(id);
-      case "canceled" -> Evidence.rejected(status);
+      case "succeeded" -> applied;
+      case "requires_capture" -> kind == Kind.HOLD ? applied : Evidence.unknown();
+      // A hold that was released or has expired did take place.
+      case "canceled" ->
+          kind == Kind.HOLD && charges.approved().isPresent() ? applied : Evidence.rejected(status);
       case "failed" -> Evidence.rejected(requireNonNullElse(failure, status));
-      case NEEDS_METHOD -> failure == null ? Evidence.unknown() : Evidence.rejected(failure);
+      case NEEDS_METHOD ->
+          failure == null || awaitsCustomer(charges)
+              ? Evidence.unknown()
+              : Evidence.rejected(failure);
       default -> Evidence.unknown();
     };
   }
 
-  WorkExit<String> exit() {
-    Evidence<String> evidence = evidence();
+  /** Returns the exit of the attempt whose request got this answer. */
+  WorkExit<String> exit(Kind kind) {
+    Evidence<String> evidence = evidence(kind, Charges.NONE);
     if (evidence.isApplied()) {
       return WorkExit.succeeded(id, id);
     }
@@ -80,12 +116,16 @@ record Operation(String id, String status, @Nullable String failure, Map<String,
         .orElseGet(() -> WorkExit.pending(id, timeToWait()));
   }
 
-  /** A bank debit takes up to 14 days, and a card authorization lasts about 7. */
+  /**
+   * Outlasts Stripe's normal delays, because the end of the wait raises an alert. A SEPA debit
+   * takes up to 14 business days (https://docs.stripe.com/payments/sepa-debit), and a refund up to
+   * 10 (https://docs.stripe.com/refunds). Stripe sets no limit for a customer.
+   */
   private Duration timeToWait() {
     return Duration.ofDays(
         switch (status) {
-          case "processing" -> 14;
-          case "requires_capture" -> 7;
+          case "processing", "pending" -> 21;
+          case "requires_action", "requires_capture", NEEDS_METHOD -> 30;
           default -> 1;
         });
   }

@@ -7,16 +7,22 @@ import com.stripe.net.RequestOptions;
 import com.stripe.param.PaymentIntentCreateParams;
 import com.stripe.param.PaymentIntentListParams;
 import com.stripe.param.PaymentIntentSearchParams;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
-import org.jspecify.annotations.Nullable;
 
-/** A request that creates and confirms a PaymentIntent. */
+/** A request that creates and confirms a PaymentIntent, for a payment or a hold. */
 record PaymentRequest(PaymentIntentCreateParams params) implements Request {
 
-  static PaymentRequest of(PaymentIntentCreateParams.Builder params, Map<String, String> metadata) {
+  static PaymentRequest of(
+      Kind kind, PaymentIntentCreateParams.Builder params, Map<String, String> metadata) {
+    var manual = PaymentIntentCreateParams.CaptureMethod.MANUAL;
+    if (kind == Kind.HOLD) {
+      params.setCaptureMethod(manual);
+    } else if (params.build().getCaptureMethod() == manual) {
+      throw StripeAccount.invalid(
+          "a payment cannot have manual capture; use hold(..) and capture(..)");
+    }
     if (params.build().getOffSession() == null) {
       params.setOffSession(true);
     }
@@ -24,13 +30,18 @@ record PaymentRequest(PaymentIntentCreateParams params) implements Request {
   }
 
   @Override
-  public Operation create(StripeClient stripe, RequestOptions options) throws StripeException {
+  public Operation send(StripeClient stripe, RequestOptions options) throws StripeException {
     return Operation.of(stripe.v1().paymentIntents().create(params, options));
   }
 
   @Override
-  public Optional<Operation> operationIn(StripeError error) {
+  public Optional<Operation> operationIn(StripeError error, UUID providerKey) {
     return Optional.ofNullable(error.getPaymentIntent()).map(Operation::of);
+  }
+
+  @Override
+  public boolean caused(Operation operation, UUID providerKey) {
+    return operation.names(Kind.PAYMENT, providerKey);
   }
 
   @Override
@@ -40,33 +51,31 @@ record PaymentRequest(PaymentIntentCreateParams params) implements Request {
   }
 
   @Override
-  public List<Operation> search(StripeClient stripe, UUID providerKey, RequestOptions options)
-      throws StripeException {
+  public Optional<Listing> list(StripeClient stripe, RequestOptions options) {
+    if (params.getCustomer() == null || params.getCustomer().isEmpty()) {
+      return Optional.empty();
+    }
+    var list =
+        PaymentIntentListParams.builder().setCustomer(params.getCustomer()).setLimit(PAGE_SIZE);
+    return Optional.of(
+        after -> {
+          var page =
+              stripe.v1().paymentIntents().list(list.setStartingAfter(after).build(), options);
+          return new Page(page.getData().stream().map(Operation::of).toList(), page.getHasMore());
+        });
+  }
+
+  @Override
+  public Optional<Listing> search(StripeClient stripe, UUID providerKey, RequestOptions options) {
     var search =
         PaymentIntentSearchParams.builder()
-            .setQuery("metadata['" + Operation.PROVIDER_KEY + "']:'" + providerKey + "'")
+            .setQuery("metadata['" + Kind.PAYMENT.providerKey + "']:'" + providerKey + "'")
             .setLimit(PAGE_SIZE)
             .build();
-    return stripe.v1().paymentIntents().search(search, options).getData().stream()
-        .map(Operation::of)
-        .toList();
-  }
-
-  @Override
-  public boolean canList() {
-    return params.getCustomer() != null && !params.getCustomer().isEmpty();
-  }
-
-  @Override
-  public Page list(StripeClient stripe, @Nullable String after, RequestOptions options)
-      throws StripeException {
-    var list =
-        PaymentIntentListParams.builder()
-            .setCustomer(params.getCustomer())
-            .setStartingAfter(after)
-            .setLimit(PAGE_SIZE)
-            .build();
-    var page = stripe.v1().paymentIntents().list(list, options);
-    return new Page(page.getData().stream().map(Operation::of).toList(), page.getHasMore());
+    return Optional.of(
+        after -> {
+          var page = stripe.v1().paymentIntents().search(search, options);
+          return new Page(page.getData().stream().map(Operation::of).toList(), false);
+        });
   }
 }

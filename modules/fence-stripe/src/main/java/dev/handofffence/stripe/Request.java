@@ -9,28 +9,39 @@ import java.util.Optional;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** The request of one job, and the ways to find what it created. */
-sealed interface Request permits PaymentRequest, RefundRequest {
+/** The request of one job, and the ways to find its outcome. */
+sealed interface Request permits PaymentRequest, ChangeRequest, RefundRequest {
 
   long PAGE_SIZE = 100;
 
-  Operation create(StripeClient stripe, RequestOptions options) throws StripeException;
+  Operation send(StripeClient stripe, RequestOptions options) throws StripeException;
 
-  /** Returns the operation that this request created, if its error names it. */
-  Optional<Operation> operationIn(StripeError error);
+  /** Returns the operation that this request created or changed, if its error names it. */
+  Optional<Operation> operationIn(StripeError error, UUID providerKey);
+
+  /** Returns whether this request, or a repetition of it, created or changed the operation. */
+  boolean caused(Operation operation, UUID providerKey);
 
   Operation retrieve(StripeClient stripe, String id, RequestOptions options) throws StripeException;
 
-  /** Finds operations in Stripe's search index, which can lag behind. */
-  List<Operation> search(StripeClient stripe, UUID providerKey, RequestOptions options)
-      throws StripeException;
+  /** Returns a listing that is up to date and has the request's operations, if there is one. */
+  Optional<Listing> list(StripeClient stripe, RequestOptions options);
 
-  /** Returns whether the request names a parent object whose operations can be listed. */
-  boolean canList();
+  /** Returns a search. It can lag behind by an hour, and is not available in India. */
+  default Optional<Listing> search(StripeClient stripe, UUID providerKey, RequestOptions options) {
+    return Optional.empty();
+  }
 
-  /** Lists the parent's operations, newest first. Unlike a search, a list is up to date. */
-  Page list(StripeClient stripe, @Nullable String after, RequestOptions options)
-      throws StripeException;
+  /** Operations, newest first. */
+  @FunctionalInterface
+  interface Listing {
+    Page after(@Nullable String id) throws StripeException;
+  }
 
-  record Page(List<Operation> operations, boolean hasMore) {}
+  record Page(List<Operation> operations, boolean hasMore) {
+
+    static Page of(Operation only) {
+      return new Page(List.of(only), false);
+    }
+  }
 }

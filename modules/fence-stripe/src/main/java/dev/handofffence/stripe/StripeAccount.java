@@ -2,23 +2,22 @@ package dev.handofffence.stripe;
 
 import static java.util.Objects.requireNonNull;
 
+import com.stripe.exception.PermissionException;
+import com.stripe.exception.StripeException;
 import com.stripe.net.RequestOptions;
-import com.stripe.param.PaymentIntentCreateParams;
-import com.stripe.param.RefundCreateParams;
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.Provider;
-import dev.handofffence.ProviderAdapter;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
 import java.net.URI;
-import java.net.http.HttpClient;
 import java.time.Duration;
-import java.util.function.Function;
+import java.util.Optional;
+import okhttp3.OkHttpClient;
 
 /**
- * Creates the adapters that charge and refund through one Stripe account. Immutable and
- * thread-safe; create it once, because it has a pool of connections.
+ * One Stripe account, and the {@linkplain StripeAdapters adapters} that use it. Thread-safe; create
+ * it once, because it has a pool of connections.
  *
  * <pre>{@code
  * static final WorkContract<Charge, String> CHARGE = StripeAccount.contract("charge", Charge.class);
@@ -29,26 +28,26 @@ import java.util.function.Function;
  *         .setAmount(charge.cents()).setCurrency("usd")
  *         .setCustomer(charge.customer()).setPaymentMethod(charge.method())));
  * }</pre>
- *
- * <p>An adapter sends one request per attempt, with the provider key as its idempotency key and as
- * metadata. It runs the send check before it writes the request body, maps Stripe's response to an
- * exit, and includes a reconciler. The job's result and reference are the ID of the PaymentIntent
- * or refund. Report Stripe's events with {@link StripeWebhook}.
  */
-public final class StripeAccount {
+public final class StripeAccount extends StripeAdapters {
 
-  /** Stripe keeps an idempotency key for at least this long. */
+  /** Stripe keeps a key at least this long (https://docs.stripe.com/api/idempotent_requests). */
   static final Duration KEY_LIFETIME = Duration.ofHours(24);
 
   /** Stripe may create the object of a request after it has answered with a server error. */
   static final Duration NOT_FOUND_DELAY = Duration.ofHours(1);
 
+  private static final System.Logger LOG = System.getLogger(StripeAccount.class.getName());
+
+  private final String id;
   private final String apiKey;
   private final String url;
   private final Duration timeout;
-  private final HttpClient http;
+  private final OkHttpClient http;
+  private volatile boolean isKeyVerified;
 
-  private StripeAccount(String apiKey, String url, Duration timeout, HttpClient http) {
+  private StripeAccount(String id, String apiKey, String url, Duration timeout, OkHttpClient http) {
+    this.id = id;
     this.apiKey = apiKey;
     this.url = url;
     this.timeout = timeout;
@@ -58,26 +57,33 @@ public final class StripeAccount {
   /**
    * Creates an account with the default settings. Sends no request.
    *
-   * @param apiKey a secret key, or a restricted key that can read and write PaymentIntents and
-   *     refunds
+   * <p>An idempotency key is valid only in one account, so each request records the ID. Before its
+   * first request, an adapter asks Stripe whether the API key belongs to that account, and sends
+   * nothing if it does not.
+   *
+   * @param id the account's ID, which starts with {@code acct_}
+   * @param apiKey a secret key, or a restricted key that can write PaymentIntents and refunds and
+   *     read charges. If it cannot read its account, the ID is not verified.
    * @return the account
-   * @throws FenceException DUR100 if the key is empty or contains whitespace or control characters
+   * @throws FenceException DUR100 if the ID or key is malformed, or stripe-java is older than 30
    */
-  public static StripeAccount of(String apiKey) {
-    if (!requireNonNull(apiKey, "apiKey").matches("\\p{Graph}+")) {
-      throw invalid("apiKey must not be empty or contain whitespace");
+  public static StripeAccount of(String id, String apiKey) {
+    SdkVersion.check();
+    if (!requireNonNull(id, "id").matches("acct_\\w{1,100}")) {
+      throw invalid("id must be the ID of the Stripe account, which starts with acct_");
+    } else if (!requireNonNull(apiKey, "apiKey").matches("[sr]k_(live|test)_\\p{Graph}+")) {
+      throw invalid(
+          "apiKey must start with sk_live_, sk_test_, rk_live_ or rk_test_, and contain no whitespace");
     }
+    var http = new OkHttpClient.Builder().connectTimeout(Duration.ofSeconds(5));
     return new StripeAccount(
-        apiKey,
-        "https://api.stripe.com",
-        Duration.ofSeconds(80),
-        HttpClient.newBuilder().connectTimeout(Duration.ofSeconds(5)).build());
+        id, apiKey, "https://api.stripe.com", Duration.ofSeconds(80), Transport.configure(http));
   }
 
   /**
-   * Creates the contract of a payment or refund job. It is {@link ProviderSafety#PROVIDER_KEYED},
-   * belongs to the provider {@code stripe}, and waits one hour before a lookup that finds nothing
-   * counts as proof.
+   * Creates the contract of a Stripe job. It is {@link ProviderSafety#PROVIDER_KEYED}, belongs to
+   * the provider {@code stripe}, and waits one hour before a lookup that finds nothing counts as
+   * proof.
    *
    * @param <P> the payload type
    * @param name the contract name, as for {@link WorkContract#of(String, Class, Class,
@@ -93,7 +99,7 @@ public final class StripeAccount {
   }
 
   /**
-   * Sets the address of the API, for example to that of a {@link FakeStripe}. Default: {@code
+   * Sets the address of the API, for example to that of a {@code FakeStripe}. Default: {@code
    * https://api.stripe.com}.
    *
    * @param url an HTTP or HTTPS URL
@@ -104,7 +110,7 @@ public final class StripeAccount {
     if (!isHttpUrl(requireNonNull(url, "url"))) {
       throw invalid("url must be an HTTP or HTTPS URL, such as https://api.stripe.com");
     }
-    return new StripeAccount(apiKey, url.replaceFirst("/$", ""), timeout, http);
+    return new StripeAccount(id, apiKey, url.replaceFirst("/$", ""), timeout, http);
   }
 
   /**
@@ -118,56 +124,56 @@ public final class StripeAccount {
     if (timeout.compareTo(Duration.ofMillis(1)) < 0 || timeout.compareTo(Duration.ofHours(1)) > 0) {
       throw invalid("timeout must be between 1 ms and 1 hour, but was " + timeout);
     }
-    return new StripeAccount(apiKey, url, timeout, http);
+    return new StripeAccount(id, apiKey, url, timeout, http);
   }
 
   /**
-   * Sets the HTTP client, for example to use a proxy. Default: a client with a connect timeout of 5
-   * seconds and the JVM's proxy settings.
+   * Sets the HTTP client, for example to use a proxy. The account uses a copy that has the send
+   * check, follows no redirects and has no read or write timeout. Default: a client with a connect
+   * timeout of 5 seconds and the JVM's proxy settings.
    *
-   * @param http the client; it must not follow redirects
+   * @param http the client
    * @return a copy with this setting
-   * @throws FenceException DUR100 if the client follows redirects
    */
-  public StripeAccount httpClient(HttpClient http) {
-    if (http.followRedirects() != HttpClient.Redirect.NEVER) {
-      throw invalid("the HTTP client must not follow redirects");
+  public StripeAccount httpClient(OkHttpClient http) {
+    return new StripeAccount(id, apiKey, url, timeout, Transport.configure(http.newBuilder()));
+  }
+
+  @Override
+  Optional<StripeAccount> find(String scope) {
+    return Optional.of(this);
+  }
+
+  boolean isLive() {
+    return apiKey.startsWith("live_", 3);
+  }
+
+  /** An account has the same ID in test mode, but none of the same objects. */
+  String name() {
+    return isLive() ? id : id + ":test";
+  }
+
+  /** Asks Stripe until it has answered once. */
+  void verifyKey() throws StripeException {
+    if (isKeyVerified) {
+      return;
     }
-    return new StripeAccount(apiKey, url, timeout, http);
-  }
-
-  /**
-   * Returns an adapter that creates and confirms a PaymentIntent. It sets {@code confirm}, and
-   * {@code off_session} unless you set that.
-   *
-   * @param <P> the payload type
-   * @param params returns a new builder with the amount, currency, customer and payment method.
-   *     Take every value from the payload, because each attempt must send the same parameters.
-   *     Without a customer, the reconciler can find a payment but cannot rule one out.
-   * @return the adapter, for a contract from {@link #contract}
-   */
-  public <P> ProviderAdapter<P, String> payment(
-      Function<P, PaymentIntentCreateParams.Builder> params) {
-    requireNonNull(params, "params");
-    return new StripeAdapter<>(
-        this, (payload, metadata) -> PaymentRequest.of(params.apply(payload), metadata), "");
-  }
-
-  /**
-   * Returns an adapter that creates a refund.
-   *
-   * @param <P> the payload type
-   * @param params returns a new builder with the PaymentIntent or charge, and an amount for a
-   *     partial refund. Take every value from the payload.
-   * @return the adapter, for a contract from {@link #contract}
-   */
-  public <P> ProviderAdapter<P, String> refund(Function<P, RefundCreateParams.Builder> params) {
-    requireNonNull(params, "params");
-    return new StripeAdapter<>(
-        this,
-        (payload, metadata) ->
-            new RefundRequest(params.apply(payload).putAllMetadata(metadata).build()),
-        "");
+    try {
+      String owner =
+          transport().client().v1().accounts().retrieveCurrent(options().build()).getId();
+      if (!id.equals(owner)) {
+        throw invalid("the API key belongs to %s, but the account's ID is %s".formatted(owner, id));
+      }
+    } catch (PermissionException e) {
+      if (!apiKey.startsWith("rk_")) {
+        throw e;
+      }
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "The key of {0} cannot read its account, so that ID is not verified",
+          id);
+    }
+    isKeyVerified = true;
   }
 
   Transport transport() {

@@ -10,33 +10,31 @@ import dev.handofffence.CancellationToken;
 import dev.handofffence.Evidence;
 import dev.handofffence.Handoff;
 import dev.handofffence.ProviderAdapter;
+import dev.handofffence.SendCheck;
 import dev.handofffence.Work;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkReconciler;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends a job's request to Stripe, maps errors to exits, and looks up ambiguous jobs.
+ * Sends a job's request to Stripe, maps errors to exits, and looks up ambiguous jobs. The rules are
+ * those of https://docs.stripe.com/error-low-level and https://docs.stripe.com/rate-limits.
  *
  * @param requests builds the request from a payload and the job's metadata
- * @param contractName empty until the adapter is added to a definition
  */
 record StripeAdapter<P>(
-    StripeAccount account,
-    BiFunction<P, Map<String, String>, Request> requests,
-    String contractName)
-    implements ProviderAdapter<P, String> {
+    StripeAdapters accounts, Kind kind, BiFunction<P, Map<String, String>, Request> requests)
+    implements ProviderAdapter<P, String>, WorkReconciler<P, String> {
 
   @Override
-  public ProviderAdapter<P, String> forContract(WorkContract<P, String> contract) {
+  public void checkContract(WorkContract<P, String> contract) {
     boolean fitsKeyLifetime =
         contract
             .idempotencyWindow()
@@ -48,36 +46,61 @@ record StripeAdapter<P>(
                   + " notFoundDelay of at least 1 hour; create it with StripeAccount.contract(..)")
               .formatted(contract.name()));
     }
-    return new StripeAdapter<>(account, requests, contract.name());
   }
 
   @Override
-  public WorkExit<String> execute(WorkContext<P, String> work, Handoff<Void, String> handoff) {
-    Request request = requests.apply(work.payload(), Operation.metadataOf(contractName, work));
-    RequestOptions options =
-        account.options().setIdempotencyKey(work.providerKey().toString()).build();
-    Transport transport = account.transport();
-    StripeClient stripe = transport.client();
-    return handoff
-        .ifThrown(StripeException.class, e -> exitOf(e, request, transport))
-        .thenSubmit(key -> request.create(stripe, options).exit());
+  public Optional<String> account(String scope) {
+    return Optional.of(accountOf(scope).name());
   }
 
-  private static WorkExit<String> exitOf(StripeException e, Request request, Transport transport) {
+  private StripeAccount accountOf(String scope) {
+    return accounts
+        .find(scope)
+        .orElseThrow(() -> StripeAccount.invalid("scope " + scope + " has no Stripe account"));
+  }
+
+  @Override
+  public WorkExit<String> execute(
+      WorkContract<P, String> contract,
+      WorkContext<P, String> work,
+      Handoff<Void, String> handoff) {
+    Request request = requests.apply(work.payload(), kind.metadataOf(contract, work));
+    StripeAccount account = accountOf(work.scope());
+    Transport transport = account.transport();
+    try {
+      account.verifyKey();
+    } catch (StripeException e) { // thrown from the send, where the circuit breaker counts it
+      return handoff
+          .ifThrown(
+              StripeException.class, thrown -> WorkExit.retryBeforeEffect("account_unverified"))
+          .thenSubmit(
+              key -> {
+                SendCheck.current().begin();
+                throw e;
+              });
+    }
+    RequestOptions options =
+        account.options().setIdempotencyKey(work.providerKey().toString()).build();
+    StripeClient stripe = transport.client();
+    return handoff
+        .ifThrown(StripeException.class, e -> exitOf(e, request, work.providerKey(), transport))
+        .thenSubmit(key -> request.send(stripe, options).exit(kind));
+  }
+
+  private WorkExit<String> exitOf(
+      StripeException e, Request request, UUID key, Transport transport) {
     int status = requireNonNullElse(e.getStatusCode(), 0);
     StripeError error = e.getStripeError();
-    if (status == 0) {
-      return transport.mayHaveSent()
-          ? WorkExit.ambiguous("no_response")
-          : WorkExit.retryBeforeEffect("stripe_unreachable");
+    if (status == 0) { // the send check knows whether the request was written
+      return WorkExit.ambiguous("no_response");
     } else if (error == null) { // not Stripe's format, so a proxy may have answered
       return WorkExit.ambiguous("http_" + status);
     }
-    String code = requireNonNullElse(error.getCode(), "http_" + status);
-    Operation operation = request.operationIn(error).orElse(null);
+    String code = Operation.reason(error.getCode(), error.getDeclineCode(), "http_" + status);
+    Operation operation = request.operationIn(error, key).orElse(null);
     boolean isRateLimited = status == 429 || (status == 400 && code.equals("rate_limit"));
     if (operation != null && (isRateLimited || status == 401 || status == 403)) {
-      return operation.exit(); // the request was processed, whatever the status suggests
+      return operation.exit(kind); // the request was processed, whatever the status suggests
     } else if (isRateLimited) {
       // A lock timeout concerns one object, so the other jobs need not wait.
       return code.equals("lock_timeout")
@@ -99,13 +122,11 @@ record StripeAdapter<P>(
    * Stripe validates parameters before it looks up the idempotency key. Only a decline, or an error
    * that names the request's operation, is therefore also the answer to earlier attempts.
    */
-  private static WorkExit<String> refusal(int status, String code, @Nullable Operation operation) {
+  private WorkExit<String> refusal(int status, String code, @Nullable Operation operation) {
     if (operation == null) {
       return status == 402 ? WorkExit.rejected(code) : WorkExit.failedWithoutEffect(code);
     }
-    return Operation.NEEDS_METHOD.equals(operation.status())
-        ? WorkExit.rejected(code, operation.id())
-        : operation.exit();
+    return operation.failedWith(code).exit(kind);
   }
 
   /** Returns whether every retry with this idempotency key would get the same error. */
@@ -121,42 +142,15 @@ record StripeAdapter<P>(
 
   @Override
   public Optional<WorkReconciler<P, String>> reconciler() {
-    return Optional.of(this::lookUp);
+    return Optional.of(this);
   }
 
-  private Evidence<String> lookUp(Work<P, String> work, CancellationToken cancellation)
+  @Override
+  public Evidence<String> reconcile(Work<P, String> work, CancellationToken cancellation)
       throws StripeException {
-    Request request = requests.apply(work.payload(), Map.of());
-    StripeClient stripe = account.transport().client();
-    RequestOptions options = account.options().build();
-    if (work.reference().isPresent()) {
-      return request.retrieve(stripe, work.reference().get(), options).evidence();
-    }
-    List<Operation> found = new ArrayList<>(request.search(stripe, work.providerKey(), options));
-    String after = null;
-    boolean hasMore = request.canList();
-    while (hasMore && success(found, work).isEmpty()) {
-      cancellation.throwIfCancelled();
-      Request.Page page = request.list(stripe, after, options);
-      for (Operation operation : page.operations()) {
-        after = operation.id();
-        if (operation.belongsTo(work)) {
-          found.add(operation);
-        }
-      }
-      hasMore = page.hasMore();
-    }
-    // A failed operation does not reject the job, because a later request may still arrive.
-    boolean isRuledOut =
-        request.canList() && found.stream().noneMatch(each -> each.evidence().isUnknown());
-    return success(found, work).orElse(isRuledOut ? Evidence.notFound() : Evidence.unknown());
-  }
-
-  private static Optional<Evidence<String>> success(List<Operation> found, Work<?, ?> work) {
-    return found.stream()
-        .filter(operation -> operation.belongsTo(work))
-        .map(Operation::evidence)
-        .filter(Evidence::isApplied)
-        .findFirst();
+    StripeAccount account = accountOf(work.scope());
+    account.verifyKey();
+    return new Lookup(account, kind, requests.apply(work.payload(), Map.of()), work, cancellation)
+        .run();
   }
 }

@@ -1,149 +1,274 @@
 package dev.handofffence.stripe;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
-import com.google.gson.JsonElement;
-import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import com.stripe.exception.SignatureVerificationException;
-import com.stripe.net.Webhook;
+import com.stripe.StripeClient;
+import com.stripe.exception.StripeException;
 import dev.handofffence.Evidence;
 import dev.handofffence.FenceException;
 import dev.handofffence.OutcomeStatus;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
+import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkQueue;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Verifies Stripe's events and reports the outcomes of payments and refunds to their jobs. An event
- * is matched by the provider key in its metadata, and may arrive early, late or more than once.
- * Thread-safe.
+ * Verifies the events of one Stripe account and reports their outcomes to the jobs. An event may
+ * arrive early, late or more than once. It counts only if its metadata names a job, and its kind of
+ * object, its account and its {@code livemode} fit that job's adapter. Thread-safe.
  *
- * <p>Subscribe to {@code payment_intent.succeeded}, {@code payment_intent.payment_failed}, {@code
- * payment_intent.canceled}, {@code refund.updated} and {@code refund.failed}, in any API version.
+ * <p>Subscribe to these events, in any API version: {@code payment_intent.succeeded}, {@code
+ * .payment_failed}, {@code .canceled}, {@code .requires_action} and {@code
+ * .amount_capturable_updated}; {@code refund.updated} and {@code .failed}; {@code
+ * charge.dispute.created} and {@code .closed}.
+ *
+ * <p>The dispute of a bank debit rejects its payment, because that is how Stripe reports a debit
+ * that fails after its success (https://docs.stripe.com/payments/ach-direct-debit). Other disputes
+ * change nothing.
  */
 public final class StripeWebhook {
 
+  private static final System.Logger LOG = System.getLogger(StripeWebhook.class.getName());
+  private static final long LOG_INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
+
   private static final Response INVALID = new Views.Response(400, "INVALID_SIGNATURE");
+  private static final Response TOO_LARGE = new Views.Response(413, "TOO_LARGE");
+  private static final Response BUSY = new Views.Response(503, "BUSY");
   private static final Response IGNORED = new Views.Response(200, "IGNORED");
+  private static final Response CUSTOMER_ACTION = new Views.Response(200, "CUSTOMER_ACTION");
+
+  /** The statuses of a dispute in which the money has been taken back. */
+  private static final Set<String> WITHDRAWN = Set.of("needs_response", "under_review", "lost");
+
+  private record JobType(WorkContract<?, String> contract, StripeAdapter<?> adapter) {}
+
+  /** The job that an operation's metadata names. */
+  private record Job(Kind kind, WorkContract<?, String> contract, String scope, UUID providerKey) {}
 
   private final WorkQueue queue;
+  private final StripeAccount account;
   private final String secret;
-  private final List<WorkContract<?, String>> contracts;
+  private final List<JobType> types;
+  private final Consumer<? super CustomerAction> listener;
 
-  private StripeWebhook(WorkQueue queue, String secret, List<WorkContract<?, String>> contracts) {
-    this.queue = queue;
+  private long unloggedRefusals;
+  private long nextLogAt = System.nanoTime();
+
+  private StripeWebhook(
+      WorkQueue queue,
+      StripeAccount account,
+      String secret,
+      List<JobType> types,
+      Consumer<? super CustomerAction> listener) {
+    this.queue = requireNonNull(queue, "queue");
+    this.account = requireNonNull(account, "account");
     this.secret = secret;
-    this.contracts = contracts;
+    this.types = types;
+    this.listener = requireNonNull(listener, "listener");
   }
 
   /**
    * Creates the handler of a webhook endpoint.
    *
    * @param queue the queue; each event names its job's scope
-   * @param secret the endpoint's signing secret, which starts with {@code whsec_}
-   * @param contracts every payment and refund contract; the events of other contracts are ignored
+   * @param account the account that sends the events
+   * @param secret the endpoint's signing secret: {@code whsec_} and at least 32 random characters
+   * @param definitions the definitions of all Stripe jobs; those without a Stripe adapter are
+   *     skipped
    * @return the handler
-   * @throws FenceException DUR100 if the secret is blank or there is no contract
+   * @throws FenceException DUR100 if Stripe cannot have issued the secret, or if no definition has
+   *     a Stripe adapter
    */
   public static StripeWebhook of(
-      WorkQueue queue, String secret, List<? extends WorkContract<?, String>> contracts) {
-    if (requireNonNull(secret, "secret").isBlank()) {
-      throw StripeAccount.invalid("secret must be the signing secret of the webhook endpoint");
-    } else if (contracts.isEmpty()) {
-      throw StripeAccount.invalid("contracts must list the payment and refund contracts");
+      WorkQueue queue,
+      StripeAccount account,
+      String secret,
+      List<? extends WorkExecutor<?, ?>> definitions) {
+    String random = requireNonNull(secret, "secret").replaceFirst("^whsec_", "");
+    if (!secret.matches("whsec_[\\w+/=-]{32,}") || random.chars().distinct().count() < 8) {
+      throw StripeAccount.invalid(
+          "secret must be the signing secret that Stripe has issued for the endpoint, which is"
+              + " whsec_ and at least 32 random characters; anyone who can guess it can report a payment");
     }
-    return new StripeWebhook(requireNonNull(queue, "queue"), secret, List.copyOf(contracts));
+    List<JobType> types = definitions.stream().flatMap(each -> typeOf(each).stream()).toList();
+    if (types.isEmpty()) {
+      throw StripeAccount.invalid("definitions must include one that has a Stripe adapter");
+    }
+    return new StripeWebhook(queue, account, secret, types, action -> {});
+  }
+
+  /** A wrapper of an adapter passes on its reconciler, which is the adapter itself. */
+  @SuppressWarnings("unchecked") // the result of a Stripe adapter is a string
+  private static Optional<JobType> typeOf(WorkExecutor<?, ?> executor) {
+    return executor instanceof WorkDefinition<?, ?> definition
+            && definition.adapter().reconciler().orElse(null) instanceof StripeAdapter<?> adapter
+        ? Optional.of(new JobType((WorkContract<?, String>) definition.contract(), adapter))
+        : Optional.empty();
+  }
+
+  /**
+   * Sets the listener for payments and holds that wait for the customer, usually to authenticate.
+   * Default: none.
+   *
+   * @param listener called by {@link #receive}; if it throws, Stripe delivers the event again. It
+   *     can be called more than once for a payment, and after that payment has finished.
+   * @return a copy with this setting
+   */
+  public StripeWebhook onCustomerAction(Consumer<? super CustomerAction> listener) {
+    return new StripeWebhook(queue, account, secret, types, listener);
   }
 
   /**
    * Handles one delivery. Uses the current transaction if there is one, and otherwise commits its
-   * own. If this method throws, respond with HTTP 500, so that Stripe delivers the event again.
+   * own. For a dispute, a later failure or a canceled hold, it first asks Stripe for the payment's
+   * charges. If this method throws, respond with HTTP 500, so that Stripe delivers the event again.
    *
-   * @param body the request body, exactly as it was received
+   * <p>The body is not read without a plausible signature. All deliveries in this JVM together hold
+   * at most 32 MiB before they are verified. Refusals are logged at most once a minute.
+   *
+   * @param body the request's stream, which is not closed
    * @param signature the {@code Stripe-Signature} header, or null if it is missing
    * @return the response to send
+   * @throws IOException if the body cannot be read, or Stripe cannot be asked
    * @throws FenceException as for {@link WorkQueue#complete(WorkContract, UUID, String, Evidence)}
    */
-  public Response receive(byte[] body, @Nullable String signature) {
-    String json = new String(body, UTF_8);
-    if (signature == null || !isSigned(json, signature)) {
-      return INVALID;
+  public Response receive(InputStream body, @Nullable String signature) throws IOException {
+    Optional<Signature> parsed = Signature.parse(signature);
+    if (parsed.isEmpty()) {
+      return refuse(INVALID);
     }
-    JsonElement event = JsonParser.parseString(json);
+    try (Delivery delivery = new Delivery()) {
+      return switch (delivery.read(body)) {
+        case TOO_LARGE -> refuse(TOO_LARGE);
+        case NO_MEMORY -> refuse(BUSY);
+        case COMPLETE ->
+            delivery.isSigned(parsed.get(), secret)
+                ? handle(new Json(JsonParser.parseString(delivery.text())))
+                : refuse(INVALID);
+      };
+    } catch (StripeException e) {
+      throw new IOException("Stripe could not be asked about the payment of an event", e);
+    }
+  }
+
+  private Response refuse(Response response) {
+    long count = countRefusal();
+    if (count > 0) {
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "Refused {0} webhook request(s) for {1} since the last such message; the latest with {2}",
+          count,
+          account.name(),
+          response.body());
+    }
+    return response;
+  }
+
+  /** Returns the number of refusals to log now, or 0. */
+  private synchronized long countRefusal() {
+    long count = ++unloggedRefusals;
+    if (System.nanoTime() - nextLogAt < 0) {
+      return 0;
+    }
+    nextLogAt = System.nanoTime() + LOG_INTERVAL_NANOS;
+    unloggedRefusals = 0;
+    return count;
+  }
+
+  private Response handle(Json event) throws StripeException {
     // A connected account chooses its own metadata, so its events prove nothing about a job.
-    return text(event, "account").isPresent()
-        ? IGNORED
-        : at(event, "data", "object")
-            .flatMap(StripeWebhook::operation)
-            .flatMap(this::report)
-            .<Response>map(status -> new Views.Response(200, status.name()))
-            .orElse(IGNORED);
-  }
-
-  private boolean isSigned(String body, String signature) {
-    try {
-      return Webhook.Signature.verifyHeader(body, signature, secret, Webhook.DEFAULT_TOLERANCE);
-    } catch (SignatureVerificationException | NumberFormatException | IndexOutOfBoundsException e) {
-      return false; // the SDK throws the last two for a malformed header
+    if (event.at("account").isPresent()
+        || !event.text("livemode").equals(Optional.of(Boolean.toString(account.isLive())))) {
+      return IGNORED;
     }
-  }
-
-  private Optional<OutcomeStatus> report(Operation operation) {
-    Evidence<String> evidence = operation.evidence();
-    String key = operation.metadata().getOrDefault(Operation.PROVIDER_KEY, "");
-    String scope = operation.metadata().getOrDefault(Operation.SCOPE, "");
-    if (evidence.isUnknown()
-        || !key.matches("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}")
-        || !scope.matches("[A-Za-z0-9._:-]{1,200}")) {
-      return Optional.empty();
+    Json object = event.at("data").at("object");
+    String type = object.text("object").orElse("");
+    if (type.equals("dispute")) {
+      return handleDispute(object);
     }
-    return contracts.stream()
-        .filter(contract -> contract.name().equals(operation.metadata().get(Operation.CONTRACT)))
-        .findFirst()
-        .map(
-            contract ->
-                queue
-                    .scope(scope)
-                    .complete(contract, UUID.fromString(key), operation.id(), evidence));
-  }
-
-  /** Reads only stable fields, because an event has the endpoint's API version, not the SDK's. */
-  private static Optional<Operation> operation(JsonElement object) {
-    String type = text(object, "object").orElse("");
-    if (!type.equals("payment_intent") && !type.equals("refund")) {
-      return Optional.empty();
+    Operation operation = object.toOperation();
+    Response response = IGNORED;
+    for (Job job : jobsOf(type, operation)) {
+      boolean isAnswer =
+          event
+              .at("request")
+              .text("idempotency_key")
+              .equals(Optional.of(job.providerKey.toString()));
+      Charges<StripeException> charges = isAnswer ? List::of : chargesOf(operation.id());
+      Evidence<String> evidence = operation.evidence(job.kind, charges);
+      if (!evidence.isUnknown()) {
+        response = report(job, operation, evidence);
+      } else if (job.kind != Kind.REFUND && operation.awaitsCustomer(charges)) {
+        listener.accept(
+            new Views.CustomerAction(
+                job.scope, job.contract.name(), operation.id(), operation.metadata()));
+        response = CUSTOMER_ACTION;
+      }
     }
-    Optional<String> failure =
-        at(object, "last_payment_error")
-            .map(error -> text(error, "code").orElse("payment_failed"))
-            .or(() -> text(object, "failure_reason"));
-    return Optional.of(
-        new Operation(
-            text(object, "id").orElse(""),
-            text(object, "status").orElse(""),
-            failure.orElse(null),
-            Map.of(
-                Operation.PROVIDER_KEY, text(object, "metadata", Operation.PROVIDER_KEY).orElse(""),
-                Operation.CONTRACT, text(object, "metadata", Operation.CONTRACT).orElse(""),
-                Operation.SCOPE, text(object, "metadata", Operation.SCOPE).orElse(""))));
+    return response;
   }
 
-  private static Optional<String> text(JsonElement root, String... path) {
-    return at(root, path).filter(JsonElement::isJsonPrimitive).map(JsonElement::getAsString);
-  }
-
-  private static Optional<JsonElement> at(JsonElement root, String... path) {
-    Optional<JsonElement> found = Optional.of(root);
-    for (String name : path) {
-      found = found.map(each -> each instanceof JsonObject object ? object.get(name) : null);
+  /** A dispute has none of the payment's metadata, and the PaymentIntent stays succeeded. */
+  private Response handleDispute(Json dispute) throws StripeException {
+    Optional<String> id = dispute.text("payment_intent");
+    if (id.isEmpty() || !WITHDRAWN.contains(dispute.text("status").orElse(""))) {
+      return IGNORED;
     }
-    return found.filter(each -> !each.isJsonNull());
+    StripeClient stripe = account.transport().client();
+    Operation payment =
+        Operation.of(stripe.v1().paymentIntents().retrieve(id.get(), account.options().build()));
+    Response response = IGNORED;
+    for (Job job : jobsOf(Kind.PAYMENT.object, payment)) {
+      if (chargesOf(payment.id()).isBankDebit()) {
+        response =
+            report(job, payment, Evidence.rejected(dispute.text("reason").orElse("returned")));
+      }
+    }
+    return response;
+  }
+
+  private Charges<StripeException> chargesOf(String paymentIntent) {
+    return Charges.of(account.transport().client(), paymentIntent, account.options().build());
+  }
+
+  /** A captured PaymentIntent has two jobs. */
+  private List<Job> jobsOf(String object, Operation operation) {
+    List<Job> jobs = new ArrayList<>();
+    for (JobType type : types) {
+      Kind kind = type.adapter.kind();
+      String key = operation.metadata().getOrDefault(kind.providerKey, "");
+      String scope = operation.metadata().getOrDefault(kind.scope, "");
+      if (kind.object.equals(object)
+          && type.contract.name().equals(operation.metadata().get(kind.contract))
+          && key.matches("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}")
+          && scope.matches("[A-Za-z0-9._:-]{1,200}")
+          && type.adapter
+              .accounts()
+              .find(scope)
+              .map(StripeAccount::name)
+              .equals(Optional.of(account.name()))) {
+        jobs.add(new Job(kind, type.contract, scope, UUID.fromString(key)));
+      }
+    }
+    return jobs;
+  }
+
+  private Response report(Job job, Operation operation, Evidence<String> evidence) {
+    OutcomeStatus status =
+        queue.scope(job.scope).complete(job.contract, job.providerKey, operation.id(), evidence);
+    return new Views.Response(200, status.name());
   }
 
   /**
@@ -152,13 +277,37 @@ public final class StripeWebhook {
    * <p>Immutable, and compared by value. Methods may be added to this interface in any release.
    */
   public interface Response {
-    /** {@return 400 if the signature is missing, wrong or more than five minutes old, else 200} */
+    /**
+     * {@return 400 if the signature is missing, wrong or more than five minutes old; 413 if the
+     * body has 1 MiB or more; 503 if other requests use all the memory; else 200}
+     */
     int status();
 
     /**
-     * {@return {@code INVALID_SIGNATURE}; {@code IGNORED} for an event without an outcome of a
-     * listed contract; or the name of an {@link OutcomeStatus}}
+     * {@return {@code INVALID_SIGNATURE}, {@code TOO_LARGE} or {@code BUSY}; {@code IGNORED} for an
+     * event without an outcome of a job; {@code CUSTOMER_ACTION}; or the name of an {@link
+     * OutcomeStatus}}
      */
     String body();
+  }
+
+  /**
+   * A PaymentIntent that waits for the customer. Retrieve it from Stripe for its current status and
+   * its client secret.
+   *
+   * <p>Immutable, and compared by value. Methods may be added to this interface in any release.
+   */
+  public interface CustomerAction {
+    /** {@return the scope of the job} */
+    String scope();
+
+    /** {@return the name of the job's contract} */
+    String contract();
+
+    /** {@return the ID of the PaymentIntent} */
+    String paymentIntent();
+
+    /** {@return its metadata, in which you can put the ID of your order} */
+    Map<String, String> metadata();
   }
 }

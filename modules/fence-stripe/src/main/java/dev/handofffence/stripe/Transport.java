@@ -1,31 +1,34 @@
 package dev.handofffence.stripe;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 
 import com.stripe.StripeClient;
 import com.stripe.exception.ApiConnectionException;
+import com.stripe.net.ApiResource.RequestMethod;
 import com.stripe.net.HttpContent;
 import com.stripe.net.HttpHeaders;
 import com.stripe.net.LiveStripeResponseGetter;
 import com.stripe.net.StripeRequest;
 import com.stripe.net.StripeResponse;
 import dev.handofffence.SendCheck;
+import dev.handofffence.okhttp.SendChecks;
 import java.io.IOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublisher;
-import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandlers;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Flow;
-import java.util.concurrent.Future;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import okhttp3.Call;
+import okhttp3.Callback;
+import okhttp3.Dispatcher;
+import okhttp3.Headers;
+import okhttp3.MediaType;
+import okhttp3.OkHttpClient;
+import okhttp3.RequestBody;
+import okio.BufferedSink;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Carries the requests of one attempt or lookup. The SDK's own transport has no place for the send
@@ -33,15 +36,38 @@ import java.util.concurrent.TimeoutException;
  */
 final class Transport extends com.stripe.net.HttpClient {
 
-  private final HttpClient http;
+  /** Runs the calls, so that an interrupt can end the wait for them. The worker limits them. */
+  private static final Dispatcher THREADS = newDispatcher();
+
+  private final OkHttpClient http;
   private final Duration timeout;
   private HttpHeaders responseHeaders = HttpHeaders.of(Map.of());
-  private boolean hasWritten;
-  private boolean isAbandoned;
 
-  Transport(HttpClient http, Duration timeout) {
+  Transport(OkHttpClient http, Duration timeout) {
     this.http = http;
     this.timeout = timeout;
+  }
+
+  static OkHttpClient configure(OkHttpClient.Builder http) {
+    return SendChecks.install(http)
+        .dispatcher(THREADS)
+        .readTimeout(Duration.ZERO)
+        .writeTimeout(Duration.ZERO)
+        .build();
+  }
+
+  private static Dispatcher newDispatcher() {
+    Dispatcher dispatcher =
+        new Dispatcher(
+            Executors.newCachedThreadPool(
+                call -> {
+                  Thread thread = new Thread(call, "fence-stripe");
+                  thread.setDaemon(true);
+                  return thread;
+                }));
+    dispatcher.setMaxRequests(Integer.MAX_VALUE);
+    dispatcher.setMaxRequestsPerHost(Integer.MAX_VALUE);
+    return dispatcher;
   }
 
   StripeClient client() {
@@ -53,93 +79,93 @@ final class Transport extends com.stripe.net.HttpClient {
     return responseHeaders.firstValue(name).orElse("");
   }
 
-  /** Returns whether a request body was released. If none was, none will be. */
-  synchronized boolean mayHaveSent() {
-    isAbandoned = true;
-    return hasWritten;
-  }
-
   @Override
   public StripeResponse request(StripeRequest request) throws ApiConnectionException {
-    Future<HttpResponse<String>> call =
-        http.sendAsync(convert(request), BodyHandlers.ofString(UTF_8));
+    Call call = http.newCall(convert(request));
+    Answer answer = new Answer();
+    call.enqueue(answer);
     try {
-      HttpResponse<String> response = call.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
-      responseHeaders = HttpHeaders.of(response.headers().map());
-      return new StripeResponse(response.statusCode(), responseHeaders, response.body());
+      StripeResponse response = answer.response.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
+      responseHeaders = response.headers();
+      return response;
     } catch (ExecutionException e) {
       throw new ApiConnectionException("The request to Stripe failed: " + e.getCause(), e);
     } catch (TimeoutException e) {
+      call.cancel();
       throw new ApiConnectionException("Stripe did not respond within " + timeout, e);
     } catch (InterruptedException e) {
+      call.cancel();
       Thread.currentThread().interrupt();
       throw new ApiConnectionException("The request to Stripe was interrupted", e);
-    } finally {
-      call.cancel(true); // closes the connection of an unfinished request
     }
   }
 
-  private HttpRequest convert(StripeRequest request) {
-    // With HTTP/1.1, no request waits behind others on its connection after the send check.
-    HttpRequest.Builder builder =
-        HttpRequest.newBuilder(URI.create(request.url().toString()))
-            .version(HttpClient.Version.HTTP_1_1)
-            .setHeader("User-Agent", buildUserAgentString(request));
+  private static okhttp3.Request convert(StripeRequest request) {
+    Headers.Builder headers = new Headers.Builder();
+    headers.addUnsafeNonAscii("User-Agent", buildUserAgentString(request));
     request
         .headers()
         .map()
-        .forEach((name, values) -> builder.setHeader(name, String.join(",", values)));
-    HttpContent content = request.content();
-    if (content != null) {
+        .forEach((name, values) -> headers.addUnsafeNonAscii(name, String.join(",", values)));
+    var builder = new okhttp3.Request.Builder().url(request.url()).headers(headers.build());
+    if (request.method() != RequestMethod.GET) {
       builder
-          .setHeader("Content-Type", content.contentType())
-          .POST(new CheckedBody(content.byteArrayContent(), SendCheck.current()));
+          .method(request.method().name(), new Form(request.content()))
+          .tag(SendCheck.class, SendCheck.current());
     }
     return builder.build();
   }
 
-  private synchronized void beginWrite(SendCheck check) throws IOException {
-    if (isAbandoned) {
-      throw new IOException("The request was abandoned");
+  /** OkHttp never repeats a request whose body can be written only once. */
+  private static final class Form extends RequestBody {
+
+    private final @Nullable HttpContent content;
+
+    Form(@Nullable HttpContent content) {
+      this.content = content;
     }
-    check.verify();
-    hasWritten = true;
-  }
 
-  /** The client subscribes to a body after it has connected and written the headers. */
-  private final class CheckedBody implements BodyPublisher {
+    @Override
+    public boolean isOneShot() {
+      return true;
+    }
 
-    private final BodyPublisher body;
-    private final SendCheck check;
-
-    CheckedBody(byte[] body, SendCheck check) {
-      this.body = BodyPublishers.ofByteArray(body);
-      this.check = check;
+    @Override
+    public @Nullable MediaType contentType() {
+      return content == null ? null : MediaType.parse(content.contentType());
     }
 
     @Override
     public long contentLength() {
-      return body.contentLength();
+      return content == null ? 0 : content.byteArrayContent().length;
     }
 
     @Override
-    public void subscribe(Flow.Subscriber<? super ByteBuffer> subscriber) {
-      try {
-        beginWrite(check);
-      } catch (IOException e) {
-        subscriber.onSubscribe(new NoData());
-        subscriber.onError(e);
-        return;
+    public void writeTo(BufferedSink sink) throws IOException {
+      if (content != null) {
+        sink.write(content.byteArrayContent());
       }
-      body.subscribe(subscriber);
     }
   }
 
-  private static final class NoData implements Flow.Subscription {
-    @Override
-    public void request(long count) {}
+  private static final class Answer implements Callback {
+
+    final CompletableFuture<StripeResponse> response = new CompletableFuture<>();
 
     @Override
-    public void cancel() {}
+    public void onFailure(Call call, IOException e) {
+      response.completeExceptionally(e);
+    }
+
+    @Override
+    public void onResponse(Call call, okhttp3.Response received) {
+      try (received) {
+        HttpHeaders headers = HttpHeaders.of(received.headers().toMultimap());
+        response.complete(
+            new StripeResponse(received.code(), headers, requireNonNull(received.body()).string()));
+      } catch (IOException | RuntimeException e) {
+        response.completeExceptionally(e);
+      }
+    }
   }
 }

@@ -7,10 +7,15 @@ final class Views {
 
   private Views() {}
 
-  record Created(String id, String status, long amount, Map<String, String> params)
-      implements FakeStripe.Created {}
-
-  record Event(String body, String signature) implements FakeStripe.Event {}
-
   record Response(int status, String body) implements StripeWebhook.Response {}
+
+  record CustomerAction(
+      String scope, String contract, String paymentIntent, Map<String, String> metadata)
+      implements StripeWebhook.CustomerAction {
+
+    @Override
+    public String toString() {
+      return "CustomerAction[" + contract + "]";
+    }
+  }
 }

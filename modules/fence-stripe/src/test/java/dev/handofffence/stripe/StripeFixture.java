@@ -6,20 +6,29 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.stripe.param.PaymentIntentCreateParams;
 import com.stripe.param.RefundCreateParams;
 import dev.handofffence.Effect;
+import dev.handofffence.ProviderAdapter;
 import dev.handofffence.RetryPolicy;
 import dev.handofffence.Work;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkState;
+import dev.handofffence.test.FakeStripe;
 import dev.handofffence.test.FenceTest;
 import dev.handofffence.test.TestWorker;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import okhttp3.OkHttpClient;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 
-/** A payment job and a refund job on the real SDK, a real database and a {@link FakeStripe}. */
+/** A job of each kind on the real SDK, a real database and a {@link FakeStripe}. */
 @FenceTest(migrations = {})
 abstract class StripeFixture {
 
@@ -29,6 +38,13 @@ abstract class StripeFixture {
   /** The payload is the PaymentIntent. */
   static final WorkContract<String, String> REFUND = StripeAccount.contract("refund", String.class);
 
+  /** The payload is the payment method. */
+  static final WorkContract<String, String> HOLD = StripeAccount.contract("hold", String.class);
+
+  static final WorkContract<String, String> CAPTURE =
+      StripeAccount.contract("capture", String.class);
+  static final WorkContract<String, String> CANCEL = StripeAccount.contract("cancel", String.class);
+
   static final String KEY = "order-1";
 
   /** Keeps a retry or a lookup from becoming due before the test advances the time. */
@@ -36,7 +52,25 @@ abstract class StripeFixture {
       RetryPolicy.maxAttempts(10).backoff(Duration.ofMinutes(20), Duration.ofMinutes(20));
 
   final FakeStripe stripe = FakeStripe.start();
-  final StripeAccount account = StripeAccount.of("sk_test_1").url(stripe.url());
+
+  /** The paths of all GET requests. */
+  final List<String> lookups = new CopyOnWriteArrayList<>();
+
+  /** GET requests for these paths fail. */
+  final List<String> brokenPaths = new CopyOnWriteArrayList<>();
+
+  final StripeAccount account =
+      StripeAccount.of(FakeStripe.ACCOUNT, "sk_test_1")
+          .url(stripe.url())
+          .httpClient(watchingClient());
+  final List<StripeWebhook.CustomerAction> actions = new ArrayList<>();
+  final List<WorkDefinition<String, String>> definitions =
+      List.of(
+          charges(CHARGE, account),
+          define(REFUND, account.refund(id -> RefundCreateParams.builder().setPaymentIntent(id))),
+          define(HOLD, account.hold(method -> params(method).setCustomer("cus_1"))),
+          define(CAPTURE, account.capture(id -> id)),
+          define(CANCEL, account.cancellation(id -> id)));
   TestWorker worker;
   WorkQueue queue;
   StripeWebhook webhook;
@@ -45,12 +79,26 @@ abstract class StripeFixture {
   void register(TestWorker worker, WorkQueue queue) {
     this.worker = worker;
     this.queue = queue;
-    webhook = StripeWebhook.of(queue, FakeStripe.WEBHOOK_SECRET, List.of(CHARGE, REFUND));
-    worker.register(
-        charges(CHARGE, account),
-        WorkDefinition.of(REFUND)
-            .alwaysAuthorized()
-            .sendWith(account.refund(id -> RefundCreateParams.builder().setPaymentIntent(id))));
+    webhook =
+        StripeWebhook.of(queue, account, stripe.webhookSecret(), definitions)
+            .onCustomerAction(actions::add);
+    definitions.forEach(worker::register);
+  }
+
+  private OkHttpClient watchingClient() {
+    return new OkHttpClient.Builder()
+        .addInterceptor(
+            chain -> {
+              String path = chain.request().url().encodedPath();
+              if (chain.request().method().equals("GET")) {
+                lookups.add(path);
+                if (brokenPaths.contains(path)) {
+                  throw new IOException("unavailable");
+                }
+              }
+              return chain.proceed(chain.request());
+            })
+        .build();
   }
 
   @AfterEach
@@ -59,10 +107,13 @@ abstract class StripeFixture {
   }
 
   static WorkDefinition<String, String> charges(
-      WorkContract<String, String> contract, StripeAccount account) {
-    return WorkDefinition.of(contract)
-        .alwaysAuthorized()
-        .sendWith(account.payment(method -> params(method).setCustomer("cus_1")));
+      WorkContract<String, String> contract, StripeAdapters account) {
+    return define(contract, account.payment(method -> params(method).setCustomer("cus_1")));
+  }
+
+  static WorkDefinition<String, String> define(
+      WorkContract<String, String> contract, ProviderAdapter<String, String> adapter) {
+    return WorkDefinition.of(contract).alwaysAuthorized().sendWith(adapter);
   }
 
   static PaymentIntentCreateParams.Builder params(String method) {
@@ -74,7 +125,11 @@ abstract class StripeFixture {
 
   /** Enqueues a payment and runs exactly one attempt. */
   void pay(String method) {
-    queue.enqueueAndCommit(CHARGE.request(KEY, method).retryPolicy(SLOW_RETRIES));
+    attempt(CHARGE, method);
+  }
+
+  void attempt(WorkContract<String, String> contract, String payload) {
+    queue.enqueueAndCommit(contract.request(KEY, payload).retryPolicy(SLOW_RETRIES));
     worker.runDue();
   }
 
@@ -104,6 +159,14 @@ abstract class StripeFixture {
   }
 
   String deliver(FakeStripe.Event event) {
-    return webhook.receive(event.body().getBytes(UTF_8), event.signature()).body();
+    return receive(event.body(), event.signature()).body();
+  }
+
+  StripeWebhook.Response receive(String body, @Nullable String signature) {
+    try {
+      return webhook.receive(new ByteArrayInputStream(body.getBytes(UTF_8)), signature);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 }

@@ -47,12 +47,54 @@ class StripeReconcilerTest extends StripeFixture {
     var payments = account.transport().client().v1().paymentIntents();
     for (int i = 0; i < Request.PAGE_SIZE; i++) {
       payments.create(
-          params("pm_card_visa").setCustomer("cus_1").build(), account.options().build());
+          params("pm_card_visa").setCustomer("cus_1").setConfirm(true).build(),
+          account.options().build());
     }
     queue.cancel(CHARGE, KEY);
     waitHours(1);
     assertThat(job(CHARGE).reference()).contains("pi_1");
     assertJob(CHARGE, SUCCEEDED, YES);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"/v1/payment_intents/search", "/v1/payment_intents"})
+  void oneFailingWayToLookUp_doesNotBlockTheOther(String path) {
+    brokenPaths.add(path);
+    stripe.failNextAfterProcessing();
+    pay("pm_card_visa");
+    waitHours(1);
+    assertJob(CHARGE, SUCCEEDED, YES);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "/v1/payment_intents/search, CANCELED, NO",
+    "/v1/payment_intents, SUSPENDED, UNKNOWN"
+  })
+  void onlyTheList_rulesAPaymentOut(String brokenPath, WorkState state, Effect effect) {
+    brokenPaths.add(brokenPath);
+    stripe.failNext(500, "api_error", null);
+    pay("pm_card_visa");
+    queue.cancel(CHARGE, KEY);
+    waitHours(3);
+    assertJob(CHARGE, state, effect);
+  }
+
+  @Test
+  void paymentThatCannotBeRetrieved_isFoundInTheList() {
+    brokenPaths.add("/v1/payment_intents/pi_1");
+    pay("pm_usBankAccount_success");
+    stripe.update("pi_1", "succeeded");
+    waitHours(21 * 24 + 1);
+    assertJob(CHARGE, SUCCEEDED, YES);
+  }
+
+  @Test
+  void refundThatTakesTenBusinessDays_isNeitherSuspendedNorLookedUp() {
+    refund(() -> stripe.nextStatus("pending"));
+    waitHours(16 * 24);
+    assertJob(REFUND, WorkState.PENDING, UNKNOWN);
+    assertThat(lookups).containsExactly("/v1/account");
   }
 
   @Test
@@ -135,7 +177,7 @@ class StripeReconcilerTest extends StripeFixture {
   void missingPaymentEvent_isMadeUpFor(String status, WorkState state, Effect effect) {
     pay("pm_usBankAccount_success");
     stripe.update("pi_1", status);
-    waitHours(15 * 24);
+    waitHours(21 * 24 + 1);
     assertJob(CHARGE, state, effect);
     assertThat(stripe.requests()).isOne();
   }
@@ -145,7 +187,7 @@ class StripeReconcilerTest extends StripeFixture {
   void missingRefundEvent_isMadeUpFor(String status, WorkState state, Effect effect) {
     refund(() -> stripe.nextStatus("pending"));
     stripe.update("re_1", status);
-    waitHours(25);
+    waitHours(21 * 24 + 1);
     assertJob(REFUND, state, effect);
   }
 }

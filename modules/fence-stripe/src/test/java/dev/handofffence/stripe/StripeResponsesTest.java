@@ -18,16 +18,13 @@ import dev.handofffence.WorkState;
 import dev.handofffence.worker.Worker;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.Proxy;
-import java.net.ProxySelector;
 import java.net.ServerSocket;
-import java.net.SocketAddress;
-import java.net.URI;
-import java.net.http.HttpClient;
+import java.net.Socket;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
+import okhttp3.OkHttpClient;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -201,7 +198,7 @@ class StripeResponsesTest extends StripeFixture {
     stripe.dropNextResponse();
     pay(method);
     assertJob(CHARGE, READY, UNKNOWN);
-    assertThat(stripe.requests()).as("neither the SDK nor the JDK retries").isOne();
+    assertThat(stripe.requests()).as("neither the SDK nor the HTTP client retries").isOne();
     waitHours(1);
     assertJob(CHARGE, state, effect);
     assertLedger(2, charges);
@@ -217,12 +214,16 @@ class StripeResponsesTest extends StripeFixture {
     assertThat(stripe.refunds()).hasSize(1);
   }
 
-  @Test
-  void refusedConnection_isNotAmbiguous() {
+  @ParameterizedTest
+  @CsvSource({"true, not_sent", "false, account_unverified"})
+  void refusedConnection_isNotAmbiguous(boolean hasConnectedBefore, String code) {
+    if (hasConnectedBefore) {
+      worker.run(CHARGE.request("earlier", "pm_card_visa"));
+    }
     stripe.close();
     pay("pm_card_visa");
     assertJob(CHARGE, READY, NO);
-    assertThat(job(CHARGE).code()).contains("stripe_unreachable");
+    assertThat(job(CHARGE).code()).contains(code);
   }
 
   @Test
@@ -231,25 +232,56 @@ class StripeResponsesTest extends StripeFixture {
       String url = "http://localhost:" + silent.getLocalPort();
       worker.register(charges(CHARGE, account.url(url).timeout(Duration.ofMillis(500))));
       pay("pm_card_visa");
-      assertThat(job(CHARGE).state()).isEqualTo(READY);
-      // On a slow machine, the time can pass before the body is written.
-      assertThat(job(CHARGE).code().orElseThrow()).isIn("no_response", "stripe_unreachable");
+      assertJob(CHARGE, READY, NO);
     }
   }
 
-  @Test
-  void stallWhileConnecting_sendsNothingAfterTheTimeLimit() {
+  /** A capture needs no body, so its headers must not leave either. */
+  @ParameterizedTest
+  @CsvSource({"true", "false"})
+  void stallAfterConnecting_writesNothingAfterTheTimeLimit(boolean isCapture) throws IOException {
     Duration limit = Duration.ofMillis(500);
-    HttpClient slow = HttpClient.newBuilder().proxy(new StallingSelector(limit)).build();
-    queue.enqueueAndCommit(CHARGE.request(KEY, "pm_card_visa"));
-    Worker.builder(queue)
-        .register(charges(CHARGE.sendTimeLimit(limit), account.httpClient(slow)))
-        .runOnce(1, Duration.ofMinutes(5));
-    assertJob(CHARGE, READY, NO);
-    assertLedger(0, 0);
+    try (var server = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
+      var slow =
+          new OkHttpClient.Builder()
+              .addInterceptor(
+                  chain -> chain.proceed(redirectPost(chain.request(), server.getLocalPort())))
+              .addNetworkInterceptor(
+                  chain -> {
+                    outlast(chain.request().method().equals("POST") ? limit : Duration.ZERO);
+                    return chain.proceed(chain.request());
+                  });
+      StripeAccount stalling = account.httpClient(slow.build());
+      var contract = (isCapture ? CAPTURE : CHARGE).sendTimeLimit(limit);
+      queue.enqueueAndCommit(contract.request(KEY, "pi_1"));
+      Worker.builder(queue)
+          .register(
+              isCapture
+                  ? define(contract, stalling.capture(id -> id))
+                  : charges(contract, stalling))
+          .runOnce(1, Duration.ofMinutes(5));
 
-    waitHours(1);
-    assertLedger(1, 1);
+      assertJob(contract, READY, NO);
+      // On a slow machine the limit can pass before the client connects. Then this one is first.
+      new Socket(server.getInetAddress(), server.getLocalPort()).close();
+      try (Socket connection = server.accept()) {
+        assertThat(firstByte(connection)).isEqualTo(-1);
+      }
+    }
+  }
+
+  private static okhttp3.Request redirectPost(okhttp3.Request request, int port) {
+    return request.method().equals("POST")
+        ? request.newBuilder().url(request.url().newBuilder().port(port).build()).build()
+        : request;
+  }
+
+  private static int firstByte(Socket connection) {
+    try {
+      return connection.getInputStream().read();
+    } catch (IOException reset) {
+      return -1;
+    }
   }
 
   @Test
@@ -285,23 +317,31 @@ class StripeResponsesTest extends StripeFixture {
   @Test
   void unsafeSettings_areRefused() {
     var idempotent = WorkContract.of("c", String.class, String.class, ProviderSafety.IDEMPOTENT);
-    var redirecting = HttpClient.newBuilder().followRedirects(HttpClient.Redirect.NORMAL).build();
     List<ThrowingCallable> mistakes =
         List.of(
             () -> charges(idempotent.notFoundDelay(Duration.ofHours(1)), account),
             () -> charges(CHARGE.idempotencyWindow(Duration.ofHours(25)), account),
             () -> charges(CHARGE.notFoundDelay(Duration.ofMinutes(5)), account),
-            () -> StripeAccount.of("sk_test_1\n"),
+            () -> StripeAccount.of("acct_1", "sk_test_1\n"),
+            () -> StripeAccount.of("acct_1", "pk_test_1"),
+            () -> StripeAccount.of("sk_test_1", "acct_1"),
+            () -> SdkVersion.check("29.4.0"),
+            () -> SdkVersion.check("null"),
             () -> account.url("api.stripe.com"),
             () -> account.timeout(Duration.ZERO),
-            () -> account.httpClient(redirecting),
-            () -> StripeWebhook.of(queue, " ", List.of(CHARGE)),
-            () -> StripeWebhook.of(queue, "whsec_1", List.of()));
+            () -> StripeWebhook.of(queue, account, " ", definitions),
+            () -> StripeWebhook.of(queue, account, "whsec_fake", definitions),
+            () -> StripeWebhook.of(queue, account, "whsec_" + "x".repeat(32), definitions),
+            () ->
+                StripeWebhook.of(
+                    queue, account, "${STRIPE_WEBHOOK_SECRET_OF_THE_ACCOUNT}", definitions),
+            () -> StripeWebhook.of(queue, account, stripe.webhookSecret() + "\n", definitions),
+            () -> StripeWebhook.of(queue, account, stripe.webhookSecret(), List.of()));
     mistakes.forEach(
         each ->
             assertThatThrownBy(each)
                 .hasMessageContaining("DUR100")
-                .hasMessageNotContaining("sk_test"));
+                .hasMessageNotContaining("sk_test_1"));
   }
 
   private void respondNext(
@@ -310,24 +350,10 @@ class StripeResponsesTest extends StripeFixture {
     stripe.respondNext(status, "{\"error\": {" + error + "}}", headers);
   }
 
-  /** Stands for a slow DNS lookup or TLS handshake. */
-  private static final class StallingSelector extends ProxySelector {
-    private final Duration stall;
-
-    StallingSelector(Duration stall) {
-      this.stall = stall;
+  private static void outlast(Duration stall) {
+    long end = System.nanoTime() + stall.toNanos();
+    while (System.nanoTime() - end <= 0) {
+      LockSupport.parkNanos(end - System.nanoTime());
     }
-
-    @Override
-    public List<Proxy> select(URI uri) {
-      long end = System.nanoTime() + stall.toNanos();
-      while (System.nanoTime() - end <= 0) {
-        LockSupport.parkNanos(end - System.nanoTime());
-      }
-      return List.of(Proxy.NO_PROXY);
-    }
-
-    @Override
-    public void connectFailed(URI uri, SocketAddress address, IOException e) {}
   }
 }

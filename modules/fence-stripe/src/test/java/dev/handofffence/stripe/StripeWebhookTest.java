@@ -4,14 +4,28 @@ import static dev.handofffence.Effect.UNKNOWN;
 import static dev.handofffence.Effect.YES;
 import static dev.handofffence.WorkState.PENDING;
 import static dev.handofffence.WorkState.SUCCEEDED;
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.stripe.net.Webhook;
 import dev.handofffence.Effect;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkState;
+import dev.handofffence.test.FakeStripe;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.SequenceInputStream;
+import java.security.GeneralSecurityException;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.logging.LogRecord;
+import java.util.logging.Logger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -90,6 +104,10 @@ class StripeWebhookTest extends StripeFixture {
                 changed(key, "of-another-system"),
                 changed("\"metadata\"", "\"other\""),
                 changed("\"charge\"", "\"unlisted\""),
+                changed("\"charge\"", "\"refund\""),
+                changed("\"charge\"", "\"cancel\""),
+                changed("\"livemode\":false", "\"livemode\":true"),
+                changed("\"livemode\"", "\"other\""),
                 changed("\"default\"", "\"not a scope\""),
                 changed("\"payment_intent\"", "\"charge\""),
                 changed("\"data\"", "\"account\":\"acct_1\",\"data\""),
@@ -105,22 +123,130 @@ class StripeWebhookTest extends StripeFixture {
   void badSignature_isRefused() {
     pay(DEBIT);
     String body = stripe.update("pi_1", "succeeded").body();
-    String forged = FakeStripe.sign("{}", Instant.now()).signature();
-    String stale = FakeStripe.sign(body, Instant.now().minusSeconds(3600)).signature();
+    String forged = stripe.sign("{}", Instant.now()).signature();
+    String stale = stripe.sign(body, Instant.now().minusSeconds(3600)).signature();
     for (String signature : Arrays.asList(forged, stale, null, "", "t", "t=x,v1=0", "t=1,v1")) {
-      assertThat(webhook.receive(body.getBytes(UTF_8), signature).status()).isEqualTo(400);
+      assertThat(receive(body, signature).status()).isEqualTo(400);
     }
     assertJob(CHARGE, PENDING, UNKNOWN);
+  }
+
+  @Test
+  void testEvent_isIgnoredUnderALiveKey() {
+    pay(DEBIT);
+    StripeAccount live = StripeAccount.of(FakeStripe.ACCOUNT, "sk_live_1");
+    webhook = StripeWebhook.of(queue, live, stripe.webhookSecret(), List.of(charges(CHARGE, live)));
+    assertThat(deliver(stripe.update("pi_1", "succeeded"))).isEqualTo("IGNORED");
+  }
+
+  @Test
+  void eventThatNamesAJobOfAnotherProvider_isIgnored() {
+    pay(DEBIT);
+    var other = WorkDefinition.of(CHARGE).alwaysAuthorized().send(work -> "sent");
+    webhook =
+        StripeWebhook.of(
+            queue, account, stripe.webhookSecret(), List.of(other, definitions.get(1)));
+    assertThat(deliver(stripe.update("pi_1", "succeeded"))).isEqualTo("IGNORED");
+  }
+
+  @Test
+  void signature_isTheOneOfStripesSdk() throws GeneralSecurityException {
+    long now = Instant.now().getEpochSecond();
+    String body = "{\"name\":\"%s\"}".formatted("š".repeat(Delivery.CHUNK_BYTES));
+    String mac = Webhook.Util.computeHmacSha256(stripe.webhookSecret(), now + "." + body);
+    assertThat(receive(body, "t=%d,v1=%s,v1=%s,v0=0".formatted(now, "0".repeat(64), mac)).status())
+        .isEqualTo(200);
+  }
+
+  @Test
+  void requestWithoutAPlausibleSignature_isNotRead() throws IOException {
+    var body = new ByteArrayInputStream(new byte[10]);
+    for (String signature : Arrays.asList(null, stripe.sign("{}", Instant.EPOCH).signature())) {
+      assertThat(webhook.receive(body, signature).status()).isEqualTo(400);
+    }
+    assertThat(body.available()).isEqualTo(10);
+  }
+
+  @Test
+  void largeBody_isRefused() {
+    assertThat(deliver(" ".repeat(Delivery.MAX_BYTES - 3) + "{}")).isEqualTo("IGNORED");
+    assertThat(deliver(" ".repeat(Delivery.MAX_BYTES - 2) + "{}")).isEqualTo("TOO_LARGE");
+  }
+
+  /** Each sender stops one byte short of a chunk or of the limit, and keeps its connection open. */
+  @ParameterizedTest
+  @CsvSource({"150, 1048575, COMPLETED", "600, 32767, BUSY"})
+  void stalledSenders_holdBoundedMemory(int senders, int bytes, String meanwhile) throws Exception {
+    pay(DEBIT);
+    String forged = stripe.sign("{}", Instant.now().plusSeconds(3600)).signature();
+    var stalledOrRefused = new Semaphore(0);
+    var hangUp = new CompletableFuture<Integer>();
+    var held = new AtomicLong();
+    InputStream stall =
+        new InputStream() {
+          @Override
+          public int read() {
+            held.addAndGet(bytes);
+            stalledOrRefused.release();
+            return hangUp.join();
+          }
+
+          @Override
+          public int read(byte[] buffer, int offset, int length) {
+            return read();
+          }
+        };
+    byte[] sent = new byte[bytes];
+    List<FutureTask<?>> requests = new ArrayList<>();
+    try {
+      for (int i = 0; i < senders; i++) {
+        var request =
+            new FutureTask<>(
+                () -> {
+                  webhook.receive(
+                      new SequenceInputStream(new ByteArrayInputStream(sent), stall), forged);
+                  stalledOrRefused.release();
+                  return true;
+                });
+        requests.add(request);
+        new Thread(request).start();
+        stalledOrRefused.acquire();
+      }
+      assertThat(held.get()).isBetween(1L << 20, 32L << 20);
+      assertThat(deliver(stripe.update("pi_1", "succeeded"))).isEqualTo(meanwhile);
+    } finally {
+      hangUp.complete(-1);
+      for (FutureTask<?> request : requests) {
+        request.get();
+      }
+    }
+    deliver(stripe.update("pi_1", "succeeded"));
+    assertJob(CHARGE, SUCCEEDED, YES);
+  }
+
+  @Test
+  void refusals_areLoggedAtABoundedRate() {
+    Logger log = Logger.getLogger(StripeWebhook.class.getName());
+    List<LogRecord> records = new ArrayList<>();
+    log.setFilter(record -> !records.add(record));
+    try {
+      for (int i = 0; i < 1000; i++) {
+        receive("{}", "forged");
+      }
+    } finally {
+      log.setFilter(null);
+    }
+    assertThat(records).hasSizeBetween(1, 100);
   }
 
   /** Returns the first payment's success event with one text replaced. */
   private FakeStripe.Event changed(String text, String replacement) {
     String body = stripe.update("pi_1", "succeeded").body();
     assertThat(body).contains(text);
-    return FakeStripe.sign(body.replace(text, replacement), Instant.now());
+    return stripe.sign(body.replace(text, replacement), Instant.now());
   }
 
   private String deliver(String body) {
-    return deliver(FakeStripe.sign(body, Instant.now()));
+    return deliver(stripe.sign(body, Instant.now()));
   }
 }

@@ -4,8 +4,10 @@ import dev.handofffence.Handoff;
 import dev.handofffence.ProviderAdapter;
 import dev.handofffence.Work;
 import dev.handofffence.WorkContext;
+import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExit;
+import dev.handofffence.WorkReconciler;
 import dev.handofffence.test.soak.Operation.Status;
 import dev.handofffence.test.soak.StalledWorker.Point;
 import java.io.IOException;
@@ -47,7 +49,18 @@ record Charge(Shop shop, Deployment deployment, Endpoint endpoint, StalledWorker
   }
 
   @Override
-  public WorkExit<String> execute(WorkContext<String, String> work, Handoff<Void, String> handoff) {
+  public void checkContract(WorkContract<String, String> contract) {}
+
+  @Override
+  public Optional<WorkReconciler<String, String>> reconciler() {
+    return Optional.empty();
+  }
+
+  @Override
+  public WorkExit<String> execute(
+      WorkContract<String, String> contract,
+      WorkContext<String, String> work,
+      Handoff<Void, String> handoff) {
     Order order = shop.order(work);
     order.runningAttempts.incrementAndGet();
     try {

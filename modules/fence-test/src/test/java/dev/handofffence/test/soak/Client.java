@@ -29,6 +29,7 @@ record Client(Shop shop, int maxRequests) {
   Operation send(Order order, Endpoint endpoint, UUID providerKey, BooleanSupplier beforeWrite)
       throws IOException {
     for (int number = 1; ; number++) {
+      SendCheck.current().begin();
       SendCheck.current().verify();
       Request request = new Request(endpoint, providerKey, shop.now());
       try {

@@ -1,0 +1,20 @@
+package dev.handofffence.stripe;
+
+import java.util.Optional;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** Implements {@link StripeAdapters#perScope}. */
+final class AccountsPerScope extends StripeAdapters {
+
+  private final Function<String, @Nullable StripeAccount> accounts;
+
+  AccountsPerScope(Function<String, @Nullable StripeAccount> accounts) {
+    this.accounts = accounts;
+  }
+
+  @Override
+  Optional<StripeAccount> find(String scope) {
+    return Optional.ofNullable(accounts.apply(scope));
+  }
+}

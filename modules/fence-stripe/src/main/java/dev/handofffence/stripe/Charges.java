@@ -1,0 +1,53 @@
+package dev.handofffence.stripe;
+
+import com.stripe.StripeClient;
+import com.stripe.exception.StripeException;
+import com.stripe.model.Charge;
+import com.stripe.net.RequestOptions;
+import com.stripe.param.ChargeListParams;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The attempts to pay one PaymentIntent. Its status alone does not tell how it got there, and
+ * events arrive in any order.
+ *
+ * @param <X> the exception of a failed lookup
+ */
+@FunctionalInterface
+interface Charges<X extends Exception> {
+
+  /** For the answer to a job's own request, which nothing precedes. */
+  Charges<RuntimeException> NONE = List::of;
+
+  List<Charge> list() throws X;
+
+  static Charges<StripeException> of(
+      StripeClient stripe, String paymentIntent, RequestOptions options) {
+    var params =
+        ChargeListParams.builder().setPaymentIntent(paymentIntent).setLimit(Request.PAGE_SIZE);
+    return () -> stripe.v1().charges().list(params.build(), options).getData();
+  }
+
+  default boolean askedForAuthentication() throws X {
+    return list().stream()
+        .anyMatch(
+            charge ->
+                Operation.isAboutAuthentication(charge.getFailureCode())
+                    || (charge.getOutcome() != null
+                        && Operation.isAboutAuthentication(charge.getOutcome().getReason())));
+  }
+
+  /** Returns the charge that the bank approved, even if it was then released or returned. */
+  default Optional<Charge> approved() throws X {
+    return list().stream().filter(charge -> "succeeded".equals(charge.getStatus())).findFirst();
+  }
+
+  default boolean isBankDebit() throws X {
+    return approved()
+        .map(Charge::getPaymentMethodDetails)
+        .map(Charge.PaymentMethodDetails::getType)
+        .filter(type -> type.endsWith("_debit") || type.endsWith("_bank_account"))
+        .isPresent();
+  }
+}

@@ -1,0 +1,29 @@
+package dev.handofffence.stripe;
+
+import com.stripe.Stripe;
+
+/** Keeps a stripe-java that the application has chosen from failing after a handoff. */
+final class SdkVersion {
+
+  private static final int OLDEST_MAJOR = 30;
+
+  private SdkVersion() {}
+
+  static void check() {
+    try {
+      // The compiler would copy the constant of the version that it sees.
+      check(String.valueOf(Stripe.class.getField("VERSION").get(null)));
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalStateException("Cannot read the version of stripe-java", e);
+    }
+  }
+
+  static void check(String version) {
+    String major = version.split("\\.", 2)[0];
+    if (!major.matches("\\d{1,4}") || Integer.parseInt(major) < OLDEST_MAJOR) {
+      throw StripeAccount.invalid(
+          "fence-stripe needs stripe-java %d or newer, but the class path has %s; upgrade it"
+              .formatted(OLDEST_MAJOR, version));
+    }
+  }
+}

@@ -1,0 +1,150 @@
+package dev.handofffence.stripe;
+
+import static java.util.Objects.requireNonNull;
+
+import com.stripe.param.PaymentIntentCaptureParams;
+import com.stripe.param.PaymentIntentCreateParams;
+import com.stripe.param.RefundCreateParams;
+import dev.handofffence.Provider;
+import dev.handofffence.ProviderAdapter;
+import java.util.Optional;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Creates the adapters of Stripe jobs, for one {@link StripeAccount} or for {@linkplain #perScope
+ * an account per scope}. Thread-safe.
+ *
+ * <p>An adapter sends one request per attempt, with the provider key as its idempotency key and as
+ * metadata. It runs the send check before it writes the request, maps Stripe's response to an exit,
+ * and includes a reconciler. The job's result and reference are the ID of the PaymentIntent or
+ * refund. Create its contract with {@link StripeAccount#contract}, and report Stripe's events with
+ * {@link StripeWebhook}.
+ *
+ * <p>Take every parameter from the payload, because each attempt must send the same ones.
+ */
+public abstract sealed class StripeAdapters permits StripeAccount, AccountsPerScope {
+
+  StripeAdapters() {}
+
+  /**
+   * Chooses the account by the job's scope. Each account needs a {@link StripeWebhook} of its own.
+   * Give the contracts a provider with {@link Provider#accountPerScope}, so that one account's rate
+   * limit does not delay the others.
+   *
+   * @param accounts returns a scope's account, or null if it has none and its jobs must wait. It is
+   *     called for every job and event, and must not block.
+   * @return the source of adapters
+   */
+  public static StripeAdapters perScope(Function<String, @Nullable StripeAccount> accounts) {
+    return new AccountsPerScope(requireNonNull(accounts, "accounts"));
+  }
+
+  abstract Optional<StripeAccount> find(String scope);
+
+  /**
+   * Returns an adapter that creates and confirms a PaymentIntent. It sets {@code confirm}, and
+   * {@code off_session} unless you set that. A declined job has Stripe's {@code decline_code} as
+   * its code. If the bank asks for authentication, the job is pending until the PaymentIntent
+   * succeeds or is canceled.
+   *
+   * @param <P> the payload type
+   * @param params returns a new builder with the amount, currency, customer and payment method.
+   *     Without a customer, the reconciler can find a payment but cannot rule one out. For manual
+   *     capture, use {@link #hold}.
+   * @return the adapter
+   */
+  public final <P> ProviderAdapter<P, String> payment(
+      Function<P, PaymentIntentCreateParams.Builder> params) {
+    return confirming(Kind.PAYMENT, requireNonNull(params, "params"));
+  }
+
+  /**
+   * Like {@link #payment}, with manual capture. The effect is that the bank has reserved the
+   * amount. It stays {@code YES} when the hold is captured, is released or expires.
+   *
+   * @param <P> the payload type
+   * @param params as for {@link #payment}
+   * @return the adapter
+   */
+  public final <P> ProviderAdapter<P, String> hold(
+      Function<P, PaymentIntentCreateParams.Builder> params) {
+    return confirming(Kind.HOLD, requireNonNull(params, "params"));
+  }
+
+  private <P> ProviderAdapter<P, String> confirming(
+      Kind kind, Function<P, PaymentIntentCreateParams.Builder> params) {
+    return new StripeAdapter<>(
+        this,
+        kind,
+        (payload, metadata) -> PaymentRequest.of(kind, params.apply(payload), metadata));
+  }
+
+  /**
+   * Returns an adapter that captures the whole amount of a hold. The job fails if the hold has
+   * expired, was released or was captured by anyone else.
+   *
+   * @param <P> the payload type
+   * @param paymentIntent returns the ID of the PaymentIntent
+   * @return the adapter
+   */
+  public final <P> ProviderAdapter<P, String> capture(Function<P, String> paymentIntent) {
+    return capture(paymentIntent, payload -> PaymentIntentCaptureParams.builder());
+  }
+
+  /**
+   * Like {@link #capture(Function)}, with parameters such as a smaller amount.
+   *
+   * @param <P> the payload type
+   * @param paymentIntent returns the ID of the PaymentIntent
+   * @param params returns a new builder; the capture must be final
+   * @return the adapter
+   */
+  public final <P> ProviderAdapter<P, String> capture(
+      Function<P, String> paymentIntent, Function<P, PaymentIntentCaptureParams.Builder> params) {
+    requireNonNull(paymentIntent, "paymentIntent");
+    requireNonNull(params, "params");
+    return new StripeAdapter<>(
+        this,
+        Kind.CAPTURE,
+        (payload, metadata) ->
+            new ChangeRequest.Capture(
+                paymentIntent.apply(payload),
+                params.apply(payload).putAllMetadata(metadata).build()));
+  }
+
+  /**
+   * Returns an adapter that cancels a PaymentIntent, to release a hold or to stop waiting for a
+   * customer. The job also succeeds if the PaymentIntent was already canceled. It fails if the
+   * payment has succeeded.
+   *
+   * @param <P> the payload type
+   * @param paymentIntent returns the ID of the PaymentIntent
+   * @return the adapter
+   */
+  public final <P> ProviderAdapter<P, String> cancellation(Function<P, String> paymentIntent) {
+    requireNonNull(paymentIntent, "paymentIntent");
+    return new StripeAdapter<>(
+        this,
+        Kind.CANCELLATION,
+        (payload, metadata) -> new ChangeRequest.Cancellation(paymentIntent.apply(payload)));
+  }
+
+  /**
+   * Returns an adapter that creates a refund.
+   *
+   * @param <P> the payload type
+   * @param params returns a new builder with the PaymentIntent or charge, and an amount for a
+   *     partial refund
+   * @return the adapter
+   */
+  public final <P> ProviderAdapter<P, String> refund(
+      Function<P, RefundCreateParams.Builder> params) {
+    requireNonNull(params, "params");
+    return new StripeAdapter<>(
+        this,
+        Kind.REFUND,
+        (payload, metadata) ->
+            new RefundRequest(params.apply(payload).putAllMetadata(metadata).build()));
+  }
+}
