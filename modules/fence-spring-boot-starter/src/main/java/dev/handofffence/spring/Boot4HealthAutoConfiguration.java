@@ -2,6 +2,8 @@ package dev.handofffence.spring;
 
 import dev.handofffence.worker.Worker;
 import dev.handofffence.worker.WorkerHealth;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -11,21 +13,32 @@ import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.context.annotation.Bean;
 
-/** Registers the worker's health indicator on Spring Boot 4, which relocated the health API. */
+/** Registers the worker's health indicators on Spring Boot 4, which relocated the health API. */
 @AutoConfiguration(after = FenceAutoConfiguration.class)
 @ConditionalOnClass(HealthIndicator.class)
-@ConditionalOnBean({Database.class, Worker.class})
+@ConditionalOnBean(Database.class)
 @ConditionalOnEnabledHealthIndicator("fence")
 class Boot4HealthAutoConfiguration {
 
   @Bean
   @ConditionalOnMissingBean(name = "fenceHealthIndicator")
-  HealthIndicator fenceHealthIndicator(Worker worker) {
+  @Nullable HealthIndicator fenceHealthIndicator(ObjectProvider<Worker> workers) {
+    Worker worker = workers.getIfAvailable();
+    if (worker == null) {
+      return null;
+    }
     return () -> {
       WorkerHealth health = worker.health();
       return Health.status(HealthMapper.status(health))
           .withDetails(HealthMapper.details(health))
           .build();
     };
+  }
+
+  /** Exists also without a worker, because a health group may name only existing indicators. */
+  @Bean
+  @ConditionalOnMissingBean(name = "fenceLivenessHealthIndicator")
+  HealthIndicator fenceLivenessHealthIndicator(ObjectProvider<Worker> workers) {
+    return () -> Health.status(HealthMapper.liveness(workers.stream())).build();
   }
 }

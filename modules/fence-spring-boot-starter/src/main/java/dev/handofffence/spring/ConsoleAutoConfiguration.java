@@ -20,7 +20,6 @@ import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
 import org.springframework.boot.web.servlet.ServletRegistrationBean;
 import org.springframework.context.annotation.Bean;
@@ -28,7 +27,6 @@ import org.springframework.context.annotation.Bean;
 /** Mounts the console behind the application's security filters. */
 @AutoConfiguration(after = FenceAutoConfiguration.class)
 @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
-@ConditionalOnProperty("fence.console.path")
 @ConditionalOnBean(Database.class)
 class ConsoleAutoConfiguration {
 
@@ -70,6 +68,19 @@ class ConsoleAutoConfiguration {
       ConsoleUsers users,
       ObjectProvider<Encryption> keys,
       @Value("${spring.mvc.servlet.path:/}") String mvcPath) {
+    if (properties.console().path() == null) {
+      return new ServletRegistrationBean<>() { // Spring Boot does not accept a null bean here
+        @Override
+        protected String getDescription() {
+          return "The Handoff Fence console";
+        }
+
+        @Override
+        public boolean isEnabled() {
+          return false;
+        }
+      };
+    }
     // The console adds a second servlet. If Spring MVC's servlet is not mapped to "/", Spring
     // Security 6 then cannot tell which servlet a path matcher refers to, and rejects the matcher.
     if (!mvcPath.equals("/")) {
@@ -93,7 +104,7 @@ class ConsoleAutoConfiguration {
 
   private static FenceConsole console(FenceProperties properties, Database database) {
     Credentials operator = properties.operator();
-    if (operator == null ? properties.dispatcher() != null : !operator.isUsable()) {
+    if (!properties.hasOperatorAccess()) {
       throw new SetupException(
           "fence.console.path is set, but the operator role's credentials are missing.",
           "Set fence.operator.username and fence.operator.password.");

@@ -17,6 +17,7 @@ import java.util.Optional;
 import javax.sql.DataSource;
 import org.jooq.Configuration;
 import org.jooq.DSLContext;
+import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
@@ -28,13 +29,19 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.autoconfigure.context.LifecycleProperties;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
-import org.springframework.context.annotation.Conditional;
 import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.util.function.SingletonSupplier;
 
-/** Configures the queue, worker, operator and retention for a PostgreSQL DataSource. */
+/**
+ * Configures the queue, worker, operator and retention for a PostgreSQL DataSource.
+ *
+ * <p>Spring AOT evaluates conditions at build time. A bean that depends on a deployment setting
+ * therefore has no condition for it. Its method returns null instead, which Spring treats as a
+ * missing bean.
+ */
 @AutoConfiguration(
     afterName = {
       "org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration",
@@ -59,7 +66,17 @@ class FenceAutoConfiguration {
 
   @Bean
   Database fenceDatabase(FenceProperties properties, BeanFactory beans) {
+    if (!properties.enabled()) {
+      throw new SetupException(
+          "fence.enabled is false, but it was true when Spring AOT processed the application.",
+          "Build the application with fence.enabled=false, or set fence.worker.enabled=false.");
+    }
     return Database.of(properties, beans);
+  }
+
+  @Bean
+  Readiness fenceReadiness(ApplicationContext context) {
+    return new Readiness(context);
   }
 
   @Bean
@@ -115,8 +132,8 @@ class FenceAutoConfiguration {
   @Bean
   @ConditionalOnBean(WorkExecutor.class)
   @ConditionalOnMissingBean(Worker.class)
-  @ConditionalOnProperty(name = "fence.worker.enabled", matchIfMissing = true)
-  ManagedWorker worker(
+  @Nullable ManagedWorker worker(
+      Readiness readiness,
       FenceProperties properties,
       Database fenceDatabase,
       WorkQueue queue,
@@ -125,6 +142,9 @@ class FenceAutoConfiguration {
       ObjectProvider<LifecycleProperties> lifecycle,
       ObjectProvider<WorkerCustomizer> customizers,
       Map<String, WorkExecutor<?, ?>> executors) {
+    if (!properties.worker().enabled()) {
+      return null;
+    }
     ExecutorValidator.rejectTransactional(executors);
     // Report a missing transaction manager at startup instead of at the first handoff.
     TransactionManagers.of(fenceDatabase.source(), managers);
@@ -143,17 +163,20 @@ class FenceAutoConfiguration {
         .map(fenceDatabase::as)
         .ifPresent(worker::dispatcher);
     customizers.orderedStream().forEach(customizer -> customizer.customize(worker));
-    return new ManagedWorker(worker);
+    return new ManagedWorker(worker, readiness);
   }
 
+  /** Needs the operator role's password, unless one database role is used for everything. */
   @Bean
-  @Conditional(OperatorAccessCondition.class)
   @ConditionalOnMissingBean
-  WorkOperator workOperator(
+  @Nullable WorkOperator workOperator(
       FenceProperties properties,
       Database fenceDatabase,
       SchemaDeployment fenceSchemaDeployment,
       ObjectProvider<Encryption> keys) {
+    if (!properties.hasOperatorAccess()) {
+      return null;
+    }
     Credentials credentials = properties.operator();
     WorkOperator operator =
         WorkOperator.of(
@@ -168,14 +191,17 @@ class FenceAutoConfiguration {
    * Creating the queue validates the schema.
    */
   @Bean
-  @ConditionalOnProperty("fence.retention.work-ttl")
-  RetentionScheduler fenceRetention(
-      FenceProperties properties, Database fenceDatabase, WorkQueue queue) {
+  @Nullable RetentionScheduler fenceRetention(
+      FenceProperties properties, Database fenceDatabase, WorkQueue queue, Readiness readiness) {
     Retention retention = properties.retention();
+    if (retention.workTtl() == null) {
+      return null;
+    }
     Credentials credentials = retention.credentials();
     return new RetentionScheduler(
         WorkStore.of(credentials == null ? fenceDatabase.source() : fenceDatabase.as(credentials)),
         retention.policy(),
-        retention.interval());
+        retention.interval(),
+        readiness);
   }
 }

@@ -42,6 +42,11 @@ record FenceProperties(
     @DefaultValue Retention retention,
     @DefaultValue Console console) {
 
+  /** Whether the operator role's password is set, or one role is used for everything. */
+  boolean hasOperatorAccess() {
+    return operator == null ? dispatcher == null : operator.isUsable();
+  }
+
   /**
    * Schema settings.
    *

@@ -1,9 +1,11 @@
 package dev.handofffence.spring;
 
 import dev.handofffence.Problem;
+import dev.handofffence.worker.Worker;
 import dev.handofffence.worker.WorkerHealth;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /** Maps worker health to an Actuator status and details, for Spring Boot 3 and 4. */
 final class HealthMapper {
@@ -20,6 +22,13 @@ final class HealthMapper {
       case NOT_STARTED, DRAINING, STOPPED -> "OUT_OF_SERVICE";
       case STALLED, UNAVAILABLE, INCOMPATIBLE -> "DOWN";
     };
+  }
+
+  /** Returns DOWN only if a restart would help, which it does not during a database outage. */
+  static String liveness(Stream<Worker> workers) {
+    return workers.anyMatch(each -> each.health().state() == WorkerHealth.State.STALLED)
+        ? "DOWN"
+        : "UP";
   }
 
   static Map<String, Object> details(WorkerHealth health) {

@@ -9,8 +9,9 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.context.SmartLifecycle;
 
 /**
- * Starts and stops a worker with the application context. At shutdown, the worker drains while the
- * web server finishes its requests. The connection pools are closed afterward.
+ * Starts a worker when the application is ready, and stops it with the context. At shutdown, the
+ * worker drains while the web server finishes its requests. The connection pools are closed
+ * afterward.
  */
 final class ManagedWorker implements Worker, SmartLifecycle {
 
@@ -21,10 +22,15 @@ final class ManagedWorker implements Worker, SmartLifecycle {
   static final int PHASE = DEFAULT_PHASE - 1024;
 
   private final Worker.Builder builder;
+  private final Readiness readiness;
   private volatile @Nullable Worker worker;
   private volatile boolean isRunning;
 
-  ManagedWorker(Worker.Builder builder) {
+  /** Whether a worker is to start as soon as the application is ready. */
+  private volatile boolean isWanted;
+
+  ManagedWorker(Worker.Builder builder, Readiness readiness) {
+    this.readiness = readiness;
     this.builder = builder;
   }
 
@@ -64,8 +70,22 @@ final class ManagedWorker implements Worker, SmartLifecycle {
 
   @Override
   public void start() {
-    worker = builder.start();
     isRunning = true;
+    isWanted = true;
+    readiness.whenReady(this::startWorker);
+  }
+
+  private synchronized void startWorker() {
+    if (isWanted) {
+      isWanted = false;
+      worker = builder.start();
+    }
+  }
+
+  /** Returns the worker, if it has started. If it has not, it no longer will. */
+  private synchronized @Nullable Worker cancelStart() {
+    isWanted = false;
+    return worker;
   }
 
   /** Stops asynchronously so that other beans in this phase can stop concurrently. */
@@ -108,13 +128,13 @@ final class ManagedWorker implements Worker, SmartLifecycle {
 
   @Override
   public boolean drain(Duration timeout) {
-    Worker started = worker;
+    Worker started = cancelStart();
     return started == null || started.drain(timeout);
   }
 
   @Override
   public void close() {
-    Worker started = worker;
+    Worker started = cancelStart();
     if (started != null) {
       started.close();
     }

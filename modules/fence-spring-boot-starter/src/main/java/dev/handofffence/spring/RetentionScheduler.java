@@ -28,9 +28,12 @@ final class RetentionScheduler implements SmartInitializingSingleton, Disposable
   private final WorkStore store;
   private final RetentionPolicy policy;
   private final Duration interval;
+  private final Readiness readiness;
   private final CountDownLatch stopped = new CountDownLatch(1);
 
-  RetentionScheduler(WorkStore store, RetentionPolicy policy, Duration interval) {
+  RetentionScheduler(
+      WorkStore store, RetentionPolicy policy, Duration interval, Readiness readiness) {
+    this.readiness = readiness;
     this.store = store;
     this.policy = policy;
     this.interval = interval;
@@ -40,7 +43,7 @@ final class RetentionScheduler implements SmartInitializingSingleton, Disposable
   public void afterSingletonsInstantiated() {
     Thread thread = new Thread(this::runPeriodically, "handoff-fence-retention");
     thread.setDaemon(true);
-    thread.start();
+    readiness.whenReady(thread::start);
   }
 
   private void runPeriodically() {

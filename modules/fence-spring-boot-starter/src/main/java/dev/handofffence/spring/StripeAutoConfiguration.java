@@ -2,23 +2,27 @@ package dev.handofffence.spring;
 
 import dev.handofffence.stripe.StripeAccount;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
+import org.springframework.core.env.Environment;
 
 /** Provides the Stripe account, even without a queue, because definition beans depend on it. */
 @AutoConfiguration
 @ConditionalOnClass(StripeAccount.class)
-@ConditionalOnProperty("fence.stripe.api-key")
 @EnableConfigurationProperties(FenceProperties.class)
 class StripeAutoConfiguration {
 
   @Bean
   @ConditionalOnMissingBean
-  StripeAccount stripeAccount(FenceProperties properties) {
+  @Nullable StripeAccount stripeAccount(FenceProperties properties, Environment environment) {
+    // Unlike binding, getProperty() fails for a placeholder that is not resolved.
+    if (environment.getProperty("fence.stripe.api-key") == null) {
+      return null;
+    }
     StripeSettings settings = properties.stripe();
     if (settings.account() == null) {
       throw new SetupException(

@@ -7,13 +7,15 @@ import dev.handofffence.stripe.StripeWebhook;
 import jakarta.servlet.http.HttpServletRequest;
 import java.util.List;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
 import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.annotation.Bean;
+import org.springframework.core.env.Environment;
 import org.springframework.http.MediaType;
 import org.springframework.web.servlet.function.RouterFunction;
 import org.springframework.web.servlet.function.RouterFunctions;
@@ -26,18 +28,22 @@ import org.springframework.web.servlet.function.ServerResponse;
 @ConditionalOnBean({Database.class, WorkExecutor.class})
 class StripeWebhookAutoConfiguration {
 
-  // On the class, this condition would resolve the secret even if there is no queue.
   @Bean
-  @ConditionalOnProperty("fence.stripe.webhook-secret")
-  RouterFunction<ServerResponse> fenceStripeWebhook(
+  @Nullable RouterFunction<ServerResponse> fenceStripeWebhook(
       FenceProperties properties,
+      Environment environment,
       WorkQueue queue,
-      StripeAccount account,
+      ObjectProvider<StripeAccount> account,
       List<WorkExecutor<?, ?>> executors,
       ApplicationEventPublisher events) {
+    // Unlike binding, getProperty() fails for a placeholder that is not resolved.
+    if (environment.getProperty("fence.stripe.webhook-secret") == null) {
+      return null;
+    }
     String secret = Objects.requireNonNull(properties.stripe().webhookSecret());
     StripeWebhook webhook =
-        StripeWebhook.of(queue, account, secret, executors).onCustomerAction(events::publishEvent);
+        StripeWebhook.of(queue, account.getObject(), secret, executors)
+            .onCustomerAction(events::publishEvent);
     return RouterFunctions.route()
         .POST(
             properties.stripe().webhookPath(),

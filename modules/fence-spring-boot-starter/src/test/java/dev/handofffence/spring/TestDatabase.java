@@ -1,5 +1,6 @@
 package dev.handofffence.spring;
 
+import dev.handofffence.store.WorkStore;
 import dev.handofffence.testing.PostgresServer;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -40,6 +41,10 @@ record TestDatabase(String name) {
             + " login password '"
             + PASSWORD
             + "'; exception when duplicate_object or unique_violation then null; end $$");
+  }
+
+  void deployStore() {
+    WorkStore.of(PostgresServer.shared().dataSource(name, username(), PASSWORD)).deploy();
   }
 
   /** Runs a statement as the superuser. */

@@ -1,0 +1,91 @@
+package dev.handofffence.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.worker.Worker;
+import dev.handofffence.worker.WorkerHealth;
+import dev.handofffence.worker.WorkerHealth.State;
+import java.lang.reflect.Proxy;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+import org.junit.jupiter.api.Test;
+import org.springframework.boot.SpringApplication;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
+
+/** Tests the liveness probe of docs/spring.md. */
+class LivenessTest {
+
+  private static final AtomicReference<State> STATE = new AtomicReference<>(State.HEALTHY);
+
+  @EnableAutoConfiguration
+  static class Application {}
+
+  static class WorkerInAnyState {
+    @Bean(destroyMethod = "")
+    Worker worker() {
+      WorkerHealth health =
+          proxy(
+              WorkerHealth.class,
+              method ->
+                  switch (method) {
+                    case "state" -> STATE.get();
+                    case "isHealthy" -> false;
+                    case "problem", "detail" -> Optional.empty();
+                    default -> 0;
+                  });
+      return proxy(Worker.class, method -> method.equals("health") ? health : 0);
+    }
+  }
+
+  @Test
+  void probe_failsOnlyForAStalledWorker() throws Exception {
+    try (var context = start(WorkerInAnyState.class)) {
+      for (State state : State.values()) {
+        STATE.set(state);
+        assertThat(probe(context)).as(state.name()).isEqualTo(state == State.STALLED ? 503 : 200);
+      }
+    }
+  }
+
+  @Test
+  void probe_passesInAProcessWithoutAWorker() throws Exception {
+    try (var context = start(Application.class)) {
+      assertThat(probe(context)).isEqualTo(200);
+    }
+  }
+
+  private static ConfigurableApplicationContext start(Class<?> beans) {
+    return new SpringApplication(Application.class, beans)
+        .run(
+            TestDatabase.create()
+                .settings(
+                    "--server.port=0",
+                    "--spring.flyway.enabled=false",
+                    "--fence.schema.mode=deploy",
+                    "--management.endpoint.health.probes.enabled=true",
+                    "--management.endpoint.health.group.liveness.include=livenessState,fenceLiveness"));
+  }
+
+  private static int probe(ConfigurableApplicationContext context) throws Exception {
+    String port = context.getEnvironment().getProperty("local.server.port");
+    URI address = URI.create("http://localhost:" + port + "/actuator/health/liveness");
+    return HttpClient.newHttpClient()
+        .send(HttpRequest.newBuilder(address).build(), BodyHandlers.discarding())
+        .statusCode();
+  }
+
+  private static <T> T proxy(Class<T> type, Function<String, Object> answers) {
+    return type.cast(
+        Proxy.newProxyInstance(
+            type.getClassLoader(),
+            new Class<?>[] {type},
+            (proxy, method, arguments) -> answers.apply(method.getName())));
+  }
+}
