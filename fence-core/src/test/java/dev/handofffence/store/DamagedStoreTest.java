@@ -1,8 +1,10 @@
 package dev.handofffence.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.handofffence.Problem;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExit;
@@ -11,6 +13,7 @@ import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.TestRole;
+import dev.handofffence.worker.RunResult;
 import dev.handofffence.worker.Worker;
 import dev.handofffence.worker.WorkerHealth;
 import java.sql.Connection;
@@ -20,6 +23,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests the detection of problems that cause no SQL error but keep jobs from running, such as
@@ -57,11 +61,14 @@ class DamagedStoreTest {
     database.executeWithoutTriggers(damage);
 
     assertThat(store.check()).extracting(WorkStore.Finding::message).contains(message);
-    try (Worker worker =
+    Worker.Builder builder =
         Worker.builder(queue)
             .dispatcher(database.dispatcher())
-            .register(Body.executor(CHARGE, work -> WorkExit.failedWithoutEffect("unexpected")))
-            .start()) {
+            .register(Body.executor(CHARGE, work -> WorkExit.failedWithoutEffect("unexpected")));
+    RunResult run = builder.runOnce(10, Duration.ofMinutes(5));
+    assertThat(run.stoppedBy()).contains(Problem.SCHEMA_INCONSISTENT);
+    assertThat(run.claimed()).isZero();
+    try (Worker worker = builder.start()) {
       WorkerHealth health =
           await()
               .atMost(Duration.ofMinutes(5))
@@ -104,5 +111,14 @@ class DamagedStoreTest {
                 assertThat(finding.fix()).contains("pg_terminate_backend", "REVOKE CONNECT");
               });
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"work", "dispatch", "permit", "handoff", "completion_event", "contract"})
+  void truncatingAPartOfAJob_isRefused(String table) {
+    assertThatThrownBy(() -> database.execute("TRUNCATE durable." + table + " CASCADE"))
+        .hasStackTraceContaining("TRUNCATE")
+        .hasStackTraceContaining("reject_change");
+    assertThat(store.check()).isEmpty();
   }
 }

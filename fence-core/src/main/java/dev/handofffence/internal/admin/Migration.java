@@ -3,7 +3,11 @@ package dev.handofffence.internal.admin;
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.internal.sql.SqlFailure;
+import java.io.IOException;
+import java.net.URL;
 import java.sql.SQLException;
+import java.util.Collections;
+import java.util.Enumeration;
 import javax.sql.DataSource;
 import org.flywaydb.core.Flyway;
 import org.flywaydb.core.api.FlywayException;
@@ -60,7 +64,7 @@ final class Migration {
    */
   @SuppressWarnings("deprecation") // Flyway 11, which Spring Boot 3.5 uses, lacks the replacement
   private static FluentConfiguration configure(boolean isPooled) {
-    FluentConfiguration configuration = Flyway.configure();
+    FluentConfiguration configuration = Flyway.configure(new WithoutCallbacks());
     for (Plugin plugin :
         configuration.getPluginRegister().getPlugins(ConfigurationExtension.class)) {
       if (plugin.getClass().getSimpleName().equals("PostgreSQLConfigurationExtension")) {
@@ -75,5 +79,23 @@ final class Migration {
       }
     }
     return configuration;
+  }
+
+  /**
+   * Hides the package {@code db.callback}. Flyway runs the application's callbacks in that package
+   * with every configuration, and has no setting to prevent it.
+   */
+  private static final class WithoutCallbacks extends ClassLoader {
+
+    WithoutCallbacks() {
+      super(Thread.currentThread().getContextClassLoader());
+    }
+
+    @Override
+    public Enumeration<URL> getResources(String name) throws IOException {
+      return name.startsWith("db/callback")
+          ? Collections.emptyEnumeration()
+          : super.getResources(name);
+    }
   }
 }

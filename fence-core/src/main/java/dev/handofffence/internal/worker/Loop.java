@@ -1,6 +1,7 @@
 package dev.handofffence.internal.worker;
 
 import dev.handofffence.Problem;
+import dev.handofffence.internal.jdbc.FailureKind;
 import dev.handofffence.internal.log.OutageLog;
 import dev.handofffence.internal.thread.Backoff;
 import dev.handofffence.internal.thread.Threads;
@@ -29,6 +30,9 @@ final class Loop {
   private static final HealthIssue UNKNOWN_FAILURE =
       new HealthIssue(Problem.STORE_UNAVAILABLE, "a failure that could not be described");
 
+  private static final HealthIssue RETIRED_SESSION =
+      new HealthIssue(Problem.STORE_UNAVAILABLE, "the session has lost a privilege; reconnecting");
+
   /**
    * How far ahead {@link #nextRunAt} is set during an iteration, when the start of the next
    * iteration is not known yet. Any time passed to {@link #wakeBy} is then earlier than {@code
@@ -50,6 +54,9 @@ final class Loop {
   private volatile boolean sleeping = true;
   private volatile long iterationStartedAt;
   private volatile long nextRunAt;
+
+  /** Whether the last iteration succeeded. Confined to the loop's thread. */
+  private boolean hasSucceeded;
 
   @FunctionalInterface
   interface Task {
@@ -169,6 +176,7 @@ final class Loop {
   private long iterate() {
     try {
       long delay = task.run();
+      hasSucceeded = true;
       if (issue != null) {
         issue = null;
         failureBackoff.reset();
@@ -186,7 +194,10 @@ final class Loop {
    */
   private long handleFailure(Throwable failure) {
     try {
-      HealthIssue newIssue = HealthIssue.of(failure);
+      // A session can outlive its login. Only a new session shows whether a grant is missing.
+      boolean mayBeRetired = hasSucceeded && FailureKind.of(failure) == FailureKind.NOT_GRANTED;
+      hasSucceeded = false;
+      HealthIssue newIssue = mayBeRetired ? RETIRED_SESSION : HealthIssue.of(failure);
       issue = newIssue;
       outageLog.failed(newIssue.text());
       return failureBackoff.next();

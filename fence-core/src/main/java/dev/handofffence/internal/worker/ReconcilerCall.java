@@ -146,7 +146,7 @@ final class ReconcilerCall<P, R> {
     Set<Problem> refused = result.refused().keySet();
     if (result.changed() > 0) {
       engine.stats().reconciled.incrementAndGet();
-    } else if (!refused.isEmpty()) {
+    } else if (!refused.isEmpty() && !refused.contains(Problem.WORK_TERMINAL)) {
       String code = refused.iterator().next().code();
       LOG.warn("Job {} stays suspended because reconciliation failed: {}", work.workId(), code);
     }

@@ -108,6 +108,7 @@ final class SingleRun {
     try {
       Claimer claimer = new Claimer(engine, scheduler);
       engine.open();
+      shared.context.checkIntegrity(engine.connections().main());
       if (mayClaimJobs() && claimer.findSchedules()) {
         fireSchedules();
       }

@@ -138,6 +138,12 @@ final class ManualWorker implements TestWorker {
   }
 
   @Override
+  public void reset() {
+    storeTime.clear();
+    workers.clear(); // they remember what they have declared
+  }
+
+  @Override
   public <P, R> List<Work<P, R>> enqueued(WorkContract<P, R> contract) {
     return storeTime.enqueued(contract).stream()
         .flatMap(work -> find(queue, contract, work))

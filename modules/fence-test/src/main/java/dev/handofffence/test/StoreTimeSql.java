@@ -229,6 +229,9 @@ final class StoreTimeSql {
     tx.execute("delete from durable.unmatched_outcome");
     tx.execute("delete from durable.route");
     tx.execute("delete from durable.callback");
+    tx.execute("delete from durable.conflict");
+    tx.execute("delete from durable.operator_command");
+    tx.execute("delete from durable.label");
     tx.execute("delete from durable.work");
   }
 }

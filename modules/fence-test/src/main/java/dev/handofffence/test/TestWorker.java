@@ -67,6 +67,13 @@ public interface TestWorker {
   void advance(Duration time);
 
   /**
+   * Deletes all jobs, their keys and history, and all schedules, pauses and provider states. Scopes
+   * and registered executors remain. {@link FenceTest} does this before each test. Call it yourself
+   * if the worker comes from {@link #on}, because the library's tables cannot be truncated.
+   */
+  void reset();
+
+  /**
    * Lists a contract's committed jobs in all scopes.
    *
    * @param <P> the payload type

@@ -16,10 +16,14 @@ import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkState;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkOperator;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import javax.sql.DataSource;
 import org.jooq.DSLContext;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Nested;
@@ -69,6 +73,21 @@ final class TestWorkerTest {
 
   private WorkState state() {
     return queue.find(CONTRACT, "mail-1").orElseThrow().state();
+  }
+
+  @Test
+  void reset_freesKeysAndCommandIdsForTheNextTest(DataSource database) {
+    TestWorker own = TestWorker.on(queue, database).register(new SendMail(provider));
+    for (String text : List.of("first test", "second test")) {
+      own.reset();
+
+      queue.enqueueAndCommit(CONTRACT.request("mail-2", text).label("to", "ada"));
+      AuditInfo audit = AuditInfo.reason(text).commandId("cancel-2");
+      assertThat(WorkOperator.of(database).cancel(WorkFilter.byKey("mail-2"), audit).changed())
+          .isOne();
+      assertThat(own.run(CONTRACT.request("mail-1", text)).state()).isEqualTo(WorkState.SUCCEEDED);
+      assertThat(own.enqueued(CONTRACT)).hasSize(2);
+    }
   }
 
   @Test
