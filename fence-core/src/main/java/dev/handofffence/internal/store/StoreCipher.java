@@ -76,8 +76,13 @@ public final class StoreCipher {
     }
   }
 
+  /** Whether the store was encrypted at its last check. */
   public boolean isOn() {
     return storedDigestKeyId.hasRemaining();
+  }
+
+  public boolean hasKeys() {
+    return keys != null;
   }
 
   /** Returns why this process cannot write data as the store requires. */

@@ -56,13 +56,10 @@ final class CallReporter {
 
   private void report(ApplicationError error) {
     String label = source.name().toLowerCase(Locale.ROOT);
-    LOG.warn(
-        "Job {}: {} call {} failed and will be retried: {}",
-        call.workId(),
-        label,
-        call.attempt(),
-        error.summary(),
-        error.throwable());
+    String message =
+        "Job %s (%s): %s call %d failed and will be retried: %s"
+            .formatted(call.workId(), call.contract(), label, call.attempt(), error.summary());
+    config.failures().warn(LOG, call.contract() + " " + label, message, error);
     config.queue().listener().onCallFailed(call.with(null, label, /* failed= */ true, error, 0));
     ErrorSql.Entry entry =
         new ErrorSql.Entry(ScopeKey.of(call.scope()), call.workId(), source, call.attempt(), error);

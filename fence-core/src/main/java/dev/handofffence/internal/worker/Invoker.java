@@ -13,6 +13,7 @@ import dev.handofffence.internal.handoff.Invocation;
 import dev.handofffence.internal.handoff.InvocationBinder;
 import dev.handofffence.internal.lifecycle.Exit;
 import dev.handofffence.internal.log.ApplicationError;
+import dev.handofffence.internal.log.FailureLog;
 import dev.handofffence.internal.log.Failures;
 import dev.handofffence.internal.store.Fingerprint;
 import dev.handofffence.internal.store.Place;
@@ -23,6 +24,7 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Runs one attempt: decodes the payload, calls the executor with a valid fence, and converts the
@@ -40,6 +42,7 @@ final class Invoker {
   private final WorkListener listener;
   private final int maxResultBytes;
   private final StoreCipher cipher;
+  private final FailureLog failures;
 
   Invoker(WorkerConfig config) {
     this.binder =
@@ -49,6 +52,7 @@ final class Invoker {
             config.queue().fences(),
             new CommitVerifier(config.runtimeDataSource(), config.store()));
     this.cipher = config.store().cipher();
+    this.failures = config.failures();
     this.listener = config.queue().listener();
     this.maxResultBytes = config.queue().maxPayloadBytes();
   }
@@ -64,16 +68,32 @@ final class Invoker {
     } else if (work != null) {
       callExecutor(attempt, registration, work);
     }
-    ApplicationError error = attempt.error().orElse(null);
-    if (error != null) {
-      LOG.warn(
-          "Attempt {} of job {} ({}) failed: {}, {}",
-          attempt.claim().attempt(),
-          attempt.workId(),
-          registration.contract(),
-          attempt.code(),
-          error.summary(),
-          error.throwable());
+    attempt
+        .error()
+        .ifPresent(
+            error -> log(attempt, error, work != null && work.invocation.hasMappedException()));
+  }
+
+  /**
+   * Logs an attempt's exception.
+   *
+   * @param isExpected whether the executor has mapped the exception to an exit
+   */
+  private void log(Attempt attempt, ApplicationError error, boolean isExpected) {
+    WorkContract<?, ?> contract = attempt.registration().contract();
+    String cause = contract + " " + attempt.code();
+    String message =
+        "Attempt %d of job %s (%s) failed: %s, %s"
+            .formatted(
+                attempt.claim().attempt(),
+                attempt.workId(),
+                contract,
+                attempt.code(),
+                error.summary());
+    if (isExpected) {
+      failures.log(LOG, attempt.isDeclined() ? Level.INFO : Level.WARN, cause, message);
+    } else {
+      failures.warn(LOG, cause, message, error);
     }
   }
 
@@ -140,13 +160,11 @@ final class Invoker {
         attempt.setOutcome(Exit.CLAIM_RELEASED, "interrupted_before_start");
         return null;
       }
-      LOG.warn(
-          "Job {} of contract {} cannot run here: {} {}, {}",
-          attempt.workId(),
-          contract,
-          Problem.CONTRACT_UNAVAILABLE.code(),
-          failureCode,
-          Failures.describe(e));
+      String cause =
+          "of contract %s cannot run here: %s %s, %s"
+              .formatted(
+                  contract, Problem.CONTRACT_UNAVAILABLE.code(), failureCode, Failures.describe(e));
+      failures.log(LOG, Level.WARN, cause, "Job " + attempt.workId() + " " + cause);
       attempt.setOutcome(Exit.UNAVAILABLE, failureCode);
       attempt.failed(e);
       return null;

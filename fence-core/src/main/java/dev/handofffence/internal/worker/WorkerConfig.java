@@ -2,6 +2,7 @@ package dev.handofffence.internal.worker;
 
 import dev.handofffence.internal.enqueue.QueueContext;
 import dev.handofffence.internal.log.ApplicationError;
+import dev.handofffence.internal.log.FailureLog;
 import dev.handofffence.internal.schedule.Scheduler;
 import dev.handofffence.internal.store.StoreIdentity;
 import java.time.Duration;
@@ -28,7 +29,8 @@ record WorkerConfig(
     Duration heartbeatInterval,
     Duration stallThreshold,
     Duration drainTimeout,
-    Duration stopTimeout) {
+    Duration stopTimeout,
+    FailureLog failures) {
 
   ApplicationError redact(Throwable error) {
     return ApplicationError.of(error, queue.redactor());

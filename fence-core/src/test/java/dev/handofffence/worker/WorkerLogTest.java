@@ -1,0 +1,114 @@
+package dev.handofffence.worker;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.Encryption;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
+import dev.handofffence.WorkExit;
+import dev.handofffence.WorkQueue;
+import dev.handofffence.fixture.Body;
+import dev.handofffence.fixture.CapturedLog;
+import dev.handofffence.fixture.Keys;
+import dev.handofffence.fixture.Store;
+import java.util.UUID;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Tests what a worker logs at WARN, which is the level of the tests' logger. */
+@Timeout(300)
+class WorkerLogTest {
+
+  @AutoClose private final Store store = new Store();
+  @AutoClose private final CapturedLog log = CapturedLog.start();
+
+  private final WorkContract<String, String> contract =
+      Store.testContract(ProviderSafety.PROVIDER_KEYED, Store.LONG_BACKOFF);
+
+  private final WorkDefinition<String, String> failing =
+      WorkDefinition.of(contract)
+          .alwaysAuthorized()
+          .send(
+              work -> {
+                throw new UnsupportedOperationException("the provider says no");
+              });
+
+  @Test
+  void outage_logsOneStackTraceAndFewLines() {
+    store
+        .queue()
+        .enqueueAllAndCommit(
+            IntStream.range(0, 200).mapToObj(i -> Store.request(contract)).toList());
+
+    run(failing);
+
+    assertThat(log.text()).containsOnlyOnce("the provider says no");
+    assertThat(log.text().lines()).hasSizeLessThan(100);
+  }
+
+  @Test
+  void mappedException_namesTheJobWithoutAStackTrace() {
+    UUID job = store.enqueue(contract);
+
+    run(failing.ifThrown(UnsupportedOperationException.class, e -> WorkExit.ambiguous("http_503")));
+
+    assertThat(log.text().lines())
+        .singleElement()
+        .asString()
+        .contains("WARN", job.toString(), "http_503");
+  }
+
+  @Test
+  void declinedCard_isNoWarning() {
+    store.enqueue(contract);
+
+    run(failing.ifThrown(UnsupportedOperationException.class, e -> WorkExit.rejected("declined")));
+
+    assertThat(log.text()).isEmpty();
+  }
+
+  @Test
+  void failingCallbacks_logOneStackTrace() {
+    IntStream.range(0, 3).forEach(i -> store.enqueue(contract));
+
+    run(
+        WorkDefinition.of(contract)
+            .alwaysAuthorized()
+            .send(work -> "sent")
+            .onCompletion(
+                (tx, work) -> {
+                  throw new IllegalStateException("a bug");
+                }));
+
+    assertThat(log.text()).containsOnlyOnce("a bug").contains("callback call 1 failed");
+  }
+
+  @Test
+  void keysThatAreNotInUse_makeTheStartupLineAWarning() {
+    Encryption keys = new Keys().original();
+    WorkQueue queue = WorkQueue.builder(store.runtime()).encryption(keys).build();
+    Worker.Builder builder =
+        Worker.builder(queue)
+            .dispatcher(store.dispatcher())
+            .concurrency(5)
+            .register(Body.executor(contract, WorkerFixture.succeeding()));
+
+    try (Worker worker = builder.start()) {
+      WorkerFixture.untilHealthy(worker);
+    }
+    store.workStore().encrypt(keys);
+    try (Worker worker = builder.start()) {
+      WorkerFixture.untilHealthy(worker);
+    }
+
+    assertThat(log.text())
+        .containsOnlyOnce("started: contracts [" + contract + "], concurrency 5, encryption off");
+  }
+
+  private void run(WorkDefinition<String, String> definition) {
+    store.builder().register(definition).runOnce(1_000, WorkerFixture.TIMEOUT);
+  }
+}
