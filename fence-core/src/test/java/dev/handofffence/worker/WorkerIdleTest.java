@@ -86,9 +86,8 @@ class WorkerIdleTest {
   }
 
   /**
-   * Transactions that call NOTIFY cannot commit concurrently in PostgreSQL, which slows down
-   * enqueueing under load. A worker that receives many notifications therefore clears its idle
-   * marker for a while and polls instead.
+   * Under load, polling is cheaper than a notification for each job. A worker that receives many
+   * notifications therefore clears its idle marker for a while and polls instead.
    */
   @Test
   void notificationBurst_switchesToPollingTemporarily() {

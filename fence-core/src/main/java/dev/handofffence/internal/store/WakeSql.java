@@ -5,6 +5,7 @@ import static dev.handofffence.generated.Tables.WORKER;
 import static dev.handofffence.internal.sql.Columns.column;
 import static dev.handofffence.internal.sql.JooqCompat.exists;
 import static org.jooq.impl.DSL.any;
+import static org.jooq.impl.DSL.condition;
 import static org.jooq.impl.DSL.count;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
@@ -12,6 +13,7 @@ import static org.jooq.impl.DSL.lateral;
 import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.selectOne;
 import static org.jooq.impl.DSL.unnest;
+import static org.jooq.impl.DSL.when;
 
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
@@ -19,6 +21,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jooq.Condition;
 import org.jooq.Field;
@@ -31,8 +34,9 @@ import org.postgresql.PGNotification;
  * Wakes idle workers with LISTEN/NOTIFY. The payload of a notification is the ID of the worker to
  * wake. Workers also poll, so a lost notification only delays a job.
  *
- * <p>Transactions that send notifications commit one at a time in PostgreSQL. To avoid that cost
- * under load, nothing is sent while all workers are busy.
+ * <p>Transactions that send notifications commit one at a time in PostgreSQL. Only one open
+ * transaction may therefore notify, and the others send nothing. Nothing is sent either while all
+ * workers are busy.
  */
 public final class WakeSql {
 
@@ -40,6 +44,17 @@ public final class WakeSql {
 
   private static final Condition IS_IDLE =
       WORKER.IDLE_UNTIL.gt(SessionSettings.function("statement_timestamp", SQLDataType.INSTANT));
+
+  /**
+   * Makes this transaction the one that may notify, unless there is another. Never waits. The
+   * hashed text differs from every scope name.
+   */
+  private static final Condition TAKES_TURN =
+      condition(
+          SessionSettings.function(
+              "pg_try_advisory_xact_lock",
+              SQLDataType.BOOLEAN,
+              inline(ScopeKey.of("wake workers"))));
 
   /** The payload that wakes every worker. */
   public static final String ALL_WORKERS = "";
@@ -55,7 +70,8 @@ public final class WakeSql {
    */
   public static final Statement NOTIFY_IF_IDLE =
       Statement.of(
-          select(send(inline(ALL_WORKERS))).where(exists(selectOne().from(WORKER).where(IS_IDLE))));
+          select(sendInTurn(inline(ALL_WORKERS)))
+              .where(exists(selectOne().from(WORKER).where(IS_IDLE))));
 
   private WakeSql() {}
 
@@ -66,13 +82,26 @@ public final class WakeSql {
    * @param contracts the contract name of each job
    */
   public static Statement notifyOnePerElement(Field<String[]> contracts) {
+    return onePerElement(contracts, WakeSql::sendInTurn);
+  }
+
+  /**
+   * Like {@link #notifyOnePerElement}, but never omits a notification. Use it only in a worker's
+   * transaction whose commit waits for neither the disk nor a standby.
+   */
+  public static Statement forwardOnePerElement(Field<String[]> contracts) {
+    return onePerElement(contracts, WakeSql::send);
+  }
+
+  private static Statement onePerElement(
+      Field<String[]> contracts, Function<Field<String>, Field<?>> send) {
     Table<?> jobs = unnest(contracts).as("job", WORK.CONTRACT_NAME.getName());
     Field<String> contract = column(jobs, WORK.CONTRACT_NAME);
     Field<Integer> jobCount = count().as("jobs");
     Table<?> jobCounts = select(contract, jobCount).from(jobs).groupBy(contract).asTable("counts");
     Table<?> chosen = idleWorkers(column(jobCounts, contract), column(jobCounts, jobCount));
     return Statement.of(
-        select(send(column(chosen, WORKER.WORKER_ID).cast(SQLDataType.VARCHAR)))
+        select(send.apply(column(chosen, WORKER.WORKER_ID).cast(SQLDataType.VARCHAR)))
             .from(jobCounts, lateral(chosen)));
   }
 
@@ -80,7 +109,8 @@ public final class WakeSql {
   public static Field<?> notifyOne(Field<String> contract) {
     Table<?> chosen = idleWorkers(contract, inline(1));
     return field(
-        select(send(column(chosen, WORKER.WORKER_ID).cast(SQLDataType.VARCHAR))).from(chosen));
+        select(sendInTurn(column(chosen, WORKER.WORKER_ID).cast(SQLDataType.VARCHAR)))
+            .from(chosen));
   }
 
   private static Table<?> idleWorkers(Field<String> contract, Field<Integer> limit) {
@@ -91,6 +121,10 @@ public final class WakeSql {
         .orderBy(SessionSettings.function("random", SQLDataType.DOUBLE))
         .limit(limit)
         .asTable("chosen");
+  }
+
+  private static Field<?> sendInTurn(Field<String> payload) {
+    return when(TAKES_TURN, send(payload).cast(SQLDataType.VARCHAR));
   }
 
   private static Field<?> send(Field<String> payload) {

@@ -4,10 +4,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Limits the rate of the notifications that wake workers for new jobs, because PostgreSQL
- * serializes the commits of transactions that call NOTIFY. After more than ten notifications in 100
- * ms, the worker stops requesting notifications for 500 ms and relies on polling. During that time,
- * enqueues do not call NOTIFY for this worker. Thread-safe.
+ * Limits the rate of the notifications that wake workers for new jobs, because each one reaches
+ * every listening session, and polls claim jobs in larger batches. After more than ten
+ * notifications in 100 ms, the worker stops requesting notifications for 500 ms and relies on
+ * polling. During that time, enqueues do not call NOTIFY for this worker. Thread-safe.
  */
 final class NotificationLimit {
 
