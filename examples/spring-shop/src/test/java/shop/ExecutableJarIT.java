@@ -20,12 +20,9 @@ class ExecutableJarIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
   /**
-   * JVM options that simulate a machine with 16 cores. With that many cores, the worker's default
-   * concurrency is limited by the size of the connection pool. The options also raise the handoff
-   * timeouts, so that a blocked handoff keeps its connection until the test releases the row lock.
+   * JVM options that raise the handoff timeouts, so that a blocked handoff keeps its connection until the test releases the row lock.
    */
   private static final String[] OPTIONS = {
-    "-XX:ActiveProcessorCount=16",
     "-Dfence.handoff.lock-timeout=10m",
     "-Dfence.handoff.statement-timeout=11m"
   };
@@ -53,8 +50,7 @@ class ExecutableJarIT {
           .untilAsserted(
               () -> {
                 assertThat(client.get("/actuator/prometheus").body())
-                    .containsPattern("hikaricp_connections_max\\S* 10.0")
-                    .containsPattern("fence_worker_utilization\\S* 1.0");
+                    .containsPattern("hikaricp_connections_max\\S* 10.0");
                 assertThat(
                         db.fetch(
                             "select pid from pg_stat_activity where wait_event_type = 'Lock' and query like '%from customer%'"))

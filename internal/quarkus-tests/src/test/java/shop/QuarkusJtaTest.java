@@ -316,8 +316,9 @@ class QuarkusJtaTest {
   }
 
   @Test
-  void defaultConcurrency_followsTheSizeOfAgroalsPool() {
-    assertThat(worker.health().concurrency()).isEqualTo(8 / 3);
+  void sizeOfAgroalsPool_isKnown() {
+    assertThat(logOfAWorkerOn(queue)).doesNotContain("is unknown");
+    assertThat(worker.health().concurrency()).isEqualTo(32);
   }
 
   @Test

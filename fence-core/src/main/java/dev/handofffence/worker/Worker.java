@@ -20,9 +20,9 @@ import javax.sql.DataSource;
  * }
  * }</pre>
  *
- * <p>A worker holds two connections from the queue's data source, and a third under load. Each
- * handoff and each completion callback borrows one more. The worker's threads are daemon threads
- * and do not keep the JVM alive.
+ * <p>A worker holds two connections from the queue's data source, and a third under load. Handoffs
+ * borrow at most a third of the pool, and completion callbacks about as much. The worker's threads
+ * are daemon threads and do not keep the JVM alive.
  */
 public interface Worker extends AutoCloseable {
 
@@ -101,8 +101,12 @@ public interface Worker extends AutoCloseable {
     Builder mergeProvider(Provider provider);
 
     /**
-     * Sets the maximum number of concurrent attempts. Default: four per processor, but at most a
-     * third of the {@linkplain #connectionPoolSize connection pool's size}.
+     * Sets the maximum number of concurrent attempts. Default: 32.
+     *
+     * <p>An attempt holds no connection while it calls the provider, and the worker limits its
+     * handoffs separately, by the {@linkplain #connectionPoolSize connection pool's size}. It
+     * cannot limit the connections that an executor opens itself. For such executors, choose a
+     * concurrency that the pool can serve.
      *
      * @param concurrency 1 to 1,000
      * @return this builder
@@ -112,14 +116,14 @@ public interface Worker extends AutoCloseable {
 
     /**
      * Declares the maximum size of the connection pool behind the queue's data source. The worker
-     * derives its default concurrency and its limit on completion callbacks from it, so that
-     * connections remain for the application.
+     * derives its limits on handoffs and completion callbacks from it, so that connections remain
+     * for the application.
      *
      * <p>Default: the size of the HikariCP, Agroal, DBCP, Tomcat or c3p0 pool that the data source
      * is or {@linkplain DataSource#unwrap unwraps} to. A {@code PGSimpleDataSource} has no limit.
      * For any other data source, the worker assumes 10 and logs a warning when it starts.
      *
-     * @param size 1 to 10,000 connections; {@link #start} needs at least 4
+     * @param size 1 to 10,000 connections; {@link #start} needs at least 4, and {@link #runOnce} 2
      * @return this builder
      * @throws FenceException DUR100 if a value is out of range
      */
@@ -132,7 +136,8 @@ public interface Worker extends AutoCloseable {
      * <p>For virtual threads, pass {@code Executors.newVirtualThreadPerTaskExecutor()}. They are
      * not preempted, so executors that compute can delay those of other jobs.
      *
-     * @param threadPool the pool; the worker never shuts it down
+     * @param threadPool the pool, with a thread for each of the {@linkplain #concurrency
+     *     concurrent} attempts; the worker never shuts it down
      * @return this builder
      */
     Builder threadPool(Executor threadPool);
@@ -234,7 +239,8 @@ public interface Worker extends AutoCloseable {
      * @param maxTime how long each phase (jobs, reconcilers, callbacks) keeps starting calls: 1 ms
      *     to 366 days. Calls in progress are awaited, so the run can take longer
      * @return the counts; a database outage is reported by {@link RunResult#stoppedBy()}
-     * @throws FenceException DUR100 if a value is out of range or no executor is registered
+     * @throws FenceException DUR100 if a value is out of range, no executor is registered or the
+     *     connection pool is too small
      */
     default RunResult runOnce(int maxJobs, Duration maxTime) {
       return runOnce(maxJobs, maxTime, CancellationToken.none());
@@ -250,7 +256,8 @@ public interface Worker extends AutoCloseable {
      * @param cancellation stops claiming and cancels the tokens of running executors and
      *     reconcilers
      * @return the counts; a database outage is reported by {@link RunResult#stoppedBy()}
-     * @throws FenceException DUR100 if a value is out of range or no executor is registered
+     * @throws FenceException DUR100 if a value is out of range, no executor is registered or the
+     *     connection pool is too small
      */
     RunResult runOnce(int maxJobs, Duration maxTime, CancellationToken cancellation);
   }

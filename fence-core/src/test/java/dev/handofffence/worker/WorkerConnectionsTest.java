@@ -9,7 +9,6 @@ import dev.handofffence.Problem;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.fixture.Body;
-import dev.handofffence.fixture.CapturedLog;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.Store;
 import java.sql.Connection;
@@ -89,26 +88,8 @@ class WorkerConnectionsTest {
     assertThat(store.history(work)).isEqualTo("enqueued claimed succeeded");
   }
 
-  /**
-   * The recommended pool size is 11: three connections for the worker and one for each of its eight
-   * slots.
-   */
   @Test
-  void undersizedPool_logsAWarning() {
-    try (CapturedLog log = CapturedLog.start();
-        HikariDataSource pool = pool(10);
-        Worker worker = newWorker(pool, 8).start()) {
-      WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
-      assertThat(log.text()).contains("pool size is 10").contains("pool size to 11");
-    }
-  }
-
-  /**
-   * The default concurrency is at most a third of the pool size, which leaves connections for the
-   * application.
-   */
-  @Test
-  void defaultWorker_holdsTwoConnectionsWhenIdleAndLeavesAReserve() {
+  void defaultWorker_holdsTwoConnectionsWhenIdle() {
     List<UUID> jobs = Stream.generate(() -> store.enqueue(contract)).limit(20).toList();
     try (HikariDataSource pool = pool(10);
         Worker worker =
@@ -124,7 +105,7 @@ class WorkerConnectionsTest {
               WorkerFixture.isTrue(
                   store,
                   "SELECT count(*) = 0 FROM pg_stat_activity WHERE datname = current_database() AND usename = 'fence_it_dispatcher'"));
-      assertThat(worker.health().concurrency()).isEqualTo(3);
+      assertThat(worker.health().concurrency()).isEqualTo(32);
     }
   }
 
@@ -135,36 +116,8 @@ class WorkerConnectionsTest {
       assertThatThrownBy(builder::start)
           .isInstanceOf(FenceException.class)
           .hasMessageContaining("DUR100")
-          .hasMessageContaining(
-              "pool size is 3, but a worker holds up to 3 connections; increase it to 4");
-    }
-  }
-
-  /**
-   * The recommended pool has three connections for the worker, one for each of the first ten slots,
-   * and one for every four further slots. That makes 35 connections for 100 slots, and 60 for 200
-   * slots.
-   */
-  @Test
-  void highConcurrency_doesNotNeedOneConnectionPerSlot() {
-    try (CapturedLog log = CapturedLog.start();
-        HikariDataSource pool = pool(35)) {
-      pool.setMinimumIdle(0);
-      newWorker(pool, 100).start().close();
-      assertThat(log.text()).doesNotContain("maximum pool size");
-
-      newWorker(pool, 200).start().close();
-      assertThat(log.text()).contains("pool size to 60");
-    }
-  }
-
-  @Test
-  void sufficientPool_logsNoWarning() {
-    try (CapturedLog log = CapturedLog.start();
-        HikariDataSource pool = pool(11);
-        Worker worker = newWorker(pool, 8).start()) {
-      WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
-      assertThat(log.text()).doesNotContain("maximum pool size");
+          .hasMessageContaining("pool size is 3, but this worker holds up to 3")
+          .hasMessageContaining("increase it to at least 4");
     }
   }
 

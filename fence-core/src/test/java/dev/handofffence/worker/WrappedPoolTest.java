@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.zaxxer.hikari.HikariDataSource;
 import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.Application;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.CallerSession;
@@ -13,15 +15,21 @@ import dev.handofffence.fixture.CapturedLog;
 import dev.handofffence.fixture.CountingConnections;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.Waits;
+import dev.handofffence.operator.WorkFilter;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -68,7 +76,7 @@ class WrappedPoolTest {
               .builder(wrapper.around(pool))
               .register(new Application.Executor<>(contract, blocked))
               .start()) {
-        assertThat(worker.health().concurrency()).isEqualTo(3);
+        assertThat(worker.health().concurrency()).isEqualTo(32);
         Waits.untilWaiting(store.database, 3);
 
         List<Connection> requests = new ArrayList<>();
@@ -83,6 +91,77 @@ class WrappedPoolTest {
         jobs.forEach(job -> WorkerFixture.untilSucceeded(store, job));
       }
     }
+  }
+
+  @Test
+  void defaultWorkerOnAPoolOfTen_hasThirtyTwoCallsInFlight() {
+    List<UUID> jobs = Stream.generate(() -> store.enqueue(contract)).limit(32).toList();
+    CountDownLatch inFlight = new CountDownLatch(jobs.size());
+    Body<String, String> call =
+        work -> {
+          inFlight.countDown();
+          inFlight.await();
+          return WorkExit.succeeded("sent");
+        };
+
+    try (HikariDataSource pool = pool(10);
+        Worker worker = store.builder(pool).register(Body.executor(contract, call)).start()) {
+      jobs.forEach(job -> WorkerFixture.untilSucceeded(store, job));
+      WorkerFixture.untilHealthy(worker);
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void handoffThatHangs_passesTheWaitingJobsOnAndStallsTheWorker() {
+    WorkContract<String, String> hanging =
+        WorkerFixture.keyed().timeout(Duration.ofSeconds(1)).leaseDuration(Duration.ofSeconds(1));
+    Semaphore mayReturn = new Semaphore(0);
+    Body<String, String> hang =
+        work ->
+            work.handOff(
+                    tx -> {
+                      mayReturn.acquireUninterruptibly();
+                      return false;
+                    })
+                .thenSend(key -> "sent");
+    store.enqueue(hanging);
+
+    try (HikariDataSource pool = pool(5);
+        Worker worker =
+            newWorker(pool)
+                .register(new Application.Executor<>(hanging, hang))
+                .stallThreshold(Duration.ofSeconds(1))
+                .start()) {
+      WorkerFixture.until(mayReturn::hasQueuedThreads);
+      UUID waiting = store.enqueue(contract);
+      WorkerFixture.untilHealth(
+          worker,
+          now ->
+              now.state() == WorkerHealth.State.STALLED
+                  && now.problem().equals(Optional.of(Problem.EXECUTORS_STUCK)));
+      WorkerFixture.until(
+          () -> {
+            store.worker(contract, WorkerFixture.succeeding()).runOnce(1, WorkerFixture.TIMEOUT);
+            return store.state(waiting).equals("succeeded");
+          });
+      mayReturn.release(100);
+
+      assertThat(store.operator().list(WorkFilter.byId(waiting), 1).get(0).attempt()).isOne();
+    }
+  }
+
+  @Test
+  void poolOfOne_isRefusedByRunOnce() {
+    UUID job = store.enqueue(contract);
+    try (HikariDataSource one = pool(1);
+        HikariDataSource two = pool(2)) {
+      assertThatThrownBy(() -> newWorker(one).runOnce(1, WorkerFixture.TIMEOUT))
+          .hasMessageContaining("pool size is 1")
+          .hasMessageContaining("at least 2");
+      newWorker(two).runOnce(1, WorkerFixture.TIMEOUT);
+    }
+    assertThat(store.state(job)).isEqualTo("succeeded");
   }
 
   @ParameterizedTest
@@ -105,7 +184,7 @@ class WrappedPoolTest {
       }
       try (CapturedLog log = CapturedLog.start();
           Worker worker = builder.connectionPoolSize(6).start()) {
-        assertThat(worker.health().concurrency()).isEqualTo(2);
+        WorkerFixture.untilHealthy(worker);
         assertThat(log.text()).doesNotContain("is unknown");
       }
       assertThatThrownBy(builder.connectionPoolSize(3)::start).hasMessageContaining("size is 3");

@@ -25,6 +25,7 @@ final class PoolSize {
   private static final int HELD_WHEN_IDLE = 2;
 
   private static final int HELD_UNDER_LOAD = 3;
+  private static final int HELD_BY_ONE_RUN = 1;
 
   /**
    * The minimum number of slots for completion callbacks, if the pool is large enough. With four
@@ -51,59 +52,51 @@ final class PoolSize {
   private PoolSize() {}
 
   /**
-   * Logs a warning if handoffs are likely to wait for a connection.
+   * Checks the pool of a background worker, and logs a warning if its size is unknown.
    *
    * @throws FenceException DUR100 if no connection would be left for executors
    */
   static void check(WorkerConfig config) {
-    int size = orAssumed(config.poolSize());
-    int recommended = HELD_UNDER_LOAD + forHandoffs(config.concurrency());
     if (config.poolSize().isEmpty()) {
       LOG.warn(
-          "The size of the connection pool behind {} is unknown, so the worker assumes {}. It needs"
-              + " {} connections. Set the worker option connectionPoolSize to the actual size.",
+          "The size of the connection pool behind {} is unknown, so the worker assumes {}. Set the"
+              + " worker option connectionPoolSize to the actual size.",
           config.runtimeDataSource().getClass().getName(),
-          size,
-          recommended);
-    } else if (size <= HELD_UNDER_LOAD) {
+          ASSUMED_SIZE);
+    }
+    requireMoreThan(HELD_UNDER_LOAD, config);
+  }
+
+  /** Like {@link #check}, for {@code runOnce}. */
+  static void checkForOneRun(WorkerConfig config) {
+    requireMoreThan(HELD_BY_ONE_RUN, config);
+  }
+
+  private static void requireMoreThan(int held, WorkerConfig config) {
+    int size = orAssumed(config.poolSize());
+    if (size <= held) {
       throw Arguments.invalid(
-          "the maximum pool size is %d, but a worker holds up to %d connections; increase it to %d"
-              .formatted(size, HELD_UNDER_LOAD, recommended));
-    } else if (size < recommended) {
-      LOG.warn(
-          "The maximum pool size is {}. This worker holds up to {} connections, and each handoff"
-              + " borrows another. Increase the pool size to {} or lower the concurrency.",
-          size,
-          HELD_UNDER_LOAD,
-          recommended);
+          "the maximum pool size is %d, but this worker holds up to %d and its jobs need one more connection; increase it to at least %d"
+              .formatted(size, held, held + 1));
     }
   }
 
   /**
-   * Estimates how many connections handoffs need: one for each of the first ten slots, and one for
-   * every four further slots. Slots can share connections, because an attempt holds none while it
-   * calls the provider.
+   * Returns how many connections handoffs and lookups may borrow. A third of the pool leaves
+   * connections for the application even if all handoffs and callbacks block.
    */
-  private static int forHandoffs(int concurrency) {
-    return concurrency <= 10 ? concurrency : 10 + (concurrency - 10) / 4;
+  static int forHandoffs(WorkerConfig config) {
+    return Math.max(1, orAssumed(config.poolSize()) / 3);
   }
 
   /**
-   * Returns the maximum number of concurrent completion callbacks. Each callback holds a
-   * connection. Callbacks may use half of the connections that an idle worker leaves in the pool.
-   * The other half is left for executors and the application.
+   * Returns the maximum number of concurrent completion callbacks, each of which holds a
+   * connection. They get as many as the handoffs, so that they keep up with the sends. They never
+   * get more than half of the connections that an idle worker leaves in the pool.
    */
   static int forCallbacks(WorkerConfig config) {
-    int max = Math.max(MIN_CALLBACKS, config.concurrency());
+    int max = Math.max(MIN_CALLBACKS, Math.min(config.concurrency(), forHandoffs(config)));
     return Math.max(1, Math.min(max, (orAssumed(config.poolSize()) - HELD_WHEN_IDLE) / 2));
-  }
-
-  /**
-   * Limits the default concurrency to a third of the pool size, which leaves connections for the
-   * application even if all handoffs and callbacks block.
-   */
-  static int limitConcurrency(OptionalInt poolSize, int concurrency) {
-    return Math.max(1, Math.min(concurrency, orAssumed(poolSize) / 3));
   }
 
   private static int orAssumed(OptionalInt poolSize) {

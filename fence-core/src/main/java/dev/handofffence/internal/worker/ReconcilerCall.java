@@ -113,14 +113,18 @@ final class ReconcilerCall<P, R> {
       if (evidence != null
           && !evidence.isUnknown()
           && (evidence.isApplied() || destination.equals(registration.destination(work.scope())))) {
-        record(destination, evidence);
+        withConnection(() -> record(destination, evidence));
       }
     } catch (InterruptedException e) {
-      reporter.failed(e);
+      withConnection(() -> reporter.failed(e));
       Thread.currentThread().interrupt();
     } catch (Throwable e) { // including Errors such as NoClassDefFoundError
-      reporter.failed(e);
+      withConnection(() -> reporter.failed(e));
     }
+  }
+
+  private void withConnection(Runnable statements) {
+    engine.context().slots().connections().run(statements);
   }
 
   private @Nullable Evidence<R> callWithTimeout(CancellationToken cancellation) throws Exception {

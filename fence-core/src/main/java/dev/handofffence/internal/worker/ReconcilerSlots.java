@@ -19,8 +19,6 @@ import java.util.function.Predicate;
  */
 final class ReconcilerSlots {
 
-  private static final int EXECUTOR_SLOTS_PER_RECONCILER_SLOT = 4;
-
   /**
    * Across all scopes, a contract may use this many times the slots and threads that it may use in
    * one scope.
@@ -45,7 +43,7 @@ final class ReconcilerSlots {
   }
 
   ReconcilerSlots(int concurrency) {
-    this.slotsPerScope = Math.max(1, concurrency / EXECUTOR_SLOTS_PER_RECONCILER_SLOT);
+    this.slotsPerScope = concurrency; // after an outage, every send may need a lookup
     this.threadsPerScope = slotsPerScope + concurrency;
   }
 

@@ -37,6 +37,7 @@ final class RunningWork<P, R> implements WorkContext<P, R> {
             providerKey(),
             invocation,
             queue.transactions(),
+            handoff -> attempt.engine().context().slots().connections().handOff(attempt, handoff),
             attempt.token(),
             attempt.leaseToken(),
             attempt::failed,

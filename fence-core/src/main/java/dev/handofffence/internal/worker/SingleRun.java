@@ -56,6 +56,7 @@ final class SingleRun {
   }
 
   RunResult run(int maxJobs) {
+    PoolSize.checkForOneRun(config);
     CancellationToken.Registration cancellationListener = cancellation.onCancel(engine::cancelAll);
     try (cancellationListener) {
       runPhase("runOnce", () -> runJobs(maxJobs));

@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class PoolSizeTest {
 
   @ParameterizedTest
-  @CsvSource({"5, 1", "8, 3", "10, 4", "100, 16"})
+  @CsvSource({"5, 1", "8, 3", "10, 4", "20, 6", "100, 16"})
   void stuckCallbacks_leaveHalfOfTheConnectionsForExecutors(int poolSize, int maxCallbacks) {
     try (Store store = new Store();
         HikariDataSource pool = new HikariDataSource()) {

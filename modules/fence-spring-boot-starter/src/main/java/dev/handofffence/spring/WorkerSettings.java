@@ -12,8 +12,7 @@ import org.springframework.core.task.VirtualThreadTaskExecutor;
  * The {@code fence.worker.*} properties, one for each option of {@link Worker.Builder}.
  *
  * @param enabled Whether to run a worker in this process.
- * @param concurrency Maximum concurrent attempts. Defaults to four per processor, but at most a
- *     third of the connection pool's size.
+ * @param concurrency Maximum concurrent attempts. Defaults to 32.
  * @param connectionPoolSize Maximum size of the connection pool. Defaults to the size that the pool
  *     reports, or to 10 if the DataSource does not unwrap to a known pool.
  * @param virtualThreads Whether to run executors and reconcilers on virtual threads. Requires Java
