@@ -115,7 +115,10 @@ $$;
 
 -- Returns the leased jobs and running lookups of a provider. Concurrency limits count these rows, because a separate counter could
 -- be wrong after a crash. OFFSET 0 keeps the planner from reordering the join.
-CREATE FUNCTION durable.provider_leases(of_provider text) RETURNS TABLE (scope_key bigint, work_id uuid, written_by xid)
+--
+-- No lease outlasts the attempt's timeout, so the scan starts there, or at claimed_since if that is later.
+CREATE FUNCTION durable.provider_leases(of_provider text, claimed_since timestamptz DEFAULT '-infinity')
+    RETURNS TABLE (scope_key bigint, work_id uuid, written_by xid)
     LANGUAGE sql STABLE
 AS
 $$
@@ -125,6 +128,7 @@ $$
          LATERAL (SELECT x.scope_key, x.work_id, x.xmin AS written_by
                   FROM durable.dispatch x
                   WHERE x.state = 'leased' AND x.contract_key = c.contract_key
+                    AND x.leased_at >= greatest(claimed_since, pg_catalog.now() - c.attempt_timeout - c.lease_duration)
                     AND x.epoch_no = (SELECT s.epoch_no FROM durable.store s)
                   UNION ALL
                   SELECT x.scope_key, x.work_id, NULL
@@ -382,7 +386,7 @@ BEGIN
               FROM (SELECT DISTINCT m.provider
                     FROM durable.provider_contract m
                     WHERE m.contract_name = ANY (contracts) AND own IS NOT NULL) p,
-                   durable.provider_leases(p.provider) l
+                   durable.provider_leases(p.provider, least(now(), moment) - interval '1 second') l
               WHERE l.written_by = own
               GROUP BY p.provider, ROLLUP (l.scope_key)) claimed,
              LATERAL (SELECT * FROM durable.provider_bucket(claimed.provider, claimed.scope, moment) OFFSET 0) bucket

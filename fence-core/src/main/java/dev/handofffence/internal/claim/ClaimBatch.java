@@ -8,8 +8,9 @@ import org.jspecify.annotations.Nullable;
  *
  * @param allotments the flow control decision for each requested partition, in request order; empty
  *     if no flow control applies
+ * @param rescanned the index entries that the claim read, or zero if it started only at cursors
  */
-public record ClaimBatch(List<ClaimedWork> jobs, List<Allotment> allotments) {
+public record ClaimBatch(List<ClaimedWork> jobs, List<Allotment> allotments, long rescanned) {
 
   /**
    * The flow control decision for one partition.

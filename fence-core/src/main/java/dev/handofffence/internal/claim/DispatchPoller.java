@@ -47,7 +47,8 @@ public final class DispatchPoller {
   private static final Script POLL =
       Script.of(StoreSql.READ, PollSql.ENTER, PollSql.POLL, PollSql.POSTPONED, PollSql.DEFERRED);
   private static final Script OVERDUE =
-      Script.of(PollSql.ENTER, PollSql.OVERDUE, ReviewSql.STATUS, PollSql.ANY_SCHEDULE);
+      Script.of(
+          PollSql.ENTER, PollSql.OVERDUE, ReviewSql.STATUS, PollSql.ANY_SCHEDULE, ScanSql.AFTER);
 
   private static final String READ_ONLY_SQLSTATE = "25006";
 
@@ -63,6 +64,8 @@ public final class DispatchPoller {
   /** The position from which the next poll continues the scan. */
   private Partition cursor = END;
 
+  private final ScanBudget polls = ScanBudget.forPolls(System::nanoTime);
+  private final ScanBudget recoveries = ScanBudget.forRecovery(System::nanoTime);
   private final ReviewBacklog backlog;
   private boolean awaitsWitnesses;
   private volatile boolean hasSchedules;
@@ -113,6 +116,7 @@ public final class DispatchPoller {
             .set(PollSql.LIMIT, MAX_PARTITIONS);
     Results results = new RoundTrip().add(POLL, binds).executePrepared(dispatcher);
     StoreCheck.require(StoreSql.store(results.of(StoreSql.READ)), store);
+    polls.spend(ScanSql.entriesBetween(results, PollSql.ENTER, PollSql.DEFERRED));
     if (results.of(PollSql.DEFERRED).single().get(PollSql.IS_STANDBY)) {
       // A standby that no longer receives changes would look like an empty queue.
       throw new SQLException("The server is a standby", READ_ONLY_SQLSTATE);
@@ -187,6 +191,7 @@ public final class DispatchPoller {
   public Overdue overdue(Connection dispatcher, int limit) throws SQLException {
     Binds binds = StoreSql.bind(new Binds(), store).set(PollSql.LIMIT, limit);
     Results results = new RoundTrip().add(OVERDUE, binds).executePrepared(dispatcher);
+    recoveries.spend(ScanSql.entriesBetween(results, PollSql.ENTER, ScanSql.AFTER));
     hasSchedules = !results.of(PollSql.ANY_SCHEDULE).isEmpty();
     Set<JobKey> jobs = new LinkedHashSet<>();
     List<JobKey> facts = new ArrayList<>();
@@ -202,6 +207,16 @@ public final class DispatchPoller {
       jobs.addAll(backlog.next(dispatcher, limit - jobs.size()));
     }
     return new Overdue(List.copyOf(jobs), facts);
+  }
+
+  /** Returns the budget to which {@link #poll} is charged. */
+  public ScanBudget pollBudget() {
+    return polls;
+  }
+
+  /** Returns the budget to which {@link #overdue} is charged. */
+  public ScanBudget recoveryBudget() {
+    return recoveries;
   }
 
   /** Whether the last call of {@link #overdue} withheld the jobs until the witnesses confirm. */

@@ -168,10 +168,13 @@ public final class Leases {
                 declaredRoutes.stream().map(Route::destination).toArray(String[]::new))
             .set(ClaimSql.PARTITION_LIMIT, partitionLimit)
             .set(ClaimSql.LIMIT, limit);
+    boolean isRescan = !cursors.stream().allMatch(PartitionCursor::isAfterStart);
+    Script script = unstored.isEmpty() ? CLAIM : CLAIM_WITH_ROUTES;
     RoundTrip roundTrip =
-        unstored.isEmpty()
-            ? new RoundTrip().add(CLAIM, binds)
-            : new RoundTrip().add(CLAIM_WITH_ROUTES, RouteSql.ROUTES.bind(binds, unstored));
+        new RoundTrip()
+            .add(
+                isRescan ? ScanSql.counting(script) : script,
+                unstored.isEmpty() ? binds : RouteSql.ROUTES.bind(binds, unstored));
     long sentAt = System.nanoTime();
     Results results = roundTrip.executePrepared(runtime);
     routes.markStored(unstored, sentAt);
@@ -181,7 +184,8 @@ public final class Leases {
     Set<UUID> mayRepeat = mayRepeat(runtime, claimed);
     return new ClaimBatch(
         claimed.map(row -> claimedWork(row, scopes, mayRepeat)),
-        results.of(ClaimSql.ALLOT).map(ClaimSql::allotment));
+        results.of(ClaimSql.ALLOT).map(ClaimSql::allotment),
+        isRescan ? ScanSql.entries(results) : 0);
   }
 
   /**

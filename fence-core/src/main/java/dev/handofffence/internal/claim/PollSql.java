@@ -85,11 +85,12 @@ final class PollSql {
   /** The value of {@code deferred_until} for a job that is not deferred. */
   static final Field<Instant> NOT_DEFERRED = field("'-infinity'::timestamptz", SQLDataType.INSTANT);
 
-  /** Returns {@link #DEFERRED_FOR} and {@link #IS_STANDBY}. */
+  /** Returns {@link #DEFERRED_FOR}, {@link #IS_STANDBY} and {@link ScanSql#ENTRIES}. */
   static final Statement DEFERRED = deferred();
 
   /** Begins the transaction by making the planner use indexes, regardless of table statistics. */
-  static final Statement ENTER = Statement.of(select(PlannerSql.USE_INDEXES));
+  static final Statement ENTER =
+      Statement.ofRows(select(PlannerSql.USE_INDEXES).select(ScanSql.ENTRIES));
 
   /**
    * Returns the partitions that have ready jobs that are not deferred. A recursive CTE jumps from
@@ -157,7 +158,8 @@ final class PollSql {
     return Statement.ofRows(
         select(
             Times.secondsBetween(NOW, first).as(DEFERRED_FOR),
-            SessionSettings.function("pg_is_in_recovery", SQLDataType.BOOLEAN).as(IS_STANDBY)));
+            SessionSettings.function("pg_is_in_recovery", SQLDataType.BOOLEAN).as(IS_STANDBY),
+            ScanSql.ENTRIES));
   }
 
   private static Statement poll() {

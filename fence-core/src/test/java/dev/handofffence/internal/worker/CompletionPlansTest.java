@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
 import dev.handofffence.fixture.Store;
+import dev.handofffence.internal.claim.ScanBudget;
 import dev.handofffence.internal.completion.CompletionEvent;
 import dev.handofffence.internal.completion.CompletionEvent.Quota;
 import dev.handofffence.internal.completion.CompletionSql;
@@ -84,7 +85,13 @@ class CompletionPlansTest {
    */
   private int deliver(Connection runtime, Connection dispatcher) throws SQLException {
     Quota quota =
-        new Quota(CompletionSql.find(dispatcher, List.of(contract.name() + "/1")).get(0), BATCH);
+        new Quota(
+            CompletionSql.find(
+                    dispatcher,
+                    List.of(contract.name() + "/1"),
+                    ScanBudget.forRecovery(System::nanoTime))
+                .get(0),
+            BATCH);
     List<CompletionEvent> events = CompletionSql.claim(runtime, identityOf(store), List.of(quota));
     boolean autoCommit = runtime.getAutoCommit();
     runtime.setAutoCommit(false);

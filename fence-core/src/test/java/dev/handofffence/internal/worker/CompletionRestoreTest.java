@@ -8,6 +8,7 @@ import dev.handofffence.WorkContract;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.Store;
+import dev.handofffence.internal.claim.ScanBudget;
 import dev.handofffence.internal.completion.CompletionEvent;
 import dev.handofffence.internal.completion.CompletionEvent.Quota;
 import dev.handofffence.internal.completion.CompletionSql;
@@ -56,7 +57,12 @@ class CompletionRestoreTest {
           INSERT INTO durable.permit (scope_key, work_id, lease_generation, attempt, epoch_no, granted_at, settled_at, state)
           SELECT scope_key, work_id, 1, 1, 1, now(), now(), 'applied' FROM finished
           """);
-      var backlog = CompletionSql.find(connection, List.of(contract.name() + "/1")).get(0);
+      var backlog =
+          CompletionSql.find(
+                  connection,
+                  List.of(contract.name() + "/1"),
+                  ScanBudget.forRecovery(System::nanoTime))
+              .get(0);
       return CompletionSql.claim(connection, identityOf(database), List.of(new Quota(backlog, 1)))
           .get(0);
     }

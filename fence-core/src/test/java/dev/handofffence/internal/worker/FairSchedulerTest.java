@@ -18,8 +18,7 @@ import org.junit.jupiter.api.Test;
  * jobs in order of due time. A partition's cursor is the due time from which the next query
  * continues.
  *
- * <p>The numbers passed to {@code recordClaims} are the number of jobs requested, the quota, and
- * the query's duration in nanoseconds.
+ * <p>The numbers passed to {@code recordClaims} are the number of jobs requested and the quota.
  */
 class FairSchedulerTest {
 
@@ -37,7 +36,7 @@ class FairSchedulerTest {
     List<Partition> partitions = partitions(10);
     scheduler.add(partitions);
     assertThat(selectPartitions()).isEqualTo(partitions.subList(0, 8));
-    scheduler.recordClaims(oneOfEach(partitions.subList(0, 8)), 100, 1, 1);
+    scheduler.recordClaims(oneOfEach(partitions.subList(0, 8)), 100, 1);
     assertThat(selectPartitions().subList(0, 4))
         .containsExactly(
             partitions.get(8), partitions.get(9), partitions.get(0), partitions.get(1));
@@ -48,7 +47,7 @@ class FairSchedulerTest {
     List<Partition> partitions = partitions(3);
     scheduler.add(partitions);
     selectPartitions();
-    scheduler.recordClaims(List.of(work(partitions.get(0)), work(partitions.get(0))), 2, 2, 1);
+    scheduler.recordClaims(List.of(work(partitions.get(0)), work(partitions.get(0))), 2, 2);
     assertThat(selectPartitions())
         .containsExactly(partitions.get(1), partitions.get(2), partitions.get(0));
   }
@@ -58,7 +57,7 @@ class FairSchedulerTest {
     List<Partition> partitions = partitions(2);
     scheduler.add(partitions);
     selectPartitions();
-    scheduler.recordClaims(List.of(work(partitions.get(1))), 10, 1, 1);
+    scheduler.recordClaims(List.of(work(partitions.get(1))), 10, 1);
     assertThat(selectPartitions()).containsExactly(partitions.get(1));
     scheduler.add(partitions);
     assertThat(selectPartitions())
@@ -71,7 +70,7 @@ class FairSchedulerTest {
     Partition partition = new Partition(1, 1, NORMAL_RANK);
     scheduler.add(List.of(partition));
     selectPartitions();
-    scheduler.recordClaims(List.of(work(partition)), 8, 8, 1);
+    scheduler.recordClaims(List.of(work(partition)), 8, 8);
     assertThat(scheduler.isEmpty()).isTrue();
   }
 
@@ -85,7 +84,7 @@ class FairSchedulerTest {
     List<Partition> partitions = partitions(2);
     scheduler.add(partitions);
     selectPartitions();
-    scheduler.recordClaims(List.of(work(partitions.get(1))), 1, 1, 1);
+    scheduler.recordClaims(List.of(work(partitions.get(1))), 1, 1);
     assertThat(selectPartitions()).containsExactly(partitions.get(1));
   }
 
@@ -98,7 +97,7 @@ class FairSchedulerTest {
     Partition partition = new Partition(1, 1, NORMAL_RANK);
     scheduler.add(List.of(partition));
     selectPartitions();
-    scheduler.recordClaims(List.of(work(partition)), 8, 8, 1);
+    scheduler.recordClaims(List.of(work(partition)), 8, 8);
     scheduler.expectWork();
     assertThat(scheduler.next(contract -> true))
         .containsExactly(new PartitionCursor(partition, DUE));
@@ -111,9 +110,9 @@ class FairSchedulerTest {
     Partition other = new Partition(1, 2, NORMAL_RANK);
     scheduler.add(List.of(normal, urgent, other));
     assertThat(selectPartitions()).containsExactly(urgent, other);
-    scheduler.recordClaims(oneOfEach(List.of(urgent, other)), 10, 1, 1);
+    scheduler.recordClaims(oneOfEach(List.of(urgent, other)), 10, 1);
     assertThat(selectPartitions()).containsExactly(urgent, other);
-    scheduler.recordClaims(oneOfEach(List.of(other)), 10, 1, 1);
+    scheduler.recordClaims(oneOfEach(List.of(other)), 10, 1);
     assertThat(selectPartitions()).containsExactlyInAnyOrder(normal, other);
   }
 
@@ -137,8 +136,7 @@ class FairSchedulerTest {
     scheduler.recordClaims(
         List.of(ClaimedWorkFixture.of(partition, DUE), ClaimedWorkFixture.of(partition, DUE - 1)),
         2,
-        2,
-        1);
+        2);
     assertThat(nextPosition()).isEqualTo(DUE);
   }
 
@@ -154,8 +152,9 @@ class FairSchedulerTest {
     scheduler.add(List.of(partition));
     List<Long> starts = new ArrayList<>();
     for (int i = 0; i <= 100; i++) {
+      scheduler.add(List.of(partition));
       starts.add(nextPosition());
-      scheduler.recordClaims(List.of(ClaimedWorkFixture.of(partition, DUE)), 1, 1, 1);
+      scheduler.recordClaims(List.of(ClaimedWorkFixture.of(partition, DUE)), 1, 1);
       now += TimeUnit.MILLISECONDS.toNanos(20);
     }
     assertThat(starts).filteredOn(start -> start == PartitionCursor.FIRST).hasSize(3);
@@ -163,22 +162,21 @@ class FairSchedulerTest {
     assertThat(starts).filteredOn(start -> start == DUE).hasSizeBetween(78, 82);
   }
 
-  /**
-   * A rescan reads a partition from the beginning. Rescans become slow when a long transaction
-   * prevents VACUUM from removing the partition's dead rows.
-   */
+  /** A rescan reads the partition's dead rows, so it must follow a poll, which has a budget. */
   @Test
-  void slowRescan_runsLessOften() {
+  void emptiedPartition_keepsItsCursorAndIsRescannedOnlyAfterAPoll() {
     Partition partition = new Partition(1, 1, NORMAL_RANK);
     scheduler.add(List.of(partition));
     nextPosition();
-    scheduler.recordClaims(
-        List.of(ClaimedWorkFixture.of(partition, DUE)), 1, 1, TimeUnit.MILLISECONDS.toNanos(100));
-    now += TimeUnit.SECONDS.toNanos(9);
-    assertThat(nextPosition()).isNotEqualTo(PartitionCursor.FIRST);
-    scheduler.recordClaims(List.of(ClaimedWorkFixture.of(partition, DUE)), 1, 1, 1);
-    now += TimeUnit.SECONDS.toNanos(2);
+    scheduler.recordClaims(List.of(work(partition)), 8, 8);
+
+    scheduler.add(List.of(partition));
     assertThat(nextPosition()).isEqualTo(PartitionCursor.FIRST);
+    scheduler.recordClaims(List.of(), 8, 8);
+    now += TimeUnit.HOURS.toNanos(1);
+    scheduler.expectWork();
+
+    assertThat(nextPosition()).isEqualTo(DUE - 1_000_000);
   }
 
   private long nextPosition() {
