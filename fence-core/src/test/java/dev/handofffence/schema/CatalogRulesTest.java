@@ -38,6 +38,7 @@ class CatalogRulesTest {
         .isEmpty();
   }
 
+  /** The one exemption is the index on job keys, which has the scope key second. */
   @Test
   void scopeKey_isTheFirstColumnOfEveryKey() {
     assertThat(
@@ -45,7 +46,8 @@ class CatalogRulesTest {
                 SCOPED_TABLES
                     + """
                     SELECT i.indexrelid::regclass::text FROM scoped s JOIN pg_index i ON i.indrelid = s.oid
-                    WHERE (i.indisunique OR i.indisexclusion) AND i.indkey[0] <> s.attnum
+                    WHERE (i.indisunique OR i.indisexclusion)
+                      AND i.indkey[(i.indexrelid = 'durable.work_idempotency_key_key'::regclass)::int] <> s.attnum
                     UNION ALL
                     SELECT k.conname FROM scoped s JOIN pg_constraint k ON k.conrelid = s.oid
                     WHERE k.contype = 'f' AND k.conkey[1] <> s.attnum
