@@ -19,11 +19,11 @@ import org.jooq.impl.DSL;
 public final class Benchmarks {
 
   static final String URL_VARIABLE = "FENCE_BENCH_JDBC_URL";
-  private static final Path OUTPUT = Path.of("target", "benchmarks");
+  static final Path OUTPUT = Path.of("target", "benchmarks");
 
   private final boolean shortMode = Boolean.getBoolean("bench.short");
-  private final int rounds = Integer.parseInt(option("rounds", shortMode ? "1" : "9"));
-  private final double scale = Double.parseDouble(option("scale", shortMode ? "0.02" : "1"));
+  private final int rounds = rounds();
+  private final double scale = scale();
   private final String page = option("page", "");
   private final List<String> selection;
   private final Database database;
@@ -40,7 +40,12 @@ public final class Benchmarks {
             .toList();
     if (!validNames.containsAll(selection)) {
       throw new IllegalArgumentException(
-          "Unknown workload in " + selection + "; use " + validNames);
+          "Unknown workload in "
+              + selection
+              + "; use "
+              + validNames
+              + ", or scenarios or one of "
+              + Stream.of(Scenario.values()).map(Scenario::key).toList());
     } else if (rounds < 1 || scale <= 0) {
       throw new IllegalArgumentException("bench.rounds and bench.scale must be positive");
     } else if (shortMode && !page.isEmpty()) {
@@ -54,6 +59,10 @@ public final class Benchmarks {
   /** Runs the workloads in the first argument, a comma-separated list. */
   public static void main(String[] arguments) throws Exception {
     List<String> selection = List.of((arguments.length == 0 ? "all" : arguments[0]).split(",", -1));
+    selection = runScenarios(selection);
+    if (selection.isEmpty()) {
+      return;
+    }
     String url = System.getenv(URL_VARIABLE);
     if (url != null) {
       var benchmarks = new Benchmarks(selection, new Database(url));
@@ -72,6 +81,21 @@ public final class Benchmarks {
               + "` for representative results.");
       benchmarks.run();
     }
+  }
+
+  /** Runs the selected scenarios, and returns the rest of the selection. */
+  private static List<String> runScenarios(List<String> selection) throws Exception {
+    List<String> rest = new ArrayList<>(selection);
+    boolean runsAll = rest.remove("scenarios");
+    String page = Boolean.getBoolean("bench.short") ? "" : option("page", "");
+    Files.createDirectories(OUTPUT);
+    for (Scenario scenario : Scenario.values()) {
+      if (rest.remove(scenario.key()) || runsAll) {
+        new ScenarioRun(scenario, rounds(), scale())
+            .run(page.isEmpty() ? OUTPUT.resolve("scenarios.md") : Path.of(page));
+      }
+    }
+    return rest;
   }
 
   private void run() throws Exception {
@@ -170,6 +194,14 @@ public final class Benchmarks {
 
   private int scaled(int jobs) {
     return Math.max(20, (int) Math.round(jobs * scale));
+  }
+
+  private static int rounds() {
+    return Integer.parseInt(option("rounds", Boolean.getBoolean("bench.short") ? "1" : "9"));
+  }
+
+  private static double scale() {
+    return Double.parseDouble(option("scale", Boolean.getBoolean("bench.short") ? "0.02" : "1"));
   }
 
   private static String option(String name, String defaultValue) {

@@ -90,6 +90,12 @@ final class DbSchedulerQueue implements JobQueue {
     return scheduler::stop;
   }
 
+  AutoCloseable startDefaultWorker() {
+    Scheduler scheduler = Scheduler.create(shop.pool, task).build();
+    scheduler.start();
+    return scheduler::stop;
+  }
+
   private TaskInstance<String> instance(int order) {
     return task.instance("order-" + order, Integer.toString(order));
   }

@@ -77,6 +77,37 @@ final class Monitor implements AutoCloseable {
         .get(0, double.class);
   }
 
+  double countBuffers() {
+    return number("SELECT sum(shared_blks_hit + shared_blks_read)" + FROM_APPLICATION_STATEMENTS);
+  }
+
+  double walBytesSince(String walPosition) {
+    return number("SELECT pg_current_wal_insert_lsn() - '" + walPosition + "'::pg_lsn");
+  }
+
+  double countPaidOrders() {
+    return number("SELECT count(*) FROM orders WHERE paid");
+  }
+
+  /** Waits until every order is paid. */
+  void awaitPayments() throws InterruptedException {
+    long start = System.nanoTime();
+    while (number("SELECT count(*) FROM orders WHERE NOT paid") > 0) {
+      if (System.nanoTime() - start > TimeUnit.MINUTES.toNanos(5)) {
+        throw new IllegalStateException("Timed out waiting for the orders to be paid");
+      }
+      Thread.sleep(50);
+    }
+  }
+
+  private double number(String query) {
+    return db.fetchSingle(query).get(0, double.class);
+  }
+
+  void execute(String sql) {
+    db.execute(sql);
+  }
+
   /** Returns the cost per job of each statement, as CSV. */
   String profile(int jobs) {
     String columns =

@@ -8,6 +8,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import javax.sql.DataSource;
 import org.jooq.ConnectionRunnable;
 import org.jooq.DSLContext;
@@ -86,7 +87,7 @@ final class Shop implements AutoCloseable {
     placeOrder(queue, order);
   }
 
-  private void placeOrder(JobQueue queue, int order) {
+  void placeOrder(JobQueue queue, int order) {
     inTransaction(
         connection -> {
           if (isDistributed) {
@@ -264,6 +265,13 @@ final class Shop implements AutoCloseable {
         statement.setInt(i + 1, values[i]);
       }
       statement.execute();
+    }
+  }
+
+  /** Unlike {@code Thread.sleep}, does not round the time to milliseconds. */
+  static void sleepUntil(long nanoTime) {
+    while (nanoTime - System.nanoTime() > 0) {
+      LockSupport.parkNanos(nanoTime - System.nanoTime());
     }
   }
 

@@ -1,0 +1,121 @@
+package dev.handofffence.benchmarks;
+
+import dev.handofffence.Limit;
+import dev.handofffence.Provider;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
+import dev.handofffence.WorkQueue;
+import dev.handofffence.WorkRequest;
+import dev.handofffence.worker.Worker;
+import java.sql.Connection;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
+
+/** A row of a {@link Scenario}'s table: a library with its settings. */
+enum Contender {
+  FENCE("Handoff Fence"),
+  LABELS("Handoff Fence, two labels"),
+  ORDERING("Handoff Fence, 1,000 ordering keys"),
+  SCOPES("Handoff Fence, 100 scopes"),
+  PROVIDER("Handoff Fence, a Provider"),
+  RATE_LIMIT("Handoff Fence, a rate limit"),
+  CONCURRENCY_LIMIT("Handoff Fence, a concurrency limit"),
+  DB_SCHEDULER("db-scheduler"),
+  DEFAULT_DB_SCHEDULER("db-scheduler");
+
+  static final List<Contender> FEATURES =
+      List.of(LABELS, ORDERING, SCOPES, PROVIDER, RATE_LIMIT, CONCURRENCY_LIMIT);
+
+  final String title;
+
+  Contender(String title) {
+    this.title = title;
+  }
+
+  boolean isFence() {
+    return this != DB_SCHEDULER && this != DEFAULT_DB_SCHEDULER;
+  }
+
+  JobQueue open(Shop shop) {
+    return isFence() ? new Fence(shop) : new DbSchedulerQueue(shop);
+  }
+
+  AutoCloseable startWorker(Shop shop) {
+    return this == DEFAULT_DB_SCHEDULER
+        ? new DbSchedulerQueue(shop).startDefaultWorker()
+        : open(shop).startWorker();
+  }
+
+  private WorkContract<String, String> contract() {
+    var contract =
+        WorkContract.of("charge", String.class, String.class, ProviderSafety.PROVIDER_KEYED);
+    Provider provider = Provider.named("payments");
+    return switch (this) {
+      case PROVIDER -> contract.provider(provider);
+      case RATE_LIMIT ->
+          contract.provider(provider.limit(Limit.rate(1_000, Duration.ofSeconds(1))));
+      case CONCURRENCY_LIMIT -> contract.provider(provider.limit(Limit.concurrency(100)));
+      default -> contract;
+    };
+  }
+
+  /** Handoff Fence with default settings and random job keys. */
+  private final class Fence implements JobQueue {
+
+    private final WorkContract<String, String> contract = contract();
+    private final Shop shop;
+    private final WorkQueue queue;
+
+    Fence(Shop shop) {
+      this.shop = shop;
+      this.queue = WorkQueue.of(shop.pool);
+    }
+
+    private WorkRequest<String, String> request(int order) {
+      var request = contract.request(UUID.randomUUID().toString(), Integer.toString(order));
+      String customer = "customer-" + order % Shop.CUSTOMERS;
+      return switch (Contender.this) {
+        case LABELS -> request.label("customer", customer).label("order", "order-" + order);
+        case ORDERING -> request.orderingKey(customer);
+        default -> request;
+      };
+    }
+
+    @Override
+    public void enqueue(Connection transaction, int order) {
+      WorkQueue scope = Contender.this == SCOPES ? queue.scope("tenant-" + order % 100) : queue;
+      scope.in(transaction).enqueue(request(order));
+    }
+
+    @Override
+    public void enqueueAll(List<Integer> orders) {
+      queue.enqueueAllAndCommit(orders.stream().map(this::request).toList());
+    }
+
+    @Override
+    public int size() {
+      return DSL.using(shop.pool, SQLDialect.POSTGRES).fetchCount(DSL.table("durable.dispatch"));
+    }
+
+    @Override
+    public AutoCloseable startWorker() {
+      return Worker.builder(queue)
+          .register(
+              WorkDefinition.of(contract)
+                  .authorize(
+                      (tx, job) -> {
+                        tx.connection(c -> shop.authorize(c, Integer.parseInt(job.payload())));
+                        return true;
+                      })
+                  .send(job -> shop.charge(Integer.parseInt(job.payload())))
+                  .onCompletion(
+                      (tx, job) ->
+                          tx.connection(c -> shop.markPaid(c, Integer.parseInt(job.payload())))))
+          .start();
+    }
+  }
+}

@@ -1,0 +1,62 @@
+package dev.handofffence.benchmarks;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Stream;
+
+/**
+ * The workloads that model a deployment instead of loopback and empty tables. The first column of
+ * each is compared with that of the last contender in the same round.
+ */
+enum Scenario {
+  CHECKOUT(Kind.CHECKOUT, 0, 10, List.of(Contender.FENCE, Contender.DB_SCHEDULER)),
+  CHECKOUT_FEATURES(
+      Kind.CHECKOUT,
+      0,
+      10,
+      Stream.concat(Contender.FEATURES.stream(), Stream.of(Contender.DB_SCHEDULER)).toList()),
+  DEFAULTS_2MS(Kind.BACKLOG, 2, 2, List.of(Contender.FENCE, Contender.DEFAULT_DB_SCHEDULER)),
+  DEFAULTS_10MS(Kind.BACKLOG, 10, 10, List.of(Contender.FENCE, Contender.DEFAULT_DB_SCHEDULER)),
+  OLD_SNAPSHOT(Kind.OLD_SNAPSHOT, 0, 0, List.of(Contender.FENCE, Contender.DB_SCHEDULER)),
+  OLD_SNAPSHOT_FEATURES(Kind.OLD_SNAPSHOT, 0, 0, Contender.FEATURES),
+  AGED_STORE(Kind.AGED, 0, 0, List.of(Contender.FENCE));
+
+  /** What a trial does, with the titles of the figures that it returns. */
+  enum Kind {
+    CHECKOUT("Median checkout (ms)", "p99 (ms)"),
+    BACKLOG("Orders paid per second"),
+    OLD_SNAPSHOT("Buffer accesses per payment", "Server CPU (ms/payment)"),
+    AGED("WAL per payment (KB)");
+
+    @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable
+    final List<String> columns;
+
+    Kind(String... columns) {
+      this.columns = List.of(columns);
+    }
+  }
+
+  final Kind kind;
+
+  /** The round trip between the application and the primary. */
+  final Duration roundTrip;
+
+  /** The round trip to the synchronous standby; zero if there is none. */
+  final Duration commit;
+
+  @SuppressWarnings("ImmutableEnumChecker") // the lists are immutable
+  final List<Contender> contenders;
+
+  Scenario(Kind kind, int roundTripMillis, int commitMillis, List<Contender> contenders) {
+    this.kind = kind;
+    this.roundTrip = Duration.ofMillis(roundTripMillis);
+    this.commit = Duration.ofMillis(commitMillis);
+    this.contenders = contenders;
+  }
+
+  /** The name on the command line. */
+  String key() {
+    return name().toLowerCase(Locale.ROOT).replace('_', '-');
+  }
+}

@@ -1,0 +1,159 @@
+package dev.handofffence.benchmarks;
+
+import dev.handofffence.testing.PostgresCluster;
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.ToDoubleFunction;
+
+/** Runs a scenario on servers of its own, and reports the medians as a Markdown table. */
+final class ScenarioRun {
+
+  /** The standby's round trip stands for the flush, so that the disk adds no noise. */
+  private static final Map<String, String> SETTINGS =
+      Map.of(
+          "fsync", "off",
+          "max_connections", "200",
+          "shared_buffers", "512MB",
+          "max_wal_size", "4GB",
+          "wal_keep_size", "256MB",
+          "checkpoint_timeout", "1h",
+          "shared_preload_libraries", "pg_stat_statements");
+
+  private final Scenario scenario;
+  private final int rounds;
+  private final double scale;
+  private final List<Map<Contender, List<Double>>> results = new ArrayList<>();
+  private final double load = ManagementFactory.getOperatingSystemMXBean().getSystemLoadAverage();
+
+  ScenarioRun(Scenario scenario, int rounds, double scale) {
+    this.scenario = scenario;
+    this.rounds = rounds;
+    this.scale = scale;
+  }
+
+  /** Runs all rounds, and replaces the scenario's section of the page. */
+  void run(Path page) throws Exception {
+    try (var primary = PostgresCluster.startPrimary(SETTINGS)) {
+      if (scenario.commit.isZero()) {
+        measure(primary);
+      } else {
+        try (var link = new SlowLink(primary.port(), scenario.commit);
+            var standby = primary.startStandby(Map.of())) {
+          set(
+              standby,
+              "primary_conninfo",
+              "host=127.0.0.1 user=postgres application_name=slow port=" + link.port());
+          set(primary, "synchronous_standby_names", "slow");
+          measure(primary);
+        }
+      }
+      String markdown =
+          markdown(primary.run("psql", "-Atc", "SHOW server_version").split(" ", -1)[0]);
+      System.out.println(markdown);
+      write(page, markdown);
+    }
+  }
+
+  private static void set(PostgresCluster server, String name, String value) {
+    server.run(
+        "psql",
+        "-c",
+        "ALTER SYSTEM SET " + name + " = '" + value + "'",
+        "-c",
+        "SELECT pg_reload_conf()");
+  }
+
+  private void measure(PostgresCluster primary) throws Exception {
+    Map<Contender, ScenarioTrials> trials = new EnumMap<>(Contender.class);
+    try (var link = new SlowLink(primary.port(), scenario.roundTrip)) {
+      int port = scenario.roundTrip.isZero() ? primary.port() : link.port();
+      String url = primary.jdbcUrl("postgres", "postgres");
+      for (Contender contender : scenario.contenders) {
+        trials.put(contender, new ScenarioTrials(scenario, contender, url, port, scale));
+      }
+      for (int round = 1; round <= rounds; round++) {
+        List<Contender> order = new ArrayList<>(scenario.contenders);
+        Collections.rotate(order, round);
+        Map<Contender, List<Double>> figures = new EnumMap<>(Contender.class);
+        for (Contender contender : order) {
+          ScenarioTrials trial = Objects.requireNonNull(trials.get(contender));
+          figures.put(contender, trial.run());
+          System.out.printf(
+              "round %d  %s  %s  %s%n",
+              round, scenario.key(), contender.title, figures.get(contender));
+          String file = scenario.key() + "-" + contender.name().toLowerCase(Locale.ROOT) + ".csv";
+          Files.writeString(Benchmarks.OUTPUT.resolve(file), trial.profile());
+        }
+        results.add(figures);
+      }
+    } finally {
+      for (ScenarioTrials trial : trials.values()) {
+        trial.close();
+      }
+    }
+  }
+
+  private String markdown(String serverVersion) {
+    List<String> columns = scenario.kind.columns;
+    Contender peer = scenario.contenders.get(scenario.contenders.size() - 1);
+    var table = new StringBuilder("| Library | " + String.join(" | ", columns) + " |");
+    table.append(peer.isFence() ? "" : " First column relative to db-scheduler |");
+    table.append("\n| --- |").append(" ---: |".repeat(columns.size() + (peer.isFence() ? 0 : 1)));
+    for (Contender contender : scenario.contenders) {
+      table.append("\n| ").append(contender.title).append(" |");
+      for (int i = 0; i < columns.size(); i++) {
+        int column = i;
+        table.append(Report.format(" %,.1f |", median(round -> figure(round, contender, column))));
+      }
+      if (!peer.isFence()) {
+        double ratio = median(round -> figure(round, contender, 0) / figure(round, peer, 0));
+        table.append(Report.format(" %.2f |", ratio));
+      }
+    }
+    return table
+        + Report.format(
+            "\n\nMeasured on %d cores (load average %.1f at the start), JDK %d and PostgreSQL %s, with\n"
+                + "`mvn -q -T1 -Pbenchmarks -Dbench=%s -Dbench.rounds=%d -Dbench.scale=%s`.\n",
+            Runtime.getRuntime().availableProcessors(),
+            load,
+            Runtime.version().feature(),
+            serverVersion,
+            scenario.key(),
+            rounds,
+            scale);
+  }
+
+  private static double figure(
+      Map<Contender, List<Double>> round, Contender contender, int column) {
+    return Objects.requireNonNull(round.get(contender)).get(column);
+  }
+
+  private double median(ToDoubleFunction<Map<Contender, List<Double>>> figure) {
+    return Report.median(results.stream().mapToDouble(figure).toArray());
+  }
+
+  /** Appends the section if the page does not have it. */
+  private void write(Path page, String markdown) throws IOException {
+    String start = "<!-- " + scenario.key() + ":start -->";
+    String end = "<!-- " + scenario.key() + ":end -->";
+    String text = Files.exists(page) ? Files.readString(page) : "";
+    text = text.contains(start) ? text : text + start + end + "\n";
+    Files.writeString(
+        page,
+        text.substring(0, text.indexOf(start))
+            + start
+            + "\n\n"
+            + markdown
+            + "\n"
+            + text.substring(text.indexOf(end)));
+  }
+}

@@ -1,0 +1,216 @@
+package dev.handofffence.benchmarks;
+
+import com.zaxxer.hikari.HikariDataSource;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Deque;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+
+/** Runs the trials of one contender in a scenario, in a database of its own. */
+final class ScenarioTrials implements AutoCloseable {
+
+  private static final int WORKER_POOL_SIZE = 10;
+  private static final int WEB_POOL_SIZE = 20;
+
+  private final Scenario scenario;
+  private final Contender contender;
+  private final double scale;
+  private final Database database;
+  private final Monitor monitor;
+  private final String url;
+
+  /** Holds the old snapshot, if the scenario has one. */
+  private final Connection reader;
+
+  /** The pools and workers of the current trial, newest first. */
+  private final Deque<AutoCloseable> opened = new ArrayDeque<>();
+
+  private int orders;
+  private int trials;
+
+  /**
+   * Creates the database and warms up.
+   *
+   * @param port where the application connects, which is the server or a {@link SlowLink} to it
+   */
+  ScenarioTrials(Scenario scenario, Contender contender, String serverUrl, int port, double scale)
+      throws Exception {
+    this.scenario = scenario;
+    this.contender = contender;
+    this.scale = scale;
+    this.database = new Database(serverUrl);
+    database.create();
+    this.monitor = new Monitor(database);
+    this.reader = database.connectAsSuperuser();
+    this.url = database.url().replaceFirst(":\\d+/", ":" + port + "/");
+    try {
+      startWorkers(1, Workload.PAYMENT);
+      placeOrders(openCheckout(), 100, scaled(100));
+      monitor.awaitPayments();
+    } finally {
+      endTrial();
+    }
+    if (scenario.kind == Scenario.Kind.OLD_SNAPSHOT) {
+      holdSnapshot();
+      monitor.execute(History.deadJobs(contender, scaled(360_000)));
+    } else if (scenario.kind == Scenario.Kind.AGED) {
+      monitor.execute(History.finishedJobs(scaled(300_000)));
+    }
+  }
+
+  private void holdSnapshot() throws SQLException {
+    reader.setAutoCommit(false);
+    reader.setTransactionIsolation(Connection.TRANSACTION_REPEATABLE_READ);
+    try (var statement = reader.createStatement()) {
+      statement.execute("SELECT 1");
+    }
+  }
+
+  /** Runs one trial, and returns a figure for each column of the scenario. */
+  List<Double> run() throws Exception {
+    trials++;
+    try {
+      return switch (scenario.kind) {
+        case CHECKOUT -> checkout();
+        case BACKLOG -> backlog();
+        case OLD_SNAPSHOT -> oldSnapshot();
+        case AGED -> aged();
+      };
+    } finally {
+      endTrial();
+    }
+  }
+
+  private List<Double> checkout() throws Exception {
+    startWorkers(4, Workload.PAYMENT);
+    Checkout checkout = openCheckout();
+    placeOrders(checkout, 120, scaled(120)); // prepares the statements of the new connections
+    double[] millis = placeOrders(checkout, 120, scaled(600));
+    monitor.awaitPayments();
+    return List.of(millis[millis.length / 2], millis[(int) Math.ceil(0.99 * millis.length) - 1]);
+  }
+
+  private List<Double> backlog() throws Exception {
+    database.reset();
+    Shop shop = shop(Workload.SLOW_PROVIDER, 1);
+    Trial.createBacklog(shop, contender.open(shop), 2_000);
+    startWorkers(1, Workload.SLOW_PROVIDER);
+    while (monitor.countPaidOrders() == 0) {
+      Thread.sleep(20);
+    }
+    Thread.sleep(scaled(1_000));
+    double before = monitor.countPaidOrders();
+    long start = System.nanoTime();
+    Thread.sleep(scaled(4_000));
+    return List.of((monitor.countPaidOrders() - before) * 1e9 / (System.nanoTime() - start));
+  }
+
+  private List<Double> oldSnapshot() throws Exception {
+    startWorkers(1, Workload.PAYMENT);
+    Checkout checkout = openCheckout();
+    placeOrders(checkout, 20, 5); // the worker's first scans are not measured
+    monitor.awaitPayments();
+    int payments = scaled(50);
+    monitor.resetStatements();
+    double cpu = monitor.serverCpuMillis();
+    placeOrders(checkout, 5, payments);
+    monitor.awaitPayments();
+    return List.of(monitor.countBuffers() / payments, (monitor.serverCpuMillis() - cpu) / payments);
+  }
+
+  private List<Double> aged() throws Exception {
+    startWorkers(1, Workload.PAYMENT);
+    Checkout checkout = openCheckout();
+    int payments = scaled(1_500);
+    monitor.checkpoint();
+    monitor.resetStatements();
+    String start = monitor.walPosition();
+    placeOrders(checkout, 150, payments);
+    monitor.awaitPayments();
+    return List.of(monitor.walBytesSince(start) / 1_000 / payments);
+  }
+
+  /** Returns the cost of each statement since the last trial began to count, as CSV. */
+  String profile() {
+    return monitor.profile(1);
+  }
+
+  private record Checkout(Shop shop, JobQueue queue) {}
+
+  private Checkout openCheckout() throws SQLException {
+    Shop shop = shop(Workload.PAYMENT, scenario.kind == Scenario.Kind.CHECKOUT ? WEB_POOL_SIZE : 4);
+    return new Checkout(shop, contender.open(shop));
+  }
+
+  /**
+   * Places orders at random times, which are the same for every contender. Returns the sorted
+   * durations in milliseconds. They start at the planned time, so they include any queueing.
+   */
+  private double[] placeOrders(Checkout checkout, int perSecond, int count) throws Exception {
+    SplittableRandom random = new SplittableRandom(trials);
+    double[] offsets = random.doubles(count, 0, 1e9 * count / perSecond).sorted().toArray();
+    ExecutorService requests = Executors.newFixedThreadPool(WEB_POOL_SIZE);
+    try {
+      List<Future<Double>> durations = new ArrayList<>();
+      long start = System.nanoTime();
+      for (double offset : offsets) {
+        long plannedAt = start + (long) offset;
+        int order = orders++;
+        Shop.sleepUntil(plannedAt);
+        durations.add(
+            requests.submit(
+                () -> {
+                  checkout.shop.placeOrder(checkout.queue, order);
+                  return (System.nanoTime() - plannedAt) / 1e6;
+                }));
+      }
+      double[] millis = new double[count];
+      for (int i = 0; i < count; i++) {
+        millis[i] = durations.get(i).get(5, TimeUnit.MINUTES);
+      }
+      return Arrays.stream(millis).sorted().toArray();
+    } finally {
+      requests.shutdown();
+    }
+  }
+
+  private void startWorkers(int count, Workload workload) throws SQLException {
+    for (int i = 0; i < count; i++) {
+      opened.push(contender.startWorker(shop(workload, WORKER_POOL_SIZE)));
+    }
+  }
+
+  private Shop shop(Workload workload, int poolSize) throws SQLException {
+    HikariDataSource pool = Database.pool(url, poolSize);
+    opened.push(pool);
+    Shop shop = new Shop(Pools.of(pool), workload, 0);
+    shop.startMeasurement();
+    return shop;
+  }
+
+  private void endTrial() throws Exception {
+    while (!opened.isEmpty()) {
+      opened.pop().close();
+    }
+  }
+
+  private int scaled(int count) {
+    return Math.max(10, (int) Math.round(count * scale));
+  }
+
+  @Override
+  public void close() throws SQLException {
+    try (database;
+        monitor) {
+      reader.close();
+    }
+  }
+}
