@@ -100,6 +100,7 @@
     <fastcsv.version>4.1.0</fastcsv.version>
     <junit.version>6.1.3</junit.version>
     <kotlin.version>2.4.21</kotlin.version>
+    <liquibase.version>4.31.1</liquibase.version>
     <nullaway.version>0.14.3</nullaway.version>
     <okhttp.version>4.12.0</okhttp.version><!-- oldest supported release -->
     <picocli.version>4.7.7</picocli.version>

@@ -2,30 +2,44 @@ package dev.handofffence.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.handofffence.WorkQueue;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.net.URI;
 import java.net.URL;
 import java.net.URLClassLoader;
+import java.net.URLEncoder;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.tools.ToolProvider;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.SpringApplication;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.core.io.DefaultResourceLoader;
+import org.springframework.security.config.annotation.web.builders.HttpSecurity;
+import org.springframework.security.config.annotation.web.configuration.EnableWebSecurity;
+import org.springframework.security.oauth2.jwt.Jwt;
+import org.springframework.security.oauth2.jwt.JwtDecoder;
+import org.springframework.security.web.SecurityFilterChain;
 
 /**
- * Runs the tutorial application from docs/spring.md, and compiles the example bean from
- * docs/console.md.
+ * Runs the tutorial application from docs/spring.md, and the example beans from docs/console.md.
  */
 class SpringPageTest {
 
@@ -37,6 +51,9 @@ class SpringPageTest {
    */
   private static final Pattern CODE_BLOCK =
       Pattern.compile("^```\\w+ (\\S+)\n(.*?)^```$", Pattern.MULTILINE | Pattern.DOTALL);
+
+  private static final Pattern HIDDEN_FIELD =
+      Pattern.compile("<input type=\"hidden\" name=\"([^\"]*)\" value=\"([^\"]*)\">");
 
   @Test
   void tutorial_chargesACard(@TempDir Path folder) throws Exception {
@@ -72,6 +89,112 @@ class SpringPageTest {
   void consoleBean_compiles(@TempDir Path folder) throws IOException {
     extractFiles("console.md", folder);
     compile(folder.resolve("ConsoleAccess.java"), folder);
+  }
+
+  @EnableAutoConfiguration
+  @EnableWebSecurity
+  static class TokenApplication {
+
+    /** Accepts tokens of the form "user.ROLE". */
+    @Bean
+    JwtDecoder tokens() {
+      return token -> {
+        String[] parts = token.split("\\.", -1);
+        return Jwt.withTokenValue(token)
+            .header("alg", "none")
+            .subject(parts[0])
+            .claim("roles", List.of(parts[1]))
+            .build();
+      };
+    }
+
+    @Bean
+    SecurityFilterChain rest(HttpSecurity http) throws Exception {
+      return http.authorizeHttpRequests(requests -> requests.anyRequest().denyAll()).build();
+    }
+  }
+
+  @Test
+  void consoleBehindAProxy_acceptsBearerTokens(@TempDir Path folder) throws Exception {
+    extractFiles("console.md", folder);
+    compile(folder.resolve("ConsoleSecurity.java"), folder);
+    URL[] classes = {folder.toUri().toURL()};
+    try (var loader = new URLClassLoader(classes, getClass().getClassLoader());
+        var application =
+            new SpringApplication(
+                    new DefaultResourceLoader(loader),
+                    TokenApplication.class,
+                    Ping.class,
+                    loader.loadClass("ConsoleSecurity"))
+                .run(
+                    TestDatabase.create()
+                        .settings(
+                            "--server.port=0",
+                            "--server.forward-headers-strategy=framework",
+                            "--spring.flyway.enabled=false",
+                            "--fence.schema.mode=deploy",
+                            "--fence.worker.enabled=false",
+                            "--fence.stripe.webhook-secret=whsec_aB3dE6gH9jK2mN5pQ8sT1vW4yZ7cF0iL",
+                            "--fence.console.path=/admin/fence",
+                            "--fence.console.roles.operate=PAYMENTS"))) {
+      String host =
+          "http://localhost:" + application.getEnvironment().getProperty("local.server.port");
+      UUID job =
+          application
+              .getBean(WorkQueue.class)
+              .enqueueAndCommit(Ping.CONTRACT.request("1", "a note"))
+              .workId();
+      String url = host + "/admin/fence/work/" + job;
+
+      assertThat(viaProxy(url, "", "").statusCode()).isEqualTo(401);
+      assertThat(viaProxy(url, "carl.CUSTOMER", "").statusCode()).isEqualTo(403);
+      String page = viaProxy(url, "anna.PAYMENTS", "").body();
+      assertThat(page).contains("href=\"/shop/admin/fence/console.css\"");
+
+      String cancel = "action=cancel&reason=test";
+      Map<String, String> fields = new HashMap<>();
+      HIDDEN_FIELD
+          .matcher(page)
+          .results()
+          .forEach(field -> fields.put(field.group(1), field.group(2)));
+      fields.remove("action");
+      StringBuilder signed = new StringBuilder(cancel);
+      fields.forEach(
+          (name, value) ->
+              signed
+                  .append('&')
+                  .append(name)
+                  .append('=')
+                  .append(URLEncoder.encode(value, StandardCharsets.UTF_8)));
+      assertThat(viaProxy(url, "anna.PAYMENTS", cancel).statusCode()).as("forged").isEqualTo(403);
+      assertThat(viaProxy(url, "anna.PAYMENTS", signed.toString()).statusCode()).isLessThan(400);
+      assertThat(viaProxy(host + "/stripe/webhook", "", "{}").statusCode())
+          .as("the webhook itself refuses an unsigned event")
+          .isEqualTo(400);
+    }
+  }
+
+  /** Sends a request as a proxy does that serves the application under /shop. */
+  private static HttpResponse<String> viaProxy(String url, String token, String form)
+      throws Exception {
+    HttpRequest.Builder request =
+        HttpRequest.newBuilder(URI.create(url))
+            .headers(
+                "X-Forwarded-Prefix",
+                "/shop",
+                "X-Forwarded-Proto",
+                "https",
+                "Sec-Fetch-Site",
+                "same-origin");
+    if (!token.isEmpty()) {
+      request.header("Authorization", "Bearer " + token);
+    }
+    if (!form.isEmpty()) {
+      request
+          .header("Content-Type", "application/x-www-form-urlencoded")
+          .POST(BodyPublishers.ofString(form));
+    }
+    return HttpClient.newHttpClient().send(request.build(), BodyHandlers.ofString());
   }
 
   /**

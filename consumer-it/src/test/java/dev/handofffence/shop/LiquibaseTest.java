@@ -1,0 +1,98 @@
+package dev.handofffence.shop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
+import dev.handofffence.WorkQueue;
+import dev.handofffence.WorkState;
+import dev.handofffence.store.WorkStore;
+import dev.handofffence.test.TestWorker;
+import dev.handofffence.testing.PostgresServer;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.util.List;
+import java.util.stream.Stream;
+import javax.sql.DataSource;
+import liquibase.Liquibase;
+import liquibase.database.jvm.JdbcConnection;
+import liquibase.resource.ClassLoaderResourceAccessor;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests the Liquibase setup in docs/flyway.md, on an empty database and without a superuser. */
+class LiquibaseTest {
+
+  private static final String APPLICATION_CHANGELOG =
+      """
+      <databaseChangeLog xmlns="http://www.liquibase.org/xml/ns/dbchangelog" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+          xsi:schemaLocation="http://www.liquibase.org/xml/ns/dbchangelog http://www.liquibase.org/xml/ns/dbchangelog/dbchangelog-latest.xsd">
+        <include file="durable/liquibase/changelog.xml"/>
+        <changeSet id="orders" author="shop"><sql>CREATE TABLE orders (id integer)</sql></changeSet>
+      </databaseChangeLog>
+      """;
+
+  private final PostgresServer server = PostgresServer.shared();
+  private final String name = server.createDatabase("empty", superuser -> {});
+  private final DataSource dataSource = ShopDatabase.createRole(server.superuser(name));
+
+  @AfterEach
+  void close() {
+    server.dropDatabase(name);
+  }
+
+  @Test
+  void changelog_appliesEveryMigrationOnceAndCreatesAWorkingStore(@TempDir Path folder)
+      throws Exception {
+    Files.writeString(folder.resolve("changelog.xml"), APPLICATION_CHANGELOG);
+
+    update(folder);
+    update(folder);
+
+    List<String> applied =
+        DSL.using(dataSource, SQLDialect.POSTGRES)
+            .fetch(
+                "SELECT id FROM databasechangelog WHERE author = 'handoff-fence' ORDER BY orderexecuted")
+            .getValues(0, String.class);
+    assertThat(applied).isEqualTo(versions());
+    assertThat(WorkStore.of(dataSource).check()).isEmpty();
+    var ping = WorkContract.of("ping", String.class, String.class, ProviderSafety.PROVIDER_KEYED);
+    TestWorker worker =
+        TestWorker.on(WorkQueue.of(dataSource), dataSource)
+            .register(WorkDefinition.of(ping).alwaysAuthorized().send(work -> "pong"));
+    assertThat(worker.run(ping.request("1", "a note")).state()).isEqualTo(WorkState.SUCCEEDED);
+    assertThat(WorkStore.of(dataSource).deploy().check()).isEmpty();
+  }
+
+  private void update(Path folder) throws Exception {
+    URL[] resources = {folder.toUri().toURL()};
+    try (var classPath = new URLClassLoader(resources, getClass().getClassLoader());
+        Connection connection = dataSource.getConnection();
+        var liquibase =
+            new Liquibase(
+                "changelog.xml",
+                new ClassLoaderResourceAccessor(classPath),
+                new JdbcConnection(connection))) {
+      liquibase.update();
+    }
+  }
+
+  private static List<String> versions() throws Exception {
+    try (Stream<Path> files = Files.list(Path.of("../db/migrations"))) {
+      return files
+          .map(file -> file.getFileName().toString())
+          .filter(file -> file.startsWith("V"))
+          .map(file -> Integer.valueOf(file.substring(1, file.indexOf('_'))))
+          .sorted()
+          .map(version -> "V" + version)
+          .toList();
+    }
+  }
+}

@@ -1,0 +1,46 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<!-- Applies the library's migrations with Liquibase. See docs/flyway.md. -->
+<databaseChangeLog xmlns="http://www.liquibase.org/xml/ns/dbchangelog"
+    xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+    xsi:schemaLocation="http://www.liquibase.org/xml/ns/dbchangelog http://www.liquibase.org/xml/ns/dbchangelog/dbchangelog-latest.xsd"
+    logicalFilePath="handoff-fence">
+  <changeSet id="V1" author="handoff-fence" dbms="postgresql">
+    <sqlFile path="durable/migration/V1__handoff_fence_store.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
+  </changeSet>
+  <changeSet id="V2" author="handoff-fence" dbms="postgresql">
+    <sqlFile path="durable/migration/V2__work.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
+  </changeSet>
+  <changeSet id="V3" author="handoff-fence" dbms="postgresql">
+    <sqlFile path="durable/migration/V3__failover.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
+  </changeSet>
+  <changeSet id="V4" author="handoff-fence" dbms="postgresql">
+    <sqlFile path="durable/migration/V4__retention.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
+  </changeSet>
+  <changeSet id="V5" author="handoff-fence" dbms="postgresql">
+    <sqlFile path="durable/migration/V5__grants.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
+  </changeSet>
+  <changeSet id="V6" author="handoff-fence" dbms="postgresql">
+    <sqlFile path="durable/migration/V6__evidence.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
+  </changeSet>
+  <changeSet id="V7" author="handoff-fence" dbms="postgresql">
+    <sqlFile path="durable/migration/V7__views.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
+  </changeSet>
+  <changeSet id="V8" author="handoff-fence" dbms="postgresql">
+    <sqlFile path="durable/migration/V8__integrity.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
+  </changeSet>
+  <changeSet id="V9" author="handoff-fence" dbms="postgresql">
+    <sqlFile path="durable/migration/V9__flow_control.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
+  </changeSet>
+  <changeSet id="V10" author="handoff-fence" dbms="postgresql">
+    <sqlFile path="durable/migration/V10__schedules.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
+  </changeSet>
+  <changeSet id="V11" author="handoff-fence" dbms="postgresql">
+    <sqlFile path="durable/migration/V11__statistics.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
+  </changeSet>
+  <changeSet id="V12" author="handoff-fence" dbms="postgresql">
+    <sqlFile path="durable/migration/V12__citus.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
+  </changeSet>
+  <changeSet id="V13" author="handoff-fence" dbms="postgresql">
+    <sqlFile path="durable/migration/V13__ordering.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
+  </changeSet>
+</databaseChangeLog>
