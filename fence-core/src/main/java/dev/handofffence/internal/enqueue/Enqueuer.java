@@ -7,8 +7,10 @@ import dev.handofffence.WorkRequest;
 import dev.handofffence.internal.jdbc.AutocommitConnection;
 import dev.handofffence.internal.jdbc.OwnTransaction;
 import dev.handofffence.internal.jdbc.SqlFunction;
+import dev.handofffence.internal.lifecycle.OrderingSql;
 import dev.handofffence.internal.sql.NamedSavepoint;
 import dev.handofffence.internal.store.StoreIdentity;
+import java.lang.invoke.MethodHandles;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -31,6 +33,7 @@ public final class Enqueuer {
     this.store = store;
     this.runtime = runtime;
     this.encoder = new RequestEncoder(store.storeId(), maxPayloadBytes);
+    renderStatements();
   }
 
   /** Enqueues all jobs or none. The transaction remains usable if a request cannot be enqueued. */
@@ -85,5 +88,20 @@ public final class Enqueuer {
       enqueued.add(result.orElseThrow());
     }
     return enqueued;
+  }
+
+  /**
+   * Rendering the statements loads hundreds of jOOQ's classes. The first enqueue would otherwise do
+   * that while the application's transaction is open.
+   */
+  private static void renderStatements() {
+    for (Class<?> statements :
+        List.of(EnqueueSql.class, FirstUseSql.class, LabelSql.class, OrderingSql.class)) {
+      try {
+        MethodHandles.lookup().ensureInitialized(statements);
+      } catch (IllegalAccessException e) {
+        throw new IllegalStateException(e);
+      }
+    }
   }
 }
