@@ -20,11 +20,11 @@ class ExecutableJarIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
   /**
-   * JVM options that raise the handoff timeouts, so that a blocked handoff keeps its connection until the test releases the row lock.
+   * JVM options that raise the handoff timeouts, so that a blocked handoff keeps its connection
+   * until the test releases the row lock.
    */
   private static final String[] OPTIONS = {
-    "-Dfence.handoff.lock-timeout=10m",
-    "-Dfence.handoff.statement-timeout=11m"
+    "-Dfence.handoff.lock-timeout=10m", "-Dfence.handoff.statement-timeout=11m"
   };
 
   @Test

@@ -46,7 +46,8 @@ class OldSnapshotTest {
         for (int i = 0; i < 20; i++) {
           WorkerFixture.untilSucceeded(store, store.enqueue(contract));
         }
-        WorkerFixture.untilSucceeded(store, store.enqueue("new", contract, UnaryOperator.identity()));
+        WorkerFixture.untilSucceeded(
+            store, store.enqueue("new", contract, UnaryOperator.identity()));
         WorkerFixture.untilHealthy(worker);
       }
 
@@ -56,8 +57,10 @@ class OldSnapshotTest {
               WorkerFixture.isTrue(
                   store,
                   "SELECT count(*) = 0 FROM pg_stat_activity WHERE datname = current_database() AND usename IN ('fence_it_runtime', 'fence_it_dispatcher')"));
-      assertThat(entriesRead("dispatch_ready_idx")).isBetween(DEAD_ROWS, 100_000 * seconds + 5 * DEAD_ROWS);
-      assertThat(entriesRead("dispatch_leased_idx")).isBetween(DEAD_ROWS, 40_000 * seconds + 5 * DEAD_ROWS);
+      assertThat(entriesRead("dispatch_ready_idx"))
+          .isBetween(DEAD_ROWS, 100_000 * seconds + 5 * DEAD_ROWS);
+      assertThat(entriesRead("dispatch_leased_idx"))
+          .isBetween(DEAD_ROWS, 40_000 * seconds + 5 * DEAD_ROWS);
     }
   }
 

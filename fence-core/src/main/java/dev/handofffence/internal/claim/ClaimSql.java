@@ -284,6 +284,10 @@ final class ClaimSql {
   private static Select<Record1<Object>> lockDueRows() {
     Dispatch candidate = DISPATCH.as("r");
     Field<Object> rowId = ctid(candidate).as("row_id");
+    // Under row-level security, PostgreSQL does not use an index for a condition that contains
+    // COALESCE. OFFSET 0 keeps it from inlining the expression.
+    Field<Instant> start = start().as("due_at");
+    Table<?> scan = select(start).offset(inline(0)).asTable("scan");
     Table<?> due =
         select(rowId)
             .from(candidate)
@@ -295,7 +299,7 @@ final class ClaimSql {
             .and(candidate.CONTRACT_KEY.eq(CONTRACT_KEY.field()))
             .and(candidate.SCOPE_KEY.eq(SCOPE_KEY.field()))
             .and(candidate.RANK.eq(RANK.field()))
-            .and(candidate.DUE_AT.ge(start()))
+            .and(candidate.DUE_AT.ge(column(scan, start)))
             .and(candidate.DUE_AT.le(SessionSettings.function("now", SQLDataType.INSTANT)))
             .and(mayStart(candidate))
             .and(ServerSql.ALLOWS_CLAIMS)
@@ -304,7 +308,9 @@ final class ClaimSql {
             .forUpdate()
             .skipLocked()
             .asTable("r");
-    return select(column(due, rowId)).from(PARTITIONS.table(), lateral(due)).limit(LIMIT);
+    return select(column(due, rowId))
+        .from(PARTITIONS.table(), lateral(scan), lateral(due))
+        .limit(LIMIT);
   }
 
   /**

@@ -43,8 +43,13 @@ public record CompletionEvent(
   /** The events of one contract in one scope. */
   public record Backlog(String contract, long contractKey, long scopeKey) {}
 
-  /** The maximum number of events to claim from a backlog. */
-  public record Quota(Backlog backlog, int limit) {}
+  /**
+   * The maximum number of events to claim from a backlog.
+   *
+   * @param includesOld false to look only at the last seconds, which skips the dead index entries
+   *     of earlier events
+   */
+  public record Quota(Backlog backlog, int limit, boolean includesOld) {}
 
   /** A finished job that has not been decoded yet. */
   public interface Snapshot {

@@ -91,7 +91,8 @@ class CompletionPlansTest {
                     List.of(contract.name() + "/1"),
                     ScanBudget.forRecovery(System::nanoTime))
                 .get(0),
-            BATCH);
+            BATCH,
+            true);
     List<CompletionEvent> events = CompletionSql.claim(runtime, identityOf(store), List.of(quota));
     boolean autoCommit = runtime.getAutoCommit();
     runtime.setAutoCommit(false);

@@ -63,7 +63,8 @@ class CompletionRestoreTest {
                   List.of(contract.name() + "/1"),
                   ScanBudget.forRecovery(System::nanoTime))
               .get(0);
-      return CompletionSql.claim(connection, identityOf(database), List.of(new Quota(backlog, 1)))
+      return CompletionSql.claim(
+              connection, identityOf(database), List.of(new Quota(backlog, 1, true)))
           .get(0);
     }
   }
