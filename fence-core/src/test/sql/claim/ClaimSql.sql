@@ -81,6 +81,19 @@ with
           ordinality
         ),
         lateral (
+          select coalesce(
+            (nullif(
+              coalesce(
+                pg_catalog.current_setting('durable.probe_starts', true),
+                ''
+              ),
+              ''
+            )::timestamptz[])[part.ordinality],
+            pg_catalog.to_timestamp(part.start)
+          ) as due_at
+          offset 0 rows
+        ) as scan,
+        lateral (
           select r.ctid as row_id
           from durable.dispatch as r
           where (
@@ -110,16 +123,7 @@ with
             and r.contract_key = part.contract_key
             and r.scope_key = part.scope_key
             and r.rank = part.rank
-            and r.due_at >= coalesce(
-              (nullif(
-                coalesce(
-                  pg_catalog.current_setting('durable.probe_starts', true),
-                  ''
-                ),
-                ''
-              )::timestamptz[])[part.ordinality],
-              pg_catalog.to_timestamp(part.start)
-            )
+            and r.due_at >= scan.due_at
             and r.due_at <= pg_catalog.now()
             and ((least(r.deadline_at, r.repeat_until) <= pg_catalog.clock_timestamp()) is not true)
             and (not exists (select 1 as one

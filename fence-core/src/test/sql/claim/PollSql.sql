@@ -37,7 +37,8 @@ select
       fetch next 1 rows only
     ) - pg_catalog.now())
   ) as deferred_for,
-  pg_catalog.pg_is_in_recovery() as is_standby;
+  pg_catalog.pg_is_in_recovery() as is_standby,
+  (coalesce(pg_catalog.pg_stat_get_xact_tuples_returned(pg_catalog.to_regclass('durable.dispatch_ready_idx')), 0) + coalesce(pg_catalog.pg_stat_get_xact_tuples_returned(pg_catalog.to_regclass('durable.dispatch_leased_idx')), 0) + coalesce(pg_catalog.pg_stat_get_xact_tuples_returned(pg_catalog.to_regclass('durable.dispatch_expiring_idx')), 0) + coalesce(pg_catalog.pg_stat_get_xact_tuples_returned(pg_catalog.to_regclass('durable.completion_event_due_idx')), 0)) as entries;
 
 -- PollSql.ENTER
 select
@@ -49,7 +50,8 @@ select
   pg_catalog.set_config('enable_material', 'off', true),
   pg_catalog.set_config('enable_memoize', 'off', true),
   pg_catalog.set_config('max_parallel_workers_per_gather', '0', true),
-  pg_catalog.set_config('jit', 'off', true);
+  pg_catalog.set_config('jit', 'off', true),
+  (coalesce(pg_catalog.pg_stat_get_xact_tuples_returned(pg_catalog.to_regclass('durable.dispatch_ready_idx')), 0) + coalesce(pg_catalog.pg_stat_get_xact_tuples_returned(pg_catalog.to_regclass('durable.dispatch_leased_idx')), 0) + coalesce(pg_catalog.pg_stat_get_xact_tuples_returned(pg_catalog.to_regclass('durable.dispatch_expiring_idx')), 0) + coalesce(pg_catalog.pg_stat_get_xact_tuples_returned(pg_catalog.to_regclass('durable.completion_event_due_idx')), 0)) as entries;
 
 -- PollSql.OVERDUE
 (

@@ -42,7 +42,16 @@ with
         ), cast(
           :quota_events
           as int[]
-        )) with ordinality as quota (contract_key, scope_key, events, ordinality),
+        ), cast(
+          :quota_includes_old
+          as boolean[]
+        )) with ordinality as quota (
+          contract_key,
+          scope_key,
+          events,
+          includes_old,
+          ordinality
+        ),
         lateral (
           select ctid as location
           from durable.completion_event
@@ -50,6 +59,7 @@ with
             not (durable.completion_event.moved)
             and durable.completion_event.contract_key = quota.contract_key
             and durable.completion_event.scope_key = quota.scope_key
+            and (durable.completion_event.due_at >= case when quota.includes_old then '-infinity' else pg_catalog.now() - interval '10 seconds' end)
             and durable.completion_event.due_at <= pg_catalog.now()
           )
           order by durable.completion_event.due_at
@@ -263,7 +273,8 @@ where backlog.is_due;
 -- CompletionSql.END_BATCH[0]
 close durable_batch;
 
--- CompletionSql.FIND[0]
+-- CompletionSql.FIND[0]: ScanSql.BEFORE
+-- CompletionSql.FIND[1]
 select
   pg_catalog.set_config('enable_sort', 'off', true),
   pg_catalog.set_config('plan_cache_mode', 'force_generic_plan', true),
@@ -276,7 +287,8 @@ select
   pg_catalog.set_config('max_parallel_workers_per_gather', '0', true),
   pg_catalog.set_config('jit', 'off', true);
 
--- CompletionSql.FIND[1]: CompletionSql.DUE
+-- CompletionSql.FIND[2]: CompletionSql.DUE
+-- CompletionSql.FIND[3]: ScanSql.AFTER
 
 -- CompletionSql.LOCK_EVENTS
 select pg_catalog.set_config(

@@ -149,10 +149,15 @@ select
   cast(
     case
       when :is_due then (
-        select pg_catalog.pg_notify(
-          'durable_work',
-          cast(chosen.worker_id as varchar)
-        )
+        select case
+          when pg_catalog.pg_try_advisory_xact_lock(1363580797972728091) then cast(
+            pg_catalog.pg_notify(
+              'durable_work',
+              cast(chosen.worker_id as varchar)
+            )
+            as varchar
+          )
+        end
         from (
           select durable.worker.worker_id
           from durable.worker
@@ -431,10 +436,15 @@ select
   cast(
     case
       when :is_due then (
-        select pg_catalog.pg_notify(
-          'durable_work',
-          cast(chosen.worker_id as varchar)
-        )
+        select case
+          when pg_catalog.pg_try_advisory_xact_lock(1363580797972728091) then cast(
+            pg_catalog.pg_notify(
+              'durable_work',
+              cast(chosen.worker_id as varchar)
+            )
+            as varchar
+          )
+        end
         from (
           select durable.worker.worker_id
           from durable.worker
@@ -453,10 +463,15 @@ select
   );
 
 -- EnqueueSql.WAKE_WORKERS[0]
-select pg_catalog.pg_notify(
-  'durable_work',
-  cast(chosen.worker_id as varchar)
-)
+select case
+  when pg_catalog.pg_try_advisory_xact_lock(1363580797972728091) then cast(
+    pg_catalog.pg_notify(
+      'durable_work',
+      cast(chosen.worker_id as varchar)
+    )
+    as varchar
+  )
+end
 from
   (
     select

@@ -20,10 +20,15 @@ select durable.lock_ordering_keys(cast(
 ));
 
 -- OrderingSql.UNBLOCK_POSTPONED[0]
-select pg_catalog.pg_notify(
-  'durable_work',
-  cast(chosen.worker_id as varchar)
-)
+select case
+  when pg_catalog.pg_try_advisory_xact_lock(1363580797972728091) then cast(
+    pg_catalog.pg_notify(
+      'durable_work',
+      cast(chosen.worker_id as varchar)
+    )
+    as varchar
+  )
+end
 from
   (
     select

@@ -11,6 +11,7 @@ import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.ServerSql;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.internal.store.StoreSql;
+import dev.handofffence.internal.store.WakeSql;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -57,6 +58,7 @@ final class PreambleSql {
     fields.add(StoreSql.EPOCH_LOCK);
     fields.add(SessionSettings.setLocally(StoreSql.SCOPES, SCOPES));
     fields.addAll(PlannerSql.USE_INDEXES);
+    fields.add(WakeSql.NEEDS_NO_TURN);
     fields.addAll(List.of(extraFields));
     fields.add(ServerSql.CHECK);
     return Statement.of(select(fields));

@@ -35,8 +35,8 @@ import org.postgresql.PGNotification;
  * wake. Workers also poll, so a lost notification only delays a job.
  *
  * <p>Transactions that send notifications commit one at a time in PostgreSQL. Only one open
- * transaction may therefore notify, and the others send nothing. Nothing is sent either while all
- * workers are busy.
+ * transaction of the application may therefore notify, and the others send nothing. Nothing is sent
+ * either while all workers are busy.
  */
 public final class WakeSql {
 
@@ -55,6 +55,11 @@ public final class WakeSql {
               "pg_try_advisory_xact_lock",
               SQLDataType.BOOLEAN,
               inline(ScopeKey.of("wake workers"))));
+
+  private static final String IS_WORKER = "durable.is_worker";
+
+  /** Lets a worker's transaction notify without a turn, which an application may hold for long. */
+  public static final Field<?> NEEDS_NO_TURN = SessionSettings.setLocally(IS_WORKER, inline("on"));
 
   /** The payload that wakes every worker. */
   public static final String ALL_WORKERS = "";
@@ -86,8 +91,8 @@ public final class WakeSql {
   }
 
   /**
-   * Like {@link #notifyOnePerElement}, but never omits a notification. Use it only in a worker's
-   * transaction whose commit waits for neither the disk nor a standby.
+   * Like {@link #notifyOnePerElement}, but never omits a notification. It is for the worker's
+   * statements that do not begin with {@link #NEEDS_NO_TURN}.
    */
   public static Statement forwardOnePerElement(Field<String[]> contracts) {
     return onePerElement(contracts, WakeSql::send);
@@ -124,7 +129,9 @@ public final class WakeSql {
   }
 
   private static Field<?> sendInTurn(Field<String> payload) {
-    return when(TAKES_TURN, send(payload).cast(SQLDataType.VARCHAR));
+    Field<String> sent = send(payload).cast(SQLDataType.VARCHAR);
+    return when(SessionSettings.customSetting(IS_WORKER).eq(inline("on")), sent)
+        .when(TAKES_TURN, sent);
   }
 
   private static Field<?> send(Field<String> payload) {
