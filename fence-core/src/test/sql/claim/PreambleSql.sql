@@ -11,6 +11,7 @@ select
   pg_catalog.set_config('enable_memoize', 'off', true),
   pg_catalog.set_config('max_parallel_workers_per_gather', '0', true),
   pg_catalog.set_config('jit', 'off', true),
+  pg_catalog.set_config('durable.is_worker', 'on', true),
   (case
     when pg_catalog.current_setting('synchronous_commit') in (
       'on', 'remote_apply'
@@ -32,6 +33,7 @@ select
   pg_catalog.set_config('enable_memoize', 'off', true),
   pg_catalog.set_config('max_parallel_workers_per_gather', '0', true),
   pg_catalog.set_config('jit', 'off', true),
+  pg_catalog.set_config('durable.is_worker', 'on', true),
   (case
     when pg_catalog.current_setting('synchronous_commit') in (
       'on', 'remote_apply'
@@ -55,5 +57,6 @@ select
   pg_catalog.set_config('enable_memoize', 'off', true),
   pg_catalog.set_config('max_parallel_workers_per_gather', '0', true),
   pg_catalog.set_config('jit', 'off', true),
+  pg_catalog.set_config('durable.is_worker', 'on', true),
   pg_catalog.set_config('synchronous_commit', 'off', true),
   durable.check_server();

@@ -150,6 +150,16 @@ select
     case
       when :is_due then (
         select case
+          when coalesce(
+            pg_catalog.current_setting('durable.is_worker', true),
+            ''
+          ) = 'on' then cast(
+            pg_catalog.pg_notify(
+              'durable_work',
+              cast(chosen.worker_id as varchar)
+            )
+            as varchar
+          )
           when pg_catalog.pg_try_advisory_xact_lock(1363580797972728091) then cast(
             pg_catalog.pg_notify(
               'durable_work',
@@ -437,6 +447,16 @@ select
     case
       when :is_due then (
         select case
+          when coalesce(
+            pg_catalog.current_setting('durable.is_worker', true),
+            ''
+          ) = 'on' then cast(
+            pg_catalog.pg_notify(
+              'durable_work',
+              cast(chosen.worker_id as varchar)
+            )
+            as varchar
+          )
           when pg_catalog.pg_try_advisory_xact_lock(1363580797972728091) then cast(
             pg_catalog.pg_notify(
               'durable_work',
@@ -464,6 +484,16 @@ select
 
 -- EnqueueSql.WAKE_WORKERS[0]
 select case
+  when coalesce(
+    pg_catalog.current_setting('durable.is_worker', true),
+    ''
+  ) = 'on' then cast(
+    pg_catalog.pg_notify(
+      'durable_work',
+      cast(chosen.worker_id as varchar)
+    )
+    as varchar
+  )
   when pg_catalog.pg_try_advisory_xact_lock(1363580797972728091) then cast(
     pg_catalog.pg_notify(
       'durable_work',

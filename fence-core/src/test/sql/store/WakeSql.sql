@@ -3,6 +3,13 @@ LISTEN durable_work;
 
 -- WakeSql.NOTIFY_IF_IDLE
 select case
+  when coalesce(
+    pg_catalog.current_setting('durable.is_worker', true),
+    ''
+  ) = 'on' then cast(
+    pg_catalog.pg_notify('durable_work', '')
+    as varchar
+  )
   when pg_catalog.pg_try_advisory_xact_lock(1363580797972728091) then cast(
     pg_catalog.pg_notify('durable_work', '')
     as varchar

@@ -72,8 +72,10 @@ class LiquibaseTest {
   }
 
   private void update(Path folder) throws Exception {
-    URL[] resources = {folder.toUri().toURL()};
-    try (var classPath = new URLClassLoader(resources, getClass().getClassLoader());
+    // Leaves out fence-codegen, which has a second copy of the migrations.
+    URL library = WorkStore.class.getProtectionDomain().getCodeSource().getLocation();
+    URL[] resources = {folder.toUri().toURL(), library};
+    try (var classPath = new URLClassLoader(resources, ClassLoader.getPlatformClassLoader());
         Connection connection = dataSource.getConnection();
         var liquibase =
             new Liquibase(
