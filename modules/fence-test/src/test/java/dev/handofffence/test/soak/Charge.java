@@ -88,7 +88,8 @@ record Charge(Shop shop, Deployment deployment, Endpoint endpoint, StalledWorker
   private WorkExit<String> send(Order order, UUID key, boolean wasCanceled) throws IOException {
     shop.oracle.checkSend(order, wasCanceled);
     Operation operation =
-        Client.of(shop).send(order, endpoint, key, () -> stall.at(Point.BEFORE_WRITE, order));
+        Client.of(shop, order)
+            .send(order, endpoint, key, () -> stall.at(Point.BEFORE_WRITE, order));
     Status status = operation.status;
     if (stall.at(Point.AFTER_RESPONSE, order) && status == Status.PAID) {
       order.tell(told -> told.withSuccess(operation));

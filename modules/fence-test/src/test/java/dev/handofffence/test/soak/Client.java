@@ -16,8 +16,8 @@ import java.util.function.BooleanSupplier;
 record Client(Shop shop, int maxRequests) {
 
   /** Returns the client with which an order is sent. */
-  static Client of(Shop shop) {
-    return new Client(shop, 1);
+  static Client of(Shop shop, Order order) {
+    return new Client(shop, order.random.nextInt(3) == 0 ? 3 : 1);
   }
 
   /**
@@ -29,8 +29,9 @@ record Client(Shop shop, int maxRequests) {
   Operation send(Order order, Endpoint endpoint, UUID providerKey, BooleanSupplier beforeWrite)
       throws IOException {
     for (int number = 1; ; number++) {
-      SendCheck.current().begin();
-      SendCheck.current().verify();
+      SendCheck check = SendCheck.current();
+      check.begin();
+      check.verify();
       Request request = new Request(endpoint, providerKey, shop.now());
       try {
         if (!beforeWrite.getAsBoolean()) {
@@ -41,6 +42,8 @@ record Client(Shop shop, int maxRequests) {
         if (number == maxRequests) {
           throw e;
         }
+        shop.journal.log(order, "the client repeats the request");
+        shop.journal.count("requests that a client tried to repeat");
       }
     }
   }
