@@ -199,13 +199,19 @@ public final class Job {
     boolean wasApplied = row.effect == Effect.YES;
     boolean wasOpen =
         row.effect == Effect.UNKNOWN && facts.outcomes().stream().noneMatch(Fact::isSuccess);
-    boolean hasAttempts =
-        !facts.permits().isEmpty() || facts.outcomes().stream().anyMatch(Fact::isOfAttempt);
-    if (!isPurged() || hasAttempts || !(wasApplied || wasOpen)) {
+    if (!isPurged() || !(wasApplied || wasOpen) || hasKeptAttempts()) {
       return List.of();
     }
     Fact.Kind kind = wasApplied ? Fact.Kind.APPLIED : Fact.Kind.UNANSWERED;
     return List.of(new Fact(kind, Fact.Source.WORKER, 0, 0, null, null, null, enqueued(), 0));
+  }
+
+  /** An attempt can also report after the purge, so the remaining facts must explain the effect. */
+  private boolean hasKeptAttempts() {
+    List<Fact> kept = Fact.only(facts.outcomes(), fact -> !fact.isListing());
+    return !facts.permits().isEmpty()
+        || (kept.stream().anyMatch(Fact::isOfAttempt)
+            && new Ledger(List.of(), kept, enqueued()).effect() == row.effect);
   }
 
   Declaration enqueued() {

@@ -96,13 +96,20 @@ public record Lookup(
         : conclusion(ledger);
   }
 
-  /** Whether the lookup has asked another destination than those that the job waits for. */
+  /**
+   * Whether the lookup has asked another destination than that of the operation that it rejects, or
+   * than those that the job waits for. The operation may have been closed during the lookup.
+   */
   public boolean isElsewhere(Job job) {
     Ledger ledger = job.ledger();
-    List<Request> awaited =
-        ledger.openOperation().map(ledger::attemptsWith).orElse(ledger.openRequests);
-    return !awaited.isEmpty()
-        && awaited.stream().noneMatch(request -> answer.declared().reaches(request.declared()));
+    return reachesNone(ledger.attemptsWith(answer.reference()))
+        || reachesNone(
+            ledger.openOperation().map(ledger::attemptsWith).orElse(ledger.openRequests));
+  }
+
+  private boolean reachesNone(List<Request> requests) {
+    return !requests.isEmpty()
+        && requests.stream().noneMatch(request -> answer.declared().reaches(request.declared()));
   }
 
   /** The rejection of an earlier attempt's operation is no answer to the open requests. */

@@ -88,12 +88,18 @@ record Operation(
 
   /**
    * Whether a later attempt has completed the operation. Some providers allow that after they have
-   * rejected it.
+   * rejected it. Attempts that overlapped and were both given the operation have resumed nothing.
    */
   boolean wasResumed() {
     return attempts.stream()
         .filter(later -> later.report().isSuccess())
-        .anyMatch(
-            later -> attempts.stream().anyMatch(each -> each.generation() < later.generation()));
+        .anyMatch(later -> attempts.stream().anyMatch(each -> wasRejectedBefore(each, later)));
+  }
+
+  /** An attempt can follow one that is known to have an operation only after its rejection. */
+  private static boolean wasRejectedBefore(Request earlier, Request later) {
+    return earlier.report().isRejection()
+        ? earlier.generation() < later.generation()
+        : wasKnownBefore(earlier, later);
   }
 }
