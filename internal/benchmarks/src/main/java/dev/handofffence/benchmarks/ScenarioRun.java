@@ -121,8 +121,12 @@ final class ScenarioRun {
     }
     return table
         + Report.format(
-            "\n\nMeasured on %d cores (load average %.1f at the start), JDK %d and PostgreSQL %s, with\n"
-                + "`mvn -q -T1 -Pbenchmarks -Dbench=%s -Dbench.rounds=%d -Dbench.scale=%s`.\n",
+            """
+
+
+            Measured on %d cores (load average %.1f at the start), JDK %d and PostgreSQL %s, with
+            `mvn -q -T1 -Pbenchmarks -Dbench=%s -Dbench.rounds=%d -Dbench.scale=%s`.
+            """,
             Runtime.getRuntime().availableProcessors(),
             load,
             Runtime.version().feature(),
