@@ -19,15 +19,18 @@ import java.util.List;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import liquibase.Liquibase;
+import liquibase.Scope;
 import liquibase.database.jvm.JdbcConnection;
 import liquibase.resource.ClassLoaderResourceAccessor;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the Liquibase setup in docs/flyway.md, on an empty database and without a superuser. */
+@Tag("slow")
 class LiquibaseTest {
 
   private static final String APPLICATION_CHANGELOG =
@@ -82,7 +85,8 @@ class LiquibaseTest {
                 "changelog.xml",
                 new ClassLoaderResourceAccessor(classPath),
                 new JdbcConnection(connection))) {
-      liquibase.update();
+      // By default, Liquibase sends usage data to its vendor.
+      Scope.child("liquibase.analytics.enabled", false, () -> liquibase.update());
     }
   }
 
