@@ -56,6 +56,22 @@ class OvertakenReportTest {
     assertThat(shop.conflicts(ORDER)).containsExactly(WorkConflict.Kind.REJECTED_EFFECT);
   }
 
+  @Test
+  void reversal_disputesAnUnnamedSuccessOfAnOperationThatAnOverlappingAttemptNamed() {
+    shop.namesSuccesses = false;
+    shop.enqueue(ORDER);
+    Consumer<Reply> resume = shop.freezeInSend(ORDER);
+    shop.bank.reply(ORDER, ACCEPT);
+    shop.settle();
+    shop.bank.first(ORDER).pay();
+    resume.accept(PAY);
+
+    shop.webhook(shop.bank.first(ORDER).decline());
+
+    assertThat(shop.bank.charges(ORDER)).isZero();
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.UNKNOWN);
+  }
+
   @ParameterizedTest
   @EnumSource(names = {"UNAVAILABLE", "DECLINE"})
   void lateReportAfterAPurge_keepsTheSuccess(Reply reply) {

@@ -99,7 +99,7 @@ class WorkerLogTest {
     try (Worker worker = builder.start()) {
       WorkerFixture.untilHealthy(worker);
     }
-    store.workStore().encrypt(keys);
+    store.workStore().encrypt(keys, "test", "test");
     try (Worker worker = builder.start()) {
       WorkerFixture.untilHealthy(worker);
     }

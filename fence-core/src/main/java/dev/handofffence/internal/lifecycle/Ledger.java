@@ -229,7 +229,8 @@ final class Ledger {
    */
   private Standing standingWithoutReference(Fact success, Operation operation) {
     List<Operation> rejected = only(operations, Operation::isRejected);
-    if (rejected.stream().anyMatch(each -> !each.isOfAttempt())) {
+    if (rejected.stream().anyMatch(each -> !each.isOfAttempt())
+        || rejected.stream().anyMatch(each -> each.mayBeSharedWith(operation))) {
       return hasConfirmedReference() ? Standing.CONFIRMED : Standing.CONTRADICTED;
     }
     boolean hasOrigin =

@@ -86,6 +86,14 @@ record Operation(
     return !attempts.isEmpty();
   }
 
+  /** Whether an overlapping attempt can have been given this operation, and not have named it. */
+  boolean mayBeSharedWith(Operation unnamed) {
+    return attempts.stream()
+        .filter(own -> own.report().is(Fact.Kind.ACCEPTED) && own.declared().allowsRepeats())
+        .anyMatch(
+            own -> unnamed.attempts.stream().anyMatch(other -> own.isLate() || other.isLate()));
+  }
+
   /**
    * Whether a later attempt has completed the operation. Some providers allow that after they have
    * rejected it. Attempts that overlapped and were both given the operation have resumed nothing.

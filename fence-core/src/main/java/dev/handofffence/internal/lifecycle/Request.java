@@ -35,6 +35,11 @@ record Request(
     return firstReport().revision();
   }
 
+  /** Whether the attempt reported after its claim had ended. */
+  boolean isLate() {
+    return !report.equals(firstReport());
+  }
+
   boolean isLoss() {
     return report.isLoss();
   }
