@@ -10,6 +10,9 @@ public enum Consequence {
   SENT_DESPITE_REJECTION("may have their effect now, although they were rejected"),
   /** Like {@link #SENT}, although the job was canceled. */
   SENT_DESPITE_CANCELLATION("may have their effect now, although they were canceled"),
+  /** The job may have run on the former server, and no idempotency key protects another request. */
+  SENT_TWICE_IF_LOST(
+      "are sent without protection, and have their effect twice if their attempt was lost"),
   /** The effect is recorded as having happened, without asking the provider. */
   MARKED_AS_APPLIED("are marked as having had their effect"),
   /** A recorded effect is withdrawn, without asking the provider. */

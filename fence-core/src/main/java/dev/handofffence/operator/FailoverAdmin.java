@@ -46,7 +46,11 @@ public interface FailoverAdmin {
   /**
    * Declares that a failover lost no commits, and acknowledges it. Jobs can then continue if this
    * failover was the only reason that they were ambiguous. <b>If commits were lost, these jobs can
-   * repeat their effects.</b>
+   * repeat their effects, and so can lost jobs that are enqueued again.</b> Use it only with proof
+   * that the new server has every commit of the former one. Finding no lost commit is not proof.
+   *
+   * <p>The {@linkplain CommandResult#preview preview} of a {@linkplain WorkOperator#dryRun dry run}
+   * lists the jobs, and counts those that are at risk as {@link Consequence#SENT_TWICE_IF_LOST}.
    *
    * <p>The command records the declaration, and then updates the jobs in transactions of up to 500.
    * If it is interrupted, repeat it.
@@ -58,7 +62,7 @@ public interface FailoverAdmin {
    *     worker has found that a commit is missing; DUR118 if open transactions block the command
    *     for one minute
    */
-  long confirmNoDataLoss(int failoverId, AuditInfo audit);
+  CommandResult confirmNoDataLoss(int failoverId, AuditInfo audit);
 
   /**
    * Pauses all claims for a planned switchover, and waits for running attempts to finish. The wait

@@ -40,8 +40,8 @@ public interface FailoverView {
   List<Witness> witnesses();
 
   /**
-   * {@return what is known about lost commits and how to find out the rest, in English sentences
-   * for an operator} The wording may change in any release.
+   * {@return what is known about lost commits and what to do next, in English sentences for an
+   * operator} The wording may change in any release.
    */
   List<String> evidence();
 

@@ -201,7 +201,7 @@ class FeatureInteractionTest {
     loseClaim();
     respond.run();
 
-    assertThat(payment.operator.failovers().confirmNoDataLoss(1, Payment.AUDIT)).isZero();
+    assertThat(payment.operator.failovers().confirmNoDataLoss(1, Payment.AUDIT).changed()).isZero();
     assertThat(payment.details().work().ambiguous()).isTrue();
   }
 
@@ -211,7 +211,7 @@ class FeatureInteractionTest {
     Payment payment = new Payment(store, safety);
     loseClaim();
     payment.operator.disableScope(payment.work().scope(), Payment.AUDIT);
-    assertThat(payment.operator.failovers().confirmNoDataLoss(1, Payment.AUDIT)).isOne();
+    assertThat(payment.operator.failovers().confirmNoDataLoss(1, Payment.AUDIT).changed()).isOne();
     String state = store.state(payment.id);
     payment.runDue();
 

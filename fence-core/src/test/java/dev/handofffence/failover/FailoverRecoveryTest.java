@@ -21,9 +21,11 @@ import dev.handofffence.Work;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.Consequence;
 import dev.handofffence.operator.FailoverView;
 import dev.handofffence.operator.FailoverView.Kind;
 import dev.handofffence.operator.PermitView;
+import dev.handofffence.operator.Preview;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkView;
@@ -35,6 +37,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -121,11 +124,33 @@ class FailoverRecoveryTest {
     merchant.run();
     assertThat(merchant.charges("order")).containsExactly(1, 0, 0, 0);
 
-    assertThat(operator.failovers().confirmNoDataLoss(1, AUDIT)).isEqualTo(3);
-    assertThat(operator.failovers().confirmNoDataLoss(1, AUDIT)).isZero();
+    assertThat(operator.failovers().confirmNoDataLoss(1, AUDIT).changed()).isEqualTo(3);
+    assertThat(operator.failovers().confirmNoDataLoss(1, AUDIT).changed()).isZero();
     merchant.run();
     assertThat(merchant.charges("order")).containsOnly(1);
     assertThat(merchant.findings()).doesNotContain("Failover");
+  }
+
+  @Test
+  void previewOfNoDataLoss_showsWhatMayBeChargedAgain() {
+    merchant.enqueue("old");
+    database.execute("UPDATE durable.dispatch SET due_at = now() - interval '25 hours'");
+    List.of("recent", "canceled").forEach(merchant::enqueue);
+    failOver();
+    merchant.cancel("canceled");
+
+    Preview preview = operator.dryRun().failovers().confirmNoDataLoss(1, AUDIT).preview();
+
+    // The key of the old PROVIDER_KEYED job has expired.
+    assertThat(preview.consequences())
+        .isEqualTo(
+            Map.of(
+                Consequence.RESENT_SAFELY, 3L,
+                Consequence.SENT_TWICE_IF_LOST, 5L,
+                Consequence.ENDED, 4L));
+    assertThat(preview.jobs()).hasSize(12);
+    assertThat(preview.counts()).containsEntry("MANUAL_RESOLUTION queued", 2L);
+    assertThat(operator.failovers().list().get(0).lossless()).isFalse();
   }
 
   @Test
@@ -255,7 +280,7 @@ class FailoverRecoveryTest {
     WorkView keyed = operator.list(WorkFilter.all().withContract("PROVIDER_KEYED"), 1).get(0);
     assertThat(keyed.repeatUntil().orElseThrow()).isBefore(keyed.notBefore().orElseThrow());
 
-    assertThat(operator.failovers().confirmNoDataLoss(1, AUDIT)).isEqualTo(4);
+    assertThat(operator.failovers().confirmNoDataLoss(1, AUDIT).changed()).isEqualTo(4);
     merchant.run();
     assertThat(merchant.states("order")).containsOnly(READY);
     assertThat(operator.list(WorkFilter.all(), 10))
@@ -276,7 +301,7 @@ class FailoverRecoveryTest {
     failOver();
     merchant.run();
 
-    assertThat(operator.failovers().confirmNoDataLoss(1, AUDIT)).isEqualTo(2);
+    assertThat(operator.failovers().confirmNoDataLoss(1, AUDIT).changed()).isEqualTo(2);
     assertThat(operator.list(WorkFilter.all(), 10)).filteredOn(WorkView::ambiguous).hasSize(6);
   }
 
@@ -289,9 +314,9 @@ class FailoverRecoveryTest {
       merchant.store.useSentinel(false, "olga", "test");
     }
 
-    assertThat(operator.failovers().confirmNoDataLoss(3, AUDIT)).isZero();
-    assertThat(operator.failovers().confirmNoDataLoss(1, AUDIT)).isZero();
-    assertThat(operator.failovers().confirmNoDataLoss(2, AUDIT)).isEqualTo(4);
+    assertThat(operator.failovers().confirmNoDataLoss(3, AUDIT).changed()).isZero();
+    assertThat(operator.failovers().confirmNoDataLoss(1, AUDIT).changed()).isZero();
+    assertThat(operator.failovers().confirmNoDataLoss(2, AUDIT).changed()).isEqualTo(4);
     assertThat(merchant.states("order")).containsOnly(READY);
   }
 

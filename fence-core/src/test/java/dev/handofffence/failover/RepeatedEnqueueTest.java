@@ -175,9 +175,9 @@ class RepeatedEnqueueTest {
     failOver();
     merchant.run();
     denyAndCancel();
-    assertThat(operator.dryRun().failovers().confirmNoDataLoss(1, AUDIT)).isEqualTo(8);
+    assertThat(operator.dryRun().failovers().confirmNoDataLoss(1, AUDIT).changed()).isEqualTo(8);
     assertThat(operator.failovers().list().get(0).lossless()).isFalse();
-    assertThat(operator.failovers().confirmNoDataLoss(1, AUDIT)).isEqualTo(8);
+    assertThat(operator.failovers().confirmNoDataLoss(1, AUDIT).changed()).isEqualTo(8);
     merchant.run();
 
     assertThat(merchant.states("order")).containsOnly(FAILED);

@@ -78,13 +78,6 @@ abstract class ReplicatedStore {
     }
     assertThat(latest().sendsIntact()).isTrue();
     assertFailover(Kind.PROMOTION, false);
-    String checkpoint =
-        primary
-            .run("pg_controldata")
-            .replaceAll("(?s).*Latest checkpoint location: *(\\S+).*", "$1");
-    String end = String.join(" ", latest().evidence()).replaceAll(".* before (\\S+), .*", "$1");
-    assertThat(sql(standby, "SELECT '%s'::pg_lsn < '%s'".formatted(checkpoint, end)))
-        .isEqualTo("t");
   }
 
   private Merchant deploy() {

@@ -106,7 +106,7 @@ class WitnessTest {
     assertThat(latest().sendsIntact()).isFalse();
     assertThat(latest().acknowledgedAt()).isEmpty();
     assertThat(String.join(" ", latest().evidence()))
-        .contains("1 of 2", "No answer: late", "pg_controldata");
+        .contains("1 of 2", "No answer: late", "not proof");
 
     late.restore();
     awaitStates("order", SUCCEEDED, SUCCEEDED, SUCCEEDED, SUCCEEDED);

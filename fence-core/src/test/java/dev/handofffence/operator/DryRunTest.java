@@ -61,7 +61,7 @@ class DryRunTest {
     assertPreview(
         op -> op.failovers().prepareSwitchover(Duration.ofMinutes(1), AuditInfo.reason("test")));
     assertVoidPreview(op -> op.failovers().acknowledge(1, AUDIT));
-    assertPreview(op -> op.failovers().confirmNoDataLoss(1, AUDIT));
+    assertPreview(op -> op.failovers().confirmNoDataLoss(1, AUDIT).changed());
   }
 
   @Test

@@ -17,13 +17,9 @@ import dev.handofffence.internal.store.Place;
 import dev.handofffence.internal.store.ScopeKey;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
-import dev.handofffence.operator.Consequence;
-import dev.handofffence.operator.Preview;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkRevision;
 import java.util.ArrayList;
-import java.util.EnumMap;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -46,9 +42,7 @@ public final class BulkCommand {
 
   private final OperatorContext context;
   private final AuditInfo audit;
-  private final List<WorkRevision> previewJobs = new ArrayList<>();
-  private final Map<String, Long> previewCounts = new HashMap<>();
-  private final Map<Consequence, Long> consequences = new EnumMap<>(Consequence.class);
+  private final Previews preview = new Previews();
   private CommandResult total = CommandResult.of(0, Map.of());
 
   public BulkCommand(OperatorContext context, AuditInfo audit) {
@@ -89,7 +83,7 @@ public final class BulkCommand {
           }
           CommandBatch batch = new CommandBatch(stored.get(), command, scope, revisions);
           return context.dryRun()
-              ? batch.dryRun(context.dataSource(), this::preview)
+              ? batch.dryRun(context.dataSource(), preview::add)
               : batch.execute(context.dataSource());
         });
   }
@@ -112,7 +106,7 @@ public final class BulkCommand {
     Search search = Search.of(context, filter, Candidates.FAILING_CALL);
     FailingCalls calls = new FailingCalls(context);
     return run(
-        command, search, false, (scope, jobs) -> calls.retry(command, scope, jobs, this::preview));
+        command, search, false, (scope, jobs) -> calls.retry(command, scope, jobs, preview::add));
   }
 
   private CommandResult run(Command command, Search search, boolean hasResult, BatchAction action) {
@@ -126,7 +120,7 @@ public final class BulkCommand {
       search.forEachPage(jobs -> apply(jobs, action));
     }
     if (context.dryRun()) {
-      return total.withPreview(Preview.of(previewJobs, previewCounts, consequences));
+      return total.withPreview(preview.build());
     }
     return audit.commandId().isEmpty()
         ? total
@@ -179,16 +173,6 @@ public final class BulkCommand {
     return isByIdOrKey && spec.cause() instanceof Cause.Cancel
         ? OptionalLong.empty()
         : OptionalLong.of(work.revision());
-  }
-
-  private void preview(CommandBatch.Previewed work) {
-    consequences.merge(work.consequence(), 1L, Long::sum);
-    preview(work.job(), work.label());
-  }
-
-  private void preview(WorkRevision job, String label) {
-    previewJobs.add(job);
-    previewCounts.merge(label, 1L, Long::sum);
   }
 
   /** Counts the jobs changed by this and all earlier calls with the same command ID. */

@@ -1,7 +1,5 @@
 package dev.handofffence.internal.command;
 
-import static dev.handofffence.generated.Tables.WORK_STATE;
-
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.internal.jdbc.AutocommitConnection;
@@ -14,7 +12,6 @@ import dev.handofffence.internal.query.OperatorSql;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.RoundTrip;
-import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.store.ScopeKey;
 import dev.handofffence.operator.CommandResult;
@@ -24,7 +21,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.EnumMap;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -74,16 +70,10 @@ public record CommandBatch(
   /** Passes each job that the command would change to the consumer, without locking or writing. */
   CommandResult dryRun(DataSource dataSource, Consumer<Previewed> eligible) {
     RoundTrip begin =
-        new RoundTrip()
-            .add(
-                Script.of(OperatorSql.USE_SCOPE, CommandSql.LABELS),
-                command.bindJobs(scope, jobs.keySet()));
+        new RoundTrip().add(Previews.READ_LABELS, command.bindJobs(scope, jobs.keySet()));
     Results results =
         AutocommitConnection.with(dataSource, "The command " + spec.kind(), c -> read(c, begin));
-    Map<UUID, String> labels = new HashMap<>();
-    for (Row row : results.of(CommandSql.LABELS)) {
-      labels.put(row.get(WORK_STATE.WORK_ID), row.get(CommandSql.LABEL));
-    }
+    Map<UUID, String> labels = Previews.labels(results);
     return evaluate(
         results,
         change ->

@@ -11,6 +11,7 @@ import dev.handofffence.WorkState;
 import dev.handofffence.internal.command.Command;
 import dev.handofffence.internal.command.CommandSql;
 import dev.handofffence.internal.command.JobPages;
+import dev.handofffence.internal.command.Previews;
 import dev.handofffence.internal.jdbc.LockTimeouts;
 import dev.handofffence.internal.lifecycle.Cause;
 import dev.handofffence.internal.lifecycle.Change;
@@ -28,11 +29,14 @@ import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.validation.Arguments;
 import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.Consequence;
 import dev.handofffence.operator.FailoverAdmin;
 import dev.handofffence.operator.FailoverView;
 import dev.handofffence.operator.WorkFilter;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -88,7 +92,7 @@ public record StoreFailovers(OperatorContext context) implements FailoverAdmin {
   }
 
   @Override
-  public long confirmNoDataLoss(int id, AuditInfo audit) {
+  public CommandResult confirmNoDataLoss(int id, AuditInfo audit) {
     Binds binds = bindExisting(id, audit);
     Command command = Command.of(context, "no_data_loss", audit).withArguments("failover=" + id);
     if (!context.dryRun()) {
@@ -101,20 +105,24 @@ public record StoreFailovers(OperatorContext context) implements FailoverAdmin {
         .anyMatch(witness -> witness.answer() == FailoverView.Answer.CONTRADICTS)) {
       throw new FenceException(Problem.COMMITS_LOST);
     }
-    Change.Audit history = command.forHistory();
+    Previews preview = new Previews();
     long cleared = 0;
     for (String scope : context.ownScopes()) {
       for (Statement query :
           List.of(FailoverSql.UNFINISHED_IN_DOUBT, FailoverSql.FINISHED_IN_DOUBT)) {
         for (JobPages pages = new JobPages(query, scope); pages.hasNext(); ) {
-          cleared +=
-              review(scope, pages, history).stream()
-                  .filter(job -> job.isAmbiguousOnlyBy(id))
-                  .count();
+          Map<Job, Consequence> jobs = new LinkedHashMap<>();
+          for (Job job : review(scope, pages, command.forHistory())) {
+            job.consequenceOfNoDataLoss(id).ifPresent(consequence -> jobs.put(job, consequence));
+          }
+          cleared += jobs.size();
+          if (context.dryRun() && !jobs.isEmpty()) {
+            preview.add(context.dataSource(), command, scope, jobs);
+          }
         }
       }
     }
-    return cleared;
+    return CommandResult.of(cleared, Map.of()).withPreview(preview.build());
   }
 
   /** Reviews the next page of jobs in a transaction, and returns the jobs as they were. */

@@ -23,7 +23,6 @@ record StoredFailover(
     List<Witness> witnesses,
     boolean claimsPaused,
     boolean synchronous,
-    Optional<String> walPosition,
     Optional<Instant> acknowledgedAt,
     Optional<String> actor,
     Optional<String> reason)
@@ -42,7 +41,6 @@ record StoredFailover(
         testimonies.stream().map(StoredFailover::witness).toList(),
         row.get(FAILOVER.CLAIMS_PAUSED),
         row.get(FAILOVER.SYNCHRONOUS),
-        Optional.ofNullable(row.get(FAILOVER.WAL_POSITION)),
         Optional.ofNullable(row.get(FAILOVER.ACKNOWLEDGED_AT)),
         Optional.ofNullable(row.get(FAILOVER.ACTOR)),
         Optional.ofNullable(row.get(FAILOVER.REASON)));
@@ -74,16 +72,11 @@ record StoredFailover(
     } else if (!with(Answer.CONTRADICTS).isEmpty()) {
       sentences.add(
           "Commits were lost. Repeat the enqueues and cancellations that are missing, and acknowledge the failover.");
-    } else if (kind == Kind.PROMOTION) {
-      sentences.add(
-          synchronous
-              ? "Synchronous replication is declared, but that counts only if every worker confirms."
-              : "Synchronous replication is not declared, so enqueues and cancellations may be missing.");
-      sentences.add(howToCheckAPromotion());
     } else {
+      sentences.add(whyNotLossless());
       sentences.add(
-          "Workers cannot vouch for a restore. Nothing was lost only if the former server had stopped"
-              + " accepting writes before its data or WAL was copied.");
+          "Unless you have proof that this server has every commit of the former one, treat commits as lost."
+              + " Finding no lost commit is not proof.");
     }
     return List.copyOf(sentences);
   }
@@ -98,11 +91,13 @@ record StoredFailover(
         + names(" No answer: ", with(Answer.NONE));
   }
 
-  private String howToCheckAPromotion() {
-    String end = walPosition.orElse("the last position in the new timeline's history file");
-    return ("Nothing was lost if pg_controldata on the former primary shows the state \"shut down\" and a latest"
-            + " checkpoint location before %s, or if pg_waldump finds no commit from there on in its WAL.")
-        .formatted(end);
+  private String whyNotLossless() {
+    if (kind != Kind.PROMOTION) {
+      return "Workers cannot vouch for a restore.";
+    }
+    return synchronous
+        ? "Synchronous replication is declared, but that counts only if every worker confirms."
+        : "Synchronous replication is not declared, so enqueues and cancellations may be missing.";
   }
 
   private List<Witness> with(Answer answer) {

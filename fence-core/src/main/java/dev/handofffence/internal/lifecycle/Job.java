@@ -2,6 +2,7 @@ package dev.handofffence.internal.lifecycle;
 
 import dev.handofffence.Effect;
 import dev.handofffence.WorkState;
+import dev.handofffence.operator.Consequence;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -93,12 +94,25 @@ public final class Job {
     return row.revision + FAILOVER_MARGIN * (timeline().failoverNo() - row.knownFailoverNo());
   }
 
-  /** Whether this unfinished job's effect is unknown only because of the given failover. */
-  public boolean isAmbiguousOnlyBy(int failover) {
-    return !isFinished()
-        && (row.effect == Effect.UNKNOWN || needsReview())
-        && assuming(failover, /* lossless= */ false).ledger().effect() == Effect.UNKNOWN
-        && assuming(failover, /* lossless= */ true).ledger().effect() != Effect.UNKNOWN;
+  /**
+   * Returns what happens to this job if an operator declares that a failover lost nothing. Empty
+   * unless the job is unfinished, and its effect is unknown only because of that failover.
+   */
+  public Optional<Consequence> consequenceOfNoDataLoss(int failover) {
+    if (isFinished() || (row.effect != Effect.UNKNOWN && !needsReview())) {
+      return Optional.empty();
+    }
+    Ledger ifLost = assuming(failover, /* lossless= */ false).ledger();
+    Job cleared = assuming(failover, /* lossless= */ true);
+    if (ifLost.effect() != Effect.UNKNOWN || cleared.ledger().effect() == Effect.UNKNOWN) {
+      return Optional.empty();
+    } else if (Transition.of(cleared, new Cause.Review(), null, 0).row.state.isTerminal()) {
+      return Optional.of(Consequence.ENDED);
+    }
+    boolean isProtected =
+        ifLost.openRequests.stream().allMatch(each -> each.declared().allowsRepeats())
+            && Instants.latest(now(), row.dueAt).isBefore(ifLost.sendUntil(policy().timeout()));
+    return Optional.of(isProtected ? Consequence.RESENT_SAFELY : Consequence.SENT_TWICE_IF_LOST);
   }
 
   private Job assuming(int failover, boolean lossless) {

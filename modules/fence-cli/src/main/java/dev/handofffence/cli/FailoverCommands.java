@@ -1,5 +1,6 @@
 package dev.handofffence.cli;
 
+import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.FailoverView;
 import dev.handofffence.store.WorkStore;
 import java.io.PrintWriter;
@@ -117,18 +118,14 @@ final class FailoverCommands {
     }
   }
 
-  /** The base class of commands that record an operator's review of one failover. */
-  @SuppressWarnings("NullAway.Init") // picocli sets the fields
-  abstract static class Review extends PreviewableCommand {
-    @Parameters(paramLabel = "ID", description = "The ID shown by fence failover list.")
-    int id;
-  }
-
   @Command(
       name = "acknowledge",
       description = "Clears the alert for a failover. Ambiguous jobs stay ambiguous.")
   @SuppressWarnings("NullAway.Init") // picocli sets the fields
-  static final class Acknowledge extends Review {
+  static final class Acknowledge extends PreviewableCommand {
+    @Parameters(paramLabel = "ID", description = "The ID shown by fence failover list.")
+    private int id;
+
     @Mixin private AuditOptions audit;
 
     @Override
@@ -152,13 +149,32 @@ final class FailoverCommands {
         "If commits were lost, these jobs can repeat their effects."
       })
   @SuppressWarnings("NullAway.Init") // picocli sets the fields
-  static final class NoDataLoss extends Review {
+  static final class NoDataLoss extends StoreCommand {
+    @Parameters(paramLabel = "ID", description = "The ID shown by fence failover list.")
+    private int id;
+
     @Mixin private IdempotentAuditOptions audit;
+    @Mixin private Confirmation confirmation;
 
     @Override
-    int execute() {
+    public Integer call() {
+      CommandResult dryRun =
+          operator().dryRun().failovers().confirmNoDataLoss(id, audit.toAuditInfo());
+      err()
+          .println(
+              "If commits were lost, a lost job that is enqueued again can repeat its effect, and"
+                  + " these jobs can repeat theirs or report none:");
+      if (confirmation.isDryRun) {
+        Output.printResult(this, dryRun, /* isDryRun= */ true);
+        return ExitCode.OK;
+      }
+      err().println(Confirmation.jobs(dryRun.changed()));
+      Output.printCounts(err(), dryRun);
+      if (!confirmation.confirm(this, "Do you have proof that no commit was lost?")) {
+        return ExitCode.USAGE;
+      }
       Rows.of("changed")
-          .add(operator().failovers().confirmNoDataLoss(id, audit.toAuditInfo()))
+          .add(operator().failovers().confirmNoDataLoss(id, audit.toAuditInfo()).changed())
           .printOne(out(), asJson);
       return ExitCode.OK;
     }

@@ -23,7 +23,7 @@ class FailoverCommandsTest {
     assertThat(run("list")).contains("RECOVERY", "false");
     run("acknowledge 1 --reason compared");
     assertThat(run("list")).contains("compared", "false");
-    run("no-data-loss 1 --reason replayed");
+    run("no-data-loss 1 --yes --reason replayed");
     assertThat(run("list --json")).contains("replayed", "true");
     assertThat(run("prepare --pause 2m --reason test")).contains("true");
   }
@@ -76,8 +76,21 @@ class FailoverCommandsTest {
     enqueue("order-2");
 
     assertThat(run("list --json")).containsIgnoringWhitespaces("\"ambiguous\":2");
-    run("no-data-loss 1 --reason replayed");
+    run("no-data-loss 1 --yes --reason replayed");
     assertThat(run("list --json")).containsIgnoringWhitespaces("\"ambiguous\":0");
+  }
+
+  @Test
+  void noDataLoss_showsTheJobsAtRiskAndNeedsAConfirmation() {
+    initAndRestore();
+    enqueue("order-1");
+
+    var result = shell.fence("failover", "no-data-loss", "1", "--reason", "a guess");
+
+    assertThat(result.exit()).isEqualTo(ExitCode.USAGE);
+    assertThat(result.err()).contains("1 job", "charge", "effect twice", "enqueued again");
+    assertThat(run("no-data-loss 1 --dry-run --reason guess")).contains("effect twice");
+    assertThat(run("list --json")).containsIgnoringWhitespaces("\"ambiguous\":1");
   }
 
   @Test
@@ -87,7 +100,7 @@ class FailoverCommandsTest {
     String[] acknowledge = {"failover", "acknowledge", "1", "--reason", "compared"};
 
     assertThat(shell.fence(acknowledge).err()).contains("Jobs that are still ambiguous: 1.");
-    run("no-data-loss 1 --reason replayed");
+    run("no-data-loss 1 --yes --reason replayed");
     assertThat(shell.fence(acknowledge).err()).isEmpty();
   }
 

@@ -1,5 +1,6 @@
 package dev.handofffence.console;
 
+import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.FailoverAdmin;
 import dev.handofffence.operator.FailoverView;
 import dev.handofffence.operator.WorkOperator;
@@ -103,17 +104,14 @@ final class FailoverSection implements Submission {
     int id = Integer.parseInt(context.field("failover"));
     FailoverAdmin failovers = context.operator().dryRun().failovers();
     if (context.field("loss").equals("none")) {
-      long jobs = failovers.confirmNoDataLoss(id, context.previewAudit());
+      CommandResult dryRun = failovers.confirmNoDataLoss(id, context.previewAudit());
       return page.offer(
           "/store",
           Plan.dangerous(
               "Nothing was lost",
-              "You state that the failover lost no commit. If it did, jobs that already ran are sent again,"
+              "You state that the failover lost no commit. Finding no lost commit is not proof. If it lost any, jobs that already ran are sent again,"
                   + " and customers can be charged or paid twice. This cannot be undone.",
-              Html.of(
-                  "<p>Jobs that continue after failover #{}: <strong>{}</strong></p>",
-                  id,
-                  Labels.count(jobs))));
+              new JobsPreview(context, dryRun).render()));
     } else if (failovers.list().stream()
         .noneMatch(each -> each.id() == id && each.acknowledgedAt().isEmpty())) {
       return page.unavailable("/store", "The failover is already acknowledged.", Html.EMPTY);
