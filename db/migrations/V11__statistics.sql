@@ -201,8 +201,9 @@ COMMENT ON TABLE durable.shared_count IS 'The latest result of recent_counts(), 
 
 -- Returns the rows of count_jobs(false), the rows of count_failing_calls(), and one more row that only has counted_at.
 --
--- If there are more than 500 jobs or callbacks to count, one caller counts them and the others reuse its result: for 15 seconds, or
--- for 20 times as long as the counting took, but at most two minutes. While it counts, they get the previous result.
+-- If there are more than 500 jobs or callbacks to count, one caller counts them and the others reuse its result: for a second per
+-- 10,000 jobs, but from 15 seconds to two minutes. The time that the counting took would also include any wait for the server.
+-- While one caller counts, the others get the previous result.
 CREATE FUNCTION durable.recent_counts()
     RETURNS TABLE (counted_at timestamptz, contract_name text, status text, code text, effect text, jobs bigint, age interval,
                    unpaused_age interval, failing_for interval, source text, calls bigint)
@@ -227,10 +228,10 @@ BEGIN
                 DELETE FROM durable.shared_count WHERE shared.expires_at IS NOT NULL;
                 INSERT INTO durable.shared_count (counted_at, expires_at, counts)
                 SELECT shared.counted_at,
-                       clock_timestamp() + least(greatest(20 * (clock_timestamp() - shared.counted_at), '15 seconds'), '2 minutes'),
+                       clock_timestamp() + least(greatest(total.jobs / 10000, 15), 120) * interval '1 second',
                        shared.counts
-                WHERE (SELECT coalesce(sum((e ->> 'jobs')::bigint), 0) FROM jsonb_array_elements(shared.counts) e)
-                          + (SELECT count(*) FROM (SELECT FROM durable.completion_event LIMIT max_unshared + 1) e) > max_unshared;
+                FROM (SELECT coalesce(sum((e ->> 'jobs')::bigint), 0) FROM jsonb_array_elements(shared.counts) e) AS total (jobs)
+                WHERE total.jobs + (SELECT count(*) FROM (SELECT FROM durable.completion_event LIMIT max_unshared + 1) e) > max_unshared;
             EXCEPTION
                 WHEN serialization_failure OR unique_violation THEN NULL; -- above READ COMMITTED, another caller was faster
             END;

@@ -368,7 +368,7 @@ tests:
     input_series:
       - *healthy
       - *fresh
-      - {series: 'fence_failovers_unacknowledged', values: '1x30'}
+      - {series: 'fence_failovers_unacknowledged{sends="unknown"}', values: '1x30'}
     promql_expr_test:
       - expr: *firing
         eval_time: 20m
@@ -378,7 +378,27 @@ tests:
     input_series:
       - *healthy
       - *fresh
-      - {series: 'fence_failovers_unacknowledged', values: '0x19 1 0x9'} # the workers confirm within a minute
+      - {series: 'fence_failovers_unacknowledged{sends="unknown"}', values: '0x19 1 0x9'} # the workers confirm within a minute
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: []
+  - name: FenceFailoverUnacknowledged fires
+    interval: 1m
+    input_series:
+      - *healthy
+      - *fresh
+      - {series: 'fence_failovers_unacknowledged{sends="intact"}', values: '1x30'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: [{labels: '{alertname="FenceFailoverUnacknowledged"}', value: 1}]
+  - name: FenceFailoverUnacknowledged is silent
+    interval: 1m
+    input_series:
+      - *healthy
+      - *fresh
+      - {series: 'fence_failovers_unacknowledged{sends="intact"}', values: '0x30'}
     promql_expr_test:
       - expr: *firing
         eval_time: 20m

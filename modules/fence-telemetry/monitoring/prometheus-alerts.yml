@@ -79,7 +79,7 @@ groups:
           severity: page
         annotations:
           summary: "Jobs of {{ $labels.contract }} are waiting for a worker that may still send"
-          description: "Run fence work show to see the worker, and stop it if it is stuck. Do not resolve the jobs while it is running."
+          description: "Run fence work show to see the worker, and stop it if it is stuck. If it no longer exists, run fence workers disconnect."
       - alert: FenceWorkConflict
         expr: max by (contract, kind) (fence_work_conflicts) > 0
         labels:
@@ -155,13 +155,21 @@ groups:
           summary: "Running {{ $labels.contract }} attempts lost their lease"
           description: "The process stalled, the database was unreachable, or the contract's timeout is too short."
       - alert: FenceFailoverDetected
-        expr: max(fence_failovers_unacknowledged) > 0
+        expr: max(fence_failovers_unacknowledged{sends="unknown"}) > 0
         for: 1m
         labels:
           severity: page
         annotations:
-          summary: "A database failover or restore may have lost commits"
+          summary: "A database failover or restore may have lost requests to providers"
           description: "Run fence failover show and follow docs/high-availability.md."
+      - alert: FenceFailoverUnacknowledged
+        expr: max(fence_failovers_unacknowledged{sends="intact"}) > 0
+        for: 1m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "A database failover lost no request, but may have lost enqueues or cancellations"
+          description: "Jobs continue. Run fence failover show and follow docs/high-availability.md."
       - alert: FenceCallbacksFailing
         expr: max by (contract) (fence_calls_failing{source="callback"}) > 0
         for: 10m

@@ -35,7 +35,8 @@ public interface FailoverAdmin {
 
   /**
    * Records that a failover was reviewed, which clears the data loss warning (DUR410) and the
-   * corresponding monitoring alert. Ambiguous jobs stay ambiguous. Idempotent.
+   * corresponding monitoring alert. Ambiguous jobs stay ambiguous, and new jobs may need an
+   * operator until {@link FailoverView#replayPeriodEndsAt}. Idempotent.
    *
    * @param failoverId see {@link FailoverView#id}
    * @param audit the actor and reason

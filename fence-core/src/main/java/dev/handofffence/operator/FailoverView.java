@@ -45,6 +45,14 @@ public interface FailoverView {
    */
   List<String> evidence();
 
+  /**
+   * {@return the earliest end of the replay period, or empty if no send was lost} Until then, a new
+   * job may repeat a lost one, and needs a reconciler or an operator unless it succeeds. For a
+   * contract with a reconciler, the period also lasts until the failover is acknowledged (protocol
+   * section 4).
+   */
+  Optional<Instant> replayPeriodEndsAt();
+
   /** {@return when the failover was acknowledged, or empty while it needs an operator} */
   Optional<Instant> acknowledgedAt();
 

@@ -4,8 +4,8 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * Lists and drains workers. Created by {@link WorkerAdmin#list}, whose settings and errors apply.
- * Thread-safe. Methods may be added in any release.
+ * Lists, drains and disconnects workers. Created by {@link WorkerAdmin#list}, whose settings and
+ * errors apply. Thread-safe. Methods may be added in any release.
  */
 public interface WorkerAdmin {
 
@@ -29,4 +29,21 @@ public interface WorkerAdmin {
    * @return false if the worker is unknown or has stopped
    */
   boolean resume(UUID workerId, AuditInfo audit);
+
+  /**
+   * Ends the database sessions of a worker that no longer exists, so that its jobs stop waiting for
+   * it. A proxy can keep such sessions open long after the worker's machine has disappeared. <b>If
+   * the process is only frozen, it can still send a request after its job has been retried.</b>
+   *
+   * <p>The operator's role must be a member of {@code pg_signal_backend} or of the worker's role.
+   *
+   * @param workerId the ID from {@link #list}, or from {@link WorkView#awaitedWorker} for {@code
+   *     runOnce}
+   * @param audit the reason and actor to record
+   * @return the process IDs of the sessions; empty if the worker has none
+   * @throws dev.handofffence.FenceException DUR100 if the worker has neither stopped nor
+   *     {@linkplain WorkerView#isLost been lost}, or if the role may not end the sessions. The
+   *     message then has the statement for a database administrator
+   */
+  List<Integer> disconnect(UUID workerId, AuditInfo audit);
 }

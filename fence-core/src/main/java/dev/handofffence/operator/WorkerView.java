@@ -2,6 +2,7 @@ package dev.handofffence.operator;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -37,6 +38,12 @@ public interface WorkerView {
 
   /** {@return when it shut down gracefully; empty if it is running or has crashed} */
   Optional<Instant> stoppedAt();
+
+  /**
+   * {@return the process IDs of the database sessions that show the worker to be connected} Behind
+   * a pooler in transaction mode, there are none.
+   */
+  List<Integer> sessions();
 
   /**
    * {@return whether the worker has stopped sending heartbeats without shutting down} The threshold

@@ -334,6 +334,8 @@ class FailoverRecoveryTest {
     assertThat(merchant.findings()).contains("Failover 1 (recovery)");
     operator.failovers().acknowledge(1, AUDIT);
     assertThat(operator.failovers().list().get(0).actor()).contains("olga");
+    FailoverView failover = operator.failovers().list().get(0);
+    assertThat(failover.replayPeriodEndsAt()).contains(failover.detectedAt().plusSeconds(3_600));
     merchant.enqueue("soon");
     merchant.review();
     assertThat(merchant.states("soon")).containsExactly(READY, READY, SUSPENDED, READY);

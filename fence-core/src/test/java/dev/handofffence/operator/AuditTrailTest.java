@@ -257,6 +257,11 @@ class AuditTrailTest {
         "FailoverAdmin.prepareSwitchover",
         "pause=PT10M",
         audit -> failovers.prepareSwitchover(Duration.ofMinutes(10), audit));
+    UUID gone = UUID.randomUUID();
+    verify(
+        "WorkerAdmin.disconnect",
+        "worker=" + gone,
+        audit -> operator.workers().disconnect(gone, audit));
     verify(
         "WorkStore.encrypt",
         "keyId=",

@@ -109,6 +109,7 @@ final class Doctor {
         this::checkLockHolders,
         this::checkRoles,
         this::checkEpoch,
+        this::checkLostWorkers,
         this::checkCopies,
         this::checkDeclarations,
         this::checkRetention,
@@ -322,6 +323,16 @@ final class Doctor {
           "Jobs enqueued before the last epoch rotation are waiting to be released.",
           "Run fence epoch release --restored if the database was restored from a backup, otherwise"
               + " fence epoch release --not-restored.");
+    }
+  }
+
+  private void checkLostWorkers() throws SQLException {
+    for (Row row : RoundTrip.query(connection, DoctorSql.LOST_WORKERS)) {
+      add(
+          "Worker %s sends no heartbeats but still has database sessions, so its jobs may wait for it."
+              .formatted(row.get(Tables.WORKER.DISPLAY_NAME)),
+          "If its process exists, stop it. Otherwise run fence workers disconnect %s --reason TEXT."
+              .formatted(row.get(Tables.WORKER.WORKER_ID)));
     }
   }
 }

@@ -3,6 +3,7 @@ package dev.handofffence.internal.admin;
 import static dev.handofffence.generated.Tables.ALL_SCOPES;
 import static dev.handofffence.generated.Tables.DISPATCH_QUEUE;
 import static dev.handofffence.generated.Tables.LAST_PURGE;
+import static dev.handofffence.generated.Tables.LIVE_WORKER;
 import static dev.handofffence.generated.Tables.OPEN_CONFLICT;
 import static dev.handofffence.generated.Tables.OPEN_FOREIGN_OPERATION;
 import static dev.handofffence.generated.Tables.STORE;
@@ -163,6 +164,17 @@ final class DoctorSql {
                       field(
                           "clock_timestamp() - interval '1 minute'",
                           WORKER.HEARTBEAT_AT.getDataType())))
+              .orderBy(WORKER.DISPLAY_NAME)
+              .limit(DSL.inline(10)));
+
+  /** Workers that have stopped sending heartbeats, but still have sessions. */
+  static final Statement LOST_WORKERS =
+      Statement.ofRows(
+          DSL.select(WORKER.WORKER_ID, WORKER.DISPLAY_NAME)
+              .from(WORKER)
+              .where(WORKER.STOPPED_AT.isNull())
+              .and(WORKER.WORKER_ID.notIn(DSL.select(LIVE_WORKER.WORKER_ID).from(LIVE_WORKER)))
+              .and(DSL.condition(Routines.hasSession(WORKER.WORKER_ID)))
               .orderBy(WORKER.DISPLAY_NAME)
               .limit(DSL.inline(10)));
 

@@ -4,27 +4,32 @@ import static dev.handofffence.generated.Tables.WORKER;
 import static dev.handofffence.internal.query.OperatorSql.NOW;
 import static dev.handofffence.internal.query.OperatorSql.ROW_LIMIT;
 import static dev.handofffence.internal.query.OperatorSql.timeSince;
+import static dev.handofffence.internal.sql.Columns.named;
 import static org.jooq.impl.DSL.coalesce;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
+import static org.jooq.impl.DSL.table;
 import static org.jooq.impl.DSL.update;
 import static org.jooq.impl.DSL.when;
 
 import dev.handofffence.generated.tables.records.WorkerRecord;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.StoreSql;
 import dev.handofffence.internal.view.Views;
 import dev.handofffence.operator.WorkerView;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import org.jooq.Field;
 import org.jooq.Param;
+import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
 
-/** Lists workers and sets their drain flag. */
+/** Lists workers, sets their drain flag and ends their sessions. */
 final class WorkerAdminSql {
 
   static final Param<UUID> WORKER_ID = param("worker_id", SQLDataType.UUID);
@@ -50,11 +55,33 @@ final class WorkerAdminSql {
               .and(WORKER.STOPPED_AT.isNull())
               .returning(WORKER.WORKER_ID));
 
+  static final Param<Long> SESSION_KEY = param("session_key", SQLDataType.BIGINT);
+  static final Field<Long> LOCK_KEY = named("lock_key", SQLDataType.BIGINT);
+  static final Field<Integer> PID = named("pid", SQLDataType.INTEGER);
+
+  /** The shared advisory locks in this database. Every role may read them. */
+  private static final Table<?> LOCKS =
+      table(
+          """
+          (select l.classid::bigint << 32 | l.objid::bigint as lock_key, l.pid
+           from pg_catalog.pg_locks l join pg_catalog.pg_database d on d.oid = l.database
+           where l.locktype = 'advisory' and l.objsubid = 1 and l.mode = 'ShareLock' and l.granted
+             and l.pid is not null and d.datname = pg_catalog.current_database()) as locks""");
+
+  static final Statement SESSIONS =
+      Statement.ofRows(select(LOCK_KEY, PID).from(LOCKS).orderBy(PID));
+
+  static final Statement END_SESSIONS =
+      Statement.of(
+          select(SessionSettings.function("pg_terminate_backend", SQLDataType.BOOLEAN, PID))
+              .from(LOCKS)
+              .where(LOCK_KEY.eq(SESSION_KEY)));
+
   static final Script LOCK_EPOCH = Script.of(Statement.of(select(StoreSql.EPOCH_LOCK)));
 
   private WorkerAdminSql() {}
 
-  static WorkerView view(Row row) {
+  static WorkerView view(Row row, List<Integer> sessions) {
     WorkerRecord worker = row.into(new WorkerRecord());
     return new Views.WorkerView(
         worker.getWorkerId(),
@@ -65,6 +92,7 @@ final class WorkerAdminSql {
         row.get(SINCE_HEARTBEAT),
         worker.getHeartbeatInterval(),
         Optional.ofNullable(worker.getDrainRequestedAt()),
-        Optional.ofNullable(worker.getStoppedAt()));
+        Optional.ofNullable(worker.getStoppedAt()),
+        sessions);
   }
 }

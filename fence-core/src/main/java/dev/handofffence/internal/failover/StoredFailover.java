@@ -3,11 +3,13 @@ package dev.handofffence.internal.failover;
 import static dev.handofffence.generated.Tables.FAILOVER;
 import static dev.handofffence.generated.Tables.TESTIMONY;
 
+import dev.handofffence.internal.lifecycle.Losses;
 import dev.handofffence.internal.sql.Enums;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.view.Views;
 import dev.handofffence.operator.FailoverView;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -57,6 +59,11 @@ record StoredFailover(
   }
 
   @Override
+  public Optional<Instant> replayPeriodEndsAt() {
+    return sendsIntact ? Optional.empty() : Optional.of(detectedAt.plus(Losses.MIN_REPLAY_PERIOD));
+  }
+
+  @Override
   public List<String> evidence() {
     List<String> sentences = new ArrayList<>();
     sentences.add(
@@ -78,6 +85,12 @@ record StoredFailover(
           "Unless you have proof that this server has every commit of the former one, treat commits as lost."
               + " Finding no lost commit is not proof.");
     }
+    replayPeriodEndsAt()
+        .map(
+            end ->
+                "New jobs may need an operator until %s, even if the failover is acknowledged earlier."
+                    .formatted(end.truncatedTo(ChronoUnit.SECONDS)))
+        .ifPresent(sentences::add);
     return List.copyOf(sentences);
   }
 

@@ -27,7 +27,7 @@ public final class Losses {
   /** A worker stores its declaration with a claim, unless it has done so within this time. */
   public static final Duration DECLARATION_INTERVAL = Duration.ofMinutes(1);
 
-  private static final Duration MIN_REPLAY_PERIOD = Duration.ofHours(1);
+  public static final Duration MIN_REPLAY_PERIOD = Duration.ofHours(1);
   private static final Duration MAX_KEYED_REPLAY_PERIOD = Duration.ofHours(12);
 
   private final Job job;

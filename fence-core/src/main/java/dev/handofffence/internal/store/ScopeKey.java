@@ -2,6 +2,7 @@ package dev.handofffence.internal.store;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.UUID;
 
 /**
  * Computes the number that identifies a scope in tables and advisory locks. It is the first eight
@@ -16,5 +17,12 @@ public final class ScopeKey {
   public static long of(String scope) {
     byte[] name = scope.getBytes(StandardCharsets.UTF_8);
     return ByteBuffer.wrap(CanonicalDigest.sha256().digest(name)).getLong();
+  }
+
+  /**
+   * Returns the key of the advisory lock that a worker's sessions hold, as in {@code has_session}.
+   */
+  public static long ofWorker(UUID workerId) {
+    return of("worker " + workerId);
   }
 }

@@ -324,7 +324,8 @@ public final class Views {
       Duration sinceHeartbeat,
       Duration heartbeatInterval,
       Optional<Instant> drainRequestedAt,
-      Optional<Instant> stoppedAt)
+      Optional<Instant> stoppedAt,
+      List<Integer> sessions)
       implements dev.handofffence.operator.WorkerView {}
 
   public record Witness(

@@ -32,7 +32,7 @@ final class Connections {
 
   Connections(WorkerConfig config) {
     this.runtime = config.runtimeDataSource();
-    long key = ScopeKey.of("worker " + config.workerId()); // as in durable.has_session()
+    long key = ScopeKey.ofWorker(config.workerId());
     this.main = StoreConnection.holdingLocks(runtime, key);
     // With the second lock, the doctor finds the workers of a copy of the store on this server.
     this.heartbeat =

@@ -6,6 +6,8 @@ import dev.handofffence.store.WorkStore;
 import java.io.PrintWriter;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -131,7 +133,21 @@ final class FailoverCommands {
     @Override
     int execute() {
       operator().failovers().acknowledge(id, audit.toAuditInfo());
-      Rows.of("acknowledged").add(id).printOne(out(), asJson);
+      Optional<Instant> replayEnd =
+          operator().failovers().list().stream()
+              .filter(each -> each.id() == id)
+              .findAny()
+              .flatMap(FailoverView::replayPeriodEndsAt);
+      Rows.of("acknowledged", "replayPeriodEnds")
+          .add(id, replayEnd.orElse(null))
+          .printOne(out(), asJson);
+      replayEnd.ifPresent(
+          end ->
+              err()
+                  .println(
+                      "Jobs that are enqueued before "
+                          + end.truncatedTo(ChronoUnit.SECONDS)
+                          + " may need an operator."));
       long ambiguous = operator().failovers().ambiguousJobs().getOrDefault(id, 0L);
       if (ambiguous > 0) {
         err().println("Jobs that are still ambiguous: " + ambiguous + ".");

@@ -147,7 +147,9 @@ final class Output {
               ? "the effect did not happen; cancel the job or run: " + retry(work)
               : resolve(work);
       case AWAITING_SENDER ->
-          "wait for worker " + work.awaitedWorker().orElse("") + ", or stop it if it is stuck";
+          "wait for worker "
+              + work.awaitedWorker().orElse("")
+              + ", or stop it if it is stuck; if it no longer exists, see fence workers disconnect";
       case CONTRACT_UNAVAILABLE ->
           "deploy a version that can decode the payload, then run: " + retry(work);
       case EPOCH_CHANGED -> "fence epoch release --restored --reason \"...\"";

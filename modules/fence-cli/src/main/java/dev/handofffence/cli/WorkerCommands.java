@@ -3,23 +3,29 @@ package dev.handofffence.cli;
 import dev.handofffence.operator.WorkerView;
 import java.util.List;
 import java.util.UUID;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** The {@code fence workers} commands, which list, drain and resume workers. */
+/** The {@code fence workers} commands, which list, drain, resume and disconnect workers. */
 @Command(
     name = "workers",
-    description = "Lists, drains and resumes workers.",
+    description = "Lists, drains, resumes and disconnects workers.",
     synopsisSubcommandLabel = "COMMAND",
     subcommands = {
       WorkerCommands.ListWorkers.class,
       WorkerCommands.Drain.class,
-      WorkerCommands.Resume.class
+      WorkerCommands.Resume.class,
+      WorkerCommands.Disconnect.class
     })
 final class WorkerCommands {
 
   private WorkerCommands() {}
+
+  private static String pids(List<Integer> sessions) {
+    return sessions.stream().map(String::valueOf).collect(Collectors.joining(" "));
+  }
 
   @Command(name = "list", description = "Lists workers, most recent heartbeat first.")
   static final class ListWorkers extends StoreCommand {
@@ -27,7 +33,15 @@ final class WorkerCommands {
     @Override
     public Integer call() {
       Rows rows =
-          Rows.of("worker", "state", "started", "heartbeatAge", "schemaVersion", "epoch", "id");
+          Rows.of(
+              "worker",
+              "state",
+              "started",
+              "heartbeatAge",
+              "schemaVersion",
+              "epoch",
+              "id",
+              "sessions");
       for (WorkerView worker : operator().workers().list()) {
         rows.add(
             worker.displayName(),
@@ -36,7 +50,8 @@ final class WorkerCommands {
             worker.sinceHeartbeat(),
             worker.schemaVersion(),
             worker.epoch(),
-            worker.workerId());
+            worker.workerId(),
+            pids(worker.sessions()));
       }
       rows.print(out(), asJson);
       return ExitCode.OK;
@@ -101,6 +116,38 @@ final class WorkerCommands {
     @Override
     boolean applyTo(UUID id) {
       return operator().workers().resume(id, audit.toAuditInfo());
+    }
+  }
+
+  @Command(
+      name = "disconnect",
+      description = {
+        "Ends the database sessions of a worker that no longer exists.",
+        "If its process is only frozen, a job can have its effect twice."
+      })
+  @SuppressWarnings("NullAway.Init") // picocli sets the fields
+  static final class Disconnect extends StoreCommand {
+    @Parameters(paramLabel = "ID", description = "The ID shown by fence workers list.")
+    private UUID id;
+
+    @Mixin private AuditOptions audit;
+    @Mixin private Confirmation confirmation;
+
+    @Override
+    public Integer call() {
+      List<Integer> sessions = operator().dryRun().workers().disconnect(id, audit.toAuditInfo());
+      if (sessions.isEmpty()) {
+        err().println("No worker with this ID has a session. See fence workers list.");
+        return ExitCode.NO_MATCH;
+      } else if (confirmation.isDryRun) {
+        err().println("Dry run; nothing was changed.");
+      } else if (confirmation.confirm(this, "Are you sure that the worker's process is gone?")) {
+        sessions = operator().workers().disconnect(id, audit.toAuditInfo());
+      } else {
+        return ExitCode.USAGE;
+      }
+      Rows.of("sessions").add(pids(sessions)).printOne(out(), asJson);
+      return ExitCode.OK;
     }
   }
 }

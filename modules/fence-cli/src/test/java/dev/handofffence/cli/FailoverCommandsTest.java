@@ -99,7 +99,8 @@ class FailoverCommandsTest {
     enqueue("order-1");
     String[] acknowledge = {"failover", "acknowledge", "1", "--reason", "compared"};
 
-    assertThat(shell.fence(acknowledge).err()).contains("Jobs that are still ambiguous: 1.");
+    assertThat(shell.fence(acknowledge).err())
+        .contains("Jobs that are still ambiguous: 1.", "may need an operator");
     run("no-data-loss 1 --yes --reason replayed");
     assertThat(shell.fence(acknowledge).err()).isEmpty();
   }

@@ -7,6 +7,7 @@ import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkStatus;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** The part of the Store page that lists failovers and restores, with forms to acknowledge them. */
 final class FailoverSection implements Submission {
@@ -112,8 +113,12 @@ final class FailoverSection implements Submission {
               "You state that the failover lost no commit. Finding no lost commit is not proof. If it lost any, jobs that already ran are sent again,"
                   + " and customers can be charged or paid twice. This cannot be undone.",
               new JobsPreview(context, dryRun).render()));
-    } else if (failovers.list().stream()
-        .noneMatch(each -> each.id() == id && each.acknowledgedAt().isEmpty())) {
+    }
+    Optional<FailoverView> failover =
+        failovers.list().stream()
+            .filter(each -> each.id() == id && each.acknowledgedAt().isEmpty())
+            .findAny();
+    if (failover.isEmpty()) {
       return page.unavailable("/store", "The failover is already acknowledged.", Html.EMPTY);
     }
     return page.offer(
@@ -121,8 +126,15 @@ final class FailoverSection implements Submission {
         Plan.harmless(
             "Acknowledge",
             Html.of(
-                "<p>The alert for failover #{} is cleared. No job changes, and ambiguous jobs stay ambiguous.</p>",
-                id)));
+                "<p>The alert for failover #{} is cleared. No job changes, and ambiguous jobs stay ambiguous.</p>{}",
+                id,
+                failover
+                    .flatMap(FailoverView::replayPeriodEndsAt)
+                    .map(
+                        end ->
+                            Html.of(
+                                "<p>Jobs that are enqueued before {} may need an operator.</p>",
+                                Labels.timestamp(end))))));
   }
 
   @Override

@@ -173,7 +173,8 @@ final class Labels {
           isAmbiguous
               ? "Check the job's history and the provider's records, then record the outcome."
               : "";
-      case AWAITING_SENDER -> "Wait for the worker, or stop it if it is stuck.";
+      case AWAITING_SENDER ->
+          "Wait for the worker, or stop it if it is stuck. If it no longer exists, run fence workers disconnect.";
       case CONTRACT_UNAVAILABLE -> "Deploy a compatible version, then retry.";
       case SCOPE_DISABLED -> isAmbiguous ? "Record the outcome." : "Cancel the job.";
       case EPOCH_CHANGED -> "Release it on the Store page.";

@@ -1,7 +1,5 @@
 package dev.handofffence.telemetry;
 
-import dev.handofffence.FenceException;
-import dev.handofffence.Problem;
 import dev.handofffence.WorkState;
 import dev.handofffence.operator.FailingCall;
 import dev.handofffence.operator.FailoverView;
@@ -42,12 +40,6 @@ final class StoreGauges implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger("dev.handofffence.metrics");
 
   private static final long INTERVAL_NANOS = Duration.ofSeconds(15).toNanos();
-
-  /**
-   * The minimum wait after a refresh is the duration of that refresh multiplied by this factor.
-   * Even on a large store, the queries therefore run at most about 5% of the time.
-   */
-  private static final int MIN_IDLE_RATIO = 20;
 
   private final MeterRegistry registry;
   private final FlowGauges flow;
@@ -132,12 +124,10 @@ final class StoreGauges implements AutoCloseable {
 
   private void refreshPeriodically(WorkOperator operator) {
     try {
-      long interval;
+      // A slow refresh may only have waited for the database, so it does not delay the next one.
       do {
-        long startedAt = System.nanoTime();
-        long elapsed = refresh(operator) ? System.nanoTime() - startedAt : 0;
-        interval = Math.max(INTERVAL_NANOS, MIN_IDLE_RATIO * elapsed);
-      } while (!stopped.await(interval, TimeUnit.NANOSECONDS));
+        refresh(operator);
+      } while (!stopped.await(INTERVAL_NANOS, TimeUnit.NANOSECONDS));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -146,11 +136,8 @@ final class StoreGauges implements AutoCloseable {
   /**
    * Refreshes the gauges. After a failure they keep their values, so that firing alerts do not
    * resolve, and their age keeps growing.
-   *
-   * @return false if the database was unreachable. The caller normally waits longer after a slow
-   *     refresh, but uses the regular interval if the result is false.
    */
-  boolean refresh(WorkOperator operator) {
+  void refresh(WorkOperator operator) {
     try {
       long startedAt = System.nanoTime();
       WorkStatistics statistics = operator.statistics(WorkStatistics.Period.HOUR);
@@ -167,7 +154,6 @@ final class StoreGauges implements AutoCloseable {
               - Math.max(
                   0, Duration.between(statistics.countedAt(), statistics.readAt()).toNanos());
       lastRefreshFailed = false;
-      return true;
     } catch (RuntimeException | Error e) {
 
       if (!lastRefreshFailed) {
@@ -175,8 +161,6 @@ final class StoreGauges implements AutoCloseable {
         LOG.warn("Failed to query store metrics: {}", e.getClass().getName());
       }
       lastRefreshFailed = true;
-      return !(e instanceof FenceException failure
-          && failure.problem() == Problem.STORE_UNAVAILABLE);
     }
   }
 
@@ -226,8 +210,17 @@ final class StoreGauges implements AutoCloseable {
   }
 
   void updateFailovers(List<FailoverView> all) {
-    long unacknowledged = all.stream().filter(each -> each.acknowledgedAt().isEmpty()).count();
-    failovers.register(List.of(Row.of(Tags.empty(), unacknowledged)), true);
+    Map<Boolean, Long> bySendsIntact =
+        all.stream()
+            .filter(each -> each.acknowledgedAt().isEmpty())
+            .collect(Collectors.partitioningBy(FailoverView::sendsIntact, Collectors.counting()));
+    failovers.register(
+        bySendsIntact.entrySet().stream()
+            .<Row<?>>map(
+                each ->
+                    Row.of(Tags.of("sends", each.getKey() ? "intact" : "unknown"), each.getValue()))
+            .toList(),
+        true);
   }
 
   void updateFailingCalls(List<FailingCall.Count> counts) {

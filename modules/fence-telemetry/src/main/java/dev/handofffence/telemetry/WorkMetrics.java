@@ -81,8 +81,9 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
   public static final String SUSPENDED = "fence.work.suspended";
 
   /**
-   * Gauge: failovers that may have lost commits and that no operator has acknowledged (marked as
-   * reviewed).
+   * Gauge: failovers that may have lost commits and that no operator has acknowledged. The {@code
+   * sends} tag is {@code intact} if no request to a provider was lost, and otherwise {@code
+   * unknown}.
    */
   public static final String FAILOVERS = "fence.failovers.unacknowledged";
 
@@ -199,9 +200,9 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
 
   /**
    * Registers the store-wide gauges. A background thread refreshes them from the database until
-   * {@link #close()} is called. The interval is 15 seconds, or longer if the database queries are
-   * slow. Scrapes never query the database. In a large store, one process at a time counts the
-   * jobs.
+   * {@link #close()} is called. The interval is 15 seconds. Scrapes never query the database. In a
+   * large store, one process at a time counts the jobs. Beyond 150,000 unfinished jobs, it counts
+   * less often, but at least every two minutes.
    *
    * @param operator an operator that can read all scopes
    * @return this instance
