@@ -22,14 +22,15 @@ public interface FailoverView {
   /**
    * {@return whether no request to a provider is missing from the store} Jobs that never ran then
    * continue by themselves, although enqueues and cancellations may have been lost. The basis for
-   * this is a pause for a switchover, the confirmation of all {@linkplain #witnesses witnesses} of
+   * this is a pause for a switchover, the confirmation of the {@linkplain #witnesses witnesses} of
    * a promotion, or an operator's confirmation (protocol section 4).
    */
   boolean sendsIntact();
 
   /**
    * {@return whether no commit was lost} The basis for this is a promotion under declared
-   * synchronous replication that all witnesses have confirmed, or an operator's confirmation.
+   * synchronous replication that a witness has confirmed and none has contradicted, or an
+   * operator's confirmation.
    */
   boolean lossless();
 
@@ -96,13 +97,11 @@ public interface FailoverView {
 
   /** The kind of failover or restore. */
   enum Kind {
-    /** A streaming standby was promoted. */
-    PROMOTION,
     /**
-     * The WAL timeline changed because of a point-in-time recovery. This kind is also reported for
-     * a promotion that cannot be distinguished from such a recovery.
+     * The server is on a new WAL timeline: a standby was promoted, a failover manager restarted a
+     * crashed primary, or a point-in-time recovery ended. Only this kind is judged by the workers.
      */
-    RECOVERY,
+    PROMOTION,
     /** The store was copied, for example by a dump, logical replication or {@code pg_upgrade}. */
     COPY,
     /** The sentinel shows that the server crashed or was started from a snapshot. */

@@ -111,9 +111,10 @@ public interface WorkStore {
 
   /**
    * Declares that only synchronous standbys are promoted. A promotion then needs no acknowledgment
-   * once every worker has confirmed that its own commits have survived. The setting does not affect
-   * restores. <b>If the declaration is wrong, a failover can lose enqueues and cancellations
-   * without an alert.</b>
+   * once one worker has confirmed that its own commits have survived, and none contradicts. <b>If
+   * the declaration is wrong, and the surviving workers have lost nothing themselves, a failover
+   * can repeat an effect or lose commits without an alert.</b> A point-in-time recovery looks like
+   * a promotion, so {@linkplain #rotateEpoch rotate the epoch} after one.
    *
    * <p>The setting is stored in the database and applies only to later failovers (protocol section
    * 4).

@@ -331,7 +331,7 @@ class FailoverRecoveryTest {
     merchant.review();
     // The keyed job is due after the key of a lost job would have expired.
     assertThat(merchant.states("scheduled")).containsExactly(READY, SUSPENDED, SUSPENDED, READY);
-    assertThat(merchant.findings()).contains("Failover 1 (recovery)");
+    assertThat(merchant.findings()).contains("Failover 1 (promotion)");
     operator.failovers().acknowledge(1, AUDIT);
     assertThat(operator.failovers().list().get(0).actor()).contains("olga");
     FailoverView failover = operator.failovers().list().get(0);

@@ -8,8 +8,10 @@ import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.store.WorkStore;
 import dev.handofffence.worker.RunResult;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -38,6 +40,30 @@ class ServerIdentityTest {
     assertThat(store.operator().failovers().list()).isEmpty();
     store.database.execute("UPDATE durable.server SET %1$s = %1$s - 1".formatted(column));
     assertThat(store.operator().failovers().pending()).isPresent();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"pg_current_wal_lsn", "pg_control_system"})
+  void valueThatIsHiddenAndExposedAgain_isNoFailover(String function) {
+    WorkStore.of(store.database.owner()).useSentinel(true, "test", "test");
+    store.database.execute(
+        "UPDATE durable.sentinel SET server_started_at = '2000-01-01'"); // a clean restart
+
+    for (String change :
+        List.of(
+            "REVOKE EXECUTE ON FUNCTION %s FROM PUBLIC",
+            "GRANT EXECUTE ON FUNCTION %s TO PUBLIC")) {
+      store.database.execute(change.formatted(function));
+      store.enqueue(contract);
+
+      assertThat(
+              store
+                  .worker(contract, work -> WorkExit.succeeded("paid"))
+                  .runOnce(1, TIMEOUT)
+                  .succeeded())
+          .isOne();
+      assertThat(store.operator().failovers().list()).isEmpty();
+    }
   }
 
   @Test

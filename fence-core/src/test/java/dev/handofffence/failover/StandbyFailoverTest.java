@@ -200,7 +200,7 @@ class StandbyFailoverTest extends ReplicatedStore {
         }
 
         assertThat(merchant.charges("ran")).containsOnly(1);
-        assertFailover(isSnapshot ? Kind.PROMOTION : Kind.RECOVERY, false);
+        assertFailover(Kind.PROMOTION, false);
         assertThat(latest().acknowledgedAt()).isEmpty();
       }
     }
@@ -226,7 +226,7 @@ class StandbyFailoverTest extends ReplicatedStore {
     merchant.run();
 
     assertThat(merchant.charges("ran")).containsOnly(1);
-    assertFailover(Kind.RECOVERY, false);
+    assertFailover(Kind.PROMOTION, false);
   }
 
   @Test

@@ -90,8 +90,7 @@ class WitnessTest {
   }
 
   @Test
-  void silentWitness_keepsJobsAmbiguousUntilItAnswers() {
-    merchant.store.declareSynchronousReplication(true, "olga", "test");
+  void withoutTheDeclaration_silentWitnessKeepsJobsAmbiguousUntilItAnswers() {
     Link late = start("late");
     Link prompt = start("prompt");
     workers.forEach(Link::cut);
@@ -111,7 +110,7 @@ class WitnessTest {
     late.restore();
     awaitStates("order", SUCCEEDED, SUCCEEDED, SUCCEEDED, SUCCEEDED);
     assertThat(merchant.charges("order")).containsOnly(1);
-    assertThat(latest().lossless()).isTrue();
+    assertThat(latest().sendsIntact()).isTrue();
     WorkView manual =
         merchant.operator.list(WorkFilter.all().withContract("MANUAL_RESOLUTION"), 1).get(0);
     assertThat(merchant.operator.details(manual).history())
@@ -185,18 +184,54 @@ class WitnessTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void restoreOrUseOfRunOnce_cannotBeConfirmed(boolean isRestore) {
-    merchant.store.declareSynchronousReplication(true, "olga", "test");
-    if (!isRestore) {
+  void withTheDeclaration_oneSurvivorSuffices(boolean usesRunOnce) {
+    merchant.store.declareSynchronousReplication(true, "test", "test");
+    if (usesRunOnce) {
+      merchant.run();
+    }
+    start("dead").kill();
+    Link survivor = start("survivor");
+    survivor.cut();
+    merchant.enqueue("order");
+    promote();
+
+    survivor.restore();
+
+    awaitStates("order", SUCCEEDED, SUCCEEDED, SUCCEEDED, SUCCEEDED);
+    assertThat(merchant.lookups).hasValue(0);
+    assertThat(latest().lossless()).isTrue();
+    assertThat(latest().acknowledgedAt()).isPresent();
+  }
+
+  @Test
+  void withTheDeclaration_silenceAloneConfirmsNothing() {
+    merchant.store.declareSynchronousReplication(true, "test", "test");
+    start("dead").kill();
+    enqueueManual();
+    promote();
+
+    start("restarted");
+    endTheWait();
+
+    awaitManual(SUSPENDED);
+    assertThat(latest().sendsIntact()).isFalse();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void copyOrUndeclaredUseOfRunOnce_cannotBeConfirmed(boolean isCopy) {
+    merchant.store.declareSynchronousReplication(isCopy, "test", "test");
+    if (!isCopy) {
       merchant.run();
     }
     Link worker = start("worker");
     worker.cut();
     enqueueManual();
-    failOver(/* wasStandby= */ !isRestore);
+    failOver(isCopy ? "table_oid = 1" : "timeline = 0");
+
     worker.restore();
 
-    awaitAnswers(isRestore ? new Answer[] {CONFIRMS} : new Answer[] {NONE, CONFIRMS});
+    awaitAnswers(isCopy ? new Answer[] {CONFIRMS} : new Answer[] {NONE, CONFIRMS});
     awaitManual(SUSPENDED);
     assertThat(latest().sendsIntact()).isFalse();
   }
@@ -301,23 +336,22 @@ class WitnessTest {
   }
 
   private void promote() {
-    failOver(/* wasStandby= */ true);
+    failOver("timeline = 0");
   }
 
   /**
    * Records a failover, and skips the delay before a conclusion. Reviews wait for the witnesses.
    */
-  private void failOver(boolean wasStandby) {
+  private void failOver(String formerIdentity) {
     database.execute(
         """
-        CREATE OR REPLACE FUNCTION durable.was_live_standby() RETURNS boolean RETURN %s;
-        UPDATE durable.server SET timeline = 0;
+        UPDATE durable.server SET %s;
         SELECT durable.check_server();
-        UPDATE durable.dispatch SET due_at = due_at - interval '5 seconds';
-        UPDATE durable.failover SET detected_at = detected_at - interval '5 seconds';
+        UPDATE durable.dispatch SET due_at = due_at - interval '10 seconds';
+        UPDATE durable.failover SET detected_at = detected_at - interval '10 seconds';
         UPDATE durable.server SET review_at = review_at + interval '1 hour'
         """
-            .formatted(wasStandby));
+            .formatted(formerIdentity));
   }
 
   private void endTheWait() {

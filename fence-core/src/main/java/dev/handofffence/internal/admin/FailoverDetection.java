@@ -62,7 +62,7 @@ final class FailoverDetection {
     if (isAsynchronous && server.get(SERVER.SYNCHRONOUS)) {
       findings.add(
           "Synchronous replication is declared, but synchronous_standby_names is empty:"
-              + " a failover can lose enqueues and cancellations unnoticed.",
+              + " a failover can lose commits and repeat effects unnoticed.",
           "Set synchronous_standby_names, or run fence failover configure --synchronous=false --reason TEXT.");
     } else if (isAsynchronous && server.get(ReplicationSql.HAS_STANDBYS)) {
       findings.add(

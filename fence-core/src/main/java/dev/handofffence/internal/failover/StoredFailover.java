@@ -106,10 +106,10 @@ record StoredFailover(
 
   private String whyNotLossless() {
     if (kind != Kind.PROMOTION) {
-      return "Workers cannot vouch for a restore.";
+      return "Workers can confirm only a promotion.";
     }
     return synchronous
-        ? "Synchronous replication is declared, but that counts only if every worker confirms."
+        ? "Synchronous replication is declared, but that counts only once a worker confirms."
         : "Synchronous replication is not declared, so enqueues and cancellations may be missing.";
   }
 

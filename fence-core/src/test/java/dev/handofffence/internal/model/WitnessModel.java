@@ -15,9 +15,10 @@ import java.util.function.Predicate;
  * A model of workers as witnesses (protocol section 4) that uses none of the library's code. It has
  * one job whose provider has no keys, two workers, one commit of the application, and one failover.
  *
- * <p>The standby may be any earlier state of the primary, even if synchronous replication is
- * declared. A worker that dies takes no further step. The former primary keeps serving the workers
- * after the failover.
+ * <p>Unless replication really is synchronous, the new primary may have any earlier state of the
+ * former one, whatever is declared. That covers a lagging standby and a point-in-time restore,
+ * which both start a new timeline. A copy or an epoch rotation is a different event. A worker that
+ * dies or is idle takes no step. The former primary keeps serving the workers after the failover.
  */
 @SuppressWarnings("EnumOrdinal") // the ordinals only identify a state during one search
 final class WitnessModel {
@@ -26,9 +27,9 @@ final class WitnessModel {
   enum Requirement {
     LAST_CLAIM_HAS_SURVIVED,
     LAST_MARKER_HAS_SURVIVED,
-    EVERY_WITNESS_CONFIRMS,
-    THERE_IS_A_WITNESS,
-    ONLY_A_PROMOTION_IS_CONFIRMED,
+    WITHOUT_THE_DECLARATION_EVERY_WITNESS_CONFIRMS,
+    SILENCE_IS_NO_CONFIRMATION,
+    ONLY_A_NEW_TIMELINE_IS_CONFIRMED,
     ANY_WORKER_CAN_CONTRADICT,
     LATE_CONTRADICTION_COUNTS,
     FORMER_PRIMARY_IS_REFUSED_AFTER_THE_ANSWER,
@@ -95,16 +96,24 @@ final class WitnessModel {
     private int markedAfterCommand;
     private int sent;
 
-    /** The workers that were not witnesses, and had not answered when the job ran again. */
+    /** The workers that had not answered when the job ran again. */
     private int unheard;
+
+    /** Whether a worker that misses a commit had answered when the job ran again. */
+    private boolean ranDespiteEvidence;
 
     /** Whether the application commits something. Otherwise the job runs; the two are unrelated. */
     private boolean isAboutTheAlert;
 
     private boolean isDeclared;
+    private boolean isSynchronous;
     private boolean hasFailedOver;
-    private boolean isRestore;
+    private boolean isCopy;
     private boolean isContradicted;
+
+    /** Whether a worker has answered that misses a commit, even if its answer does not count. */
+    private boolean hasEvidenceOfALoss;
+
     private boolean sendsIntact;
     private boolean isSilent;
     private boolean ranOnStandby;
@@ -141,8 +150,11 @@ final class WitnessModel {
           key,
           isAboutTheAlert,
           isDeclared,
+          isSynchronous,
+          ranDespiteEvidence,
+          hasEvidenceOfALoss,
           hasFailedOver,
-          isRestore,
+          isCopy,
           isContradicted,
           sendsIntact,
           isSilent,
@@ -153,15 +165,37 @@ final class WitnessModel {
       return Integer.bitCount(sent) + (ranOnStandby ? 1 : 0) > 1;
     }
 
-    /** Whether the first charge is that of an unknown worker, and others confirmed a promotion. */
+    /**
+     * Whether the first charge is that of a worker that was not heard, while another one confirmed
+     * a new timeline. The store did not know the former, or a false declaration excused it.
+     */
     boolean isInTheGap() {
-      return (sent & unheard) != 0 && standby.witnesses != 0 && !isRestore && !standby.isPaused;
+      boolean wasExcused = (sent & standby.witnesses) == 0 || isDeclared;
+      return (sent & unheard) != 0
+          && wasExcused
+          && confirms != 0
+          && !ranDespiteEvidence
+          && !isSynchronous
+          && !isCopy
+          && !standby.isPaused;
+    }
+
+    boolean isChargedTwiceByAKnownWorker() {
+      return isChargedTwice() && (sent & ~standby.witnesses) == 0;
+    }
+
+    /** Whether the job ran without an operator, although a witness never answered. */
+    boolean ranDespiteASilentWitness() {
+      return ranOnStandby
+          && isSynchronous
+          && (standby.witnesses & ~answered) != 0
+          && !standby.isPaused;
     }
 
     /** Whether the application has lost a commit without an alert, although there was evidence. */
     boolean hidesALostCommit() {
       boolean onlyTheDeclarationIsWrong =
-          isDeclared && (markedAfterCommand & standby.witnesses) == 0;
+          isDeclared && confirms != 0 && (markedAfterCommand & answered) == 0;
       return isSilent && primary.hasCommand && !standby.hasCommand && !onlyTheDeclarationIsWrong;
     }
 
@@ -183,10 +217,17 @@ final class WitnessModel {
   Optional<String> find(Predicate<World> goal) {
     Map<Long, Visit> visited = new HashMap<>();
     Deque<World> queue = new ArrayDeque<>();
-    for (String setup : List.of("job", "alert", "alert under a declaration")) {
+    for (String setup :
+        List.of(
+            "job",
+            "job under a false declaration",
+            "job under a true declaration",
+            "alert",
+            "alert under a false declaration")) {
       World start = new World();
-      start.isAboutTheAlert = !setup.equals("job");
+      start.isAboutTheAlert = setup.startsWith("alert");
       start.isDeclared = setup.endsWith("declaration");
+      start.isSynchronous = setup.contains("true");
       visited.put(start.key(), new Visit(-1, setup));
       queue.add(start);
     }
@@ -215,19 +256,14 @@ final class WitnessModel {
     if (now.hasFailedOver) {
       addStepsOfTheNewPrimary(now, steps);
     } else {
-      steps.put(
-          "replicate",
-          next -> {
-            next.standby = now.primary.copy();
-            next.hasUnreplicatedMarker = 0;
-          });
+      steps.put("replicate", WitnessModel::replicate);
       if (now.isAboutTheAlert) {
         steps.put("command", next -> next.primary.hasCommand = true);
       }
       steps.put("pause", next -> next.primary.isPaused = true);
-      steps.put("promote", this::failOver);
+      steps.put("promote or restore", this::failOver);
       steps.put(
-          "restore", ((Consumer<World>) this::failOver).andThen(next -> next.isRestore = true));
+          "copy or rotate", ((Consumer<World>) this::failOver).andThen(next -> next.isCopy = true));
     }
     if (now.primary.job == Job.LEASED && !now.hasFailedOver) {
       steps.put("lease expires", next -> next.primary.job = Job.READY);
@@ -238,6 +274,21 @@ final class WitnessModel {
     return steps;
   }
 
+  private static void replicate(World next) {
+    next.standby = next.primary.copy();
+    next.hasUnreplicatedMarker = 0;
+  }
+
+  /** Adds a step in which a worker learns that a commit has succeeded. */
+  private static void acknowledge(
+      World now, Map<String, Consumer<World>> steps, String name, Consumer<World> step) {
+    if (!now.isSynchronous) {
+      steps.put(name, step);
+    } else if (!now.hasFailedOver) {
+      steps.put(name, step.andThen(WitnessModel::replicate));
+    }
+  }
+
   private void failOver(World next) {
     next.hasFailedOver = true;
     next.sendsIntact = next.standby.isPaused;
@@ -246,14 +297,13 @@ final class WitnessModel {
 
   private void addStepsOfTheNewPrimary(World now, Map<String, Consumer<World>> steps) {
     int witnesses = now.standby.witnesses;
-    boolean allConfirm =
-        has(Requirement.EVERY_WITNESS_CONFIRMS)
-            ? (witnesses & ~now.confirms) == 0
-            : now.confirms != 0;
-    if (allConfirm
+    boolean hasSilentWitness = (witnesses & ~now.confirms) != 0;
+    boolean mayIgnoreSilence =
+        now.isDeclared || !has(Requirement.WITHOUT_THE_DECLARATION_EVERY_WITNESS_CONFIRMS);
+    if (((witnesses & now.confirms) != 0 || !has(Requirement.SILENCE_IS_NO_CONFIRMATION))
+        && (!hasSilentWitness || mayIgnoreSilence)
         && !now.isContradicted
-        && (witnesses != 0 || !has(Requirement.THERE_IS_A_WITNESS))
-        && (!now.isRestore || !has(Requirement.ONLY_A_PROMOTION_IS_CONFIRMED))) {
+        && (!now.isCopy || !has(Requirement.ONLY_A_NEW_TIMELINE_IS_CONFIRMED))) {
       steps.put(
           "conclude",
           next -> {
@@ -271,7 +321,8 @@ final class WitnessModel {
           next -> {
             next.standby.job = Job.SUCCEEDED;
             next.ranOnStandby = true;
-            next.unheard = 3 & ~witnesses & ~now.answered;
+            next.unheard = 3 & ~now.answered;
+            next.ranDespiteEvidence = now.hasEvidenceOfALoss;
           });
     }
   }
@@ -284,7 +335,9 @@ final class WitnessModel {
     boolean hasAnswered = (now.answered & bit) != 0;
     if (!now.hasFailedOver) {
       steps.put(name + "lapses", next -> next.primary.witnesses &= ~bit);
-      steps.put(
+      acknowledge(
+          now,
+          steps,
           name + "marks",
           next -> {
             next.hasMarked |= bit;
@@ -317,7 +370,9 @@ final class WitnessModel {
         steps.put(name + "gets no response", next -> next.phases[worker] = Phase.DONE);
         boolean refuses =
             hasAnswered && has(Requirement.FORMER_PRIMARY_IS_REFUSED_AFTER_THE_ANSWER);
-        steps.put(
+        acknowledge(
+            now,
+            steps,
             name + "receives the claim",
             next -> {
               next.received |= bit;
@@ -327,7 +382,9 @@ final class WitnessModel {
       }
       case CLAIM_RECEIVED -> {
         if (holdsLease) {
-          steps.put(
+          acknowledge(
+              now,
+              steps,
               name + "hands off",
               next -> {
                 next.primary.job = Job.HANDED_OFF;
@@ -360,6 +417,7 @@ final class WitnessModel {
     next.answered |= bit;
     boolean missesMarker = (next.hasUnreplicatedMarker & bit) != 0;
     boolean missesClaim = (next.remembersClaim & bit & ~next.standby.permits) != 0;
+    next.hasEvidenceOfALoss |= missesMarker || missesClaim;
     if (!(missesMarker && has(Requirement.LAST_MARKER_HAS_SURVIVED))
         && !(missesClaim && has(Requirement.LAST_CLAIM_HAS_SURVIVED))) {
       next.confirms |= bit;

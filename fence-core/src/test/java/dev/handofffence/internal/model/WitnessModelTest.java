@@ -29,6 +29,19 @@ class WitnessModelTest {
             trace -> assertThat(trace).containsOnlyOnce("answers").contains("conclude"));
   }
 
+  /** The worker that charged dies, and an idle one misses nothing. */
+  @Test
+  void falseDeclarationOrARestoreUnderATrueOne_widensTheGapToKnownWorkers() {
+    assertThat(model.find(World::isChargedTwiceByAKnownWorker))
+        .hasValueSatisfying(
+            trace -> assertThat(trace).contains("false declaration").containsOnlyOnce("answers"));
+  }
+
+  @Test
+  void synchronousReplication_needsOnlyOneSurvivor() {
+    assertThat(model.find(World::ranDespiteASilentWitness)).isPresent();
+  }
+
   @Test
   void jobOfAClaimWithoutAResponse_runsByItself() {
     assertThat(model.find(World::ranAfterAnUnreceivedClaim)).isPresent();

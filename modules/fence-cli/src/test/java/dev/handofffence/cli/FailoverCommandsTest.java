@@ -20,7 +20,7 @@ class FailoverCommandsTest {
     assertThat(shell.fence("failover", "configure", "--reason", "test").exit())
         .isEqualTo(ExitCode.USAGE);
     run("configure --synchronous=false --sentinel=true --reason test");
-    assertThat(run("list")).contains("RECOVERY", "false");
+    assertThat(run("list")).contains("PROMOTION", "false");
     run("acknowledge 1 --reason compared");
     assertThat(run("list")).contains("compared", "false");
     run("no-data-loss 1 --yes --reason replayed");
@@ -37,7 +37,7 @@ class FailoverCommandsTest {
 
     assertThat(run("show")).contains("billing-1", "NONE");
     assertThat(shell.fence("failover", "show", "1").err())
-        .contains("Sends may have been lost", "0 of 1", "No answer: billing-1", "restore");
+        .contains("Sends may have been lost", "0 of 1", "No answer: billing-1", "not proof");
     assertThat(shell.fence("failover", "show", "2").exit()).isEqualTo(ExitCode.USAGE);
   }
 
@@ -55,14 +55,14 @@ class FailoverCommandsTest {
   void show_reportsAnUnrecordedRestore() {
     initAndRestore();
 
-    assertThat(shell.fence("failover", "show").err()).contains("RECOVERY", "not been recorded");
+    assertThat(shell.fence("failover", "show").err()).contains("PROMOTION", "not been recorded");
   }
 
   @Test
   void list_reportsAnUnrecordedRestoreWithoutRecordingIt() {
     initAndRestore();
 
-    assertThat(shell.fence("failover", "list").err()).contains("RECOVERY", "not been recorded");
+    assertThat(shell.fence("failover", "list").err()).contains("PROMOTION", "not been recorded");
     assertThat(run("list --json")).isEqualToIgnoringWhitespace("[]");
 
     enqueue("order-1");

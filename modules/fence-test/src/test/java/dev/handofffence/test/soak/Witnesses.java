@@ -67,27 +67,30 @@ record Witnesses(Shop shop) {
         instance.kill();
       }
     }
-    boolean allConfirm =
-        survivors.equals(witnesses) && sender != Sender.WITNESSES; // a newcomer would contradict
-    if (allConfirm && sender == Sender.NEWCOMER) {
+    // A newcomer that survives contradicts. With the declaration, one witness is enough.
+    boolean isConfirmed =
+        sender != Sender.WITNESSES
+            && witnesses.containsAll(survivors)
+            && (isDeclared ? !survivors.isEmpty() : survivors.equals(witnesses));
+    if (isConfirmed && sender == Sender.NEWCOMER) {
       orders.stream().filter(Order::isPaid).forEach(it -> it.limits.add(KnownLimit.UNKNOWN_WORKER));
     }
     shop.failovers.promote("with witnesses");
 
-    hear(survivors, /* restarts= */ survivors.isEmpty() || shop.random.nextBoolean(), allConfirm);
+    hear(survivors, /* restarts= */ survivors.isEmpty() || shop.random.nextBoolean(), isConfirmed);
     FailoverView failover = shop.failovers.latest();
     String outcome =
         "sent by " + sender + ", " + (failover.sendsIntact() ? "confirmed" : "not confirmed");
     shop.journal.count("failovers with witnesses, " + outcome);
-    if (failover.sendsIntact() != allConfirm
-        || failover.acknowledgedAt().isPresent() != (allConfirm && isDeclared)) {
+    if (failover.sendsIntact() != isConfirmed
+        || failover.acknowledgedAt().isPresent() != (isConfirmed && isDeclared)) {
       throw new AssertionError(
           Journal.VIOLATION + "a wrong conclusion, " + outcome + ": " + failover);
     }
     shop.database.clock.advance(Duration.ofMinutes(1)); // ends the wait for the witnesses
     shop.runWorker();
     shop.oracle.check();
-    for (Order order : allConfirm ? orders : List.<Order>of()) {
+    for (Order order : isConfirmed ? orders : List.<Order>of()) {
       boolean isAmbiguous = shop.oracle.job(order).orElseThrow().ambiguous();
       shop.journal.require(!isAmbiguous, order, "ambiguous after a confirmation");
     }
@@ -97,7 +100,7 @@ record Witnesses(Shop shop) {
   }
 
   /** Lets the survivors answer, one after the other, and gives them time for a conclusion. */
-  private void hear(List<Instance> survivors, boolean restarts, boolean allConfirm) {
+  private void hear(List<Instance> survivors, boolean restarts, boolean isConfirmed) {
     List<Instance> running = new ArrayList<>(survivors);
     if (restarts) {
       shop.journal.count("workers that restarted");
@@ -107,8 +110,8 @@ record Witnesses(Shop shop) {
       survivor.reconnect();
       Database.await("the answer of " + survivor.name, () -> hasAnswered(survivor));
     }
-    shop.database.clock.advance(Duration.ofSeconds(5)); // the delay before a conclusion
-    if (allConfirm) {
+    shop.database.clock.advance(Duration.ofSeconds(10)); // the delay before a conclusion
+    if (isConfirmed) {
       Database.await("the conclusion", () -> shop.failovers.latest().sendsIntact());
     } else {
       LockSupport.parkNanos(MARKER_INTERVAL.toNanos());
