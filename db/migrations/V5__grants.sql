@@ -202,7 +202,6 @@ FROM (VALUES
           ('operator', 'provider_state', 'INSERT', NULL),
           ('operator', 'provider_state', 'SELECT', NULL),
           ('operator', 'provider_state', 'UPDATE', NULL),
-          ('operator', 'prepare_switchover', 'EXECUTE', NULL),
           ('operator', 'route', 'SELECT', NULL),
           ('operator', 'schedule', 'DELETE', NULL),
           ('operator', 'schedule', 'SELECT', NULL),

@@ -1,13 +1,12 @@
 package dev.handofffence.operator;
 
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
 /**
- * Reviews failovers and restores, and prepares switchovers. Created by {@link FailoverAdmin#list},
- * whose settings and errors apply. Thread-safe. Methods may be added in any release.
+ * Reviews failovers and restores. Created by {@link WorkOperator#failovers}, whose settings and
+ * errors apply. Thread-safe. Methods may be added in any release.
  */
 public interface FailoverAdmin {
 
@@ -64,26 +63,4 @@ public interface FailoverAdmin {
    *     for one minute
    */
   CommandResult confirmNoDataLoss(int failoverId, AuditInfo audit);
-
-  /**
-   * Pauses all claims for a planned switchover, and waits for running attempts to finish. The wait
-   * is limited to half the duration of the pause. Enqueueing continues.
-   *
-   * <p>If a worker connects to the new primary before the pause ends, the library knows that claims
-   * were still paused at the switchover. The jobs that were waiting cannot have started on the old
-   * primary, so they do not become ambiguous. The pause does not show that enqueues and
-   * cancellations have survived, so the failover still needs an acknowledgment.
-   *
-   * <p>The pause can be extended but not shortened. If it could be ended early, the switchover
-   * might lose that update. The new primary would still show the pause, and the library would
-   * wrongly conclude that no jobs had been claimed.
-   *
-   * @param pause how long to pause, from one second to one hour
-   * @param audit the actor and reason
-   * @return true if no attempt is running; false on timeout or interrupt. An attempt that still
-   *     runs during the switchover becomes ambiguous unless its worker reports the outcome
-   * @throws dev.handofffence.FenceException DUR100 if the pause is out of range; DUR118 if open
-   *     transactions block the command for one minute
-   */
-  boolean prepareSwitchover(Duration pause, AuditInfo audit);
 }

@@ -22,8 +22,8 @@ public interface FailoverView {
   /**
    * {@return whether no request to a provider is missing from the store} Jobs that never ran then
    * continue by themselves, although enqueues and cancellations may have been lost. The basis for
-   * this is a pause for a switchover, the confirmation of the {@linkplain #witnesses witnesses} of
-   * a promotion, or an operator's confirmation (protocol section 4).
+   * this is the confirmation of the {@linkplain #witnesses witnesses} of a promotion or an
+   * operator's confirmation (protocol section 4).
    */
   boolean sendsIntact();
 

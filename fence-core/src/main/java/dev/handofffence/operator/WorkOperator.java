@@ -303,9 +303,9 @@ public interface WorkOperator {
 
   /**
    * Creates an operator that evaluates commands without changing anything. Each command returns the
-   * result that it would have if it were applied, and {@link FailoverAdmin#prepareSwitchover} does
-   * not wait. Flow control and schedule commands are executed and rolled back, so they briefly hold
-   * their locks. To apply a command to exactly the jobs that were previewed:
+   * result that it would have if it were applied. Flow control and schedule commands are executed
+   * and rolled back, so they briefly hold their locks. To apply a command to exactly the jobs that
+   * were previewed:
    *
    * <pre>{@code
    * Preview preview = operator.dryRun().retry(filter, audit).preview();

@@ -1,6 +1,5 @@
 package dev.handofffence.failover;
 
-import static dev.handofffence.ProviderSafety.MANUAL_RESOLUTION;
 import static dev.handofffence.ProviderSafety.PROVIDER_KEYED;
 import static dev.handofffence.ProviderSafety.RECONCILE_BEFORE_RETRY;
 import static dev.handofffence.WorkState.CANCELED;
@@ -12,7 +11,6 @@ import static dev.handofffence.failover.Merchant.AUDIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
-import static org.awaitility.Awaitility.await;
 
 import dev.handofffence.Effect;
 import dev.handofffence.ProviderSafety;
@@ -20,7 +18,6 @@ import dev.handofffence.RetryPolicy;
 import dev.handofffence.Work;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.DurableDatabase;
-import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.Consequence;
 import dev.handofffence.operator.FailoverView;
 import dev.handofffence.operator.FailoverView.Kind;
@@ -29,19 +26,11 @@ import dev.handofffence.operator.Preview;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkView;
-import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.Proxy;
-import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.atomic.AtomicBoolean;
-import javax.sql.DataSource;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
@@ -352,88 +341,6 @@ class FailoverRecoveryTest {
   }
 
   @Test
-  void attemptThatOutlastsTheSwitchover_isAmbiguousUntilItSucceeds() {
-    merchant.queue.enqueueAndCommit(
-        Merchant.contract(MANUAL_RESOLUTION).request("order", "10 EUR"));
-    AtomicBoolean drained = new AtomicBoolean(true);
-    List<Long> ambiguousJobs = new CopyOnWriteArrayList<>();
-    merchant.afterCharge =
-        () -> {
-          drained.set(
-              operator
-                  .failovers()
-                  .prepareSwitchover(Duration.ofSeconds(1), AuditInfo.reason("test")));
-          database.execute(
-              "UPDATE durable.server SET switchover_until = now() + interval '1 hour'");
-          merchant.enqueue("waiting");
-          failOver();
-          merchant.review();
-          ambiguousJobs.addAll(operator.failovers().ambiguousJobs().values());
-        };
-    merchant.run();
-
-    assertThat(drained).isFalse();
-    assertThat(ambiguousJobs).containsExactly(1L);
-    assertThat(operator.failovers().ambiguousJobs()).isEmpty();
-    assertThat(operator.list(WorkFilter.byState(SUCCEEDED), 10)).hasSize(1);
-    assertThat(merchant.states("waiting")).containsOnly(READY);
-  }
-
-  @Test
-  void switchover_checksForRunningAttemptsOnceMoreAtTheDeadline() {
-    merchant.queue.enqueueAndCommit(
-        Merchant.contract(MANUAL_RESOLUTION).request("order", "10 EUR"));
-    CompletableFuture<Void> charged = new CompletableFuture<>();
-    CompletableFuture<Void> response = new CompletableFuture<>();
-    merchant.afterCharge =
-        () -> {
-          charged.complete(null);
-          response.join();
-        };
-    CompletableFuture<Void> worker = CompletableFuture.runAsync(merchant::run);
-    CompletableFuture.anyOf(charged, worker).join();
-    Duration pause = Duration.ofSeconds(1);
-
-    // The first check finds the running attempt. Before that check returns, the attempt finishes
-    // and prepareSwitchover's timeout (half of the pause) expires.
-    DataSource slow =
-        afterJobQuery(
-            DataSource.class,
-            database.pool(DurableDatabase.OPERATOR),
-            () -> {
-              response.complete(null);
-              worker.join();
-              await().pollDelay(pause.dividedBy(2)).atMost(Merchant.TIMEOUT).until(() -> true);
-            });
-
-    try {
-      assertThat(
-              WorkOperator.of(slow).failovers().prepareSwitchover(pause, AuditInfo.reason("test")))
-          .isTrue();
-    } finally {
-      response.complete(null);
-    }
-  }
-
-  /** Wraps a JDBC object so that an action runs after each query that lists jobs. */
-  private static <T> T afterJobQuery(Class<T> type, T target, Runnable action) {
-    InvocationHandler handler =
-        (proxy, method, arguments) -> {
-          Object result = method.invoke(target, arguments);
-          if (method.getName().equals("getConnection")) {
-            return afterJobQuery(Connection.class, (Connection) result, action);
-          } else if (result instanceof PreparedStatement statement
-              && arguments[0].toString().contains("work_state")) {
-            return afterJobQuery(PreparedStatement.class, statement, action);
-          } else if (method.getName().startsWith("execute")) {
-            action.run();
-          }
-          return result;
-        };
-    return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
-  }
-
-  @Test
   void hiddenTimeline_isReportedAndTheSentinelDetectsRestarts() {
     database.execute(
         "REVOKE EXECUTE ON FUNCTION pg_current_wal_lsn, pg_control_system FROM PUBLIC");
@@ -456,12 +363,6 @@ class FailoverRecoveryTest {
   void invalidCommands_areRejected() {
     assertThatThrownBy(() -> operator.failovers().confirmNoDataLoss(7, AUDIT))
         .hasMessageContaining("failover 7 does not exist");
-    assertThatThrownBy(
-            () ->
-                operator
-                    .failovers()
-                    .prepareSwitchover(Duration.ofDays(1), AuditInfo.reason("test")))
-        .hasMessageContaining("pause");
   }
 
   private List<Integer> leaseGenerations() {

@@ -8,8 +8,6 @@ import static org.awaitility.Awaitility.await;
 
 import dev.handofffence.Problem;
 import dev.handofffence.fixture.DurableDatabase;
-import dev.handofffence.operator.AuditInfo;
-import dev.handofffence.operator.FailoverView.Answer;
 import dev.handofffence.operator.FailoverView.Kind;
 import dev.handofffence.testing.PostgresCluster;
 import dev.handofffence.worker.Worker;
@@ -113,49 +111,15 @@ class StandbyFailoverTest extends ReplicatedStore {
   }
 
   @Test
-  void crashAndPlannedSwitchover_makeNoJobAmbiguous() {
+  void crashThatKeepsTheTimeline_isNoFailover() {
     merchant.enqueue("backlog");
     primary.crash();
     primary.start();
-    assertThat(
-            merchant
-                .operator
-                .failovers()
-                .prepareSwitchover(Duration.ofHours(1), AuditInfo.reason("test")))
-        .isTrue();
-    cutReplication();
-    merchant.run();
-    primary.stop();
-    standby.promote();
-    merchant.run();
-    assertThat(merchant.charges("backlog")).containsOnly(0);
 
-    sql(standby, "UPDATE durable.server SET switchover_until = now()");
     merchant.run();
+
     assertThat(merchant.charges("backlog")).containsOnly(1);
-    assertFailover(Kind.PROMOTION, false);
-  }
-
-  /** The pause shows that no claim was lost, and nothing else. */
-  @Test
-  void commitsLostDuringThePause_raiseTheAlert() {
-    merchant.enqueue("canceled");
-    merchant.operator.failovers().prepareSwitchover(Duration.ofHours(1), AuditInfo.reason("test"));
-    cutReplication();
-    merchant.cancel("canceled");
-    merchant.enqueue("lost");
-    try (Worker worker = merchant.worker().start()) {
-      await().atMost(Merchant.TIMEOUT).until(() -> worker.health().isHealthy());
-      primary.crash();
-      standby.promote();
-
-      awaitProblem(worker, Problem.FAILOVER_DETECTED);
-      awaitAnswers(Answer.CONTRADICTS);
-    }
-    assertFailover(Kind.PROMOTION, false);
-    assertThat(latest().sendsIntact()).isTrue();
-    assertThat(latest().acknowledgedAt()).isEmpty();
-    assertThat(merchant.findings()).contains("Failover 1 (promotion)");
+    assertThat(merchant.operator.failovers().list()).isEmpty();
   }
 
   /**

@@ -253,10 +253,6 @@ class AuditTrailTest {
         "FailoverAdmin.confirmNoDataLoss",
         "failover=" + id,
         audit -> failovers.confirmNoDataLoss(id, audit));
-    verify(
-        "FailoverAdmin.prepareSwitchover",
-        "pause=PT10M",
-        audit -> failovers.prepareSwitchover(Duration.ofMinutes(10), audit));
     UUID gone = UUID.randomUUID();
     verify(
         "WorkerAdmin.disconnect",

@@ -58,8 +58,8 @@ class DryRunTest {
   @Test
   void failoverCommands_arePreviewed() {
     database.execute("UPDATE durable.server SET timeline = 0"); // simulates a failover
-    assertPreview(
-        op -> op.failovers().prepareSwitchover(Duration.ofMinutes(1), AuditInfo.reason("test")));
+    database.execute("SELECT durable.check_server()");
+
     assertVoidPreview(op -> op.failovers().acknowledge(1, AUDIT));
     assertPreview(op -> op.failovers().confirmNoDataLoss(1, AUDIT).changed());
   }

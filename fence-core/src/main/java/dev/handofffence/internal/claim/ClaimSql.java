@@ -302,7 +302,6 @@ final class ClaimSql {
             .and(candidate.DUE_AT.ge(column(scan, start)))
             .and(candidate.DUE_AT.le(SessionSettings.function("now", SQLDataType.INSTANT)))
             .and(mayStart(candidate))
-            .and(ServerSql.ALLOWS_CLAIMS)
             .orderBy(candidate.DUE_AT)
             .limit(quota())
             .forUpdate()

@@ -22,12 +22,10 @@ import static org.jooq.impl.DSL.update;
 import dev.handofffence.generated.Routines;
 import dev.handofffence.generated.enums.Effect;
 import dev.handofffence.generated.routines.ConfirmNoDataLoss;
-import dev.handofffence.generated.routines.PrepareSwitchover;
 import dev.handofffence.internal.command.CommandSql;
 import dev.handofffence.internal.command.JobPages;
 import dev.handofffence.internal.sql.FunctionCall;
 import dev.handofffence.internal.sql.Statement;
-import dev.handofffence.internal.sql.Times;
 import dev.handofffence.internal.store.ServerSql;
 import java.util.UUID;
 import org.jooq.Condition;
@@ -36,10 +34,9 @@ import org.jooq.Param;
 import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
 
-/** Lists and acknowledges failovers, and prepares switchovers. */
+/** Lists and acknowledges failovers. */
 final class FailoverSql {
   static final Param<Integer> ID = param("failover_id", SQLDataType.INTEGER);
-  static final Param<Long> PAUSE_MICROS = param("pause_micros", SQLDataType.BIGINT);
 
   static final Statement LIST =
       Statement.ofRows(
@@ -95,13 +92,6 @@ final class FailoverSql {
   /** The same for finished jobs. The others have no stored loss, and need no review. */
   static final Statement FINISHED_IN_DOUBT =
       page(WORK, WORK.EFFECT.eq(inline(Effect.unknown)).and(isTrue(WORK.PAYLOAD.isNotNull())));
-
-  static final Statement PREPARE_SWITCHOVER =
-      Statement.of(
-          select(
-              new FunctionCall(new PrepareSwitchover())
-                  .set(PrepareSwitchover.DURATION, Times.ofMicros(PAUSE_MICROS))
-                  .build()));
 
   private FailoverSql() {}
 

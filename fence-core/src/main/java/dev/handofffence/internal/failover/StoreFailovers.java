@@ -7,7 +7,6 @@ import static dev.handofffence.internal.query.OperatorSql.ROW_COUNT;
 
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
-import dev.handofffence.WorkState;
 import dev.handofffence.internal.command.Command;
 import dev.handofffence.internal.command.CommandSql;
 import dev.handofffence.internal.command.JobPages;
@@ -17,10 +16,8 @@ import dev.handofffence.internal.lifecycle.Cause;
 import dev.handofffence.internal.lifecycle.Change;
 import dev.handofffence.internal.lifecycle.Job;
 import dev.handofffence.internal.lifecycle.Jobs;
-import dev.handofffence.internal.query.Listing;
 import dev.handofffence.internal.query.OperatorContext;
 import dev.handofffence.internal.query.OperatorSql;
-import dev.handofffence.internal.query.SearchSql.Candidates;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Enums;
 import dev.handofffence.internal.sql.RoundTrip;
@@ -33,21 +30,16 @@ import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.Consequence;
 import dev.handofffence.operator.FailoverAdmin;
 import dev.handofffence.operator.FailoverView;
-import dev.handofffence.operator.WorkFilter;
-import java.time.Duration;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The implementation of {@link FailoverAdmin}. */
 public record StoreFailovers(OperatorContext context) implements FailoverAdmin {
-  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
   @Override
   public List<FailoverView> list() {
@@ -142,36 +134,6 @@ public record StoreFailovers(OperatorContext context) implements FailoverAdmin {
               jobs.stream().map(job -> Jobs.change(job, new Cause.Review(), history)).toList());
           return jobs;
         });
-  }
-
-  @Override
-  public boolean prepareSwitchover(Duration pause, AuditInfo audit) {
-    Arguments.between("pause", pause, Duration.ofSeconds(1), Duration.ofHours(1));
-    Command command =
-        Command.of(context, "prepare_switchover", audit).withArguments("pause=" + pause);
-    if (context.dryRun()) {
-      return isDrained();
-    }
-    execute(
-        command,
-        FailoverSql.PREPARE_SWITCHOVER,
-        new Binds().set(FailoverSql.PAUSE_MICROS, TimeUnit.MICROSECONDS.convert(pause)));
-    long deadline = System.nanoTime() + pause.toNanos() / 2;
-    while (!isDrained()) {
-      LockSupport.parkNanos(POLL_NANOS);
-      if (Thread.currentThread().isInterrupted()) {
-        return false;
-      } else if (deadline - System.nanoTime() <= 0) {
-        return isDrained();
-      }
-    }
-    return true;
-  }
-
-  private boolean isDrained() {
-    return Listing.of(context, WorkFilter.byState(WorkState.LEASED), Candidates.ALL, 1)
-        .all()
-        .isEmpty();
   }
 
   /** Binds the parameters of a failover command, or throws if the failover does not exist. */

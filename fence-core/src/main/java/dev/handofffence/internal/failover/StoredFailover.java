@@ -23,7 +23,6 @@ record StoredFailover(
     boolean sendsIntact,
     boolean lossless,
     List<Witness> witnesses,
-    boolean claimsPaused,
     boolean synchronous,
     Optional<Instant> acknowledgedAt,
     Optional<String> actor,
@@ -41,7 +40,6 @@ record StoredFailover(
         row.get(FAILOVER.SENDS_INTACT),
         row.get(FAILOVER.LOSSLESS),
         testimonies.stream().map(StoredFailover::witness).toList(),
-        row.get(FAILOVER.CLAIMS_PAUSED),
         row.get(FAILOVER.SYNCHRONOUS),
         Optional.ofNullable(row.get(FAILOVER.ACKNOWLEDGED_AT)),
         Optional.ofNullable(row.get(FAILOVER.ACTOR)),
@@ -70,9 +68,6 @@ record StoredFailover(
         sendsIntact
             ? "No send was lost, so jobs that never ran continue."
             : "Sends may have been lost, so jobs that could have run are ambiguous.");
-    if (claimsPaused) {
-      sentences.add("Claims were paused for a switchover.");
-    }
     sentences.add(answers());
     if (lossless) {
       sentences.add("No commit was lost: " + reason.orElse(""));

@@ -1,4 +1,4 @@
-/** The operator's view of failovers and switchovers. */
+/** The operator's view of failovers. */
 @NullMarked
 package dev.handofffence.internal.failover;
 

@@ -35,7 +35,6 @@ final class WitnessModel {
     FORMER_PRIMARY_IS_REFUSED_AFTER_THE_ANSWER,
     HANDOFF_RECORD_MAY_BE_MISSING,
     ONLY_UNRECEIVED_CLAIMS_ARE_RELEASED,
-    PAUSE_DOES_NOT_SILENCE_THE_ALERT,
     ONLY_THE_DECLARATION_SILENCES_THE_ALERT
   }
 
@@ -61,7 +60,6 @@ final class WitnessModel {
     int permits;
     int witnesses;
     boolean hasCommand;
-    boolean isPaused;
 
     Database copy() {
       Database copy = new Database();
@@ -70,13 +68,12 @@ final class WitnessModel {
       copy.permits = permits;
       copy.witnesses = witnesses;
       copy.hasCommand = hasCommand;
-      copy.isPaused = isPaused;
       return copy;
     }
 
     long key() {
       long key = pack(0, 2, job.ordinal(), owner, permits, witnesses);
-      return pack(key, hasCommand, isPaused);
+      return pack(key, hasCommand);
     }
   }
 
@@ -176,8 +173,7 @@ final class WitnessModel {
           && confirms != 0
           && !ranDespiteEvidence
           && !isSynchronous
-          && !isCopy
-          && !standby.isPaused;
+          && !isCopy;
     }
 
     boolean isChargedTwiceByAKnownWorker() {
@@ -186,10 +182,7 @@ final class WitnessModel {
 
     /** Whether the job ran without an operator, although a witness never answered. */
     boolean ranDespiteASilentWitness() {
-      return ranOnStandby
-          && isSynchronous
-          && (standby.witnesses & ~answered) != 0
-          && !standby.isPaused;
+      return ranOnStandby && isSynchronous && (standby.witnesses & ~answered) != 0;
     }
 
     /** Whether the application has lost a commit without an alert, although there was evidence. */
@@ -199,9 +192,9 @@ final class WitnessModel {
       return isSilent && primary.hasCommand && !standby.hasCommand && !onlyTheDeclarationIsWrong;
     }
 
-    /** Whether the job ran by itself, although a claim had committed and claims were not paused. */
+    /** Whether the job ran by itself, although a claim had committed. */
     boolean ranAfterAnUnreceivedClaim() {
-      return ranOnStandby && standby.permits != 0 && primary.job == Job.LEASED && !standby.isPaused;
+      return ranOnStandby && standby.permits != 0 && primary.job == Job.LEASED;
     }
   }
 
@@ -260,7 +253,6 @@ final class WitnessModel {
       if (now.isAboutTheAlert) {
         steps.put("command", next -> next.primary.hasCommand = true);
       }
-      steps.put("pause", next -> next.primary.isPaused = true);
       steps.put("promote or restore", this::failOver);
       steps.put(
           "copy or rotate", ((Consumer<World>) this::failOver).andThen(next -> next.isCopy = true));
@@ -291,8 +283,6 @@ final class WitnessModel {
 
   private void failOver(World next) {
     next.hasFailedOver = true;
-    next.sendsIntact = next.standby.isPaused;
-    next.isSilent = next.standby.isPaused && !has(Requirement.PAUSE_DOES_NOT_SILENCE_THE_ALERT);
   }
 
   private void addStepsOfTheNewPrimary(World now, Map<String, Consumer<World>> steps) {
@@ -352,10 +342,7 @@ final class WitnessModel {
     boolean holdsLease = now.primary.job == Job.LEASED && now.primary.owner == worker;
     switch (phase) {
       case IDLE -> {
-        if (hasMarked
-            && !now.isAboutTheAlert
-            && now.primary.job == Job.READY
-            && !now.primary.isPaused) {
+        if (hasMarked && !now.isAboutTheAlert && now.primary.job == Job.READY) {
           steps.put(
               name + "claims",
               next -> {
@@ -424,7 +411,7 @@ final class WitnessModel {
     } else if ((next.standby.witnesses & bit) != 0 || has(Requirement.ANY_WORKER_CAN_CONTRADICT)) {
       next.isContradicted = true;
       if (has(Requirement.LATE_CONTRADICTION_COUNTS)) {
-        next.sendsIntact = next.standby.isPaused;
+        next.sendsIntact = false;
         next.isSilent = false;
       }
     }

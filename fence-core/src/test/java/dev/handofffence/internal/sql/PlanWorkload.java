@@ -535,9 +535,7 @@ final class PlanWorkload {
     operator.dryRun().failovers().confirmNoDataLoss(2, AUDIT);
     operator.failovers().confirmNoDataLoss(2, AUDIT);
     queue.cancel(CHARGE, repeated);
-    operator.failovers().prepareSwitchover(TIMEOUT, AuditInfo.reason("test"));
-    database.execute(
-        "DELETE FROM durable.failover WHERE failover_id = 2; UPDATE durable.server SET switchover_until = NULL");
+    database.execute("DELETE FROM durable.failover WHERE failover_id = 2");
     store.rotateEpoch("anna", "test");
     database.executeWithoutTriggers(
         "DELETE FROM durable.epoch WHERE epoch_no > 1; UPDATE durable.store SET epoch_no = 1, active_epoch = '%s'"

@@ -5,7 +5,6 @@ import dev.handofffence.operator.FailoverView;
 import dev.handofffence.store.WorkStore;
 import java.io.PrintWriter;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
@@ -17,19 +16,16 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/**
- * The {@code fence failover} commands, for database failovers, restores and planned switchovers.
- */
+/** The {@code fence failover} commands, for database failovers and restores. */
 @Command(
     name = "failover",
-    description = "Reviews failovers and restores, and prepares switchovers.",
+    description = "Reviews failovers and restores.",
     synopsisSubcommandLabel = "COMMAND",
     subcommands = {
       FailoverCommands.ListFailovers.class,
       FailoverCommands.Show.class,
       FailoverCommands.Acknowledge.class,
       FailoverCommands.NoDataLoss.class,
-      FailoverCommands.Prepare.class,
       FailoverCommands.Configure.class
     })
 final class FailoverCommands {
@@ -193,33 +189,6 @@ final class FailoverCommands {
           .add(operator().failovers().confirmNoDataLoss(id, audit.toAuditInfo()).changed())
           .printOne(out(), asJson);
       return ExitCode.OK;
-    }
-  }
-
-  @Command(
-      name = "prepare",
-      description = {
-        "Pauses claims for a planned switchover and waits for running attempts.",
-        "Fails if attempts are still running halfway through the pause.",
-        "The pause cannot be shortened."
-      })
-  @SuppressWarnings("NullAway.Init") // picocli sets the fields
-  static final class Prepare extends PreviewableCommand {
-    @Option(
-        names = "--pause",
-        required = true,
-        paramLabel = "DURATION",
-        converter = Times.DurationConverter.class,
-        description = "The length of the pause, such as 2m; at most 1h.")
-    private Duration pause;
-
-    @Mixin private AuditOptions audit;
-
-    @Override
-    int execute() {
-      boolean drained = operator().failovers().prepareSwitchover(pause, audit.toAuditInfo());
-      Rows.of("drained").add(drained).printOne(out(), asJson);
-      return drained ? ExitCode.OK : ExitCode.FAILED;
     }
   }
 

@@ -25,7 +25,6 @@ class FailoverCommandsTest {
     assertThat(run("list")).contains("compared", "false");
     run("no-data-loss 1 --yes --reason replayed");
     assertThat(run("list --json")).contains("replayed", "true");
-    assertThat(run("prepare --pause 2m --reason test")).contains("true");
   }
 
   @Test
