@@ -117,14 +117,14 @@ BEGIN
                 FROM (SELECT x.contract_key, x.not_before
                       FROM durable.dispatch x
                       WHERE x.state = 'ready' AND NOT x.blocked
-                        AND x.epoch_no = (SELECT epoch_no FROM durable.store)
+                        AND NOT x.moved
                         AND x.failover_no = (SELECT failover_no FROM durable.server)
                         AND CASE WHEN x.due_at > x.horizon THEN x.due_at ELSE '-infinity' END <= now()
                       UNION ALL
                       SELECT x.contract_key, x.not_before
                       FROM durable.dispatch x
                       WHERE (x.state = 'ready' AND (x.lease_generation > 0 OR x.due_at > coalesce(x.not_before, x.horizon))) IS TRUE
-                        AND (x.epoch_no = (SELECT epoch_no FROM durable.store) AND NOT x.blocked
+                        AND (NOT x.moved AND NOT x.blocked
                             AND x.due_at > greatest(x.horizon, now())) IS TRUE) ready
                 WHERE (not_before > now()) IS NOT TRUE
                 GROUP BY contract_key) d

@@ -185,7 +185,7 @@ COMMENT ON TABLE durable.store IS 'A single row with the store id, active epoch 
 COMMENT ON COLUMN durable.store.digest_key_id IS 'Identifies the digest key of an encrypted store. Empty until encryption is turned on.';
 COMMENT ON COLUMN durable.store.fully_encrypted IS 'Whether a pass over the store has found no plaintext. From then on, plaintext is refused.';
 COMMENT ON COLUMN durable.store.epoch_no IS
-    'Sequence number of the active epoch, as stored in job rows. Processes compare the UUID, because a restored store reuses numbers.';
+    'Sequence number of the active epoch, as stored in permits. Processes compare the UUID, because a restored store reuses numbers.';
 
 CREATE TABLE durable.epoch
 (

@@ -114,7 +114,7 @@ FROM (VALUES
           ('runtime', 'work', 'INSERT', NULL),
           ('runtime', 'work', 'SELECT', NULL),
           ('runtime', 'work', 'UPDATE',
-           'finished_at deadline_at not_before cancel_requested_at revision epoch_no failover_no final_state effect rank rejected yes_reported reference code'
+           'finished_at deadline_at not_before cancel_requested_at revision failover_no final_state effect rank rejected yes_reported reference code'
                ' ordering_position'),
           ('runtime', 'work_event', 'INSERT', NULL),
           ('runtime', 'work_event', 'SELECT', NULL),
@@ -224,7 +224,7 @@ FROM (VALUES
           ('operator', 'unmatched_outcome', 'UPDATE', 'check_at acknowledged_at actor reason'),
           ('operator', 'work', 'SELECT', NULL),
           ('operator', 'work', 'UPDATE',
-           'finished_at deadline_at not_before cancel_requested_at revision epoch_no failover_no final_state effect rank rejected yes_reported reference code'
+           'finished_at deadline_at not_before cancel_requested_at revision failover_no final_state effect rank rejected yes_reported reference code'
                ' ordering_position'),
           ('operator', 'work_event', 'INSERT', NULL),
           ('operator', 'work_event', 'SELECT', NULL),

@@ -5,7 +5,7 @@ SET LOCAL citus.enable_ddl_propagation = off;
 -- Workers poll this view for due jobs. It reads with the owner's privileges, so it bypasses row-level security and shows all
 -- scopes. For that reason, it exposes no application data.
 CREATE VIEW durable.dispatch_queue AS
-SELECT state, epoch_no, failover_no, contract_key, scope_key, rank, due_at, lease_generation, lease_expires_at, reconcile_at, work_id, blocked,
+SELECT state, moved, failover_no, contract_key, scope_key, rank, due_at, lease_generation, lease_expires_at, reconcile_at, work_id, blocked,
        least(deadline_at, repeat_until) AS expires_at,
        CASE WHEN due_at > horizon THEN due_at ELSE '-infinity' END AS deferred_until,
        (state = 'ready' AND (lease_generation > 0 OR due_at > coalesce(not_before, horizon))) IS TRUE AS may_be_retrying
@@ -29,7 +29,7 @@ BEGIN
                               FROM durable.dispatch x,
                                    LATERAL (SELECT CASE WHEN x.due_at > x.horizon THEN x.due_at ELSE '-infinity' END) AS j (deferred_until)
                               WHERE x.state = 'ready' AND NOT x.blocked
-                                AND x.epoch_no = (SELECT s.epoch_no FROM durable.store s)
+                                AND NOT x.moved
                                 AND x.failover_no = (SELECT s.failover_no FROM durable.server s)
                                 AND j.deferred_until > '-infinity' AND j.deferred_until <= until
                               ORDER BY j.deferred_until
@@ -40,9 +40,9 @@ END
 $$;
 
 CREATE VIEW durable.cleared_work AS
-SELECT d.epoch_no, d.scope_key, d.work_id
+SELECT d.moved, d.scope_key, d.work_id
 FROM durable.failover f,
-     LATERAL (SELECT epoch_no, scope_key, work_id FROM durable.dispatch WHERE failover_id = f.failover_id AND state <> 'leased' OFFSET 0) d
+     LATERAL (SELECT moved, scope_key, work_id FROM durable.dispatch WHERE failover_id = f.failover_id AND state <> 'leased' OFFSET 0) d
 WHERE f.confirmed_at IS NOT NULL;
 
 COMMENT ON VIEW durable.cleared_work IS 'Jobs that got a loss before the witnesses of its failover had confirmed, for the dispatcher role.';
@@ -75,13 +75,12 @@ FROM durable.label;
 COMMENT ON VIEW durable.all_labels IS 'The label values of the jobs of all scopes. For operators.';
 
 CREATE VIEW durable.timeline WITH (security_invoker = true) AS
-SELECT (SELECT s.epoch_no FROM durable.store s WHERE s.singleton) AS epoch_no,
-       (SELECT s.failover_no FROM durable.server s WHERE s.singleton) AS failover_no,
+SELECT (SELECT s.failover_no FROM durable.server s WHERE s.singleton) AS failover_no,
        (SELECT f.failover_id FROM durable.failover f WHERE NOT f.sends_intact ORDER BY f.failover_id DESC LIMIT 1) AS lossy_failover_no;
 
-COMMENT ON VIEW durable.timeline IS 'The active epoch and the latest failovers. A job with lower numbers may have lost an attempt.';
+COMMENT ON VIEW durable.timeline IS 'The latest failovers. A job with a lower number may have lost an attempt.';
 
--- A job's row does not change with an epoch rotation, a failover or the passing of time. These views derive no effect: they show
+-- A job's row does not change with a failover or the passing of time. These views derive no effect: they show
 -- the one that the library has stored, except that a "no" which awaits a review is not yet known. The library's readers then
 -- consult the job's facts. Each failover advances the revision by 1000, so that the values of lost transactions are not used again.
 CREATE VIEW durable.unfinished_work WITH (security_invoker = true) AS
@@ -95,7 +94,7 @@ SELECT d.scope_key, d.work_id, d.contract_key,
            WHEN d.blocked THEN 'blocked'
            WHEN d.attempt > 0 OR d.due_at > pg_catalog.statement_timestamp() THEN 'retrying'
            ELSE 'queued' END AS status,
-       CASE WHEN d.epoch_no <> t.epoch_no AND d.state <> 'suspended' THEN 'epoch_changed' ELSE d.reason::text END AS reason,
+       d.reason::text AS reason,
        CASE WHEN d.effect = 'no' AND (d.state = 'leased' OR l.awaits_review) THEN 'unknown' ELSE d.effect::text END AS effect,
        d.effect = 'unknown' OR d.effect = 'no' AND l.awaits_review AS ambiguous,
        CASE
@@ -103,15 +102,14 @@ SELECT d.scope_key, d.work_id, d.contract_key,
            WHEN d.effect = 'unknown' THEN d.failover_id END AS failover_id,
        d.revision + 1000 * (t.failover_no - coalesce(d.enqueue_failover_no, d.failover_no)) AS revision,
        d.rejected, d.reference, d.attempt, d.due_at, d.lease_generation, d.lease_owner, d.leased_at, d.lease_expires_at, d.deadline_at,
-       d.not_before, d.repeat_until, d.cancel_requested_at, d.epoch_no, d.blocked
+       d.not_before, d.repeat_until, d.cancel_requested_at, d.blocked
 FROM durable.dispatch d,
      durable.timeline t,
      LATERAL (SELECT CASE
-                         WHEN d.epoch_no <> t.epoch_no THEN 'suspended'
                          WHEN d.reason = 'awaiting_outcome' AND d.due_at > pg_catalog.statement_timestamp() THEN 'pending'
                          ELSE d.state::text END AS state) s,
-     LATERAL (SELECT (d.epoch_no <> t.epoch_no OR d.failover_no < t.lossy_failover_no) IS TRUE AS awaits_review) l
-WHERE (d.moved_epoch_no IS NULL) IS TRUE;
+     LATERAL (SELECT (d.failover_no < t.lossy_failover_no) IS TRUE AS awaits_review) l
+WHERE (NOT d.moved) IS TRUE;
 
 COMMENT ON VIEW durable.unfinished_work IS 'The current state of each unfinished job, except in moved scopes.';
 
@@ -125,7 +123,7 @@ SELECT w.scope_key, w.work_id, w.contract_key, w.contract_name, w.idempotency_ke
        (w.final_state IS NOT NULL OR w.effect <> 'yes') AND w.payload IS NOT NULL AS unsuccessful
 FROM durable.work w,
      durable.timeline t,
-     LATERAL (SELECT (w.effect = 'no' AND (w.epoch_no <> t.epoch_no OR w.failover_no < t.lossy_failover_no)) IS TRUE AS awaits_review) l;
+     LATERAL (SELECT (w.effect = 'no' AND w.failover_no < t.lossy_failover_no) IS TRUE AS awaits_review) l;
 
 COMMENT ON VIEW durable.finished_work IS 'The work table with the current effect of finished jobs. Other jobs have nulls.';
 
@@ -149,7 +147,7 @@ SELECT w.scope_key, w.work_id, w.contract_key, w.contract_name, w.idempotency_ke
        d.due_at, d.lease_generation, d.lease_owner, d.lease_expires_at, w.ordering_key, d.blocked IS TRUE AS blocked,
        coalesce(d.deadline_at, w.deadline_at) AS deadline_at, coalesce(d.not_before, w.not_before) AS not_before,
        d.repeat_until, coalesce(d.cancel_requested_at, w.cancel_requested_at) AS cancel_requested_at,
-       d.ambiguous IS TRUE AS ambiguous, d.epoch_no, coalesce(w.finished_at, CASE WHEN applied.is_last THEN applied.settled_at END) AS finished_at
+       d.ambiguous IS TRUE AS ambiguous, coalesce(w.finished_at, CASE WHEN applied.is_last THEN applied.settled_at END) AS finished_at
 FROM durable.finished_work w
          LEFT JOIN LATERAL (SELECT * FROM durable.unfinished_work d WHERE d.scope_key = w.scope_key AND d.work_id = w.work_id OFFSET 0) d ON true
          LEFT JOIN LATERAL (SELECT 'succeeded' AS state, p.reference, p.attempt, p.provider_safety, p.settled_at, p.resolved_at IS NULL AS is_last
@@ -236,7 +234,7 @@ FROM (SELECT e.scope_key, e.work_id, e.contract_key, 'callback' AS source, e.att
       UNION ALL
       SELECT d.scope_key, d.work_id, d.contract_key, 'reconciler', d.reconcile_count::integer, d.reconcile_at
       FROM durable.dispatch d
-      WHERE d.state = 'suspended' AND d.reconcile_at IS NOT NULL AND (d.moved_epoch_no IS NULL) IS TRUE) c
+      WHERE d.state = 'suspended' AND d.reconcile_at IS NOT NULL AND (NOT d.moved) IS TRUE) c
          LEFT JOIN LATERAL (SELECT a.exception_class
                             FROM durable.attempt_error a
                             WHERE a.scope_key = c.scope_key AND a.work_id = c.work_id AND a.source = c.source

@@ -129,7 +129,7 @@ $$
                   FROM durable.dispatch x
                   WHERE x.state = 'leased' AND x.contract_key = c.contract_key
                     AND x.leased_at >= greatest(claimed_since, pg_catalog.now() - c.attempt_timeout - c.lease_duration)
-                    AND x.epoch_no = (SELECT s.epoch_no FROM durable.store s)
+                    AND NOT x.moved
                   UNION ALL
                   SELECT x.scope_key, x.work_id, NULL
                   FROM durable.dispatch x
@@ -237,7 +237,7 @@ DECLARE
     circuit record;
     newest  timestamptz;
 BEGIN
-    SELECT s.scope_key, s.failed_jobs, s.open_until + p.cooldown AS prefer_until, t.epoch_no, t.failover_no INTO circuit
+    SELECT s.scope_key, s.failed_jobs, s.open_until + p.cooldown AS prefer_until, t.failover_no INTO circuit
     FROM durable.provider p, durable.provider_state s, durable.timeline t
     WHERE p.provider = of_provider AND p.failure_threshold > 0
       AND s.provider = of_provider AND s.scope_key = CASE WHEN p.account_per_scope THEN of_scope ELSE 0 END AND s.open_until IS NOT NULL;
@@ -246,7 +246,7 @@ BEGIN
     END IF;
     SELECT d.due_at INTO newest
     FROM durable.dispatch_queue d
-    WHERE d.state = 'ready' AND NOT d.blocked AND d.epoch_no = circuit.epoch_no AND d.failover_no = circuit.failover_no AND d.deferred_until = '-infinity'
+    WHERE d.state = 'ready' AND NOT d.blocked AND NOT d.moved AND d.failover_no = circuit.failover_no AND d.deferred_until = '-infinity'
       AND d.contract_key = of_contract AND d.scope_key = of_scope AND d.rank = of_rank AND d.due_at <= now()
       AND d.work_id <> ALL (circuit.failed_jobs)
     ORDER BY d.due_at DESC
@@ -259,7 +259,7 @@ BEGIN
              JOIN durable.contract c ON c.name = m.contract_name,
          LATERAL (SELECT
                   FROM durable.dispatch_queue d
-                  WHERE d.state = 'ready' AND NOT d.blocked AND d.epoch_no = circuit.epoch_no AND d.failover_no = circuit.failover_no
+                  WHERE d.state = 'ready' AND NOT d.blocked AND NOT d.moved AND d.failover_no = circuit.failover_no
                     AND d.deferred_until = '-infinity' AND d.contract_key = c.contract_key
                     AND circuit.scope_key IN (0, d.scope_key) AND d.due_at <= now() AND d.work_id <> ALL (circuit.failed_jobs)
                   LIMIT 1) better

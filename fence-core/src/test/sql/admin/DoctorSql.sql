@@ -33,6 +33,20 @@ where l.locktype = 'advisory' and l.objsubid = 1 and d.datname <> current_databa
 order by 1
 ;
 
+-- DoctorSql.LOST_WORKERS
+select durable.worker.worker_id, durable.worker.display_name
+from durable.worker
+where (
+  durable.worker.stopped_at is null
+  and durable.worker.worker_id not in (
+    select durable.live_worker.worker_id
+    from durable.live_worker
+  )
+  and durable.has_session(worker := durable.worker.worker_id)
+)
+order by durable.worker.display_name
+fetch next 10 rows only;
+
 -- DoctorSql.OLD_TRANSACTIONS
 select t.name, t.seconds
 from (select 'session ' || a.pid || ' of ' || coalesce(a.usename, 'an unknown role') as name,
@@ -49,16 +63,6 @@ where t.seconds >= :max_age_seconds
 order by t.seconds desc
 limit 10
 ;
-
--- DoctorSql.OLD_WORK
-select durable.store.epoch_no
-from durable.store
-where (exists (select 1 as one
-from durable.dispatch_queue
-where (
-  durable.dispatch_queue.state = cast('ready' as durable.dispatch_state)
-  and durable.dispatch_queue.epoch_no < durable.store.epoch_no
-)));
 
 -- DoctorSql.OLD_WORKERS
 select durable.worker.display_name

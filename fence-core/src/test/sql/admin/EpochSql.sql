@@ -41,4 +41,9 @@ select
   :reason
 from activated;
 
--- EpochSql.ROTATE[3]: StoreSql.READ
+-- EpochSql.ROTATE[3]
+select durable.add_failover('rotation', null)
+from durable.store
+where durable.store.active_epoch = cast(:next_epoch as uuid);
+
+-- EpochSql.ROTATE[4]: StoreSql.READ

@@ -99,8 +99,8 @@ with
           where (
             r.state = cast('ready' as durable.dispatch_state)
             and not (r.blocked)
-            and r.epoch_no = (
-              select durable.store.epoch_no
+            and r.moved = (
+              select false
               from durable.store
               where (
                 durable.store.store_id = cast(:store_id as uuid)
@@ -126,9 +126,6 @@ with
             and r.due_at >= scan.due_at
             and r.due_at <= pg_catalog.now()
             and ((least(r.deadline_at, r.repeat_until) <= pg_catalog.clock_timestamp()) is not true)
-            and (not exists (select 1 as one
-            from durable.server
-            where durable.server.switchover_until > pg_catalog.clock_timestamp()))
           )
           order by r.due_at
           fetch next coalesce(
@@ -154,7 +151,6 @@ with
       durable.dispatch.attempt,
       durable.dispatch.contract_key,
       durable.dispatch.rank,
-      durable.dispatch.epoch_no,
       durable.dispatch.due_at,
       durable.dispatch.leased_at,
       durable.dispatch.lease_expires_at,
@@ -180,7 +176,18 @@ with
       leased.scope_key,
       leased.lease_generation,
       leased.attempt,
-      leased.epoch_no,
+      (
+        select durable.store.epoch_no
+        from durable.store
+        where (
+          durable.store.store_id = cast(:store_id as uuid)
+          and durable.store.active_epoch = cast(:epoch as uuid)
+          and durable.store.schema_version >= 1
+          and durable.store.min_writer_version <= 1
+          and durable.store.min_reader_version <= durable.store.min_writer_version
+          and durable.store.min_writer_version <= durable.store.schema_version
+        )
+      ),
       leased.work_id,
       leased.lease_owner,
       cast(
@@ -229,7 +236,6 @@ select
   leased.attempt,
   leased.contract_key,
   leased.rank,
-  leased.epoch_no,
   leased.leased_at,
   leased.effect,
   (select d from unnest(cast(

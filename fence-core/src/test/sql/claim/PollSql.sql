@@ -14,8 +14,8 @@ select
       where (
         p.state = cast('ready' as durable.dispatch_state)
         and not (p.blocked)
-        and p.epoch_no = (
-          select durable.store.epoch_no
+        and p.moved = (
+          select false
           from durable.store
           where (
             durable.store.store_id = cast(:store_id as uuid)
@@ -62,8 +62,8 @@ select
   from durable.dispatch_queue as p
   where (
     p.state = cast('leased' as durable.dispatch_state)
-    and p.epoch_no = (
-      select durable.store.epoch_no
+    and p.moved = (
+      select false
       from durable.store
       where (
         durable.store.store_id = cast(:store_id as uuid)
@@ -92,8 +92,8 @@ union all (
   from durable.dispatch_queue as p
   where (
     p.state = cast('ready' as durable.dispatch_state)
-    and p.epoch_no = (
-      select durable.store.epoch_no
+    and p.moved = (
+      select false
       from durable.store
       where (
         durable.store.store_id = cast(:store_id as uuid)
@@ -149,8 +149,8 @@ with recursive
         where (
           p.state = cast('ready' as durable.dispatch_state)
           and not (p.blocked)
-          and p.epoch_no = (
-            select durable.store.epoch_no
+          and p.moved = (
+            select false
             from durable.store
             where (
               durable.store.store_id = cast(:store_id as uuid)
@@ -195,8 +195,8 @@ select
         where (
           p.state = cast('ready' as durable.dispatch_state)
           and not (p.blocked)
-          and p.epoch_no = (
-            select durable.store.epoch_no
+          and p.moved = (
+            select false
             from durable.store
             where (
               durable.store.store_id = cast(:store_id as uuid)

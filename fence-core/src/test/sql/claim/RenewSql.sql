@@ -24,8 +24,8 @@ from
       r.scope_key = claim.scope_key
       and r.work_id = claim.work_id
       and r.lease_generation = claim.generation
-      and r.epoch_no = (
-        select durable.store.epoch_no
+      and r.moved = (
+        select false
         from durable.store
         where (
           durable.store.store_id = cast(:store_id as uuid)
@@ -74,8 +74,8 @@ from
           r.scope_key = claim.scope_key
           and r.work_id = claim.work_id
           and r.lease_generation = claim.generation
-          and r.epoch_no = (
-            select durable.store.epoch_no
+          and r.moved = (
+            select false
             from durable.store
             where (
               durable.store.store_id = cast(:store_id as uuid)

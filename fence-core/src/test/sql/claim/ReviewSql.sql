@@ -1,8 +1,8 @@
 -- ReviewSql.CLEARED
 select durable.cleared_work.scope_key, durable.cleared_work.work_id
 from durable.cleared_work
-where durable.cleared_work.epoch_no = (
-  select durable.store.epoch_no
+where durable.cleared_work.moved = (
+  select false
   from durable.store
   where (
     durable.store.store_id = cast(:store_id as uuid)
@@ -42,8 +42,8 @@ with recursive
         where (
           p.state = cast('ready' as durable.dispatch_state)
           and not (p.blocked)
-          and p.epoch_no = (
-            select durable.store.epoch_no
+          and p.moved = (
+            select false
             from durable.store
             where (
               durable.store.store_id = cast(:store_id as uuid)
@@ -85,8 +85,8 @@ from
         and p.contract_key = visited.contract_key
         and p.scope_key = visited.scope_key
         and not (visited.deferred_until = 'infinity'::timestamptz)
-        and p.epoch_no = (
-          select durable.store.epoch_no
+        and p.moved = (
+          select false
           from durable.store
           where (
             durable.store.store_id = cast(:store_id as uuid)
@@ -116,8 +116,8 @@ from
         and not (p.blocked)
         and p.deferred_until > '-infinity'::timestamptz
         and visited.deferred_until = 'infinity'::timestamptz
-        and p.epoch_no = (
-          select durable.store.epoch_no
+        and p.moved = (
+          select false
           from durable.store
           where (
             durable.store.store_id = cast(:store_id as uuid)
@@ -152,8 +152,8 @@ select
       where (
         p.state = cast('ready' as durable.dispatch_state)
         and not (p.blocked)
-        and p.epoch_no = (
-          select durable.store.epoch_no
+        and p.moved = (
+          select false
           from durable.store
           where (
             durable.store.store_id = cast(:store_id as uuid)
@@ -181,8 +181,8 @@ select
           p.state = cast('suspended' as durable.dispatch_state)
           or p.blocked
         )
-        and p.epoch_no = (
-          select durable.store.epoch_no
+        and p.moved = (
+          select false
           from durable.store
           where (
             durable.store.store_id = cast(:store_id as uuid)
@@ -205,8 +205,8 @@ select
     or (
       select 1 as one
       from durable.cleared_work
-      where durable.cleared_work.epoch_no = (
-        select durable.store.epoch_no
+      where durable.cleared_work.moved = (
+        select false
         from durable.store
         where (
           durable.store.store_id = cast(:store_id as uuid)
@@ -252,8 +252,8 @@ with recursive
             p.state = cast('suspended' as durable.dispatch_state)
             or p.blocked
           )
-          and p.epoch_no = (
-            select durable.store.epoch_no
+          and p.moved = (
+            select false
             from durable.store
             where (
               durable.store.store_id = cast(:store_id as uuid)
@@ -294,8 +294,8 @@ from
       )
       and p.contract_key = visited.contract_key
       and p.scope_key = visited.scope_key
-      and p.epoch_no = (
-        select durable.store.epoch_no
+      and p.moved = (
+        select false
         from durable.store
         where (
           durable.store.store_id = cast(:store_id as uuid)

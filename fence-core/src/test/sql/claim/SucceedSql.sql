@@ -50,8 +50,8 @@ with
             r.scope_key = success.scope_key
             and r.work_id = success.work_id
             and r.lease_generation = success.generation
-            and r.epoch_no = (
-              select durable.store.epoch_no
+            and r.moved = (
+              select false
               from durable.store
               where (
                 durable.store.store_id = cast(:store_id as uuid)

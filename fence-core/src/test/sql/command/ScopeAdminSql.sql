@@ -57,11 +57,10 @@ where durable.scope.scope_key = :scope_key;
 -- ScopeAdminSql.MARK_MOVED[1]
 update durable.dispatch
 set
-  moved_epoch_no = durable.dispatch.epoch_no,
-  epoch_no = null
+  moved = true
 where (
   durable.dispatch.scope_key = :scope_key
-  and ((durable.dispatch.epoch_no is not null) is true)
+  and ((durable.dispatch.moved <> true) is true)
 );
 
 -- ScopeAdminSql.MARK_MOVED[2]
@@ -94,11 +93,10 @@ where durable.scope.scope_key = :scope_key;
 -- ScopeAdminSql.UNMARK_MOVED[1]
 update durable.dispatch
 set
-  epoch_no = durable.dispatch.moved_epoch_no,
-  moved_epoch_no = null
+  moved = false
 where (
   durable.dispatch.scope_key = :scope_key
-  and ((durable.dispatch.moved_epoch_no is not null) is true)
+  and ((durable.dispatch.moved <> false) is true)
 );
 
 -- ScopeAdminSql.UNMARK_MOVED[2]

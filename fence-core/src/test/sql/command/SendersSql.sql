@@ -62,17 +62,10 @@ from (
     union all
     select
       durable.worker.worker_id,
-      (greatest(
-        (
-          select max(durable.failover.detected_at)
-          from durable.failover
-          where durable.failover.sends_intact = false
-        ),
-        (
-          select max(durable.epoch.activated_at)
-          from durable.epoch
-          where durable.epoch.epoch_no > 1
-        )
+      ((
+        select max(durable.failover.detected_at)
+        from durable.failover
+        where durable.failover.sends_intact = false
       ) + (
         select max(durable.contract.lease_duration)
         from durable.contract

@@ -1,3 +1,11 @@
+-- WorkerAdminSql.END_SESSIONS
+select pg_catalog.pg_terminate_backend(pid)
+from (select l.classid::bigint << 32 | l.objid::bigint as lock_key, l.pid
+ from pg_catalog.pg_locks l join pg_catalog.pg_database d on d.oid = l.database
+ where l.locktype = 'advisory' and l.objsubid = 1 and l.mode = 'ShareLock' and l.granted
+   and l.pid is not null and d.datname = pg_catalog.current_database()) as locks
+where lock_key = :session_key;
+
 -- WorkerAdminSql.LIST
 select
   durable.worker.worker_id,
@@ -25,6 +33,14 @@ fetch next :limit rows only;
 
 -- WorkerAdminSql.LOCK_EPOCH[0]
 select pg_catalog.pg_advisory_xact_lock_shared(7521414230330205697);
+
+-- WorkerAdminSql.SESSIONS
+select lock_key, pid
+from (select l.classid::bigint << 32 | l.objid::bigint as lock_key, l.pid
+ from pg_catalog.pg_locks l join pg_catalog.pg_database d on d.oid = l.database
+ where l.locktype = 'advisory' and l.objsubid = 1 and l.mode = 'ShareLock' and l.granted
+   and l.pid is not null and d.datname = pg_catalog.current_database()) as locks
+order by pid;
 
 -- WorkerAdminSql.SET_DRAINING
 update durable.worker

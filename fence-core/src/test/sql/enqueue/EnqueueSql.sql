@@ -90,7 +90,6 @@ with
       not_before,
       scope_key,
       contract_key,
-      epoch_no,
       rank,
       failover_no,
       work_id
@@ -110,10 +109,6 @@ with
       ),
       :single_scope_key,
       :single_contract_key,
-      (
-        select durable.store.epoch_no
-        from durable.store
-      ),
       cast(
         coalesce(:single_rank, 4)
         as smallint
@@ -387,7 +382,6 @@ with
       not_before,
       scope_key,
       contract_key,
-      epoch_no,
       rank,
       failover_no,
       work_id
@@ -407,10 +401,6 @@ with
       ),
       :single_scope_key,
       :single_contract_key,
-      (
-        select durable.store.epoch_no
-        from durable.store
-      ),
       cast(
         coalesce(:single_rank, 4)
         as smallint

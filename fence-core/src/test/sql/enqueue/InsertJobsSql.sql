@@ -18,7 +18,6 @@ with
       request.not_before,
       request.deadline_at,
       request.headers,
-      durable.store.epoch_no,
       pg_catalog.clock_timestamp() as enqueued_at
     from durable.store
       cross join unnest(
@@ -176,7 +175,6 @@ with
       not_before,
       scope_key,
       contract_key,
-      epoch_no,
       rank,
       failover_no,
       work_id
@@ -196,7 +194,6 @@ with
       ),
       eligible.scope_key,
       eligible.contract_key,
-      eligible.epoch_no,
       cast(
         coalesce(eligible.rank, 4)
         as smallint

@@ -51,9 +51,7 @@ select
   durable.failover.kind,
   durable.failover.sends_intact,
   durable.failover.lossless,
-  durable.failover.claims_paused,
   durable.failover.synchronous,
-  durable.failover.wal_position,
   durable.failover.confirmed_at,
   durable.failover.acknowledged_at,
   durable.failover.actor,
@@ -63,9 +61,6 @@ order by durable.failover.failover_id desc;
 
 -- FailoverSql.PENDING
 select durable.pending_failover() as kind;
-
--- FailoverSql.PREPARE_SWITCHOVER
-select durable.prepare_switchover((:pause_micros * interval '1 microsecond'));
 
 -- FailoverSql.UNFINISHED_IN_DOUBT
 select durable.dispatch.work_id

@@ -141,7 +141,6 @@ from (
         durable.dispatch.state = cast('leased' as durable.dispatch_state)
         and durable.dispatch.lease_generation = :lease_generation
         and durable.dispatch.lease_owner is not distinct from cast(:lease_owner as uuid)
-        and cast(durable.dispatch.epoch_no as varchar) = pg_catalog.current_setting('durable.handoff')
       ) as matches_claim,
       durable.dispatch.may_send,
       durable.dispatch.cancel_requested_at,

@@ -11,7 +11,6 @@ select
   found.cancel_requested_at,
   found.reconcile_at,
   found.quiet_since,
-  found.epoch_no,
   found.failover_no,
   found.revision,
   found.lease_generation,
@@ -57,7 +56,6 @@ from
       durable.dispatch.cancel_requested_at,
       durable.dispatch.reconcile_at,
       durable.dispatch.quiet_since,
-      durable.dispatch.epoch_no,
       durable.dispatch.failover_no,
       durable.dispatch.revision,
       durable.dispatch.lease_generation,
@@ -111,14 +109,6 @@ from
 -- JobReadSql.FAILOVERS
 select
   pg_catalog.clock_timestamp() as now,
-  durable.timeline.epoch_no as active_epoch_no,
-  (
-    select durable.epoch.activated_at
-    from durable.epoch
-    where durable.epoch.epoch_no > 1
-    order by durable.epoch.epoch_no desc
-    fetch next 1 rows only
-  ) as rotated_at,
   durable.timeline.failover_no,
   durable.failover.failover_id,
   durable.failover.lost_after,
@@ -126,9 +116,7 @@ select
   durable.failover.kind,
   durable.failover.sends_intact,
   durable.failover.lossless,
-  durable.failover.claims_paused,
   durable.failover.synchronous,
-  durable.failover.wal_position,
   durable.failover.confirmed_at,
   durable.failover.acknowledged_at,
   durable.failover.actor,
@@ -359,10 +347,7 @@ from
       and exists (
         select 1 as one
         from durable.timeline
-        where (
-          durable.timeline.failover_no > 0
-          or durable.timeline.epoch_no > 1
-        )
+        where durable.timeline.failover_no > 0
       )
     )
     offset 0 rows
@@ -512,7 +497,6 @@ select
   found.cancel_requested_at,
   found.ordering_position,
   found.revision,
-  found.epoch_no,
   found.failover_no,
   found.final_state,
   found.effect,
@@ -555,7 +539,6 @@ from (
     w.cancel_requested_at,
     w.ordering_position,
     w.revision,
-    w.epoch_no,
     w.failover_no,
     w.final_state,
     w.effect,
@@ -591,7 +574,6 @@ from (
         durable.work.cancel_requested_at,
         durable.work.ordering_position,
         durable.work.revision,
-        durable.work.epoch_no,
         durable.work.failover_no,
         durable.work.final_state,
         durable.work.effect,

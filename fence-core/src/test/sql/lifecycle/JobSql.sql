@@ -221,7 +221,6 @@ insert into durable.dispatch (
   state,
   reason,
   revision,
-  epoch_no,
   failover_no,
   enqueue_failover_no,
   lease_generation,
@@ -257,7 +256,6 @@ select
   cast(bound.state as durable.dispatch_state),
   cast(bound.reason as durable.suspend_reason),
   bound.revision,
-  bound.epoch_no,
   bound.failover_no,
   bound.enqueue_failover_no,
   bound.lease_generation,
@@ -308,10 +306,6 @@ from unnest(
   ),
   cast(
     :bound_revision
-    as int[]
-  ),
-  cast(
-    :bound_epoch_no
     as int[]
   ),
   cast(
@@ -429,7 +423,6 @@ from unnest(
   state,
   reason,
   revision,
-  epoch_no,
   failover_no,
   enqueue_failover_no,
   lease_generation,
@@ -677,7 +670,6 @@ insert into durable.permit (
   result,
   code,
   granted_at,
-  epoch_no,
   attempt
 )
 select
@@ -690,7 +682,6 @@ select
   bound.result,
   bound.code,
   bound.granted_at,
-  bound.epoch_no,
   bound.attempt
 from unnest(
   cast(
@@ -730,10 +721,6 @@ from unnest(
     as timestamp with time zone[]
   ),
   cast(
-    :bound_epoch_no
-    as int[]
-  ),
-  cast(
     :bound_attempt
     as int[]
   )
@@ -747,7 +734,6 @@ from unnest(
   result,
   code,
   granted_at,
-  epoch_no,
   attempt,
   ordinality
 )
@@ -813,8 +799,8 @@ select pg_catalog.set_config(
         and (((
           durable.dispatch.revision = bound.revision
           and durable.dispatch.lease_expires_at is not distinct from bound.lease_expires_at
-          and durable.dispatch.epoch_no = (
-            select durable.store.epoch_no
+          and durable.dispatch.moved = (
+            select false
             from durable.store
             where (
               durable.store.store_id = cast(:store_id as uuid)
@@ -926,7 +912,6 @@ set
   state = cast(bound.state as durable.dispatch_state),
   reason = cast(bound.reason as durable.suspend_reason),
   revision = bound.revision,
-  epoch_no = bound.epoch_no,
   failover_no = bound.failover_no,
   enqueue_failover_no = bound.enqueue_failover_no,
   lease_generation = bound.lease_generation,
@@ -977,10 +962,6 @@ from unnest(
   ),
   cast(
     :bound_revision
-    as int[]
-  ),
-  cast(
-    :bound_epoch_no
     as int[]
   ),
   cast(
@@ -1098,7 +1079,6 @@ from unnest(
   state,
   reason,
   revision,
-  epoch_no,
   failover_no,
   enqueue_failover_no,
   lease_generation,
@@ -1240,7 +1220,6 @@ set
   not_before = bound.not_before,
   cancel_requested_at = bound.cancel_requested_at,
   revision = bound.revision,
-  epoch_no = bound.epoch_no,
   failover_no = bound.failover_no,
   rank = bound.rank,
   rejected = bound.rejected,
@@ -1286,10 +1265,6 @@ from unnest(
     as int[]
   ),
   cast(
-    :bound_epoch_no
-    as int[]
-  ),
-  cast(
     :bound_failover_no
     as int[]
   ),
@@ -1327,7 +1302,6 @@ from unnest(
   not_before,
   cancel_requested_at,
   revision,
-  epoch_no,
   failover_no,
   rank,
   rejected,

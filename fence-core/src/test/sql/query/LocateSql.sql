@@ -225,45 +225,6 @@ from (
     durable.dispatch_queue.work_id as work_id
   from durable.dispatch_queue
   where durable.dispatch_queue.state = cast('suspended' as durable.dispatch_state)
-  union all
-  select
-    durable.dispatch_queue.scope_key as scope_key,
-    durable.dispatch_queue.work_id as work_id
-  from durable.dispatch_queue
-  where (
-    durable.dispatch_queue.blocked
-    and durable.dispatch_queue.state <> cast('suspended' as durable.dispatch_state)
-    and durable.dispatch_queue.failover_no <> 2147483647
-    and durable.dispatch_queue.epoch_no < (
-      select durable.store.epoch_no
-      from durable.store
-    )
-  )
-  union all
-  select
-    durable.dispatch_queue.scope_key as scope_key,
-    durable.dispatch_queue.work_id as work_id
-  from durable.dispatch_queue
-  where (
-    durable.dispatch_queue.state = cast('ready' as durable.dispatch_state)
-    and not (durable.dispatch_queue.blocked)
-    and durable.dispatch_queue.epoch_no < (
-      select durable.store.epoch_no
-      from durable.store
-    )
-  )
-  union all
-  select
-    durable.dispatch_queue.scope_key as scope_key,
-    durable.dispatch_queue.work_id as work_id
-  from durable.dispatch_queue
-  where (
-    durable.dispatch_queue.state = cast('leased' as durable.dispatch_state)
-    and durable.dispatch_queue.epoch_no < (
-      select durable.store.epoch_no
-      from durable.store
-    )
-  )
 ) as found
 where ((found.work_id < cast(:before as uuid)) is true)
 order by found.work_id desc

@@ -62,8 +62,8 @@ from
     where (
       candidate.scope_key = :scope_key
       and candidate.work_id = cast(:work_id as uuid)
-      and candidate.epoch_no = (
-        select durable.store.epoch_no
+      and candidate.moved = (
+        select false
         from durable.store
         where (
           durable.store.store_id = cast(:store_id as uuid)
@@ -149,10 +149,7 @@ with recursive
             select durable.dispatch_queue.scope_key, durable.dispatch_queue.contract_key, durable.dispatch_queue.work_id, durable.dispatch_queue.reconcile_at
             from durable.dispatch_queue
             where (
-              durable.dispatch_queue.epoch_no = (
-                select durable.store.epoch_no
-                from durable.store
-              )
+              durable.dispatch_queue.moved = false
               and durable.dispatch_queue.contract_key = contracts.contract_key
               and durable.dispatch_queue.reconcile_at is not null
               and ((durable.dispatch_queue.failover_no = (
@@ -180,10 +177,7 @@ from visited
         select durable.dispatch_queue.scope_key, durable.dispatch_queue.contract_key, durable.dispatch_queue.work_id, durable.dispatch_queue.reconcile_at
         from durable.dispatch_queue
         where (
-          durable.dispatch_queue.epoch_no = (
-            select durable.store.epoch_no
-            from durable.store
-          )
+          durable.dispatch_queue.moved = false
           and durable.dispatch_queue.contract_key = contracts.contract_key
           and durable.dispatch_queue.reconcile_at is not null
           and ((durable.dispatch_queue.failover_no = (

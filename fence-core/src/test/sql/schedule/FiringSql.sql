@@ -198,13 +198,6 @@ where (
   where (
     durable.failover.sends_intact = false
     and durable.failover.detected_at >= (cast(:since as timestamp with time zone) - durable.schedule.clock_offset)
-  )
-  union all
-  select 1 as one
-  from durable.epoch
-  where (
-    durable.epoch.epoch_no > 1
-    and durable.epoch.activated_at >= (cast(:since as timestamp with time zone) - durable.schedule.clock_offset)
   )))
 );
 

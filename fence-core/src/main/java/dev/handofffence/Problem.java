@@ -73,8 +73,7 @@ public enum Problem {
       "DUR108",
       "The epoch is not active.",
       "The epoch was rotated after this process started, or the configured epoch is wrong.",
-      "Update the configured epoch, if any, and restart the process. An operator must release"
-          + " jobs from earlier epochs."),
+      "Update the configured epoch, if any, and restart the process."),
   /** DUR109: The contract cannot decode the job. */
   CONTRACT_UNAVAILABLE(
       "DUR109",
@@ -120,7 +119,7 @@ public enum Problem {
       "The command is not allowed in the job's current state.",
       "The job is running, or is not in a state that the command applies to.",
       "If the job is running, wait for the attempt to end. Only a ready job can be rescheduled,"
-          + " only an ambiguous job can be resolved, and only a suspended job can be released."),
+          + " only an ambiguous job can be resolved."),
   /** DUR117: The command requires evidence. */
   EVIDENCE_REQUIRED(
       "DUR117",

@@ -82,7 +82,6 @@ class DuplicateRequestTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "UPDATE durable.dispatch SET epoch_no = epoch_no - 1",
         "UPDATE durable.dispatch SET state = 'suspended', reason = 'manual_resolution'",
         "DELETE FROM durable.dispatch; UPDATE durable.work SET final_state = 'succeeded', payload = NULL",
         "DELETE FROM durable.dispatch; UPDATE durable.work SET final_state = 'failed', finished_at = now()"

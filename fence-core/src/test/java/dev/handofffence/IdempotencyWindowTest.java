@@ -84,14 +84,13 @@ class IdempotencyWindowTest {
   }
 
   @Test
-  void releaseAfterRestore_windowStartsAtTheEnqueueTime() {
+  void rotation_windowStartsAtTheDueTime() {
     WorkContract<String, String> contract = keyed(Store.LONG_BACKOFF);
     billing.queue().enqueueAndCommit(contract.request("old", "x"));
     billing.advance(ofHours(25));
     billing.queue().enqueueAndCommit(contract.request("recent", "x"));
     store.rotateEpoch();
 
-    store.operator().releaseAfterRestore(billing.all(), AUDIT);
     billing.charge(contract);
 
     assertThat(billing.job("old").state()).isEqualTo(WorkState.SUSPENDED);

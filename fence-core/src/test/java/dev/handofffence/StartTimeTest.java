@@ -32,14 +32,11 @@ class StartTimeTest {
 
   @ParameterizedTest
   @EnumSource
-  void restoreAndResolution_keepTheStartTime(ProviderSafety safety) {
+  void rotation_keepsTheStartTime(ProviderSafety safety) {
     WorkContract<String, String> renewal = Store.testContract(safety);
     billing.queue().enqueueAndCommit(renewal.request("order", "x").delay(ofDays(30)));
-    store.rotateEpoch();
 
-    store.operator().releaseAfterRestore(billing.all(), AUDIT);
-    store.operator().resolve(billing.all(), Evidence.notApplied(), AUDIT);
-    store.operator().retry(billing.all().withState(WorkState.SUSPENDED), AUDIT);
+    store.rotateEpoch();
 
     assertRunsAfter(ofDays(30), renewal);
   }

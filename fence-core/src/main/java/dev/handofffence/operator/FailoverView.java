@@ -6,8 +6,8 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * An immutable record of a detected failover or restore. Methods may be added to this interface in
- * any release.
+ * An immutable record of a detected failover or restore, or of an epoch rotation. Methods may be
+ * added to this interface in any release.
  */
 public interface FailoverView {
   /** {@return the sequence number within the store, starting at 1} */
@@ -106,6 +106,8 @@ public interface FailoverView {
     COPY,
     /** The sentinel shows that the server crashed or was started from a snapshot. */
     RESTART,
+    /** The schema owner has rotated the epoch, for example after a restore. */
+    ROTATION,
     /**
      * A worker misses one of its commits, although no failover was detected or the latest one was
      * thought to have lost no send.

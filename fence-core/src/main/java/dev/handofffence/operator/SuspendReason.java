@@ -18,9 +18,7 @@ public enum SuspendReason {
   /** Workers repeatedly failed to decode the payload. */
   CONTRACT_UNAVAILABLE(Problem.CONTRACT_UNAVAILABLE),
   /** The job's scope is disabled. */
-  SCOPE_DISABLED(Problem.SCOPE_DISABLED),
-  /** The job belongs to an earlier epoch and has not been released. */
-  EPOCH_CHANGED(Problem.EPOCH_MISMATCH);
+  SCOPE_DISABLED(Problem.SCOPE_DISABLED);
 
   private final Problem problem;
 
@@ -43,7 +41,6 @@ public enum SuspendReason {
       case AWAITING_SENDER -> "Not found at the provider, but a worker may still send";
       case CONTRACT_UNAVAILABLE -> "The payload could not be decoded";
       case SCOPE_DISABLED -> "The scope was disabled";
-      case EPOCH_CHANGED -> "Waiting for release after an epoch rotation";
     };
   }
 }

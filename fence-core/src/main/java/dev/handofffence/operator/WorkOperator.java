@@ -280,28 +280,6 @@ public interface WorkOperator {
   CommandResult cancel(WorkFilter filter, AuditInfo audit);
 
   /**
-   * Releases jobs of earlier epochs after a restore, or any other event that may have lost commits.
-   * The database may have no record of effects that happened, so a job runs only if it is safe to
-   * repeat. The others wait for {@link #resolve} or a reconciler.
-   *
-   * @param filter the jobs to release
-   * @param audit the reason, actor and command ID
-   * @return the number of changed and refused jobs
-   */
-  CommandResult releaseAfterRestore(WorkFilter filter, AuditInfo audit);
-
-  /**
-   * Releases jobs of earlier epochs after a rotation that lost no commits. Every job continues from
-   * its recorded state. If commits may have been lost, use {@link #releaseAfterRestore} instead,
-   * because continuing from an outdated state could repeat an effect.
-   *
-   * @param filter the jobs to release
-   * @param audit the reason, actor and command ID
-   * @return the number of changed and refused jobs
-   */
-  CommandResult releaseAfterRotation(WorkFilter filter, AuditInfo audit);
-
-  /**
    * Creates an operator that evaluates commands without changing anything. Each command returns the
    * result that it would have if it were applied. Flow control and schedule commands are executed
    * and rolled back, so they briefly hold their locks. To apply a command to exactly the jobs that

@@ -94,7 +94,9 @@ public interface WorkStore {
 
   /**
    * Activates a new epoch, which locks out all processes of the previous one. Call it after
-   * restoring a backup. Unfinished jobs are suspended until an operator releases them.
+   * restoring a backup. The rotation is recorded as a {@linkplain
+   * dev.handofffence.operator.FailoverAdmin failover} that only an operator can clear: jobs that
+   * could have run are ambiguous, and continue in the new epoch if they are safe to repeat.
    *
    * <p>Waits for open enqueue and handoff transactions. While waiting, it blocks new transactions
    * for at most 200 ms at a time. The actor and reason are recorded in {@code durable.epoch}.
@@ -245,7 +247,7 @@ public interface WorkStore {
   /**
    * Runs {@link #check} and inspects the environment: excess privileges, session timeouts, long
    * transactions, failovers, replication, connection poolers and server durability settings. Also
-   * reports workers and jobs that belong to an earlier epoch.
+   * reports workers that belong to an earlier epoch.
    *
    * <p>Connect as the owner or a superuser for a full report. Checks that the current role is not
    * allowed to run are skipped. If the schema is missing, that is the only finding.

@@ -151,9 +151,7 @@ enum Fault {
       return List.of(
           new Mutation(
               "store/StoreCheck", "!expected.epoch().equals(store.getActiveEpoch())", "false"),
-          new Mutation("store/StoreSql", ".and(STORE.ACTIVE_EPOCH.eq(EPOCH))", ""),
-          new Mutation("claim/PollSql", ".and(row.EPOCH_NO.eq(StoreSql.epochNo()))", ""),
-          new Mutation("claim/ClaimSql", ".and(candidate.EPOCH_NO.eq(StoreSql.epochNo()))", ""));
+          new Mutation("store/StoreSql", ".and(STORE.ACTIVE_EPOCH.eq(EPOCH))", ""));
     }
   },
 

@@ -60,7 +60,7 @@ class EveryProblemTest {
       case SCHEDULE_RUNS_CHANGED -> fixture.movedSchedule();
       case SCHEDULE_FAILED -> fixture.scheduleInAnUnknownZone();
       case STORE_MISMATCH -> fixture.enqueueInAnotherStore();
-      case TRANSITION_REJECTED -> fixture.releaseReadyJob();
+      case TRANSITION_REJECTED -> fixture.resolveReadyJob();
       case IDEMPOTENCY_WINDOW_PASSED -> fixture.retryPastTheWindow();
       case EVIDENCE_REQUIRED -> fixture.retryAmbiguousJob();
       case NOT_REQUESTED -> fixture.bulkRetryCanceledJob();

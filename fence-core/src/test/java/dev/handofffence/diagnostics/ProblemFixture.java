@@ -306,8 +306,8 @@ final class ProblemFixture implements AutoCloseable {
     }
   }
 
-  Problem releaseReadyJob() {
-    return refused(operator().releaseAfterRotation(jobFilter(SCOPE, enqueue()), TICKET));
+  Problem resolveReadyJob() {
+    return refused(operator().resolve(jobFilter(SCOPE, enqueue()), Evidence.notApplied(), TICKET));
   }
 
   Problem resolutionWithoutItsResult() {

@@ -13,7 +13,6 @@ import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkState;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.worker.Worker;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -240,13 +239,8 @@ class FeatureInteractionTest {
     Payment payment = new Payment(store, ProviderSafety.MANUAL_RESOLUTION);
     store.rotateEpoch();
     store.database.execute("UPDATE durable.server SET timeline = 0; SELECT durable.check_server()");
-    assertThat(
-            store
-                .operator()
-                .releaseAfterRestore(WorkFilter.byId(payment.id), Payment.AUDIT)
-                .changed())
-        .isOne();
-    store.operator().failovers().confirmNoDataLoss(1, Payment.AUDIT);
+
+    store.confirmNoDataLoss();
     payment.runDue();
 
     assertThat(payment.sends).hasValue(0);
@@ -276,17 +270,17 @@ class FeatureInteractionTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void successOfAnOlderEpoch_finishesTheJob(boolean released) {
+  void successOfAnOlderEpoch_finishesTheJob(boolean recovered) {
     Payment payment = new Payment(store, ProviderSafety.MANUAL_RESOLUTION);
     Runnable respond = payment.blockInSend(WorkExit.succeeded("ch_1"));
     store.rotateEpoch();
-    if (released) {
-      releaseAndRecover(payment);
+    if (recovered) {
+      payment.loseLease();
     }
     respond.run();
-    if (!released) {
+    if (!recovered) {
       assertThat(payment.details().effect()).isEqualTo(Effect.YES);
-      releaseAndRecover(payment);
+      payment.loseLease();
     }
 
     assertThat(payment.work().result()).contains("ch_1");
@@ -300,14 +294,9 @@ class FeatureInteractionTest {
     Runnable respond = payment.blockInSend(Payment.pending("pi_1"));
     store.rotateEpoch();
     respond.run();
-    releaseAndRecover(payment);
+    payment.loseLease();
 
     assertThat(payment.work().reference()).contains("pi_1");
-  }
-
-  private void releaseAndRecover(Payment payment) {
-    payment.operator.releaseAfterRestore(WorkFilter.byId(payment.id), Payment.AUDIT);
-    payment.loseLease();
   }
 
   @Test

@@ -9,7 +9,6 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkState;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.operator.WorkFilter;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AutoClose;
@@ -93,11 +92,10 @@ class RejectedOperationTest {
     Payment payment = new Payment(store, ProviderSafety.MANUAL_RESOLUTION);
     payment.attempt(key -> Payment.pending("pi_1"));
     store.rotateEpoch();
-    if (restored) {
-      payment.operator.releaseAfterRestore(WorkFilter.byId(payment.id), Payment.AUDIT);
-    } else {
-      payment.operator.releaseAfterRotation(WorkFilter.byId(payment.id), Payment.AUDIT);
+    if (!restored) {
+      store.confirmNoDataLoss();
     }
+
     store
         .queue()
         .scope(payment.work().scope())

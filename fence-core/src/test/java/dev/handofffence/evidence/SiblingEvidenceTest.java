@@ -58,7 +58,6 @@ class SiblingEvidenceTest {
     } else {
       shop.restore();
       shop.rotateEpoch();
-      shop.store.operator().releaseAfterRestore(WorkFilter.all(), AUDIT);
     }
     shop.resolve(shop.byId(ORDER), Shop.evidence(stray));
     shop.runLater();

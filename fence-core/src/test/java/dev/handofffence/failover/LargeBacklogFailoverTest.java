@@ -39,8 +39,8 @@ class LargeBacklogFailoverTest {
       INSERT INTO durable.work (scope_key, contract_key, work_id, fingerprint, contract_name, idempotency_key, payload)
       SELECT scope_key, contract_key, lpad(to_hex(n), 32, '0')::uuid, fingerprint, contract_name, 'order-' || n, payload
       FROM durable.work, generate_series(2, %1$d) n;
-      INSERT INTO durable.dispatch (due_at, scope_key, contract_key, epoch_no, work_id)
-      SELECT due_at + n * interval '1 microsecond', scope_key, contract_key, epoch_no, lpad(to_hex(n), 32, '0')::uuid
+      INSERT INTO durable.dispatch (due_at, scope_key, contract_key, work_id)
+      SELECT due_at + n * interval '1 microsecond', scope_key, contract_key, lpad(to_hex(n), 32, '0')::uuid
       FROM durable.dispatch, generate_series(2, %1$d) n
       """
           .formatted(BACKLOG);

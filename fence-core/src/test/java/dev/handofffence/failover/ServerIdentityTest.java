@@ -6,8 +6,7 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.operator.AuditInfo;
-import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.FailoverView;
 import dev.handofffence.store.WorkStore;
 import dev.handofffence.worker.RunResult;
 import java.time.Duration;
@@ -67,12 +66,14 @@ class ServerIdentityTest {
   }
 
   @Test
-  void firstReleaseAfterALogicalRestore_isNotRefused() {
+  void rotationAfterALogicalRestore_isOneFailover() {
     store.enqueue(contract);
     store.database.execute("UPDATE durable.server SET table_oid = 1");
     store.rotateEpoch();
 
-    assertThat(store.operator().releaseAfterRestore(WorkFilter.all(), AuditInfo.reason("restored")))
-        .hasToString("1 changed");
+    assertThat(store.operator().failovers().pending()).isEmpty();
+    assertThat(store.operator().failovers().list())
+        .map(FailoverView::kind)
+        .containsExactly(FailoverView.Kind.ROTATION);
   }
 }

@@ -315,8 +315,8 @@ class WitnessTest {
         """
         DELETE FROM durable.handoff;
         DELETE FROM durable.permit;
-        INSERT INTO durable.dispatch (due_at, scope_key, contract_key, epoch_no, work_id)
-        SELECT now(), scope_key, contract_key, 1, work_id FROM durable.work
+        INSERT INTO durable.dispatch (due_at, scope_key, contract_key, work_id)
+        SELECT now(), scope_key, contract_key, work_id FROM durable.work
         """);
   }
 

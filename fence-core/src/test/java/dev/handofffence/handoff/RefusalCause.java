@@ -43,7 +43,6 @@ enum RefusalCause {
   DISPATCH_LEASE_GENERATION(
       Problem.CLAIM_LOST, Stage.DISPATCH, dispatch("lease_generation = lease_generation + 1")),
   DISPATCH_OWNER(Problem.CLAIM_LOST, Stage.DISPATCH, dispatch("lease_owner = gen_random_uuid()")),
-  DISPATCH_EPOCH(Problem.CLAIM_LOST, Stage.DISPATCH, dispatch("epoch_no = epoch_no + 1")),
   PERMIT_ABSENT(Problem.PERMIT_INVALID, Stage.PERMIT, (database, work) -> work.delete(Row.PERMIT)),
   PERMIT_NO_EFFECT(Problem.PERMIT_INVALID, Stage.PERMIT, permit("no_effect")),
   PERMIT_APPLIED(Problem.PERMIT_INVALID, Stage.PERMIT, permit("applied")),

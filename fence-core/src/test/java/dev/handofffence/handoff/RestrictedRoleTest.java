@@ -64,8 +64,8 @@ class RestrictedRoleTest extends HandoffFixture {
                 callFence(
                     (tx, token) ->
                         run(
-                            "INSERT INTO durable.dispatch (scope_key, work_id, contract_key, epoch_no,"
-                                + " due_at) VALUES (7, gen_random_uuid(), 1, 1, now())")))
+                            "INSERT INTO durable.dispatch (scope_key, work_id, contract_key,"
+                                + " due_at) VALUES (7, gen_random_uuid(), 1, now())")))
         .isInstanceOfSatisfying(
             SQLException.class, e -> assertThat(e.getSQLState()).isEqualTo(INSUFFICIENT_PRIVILEGE));
   }

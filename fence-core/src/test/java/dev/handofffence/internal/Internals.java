@@ -81,7 +81,6 @@ public final class Internals {
         work,
         Integer.parseInt(store.dispatch(work, "lease_generation")),
         Integer.parseInt(store.dispatch(work, "attempt")),
-        owner,
-        Integer.parseInt(store.dispatch(work, "epoch_no")));
+        owner);
   }
 }

@@ -229,20 +229,10 @@ class AuditTrailTest {
         "synchronous=false",
         audit -> owner.declareSynchronousReplication(false, "cfo", audit.reason()));
 
-    store.queue().enqueueAndCommit(CHARGE.request("order-3", ""));
-    store.queue().enqueueAndCommit(CHARGE.request("order-4", ""));
     verify(
         "WorkStore.rotateEpoch",
         "epoch_activated",
         audit -> owner.rotateEpoch("cfo", audit.reason()));
-    verify(
-        "WorkOperator.releaseAfterRestore",
-        "restored=true",
-        audit -> operator.releaseAfterRestore(WorkFilter.byKey("order-3"), audit));
-    verify(
-        "WorkOperator.releaseAfterRotation",
-        "restored=false",
-        audit -> operator.releaseAfterRotation(WorkFilter.byKey("order-4"), audit));
 
     FailoverAdmin failovers = operator.failovers();
     store.database.execute("UPDATE durable.server SET timeline = 0; SELECT durable.check_server()");

@@ -114,7 +114,6 @@ class CommandIdentityTest {
             List.of(
                 operator.resolve(filter, Evidence.applied(null), audit),
                 operator.resolve(filter, Evidence.applied("sent"), audit),
-                operator.releaseAfterRestore(filter, audit),
                 operator.retry(filter, audit),
                 operator.cancel(filter, audit)))
         .allSatisfy(outcome -> assertRefused(outcome, Problem.IDEMPOTENCY_CONFLICT));

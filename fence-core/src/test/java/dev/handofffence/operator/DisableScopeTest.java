@@ -88,7 +88,6 @@ class DisableScopeTest {
                     UnaryOperator.identity()))
         .isInstanceOf(FenceException.class)
         .hasMessageContaining("DUR107");
-    assertRefused(fixture.release(scope, work), Problem.SCOPE_DISABLED);
     assertRefused(fixture.retry(scope, work), Problem.SCOPE_DISABLED);
   }
 

@@ -68,7 +68,6 @@ class DryRunTest {
   void jobCommands_arePreviewed() {
     WorkFilter job = WorkFilter.byKey("order");
     WorkStore.of(database.owner()).rotateEpoch("olga", "restored");
-    assertPreview(op -> op.releaseAfterRestore(job, AUDIT).changed());
     assertPreview(op -> op.resolve(job, Evidence.notApplied(), AUDIT).changed());
     assertPreview(op -> op.reschedule(job, Instant.now(), AUDIT).changed());
     assertPreview(op -> op.cancel(job, AUDIT).changed());

@@ -79,10 +79,6 @@ public class OperatorFixture implements AutoCloseable {
     return operator().retry(jobFilter(scope, work), TICKET);
   }
 
-  public CommandResult release(String scope, UUID work) {
-    return operator().releaseAfterRestore(jobFilter(scope, work), TICKET);
-  }
-
   public CommandResult resolve(String scope, UUID work, Evidence<?> evidence) {
     return operator().resolve(jobFilter(scope, work), evidence, TICKET);
   }

@@ -73,25 +73,6 @@ class OperatorQueriesTest {
     assertThat(ids(all.withContract("notes.other"))).isEmpty();
   }
 
-  @Test
-  void jobOfAnOlderEpoch_isListedAsSuspended() {
-    UUID leased = fixture.jobAt(Stage.LEASED, scope, ProviderSafety.IDEMPOTENT);
-    fixture.store.rotateEpoch();
-    WorkFilter suspended = scopeFilter().withState(WorkState.SUSPENDED);
-    assertThat(ids(suspended)).containsExactly(leased);
-
-    fixture.store.rotateEpoch();
-    UUID ready = fixture.ready(scope, ProviderSafety.IDEMPOTENT);
-    UUID manual = fixture.jobAt(Stage.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.MANUAL_RESOLUTION);
-    fixture.store.rotateEpoch();
-    UUID fresh = fixture.ready(scope, ProviderSafety.IDEMPOTENT);
-
-    assertThat(ids(suspended)).containsExactlyInAnyOrder(leased, ready, manual);
-    assertThat(ids(suspended.withCode("epoch_changed"))).containsExactlyInAnyOrder(leased, ready);
-    assertThat(ids(scopeFilter().withState(WorkState.READY))).containsExactly(fresh);
-    assertThat(ids(scopeFilter().withState(WorkState.LEASED))).isEmpty();
-  }
-
   /**
    * A search across several scopes stops after the newest 2,000 jobs, before a canceled job that is
    * older than 2,500 others. A search in one scope has a higher limit. Lists and commands have

@@ -1,6 +1,5 @@
 package dev.handofffence.operator;
 
-import static dev.handofffence.fixture.OperatorCommands.TICKET;
 import static dev.handofffence.fixture.OperatorCommands.assertChangedOne;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -49,11 +48,11 @@ class WakeByCommandTest {
   }
 
   @Test
-  void release_notifies() throws SQLException {
+  void retryOfAnUndecodableJob_notifies() throws SQLException {
     UUID work = fixture.jobAt(Stage.SUSPENDED_FOR_CONTRACT, scope, ProviderSafety.IDEMPOTENT);
     insertIdleWorker();
 
-    assertChangedOne(fixture.release(scope, work));
+    assertChangedOne(fixture.retry(scope, work));
 
     assertThat(notificationCount()).isEqualTo(1);
   }
@@ -71,13 +70,12 @@ class WakeByCommandTest {
   }
 
   @Test
-  void releaseAfterRotation_notifies() throws SQLException {
+  void noDataLoss_notifies() throws SQLException {
     fixture.ready(scope, ProviderSafety.IDEMPOTENT);
     fixture.store.rotateEpoch();
     insertIdleWorker();
 
-    assertChangedOne(
-        fixture.operator().releaseAfterRotation(WorkFilter.all().withScope(scope), TICKET));
+    assertChangedOne(fixture.store.confirmNoDataLoss());
 
     assertThat(notificationCount()).isEqualTo(1);
   }
@@ -86,7 +84,7 @@ class WakeByCommandTest {
   void commandWithoutAnIdleWorker_doesNotNotify() throws SQLException {
     UUID work = fixture.jobAt(Stage.SUSPENDED_FOR_CONTRACT, scope, ProviderSafety.IDEMPOTENT);
 
-    assertChangedOne(fixture.release(scope, work));
+    assertChangedOne(fixture.retry(scope, work));
 
     assertThat(notificationCount()).isZero();
   }

@@ -308,32 +308,6 @@ class WorkOperatorTest {
   }
 
   @Test
-  void releaseAfterRestore_runsOnlyRepeatableJobs() {
-    var keyed = contract(ProviderSafety.PROVIDER_KEYED);
-    var manual = contract(ProviderSafety.MANUAL_RESOLUTION);
-    enqueue(keyed, "tenant-a", "order-1");
-    enqueue(manual, "tenant-b", "order-2");
-    store.rotateEpoch();
-    assertThat(ids(byState(WorkState.SUSPENDED).withCode("epoch_changed"))).hasSize(2);
-
-    assertThat(operator.releaseAfterRestore(all(), AUDIT).changed()).isEqualTo(2);
-
-    assertThat(single(operator.list(byKey("order-1"), 1)).state()).isEqualTo(WorkState.READY);
-    assertThat(single(operator.list(byKey("order-2"), 1)).suspendReason())
-        .contains(SuspendReason.MANUAL_RESOLUTION);
-  }
-
-  @Test
-  void releaseAfterRotation_resumesEveryJob() {
-    enqueue(contract(ProviderSafety.MANUAL_RESOLUTION), "tenant-b", "order-2");
-    store.rotateEpoch();
-
-    assertThat(operator.releaseAfterRotation(all(), AUDIT).changed()).isEqualTo(1);
-
-    assertThat(single(operator.list(byKey("order-2"), 1)).state()).isEqualTo(WorkState.READY);
-  }
-
-  @Test
   void disableScope_suspendsJobsOnce() {
     enqueue(contract(ProviderSafety.PROVIDER_KEYED), "tenant-a", "order-1");
     enqueue(contract(ProviderSafety.PROVIDER_KEYED), "tenant-b", "order-1");

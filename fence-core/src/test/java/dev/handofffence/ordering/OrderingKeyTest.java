@@ -281,13 +281,7 @@ class OrderingKeyTest {
   void epochRotation_keepsTheOrder() {
     queue.enqueueAllAndCommit(List.of(payout("first"), payout("second")));
     store.rotateEpoch();
-    operator.releaseAfterRotation(WorkFilter.byKey("first"), AUDIT);
-
-    assertThat(operator.list(WorkFilter.byState(WorkState.SUSPENDED), 10))
-        .extracting(WorkView::key)
-        .containsExactly("second");
-
-    operator.releaseAfterRotation(WorkFilter.byKey("second"), AUDIT);
+    store.confirmNoDataLoss();
     runAll();
 
     assertThat(started).containsExactly("first", "second");

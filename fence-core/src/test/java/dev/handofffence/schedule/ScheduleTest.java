@@ -431,7 +431,6 @@ class ScheduleTest {
     failOver();
     run();
     store.rotateEpoch();
-    store.operator().releaseAfterRestore(WorkFilter.all(), AUDIT);
     run();
 
     assertThat(calls).extracting(call -> call.payload + call.day).containsExactly("new0", "new1");

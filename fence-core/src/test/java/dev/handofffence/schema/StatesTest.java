@@ -29,9 +29,8 @@ class StatesTest {
   }
 
   @Test
-  void suspendReason_matchesTheSchemaPlusEpochChanged() {
+  void suspendReason_matchesTheSchema() {
     Set<String> reasons = literals(SuspendReason.values());
-    reasons.add("epoch_changed"); // derived from the epoch number
 
     assertThat(names(dev.handofffence.operator.SuspendReason.values())).isEqualTo(reasons);
   }

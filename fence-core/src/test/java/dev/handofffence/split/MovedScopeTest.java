@@ -108,8 +108,6 @@ class MovedScopeTest {
             () -> operator.cancel(exactly, SPLIT),
             () -> operator.reschedule(JOBS, now, SPLIT),
             () -> operator.resolve(JOBS, Evidence.notApplied(), SPLIT),
-            () -> operator.releaseAfterRestore(JOBS, SPLIT),
-            () -> operator.releaseAfterRotation(JOBS, SPLIT),
             () -> operator.acknowledge(conflict, SPLIT),
             () -> operator.disableScope(SCOPE, SPLIT),
             () -> operator.dryRun().disableScope(SCOPE, SPLIT),
@@ -260,7 +258,7 @@ class MovedScopeTest {
         """
         UPDATE durable.dispatch SET lease_generation = 2, attempt = 2;
         INSERT INTO durable.permit (granted_at, settled_at, scope_key, lease_generation, attempt, epoch_no, work_id, lease_owner, state, report, revision, code)
-          SELECT now(), heartbeat_at, scope_key, n, n, epoch_no, work_id, CASE n WHEN 1 THEN gen_random_uuid() ELSE worker_id END,
+          SELECT now(), heartbeat_at, scope_key, n, n, 1, work_id, CASE n WHEN 1 THEN gen_random_uuid() ELSE worker_id END,
             'unresolved', 'unanswered', n, 'lease_expired'
           FROM durable.dispatch, durable.worker, generate_series(1, 2) n
         """);
@@ -357,17 +355,15 @@ class MovedScopeTest {
   }
 
   @Test
-  void rotationWhileMoved_stillHoldsTheJobs() {
+  void rotationWhileMoved_countsOnceTheScopeIsBack() {
     queue.enqueueAndCommit(request("order"));
     operator.markScopeMoved(SCOPE, SPLIT);
     WorkStore.of(owner).rotateEpoch("olga", "restore", TIMEOUT);
-    assertThat(operator.releaseAfterRotation(WorkFilter.all(), SPLIT).changed()).isZero();
+    assertThat(operator.failovers().ambiguousJobs()).isEmpty();
 
     operator.unmarkScopeMoved(SCOPE, SPLIT);
-    tenants.runOnce(owner);
 
-    assertThat(tenants.charges).isEmpty();
-    assertThat(operator.releaseAfterRotation(WorkFilter.all(), SPLIT).changed()).isOne();
+    assertThat(operator.failovers().ambiguousJobs()).containsEntry(1, 1L);
   }
 
   @Test

@@ -148,7 +148,7 @@ final class Tenants {
             leased_at = now(), lease_expires_at = now()
           WHERE work_id IN (SELECT work_id FROM durable.work WHERE idempotency_key = 'leased') RETURNING *)
         INSERT INTO durable.permit (granted_at, scope_key, lease_generation, attempt, epoch_no, work_id, lease_owner)
-        SELECT leased_at, scope_key, 1, 1, epoch_no, work_id, lease_owner FROM claimed
+        SELECT leased_at, scope_key, 1, 1, 1, work_id, lease_owner FROM claimed
         """);
   }
 

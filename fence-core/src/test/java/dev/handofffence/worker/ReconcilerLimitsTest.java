@@ -1,7 +1,5 @@
 package dev.handofffence.worker;
 
-import static dev.handofffence.fixture.OperatorCommands.TICKET;
-import static dev.handofffence.fixture.OperatorCommands.assertChangedOne;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.Evidence;
@@ -13,7 +11,6 @@ import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.Waits;
-import dev.handofffence.operator.WorkFilter;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -264,14 +261,12 @@ class ReconcilerLimitsTest {
   }
 
   @Test
-  void releasedJob_isReconciledInTheNewEpoch() {
+  void ambiguousJob_isReconciledInTheNewEpoch() {
     WorkContract<String, String> contract = newContract();
     UUID work = ambiguousJob(contract);
     store.rotateEpoch();
     Worker.Builder builder = newWorker(contract, returning(Evidence.applied(null)));
     assertThat(builder.runOnce(100, Duration.ofMinutes(5)).reconcilerCalls()).isZero();
-
-    assertChangedOne(store.operator().releaseAfterRestore(WorkFilter.all(), TICKET));
 
     makeReconciliationDue(work);
     assertThat(builder.runOnce(100, Duration.ofMinutes(5)).reconciled()).isEqualTo(1);

@@ -248,18 +248,6 @@ class ReconcilerTest {
     assertThat(store.state(work)).isEqualTo("succeeded");
   }
 
-  @Test
-  void jobOfAnOlderEpoch_waitsForItsRelease() {
-    WorkContract<String, String> contract = newContract();
-    Worker.Builder builder = newWorker(contract, (work, token) -> Evidence.applied(null));
-    UUID work = ambiguousJob(builder, contract);
-    store.change("dispatch", work, "epoch_no = 0");
-
-    assertThat(builder.runOnce(100, Duration.ofMinutes(5)).reconcilerCalls()).isZero();
-
-    assertThat(store.state(work)).isEqualTo(AWAITING_RECONCILIATION);
-  }
-
   @ParameterizedTest
   @EnumSource(
       value = ProviderSafety.class,

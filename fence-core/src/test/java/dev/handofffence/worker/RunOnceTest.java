@@ -295,17 +295,6 @@ class RunOnceTest {
   }
 
   @Test
-  void jobOfAnotherEpoch_isNotClaimedUntilReleased() {
-    WorkContract<String, String> contract = Store.testContract(ProviderSafety.IDEMPOTENT);
-    Worker.Builder worker = store.worker(contract, SUCCEEDING_EXECUTOR);
-    UUID work = enqueue(contract, 1).get(0);
-    store.change("dispatch", work, "epoch_no = 0");
-
-    assertThat(worker.runOnce(8, Duration.ofMinutes(5)).claimed()).isZero();
-    assertThat(store.state(work)).isEqualTo("suspended/epoch_changed");
-  }
-
-  @Test
   void jobWithoutAttemptsLeft_fails() {
     WorkContract<String, String> contract =
         Store.testContract(ProviderSafety.IDEMPOTENT, RetryPolicy.maxAttempts(1))

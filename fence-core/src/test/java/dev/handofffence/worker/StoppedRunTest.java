@@ -144,7 +144,7 @@ class StoppedRunTest {
   }
 
   @Test
-  void epochRotation_keepsTheJobSuspendedAndStopsTheRun() {
+  void epochRotation_keepsTheLeaseAndStopsTheRun() {
     Worker.Builder worker =
         store.worker(
             contract,
@@ -156,7 +156,7 @@ class StoppedRunTest {
     RunResult result = worker.runOnce(8, Duration.ofMinutes(5));
 
     assertThat(result.stoppedBy()).contains(Problem.EPOCH_MISMATCH);
-    assertThat(store.state(work)).isEqualTo("suspended/epoch_changed");
+    assertThat(store.state(work)).isEqualTo("leased");
     assertThat(store.permits(work)).isEqualTo("admitted");
   }
 

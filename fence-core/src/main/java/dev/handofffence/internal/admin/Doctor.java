@@ -318,12 +318,6 @@ final class Doctor {
               .formatted(row.get(Tables.WORKER.DISPLAY_NAME)),
           "Restart it.");
     }
-    if (!RoundTrip.query(connection, DoctorSql.OLD_WORK).isEmpty()) {
-      add(
-          "Jobs enqueued before the last epoch rotation are waiting to be released.",
-          "Run fence epoch release --restored if the database was restored from a backup, otherwise"
-              + " fence epoch release --not-restored.");
-    }
   }
 
   private void checkLostWorkers() throws SQLException {

@@ -1,7 +1,6 @@
 package dev.handofffence.internal.admin;
 
 import static dev.handofffence.generated.Tables.ALL_SCOPES;
-import static dev.handofffence.generated.Tables.DISPATCH_QUEUE;
 import static dev.handofffence.generated.Tables.LAST_PURGE;
 import static dev.handofffence.generated.Tables.LIVE_WORKER;
 import static dev.handofffence.generated.Tables.OPEN_CONFLICT;
@@ -17,8 +16,6 @@ import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.selectOne;
 
 import dev.handofffence.generated.Routines;
-import dev.handofffence.generated.enums.DispatchState;
-import dev.handofffence.internal.sql.JooqCompat;
 import dev.handofffence.internal.sql.PlannerSql;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.Statement;
@@ -177,18 +174,6 @@ final class DoctorSql {
               .and(DSL.condition(Routines.hasSession(WORKER.WORKER_ID)))
               .orderBy(WORKER.DISPLAY_NAME)
               .limit(DSL.inline(10)));
-
-  /** Returns a row if jobs of an earlier epoch are waiting for an operator to release them. */
-  static final Statement OLD_WORK =
-      Statement.ofRows(
-          DSL.select(STORE.EPOCH_NO)
-              .from(STORE)
-              .where(
-                  JooqCompat.exists(
-                      DSL.selectOne()
-                          .from(DISPATCH_QUEUE)
-                          .where(DISPATCH_QUEUE.STATE.eq(DSL.inline(DispatchState.ready)))
-                          .and(DISPATCH_QUEUE.EPOCH_NO.lt(STORE.EPOCH_NO)))));
 
   static final Field<String[]> NOT_IN_EFFECT =
       Routines.declarationsNotInEffect().as("not_in_effect");

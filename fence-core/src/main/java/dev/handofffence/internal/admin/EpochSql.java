@@ -9,7 +9,9 @@ import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.update;
 import static org.jooq.impl.DSL.with;
 
+import dev.handofffence.generated.routines.AddFailover;
 import dev.handofffence.internal.sql.Columns;
+import dev.handofffence.internal.sql.FunctionCall;
 import dev.handofffence.internal.sql.InsertSelect;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.Statement;
@@ -36,9 +38,22 @@ final class EpochSql {
           Statement.of(select(StoreSql.durableCommit())),
           StoreSql.lockExclusively(inline(StoreSql.EPOCH_LOCK_KEY)),
           activate(),
+          recordFailover(),
           StoreSql.READ);
 
   private EpochSql() {}
+
+  /** The rotation also stands for a failover that has not been recorded yet. */
+  private static Statement recordFailover() {
+    return Statement.of(
+        select(
+                new FunctionCall(new AddFailover())
+                    .set(AddFailover.FAILOVER_KIND, inline("rotation"))
+                    .set(AddFailover.LOST_SINCE, inline(null, SQLDataType.INSTANT))
+                    .build())
+            .from(STORE)
+            .where(STORE.ACTIVE_EPOCH.eq(NEXT)));
+  }
 
   /**
    * Updates {@code durable.store} and records the rotation in {@code durable.epoch}, in one

@@ -11,16 +11,9 @@ import java.util.UUID;
  * @param attempt the attempt number. The next claim reuses it if this attempt does not count toward
  *     the retry policy's maximum, for example after a snooze.
  * @param leaseOwner the ID of the worker
- * @param epochNo the number of the epoch in which the job was claimed
  */
 public record Claim(
-    String scope,
-    long scopeKey,
-    UUID workId,
-    int leaseGeneration,
-    int attempt,
-    UUID leaseOwner,
-    int epochNo)
+    String scope, long scopeKey, UUID workId, int leaseGeneration, int attempt, UUID leaseOwner)
     implements LeaseKey {
 
   /** Omits the scope, which may identify a customer. */

@@ -220,7 +220,6 @@ final class ClaimSql {
                 leased(DISPATCH.ATTEMPT),
                 leased(DISPATCH.CONTRACT_KEY),
                 leased(DISPATCH.RANK),
-                leased(DISPATCH.EPOCH_NO),
                 leased(DISPATCH.LEASED_AT),
                 leased(DISPATCH.EFFECT),
                 destination().as(PERMIT.DESTINATION),
@@ -272,7 +271,6 @@ final class ClaimSql {
                     DISPATCH.ATTEMPT,
                     DISPATCH.CONTRACT_KEY,
                     DISPATCH.RANK,
-                    DISPATCH.EPOCH_NO,
                     DISPATCH.DUE_AT,
                     DISPATCH.LEASED_AT,
                     DISPATCH.LEASE_EXPIRES_AT,
@@ -293,7 +291,7 @@ final class ClaimSql {
             .from(candidate)
             .where(candidate.STATE.eq(inline(DispatchState.ready)))
             .andNot(candidate.BLOCKED)
-            .and(candidate.EPOCH_NO.eq(StoreSql.epochNo()))
+            .and(StoreSql.isOwnJob(candidate.MOVED))
             .and(candidate.FAILOVER_NO.eq(ServerSql.FAILOVER_NO))
             .and(isPromoted(candidate))
             .and(candidate.CONTRACT_KEY.eq(CONTRACT_KEY.field()))
@@ -341,7 +339,7 @@ final class ClaimSql {
                 .set(PERMIT.SCOPE_KEY, leased(DISPATCH.SCOPE_KEY))
                 .set(PERMIT.LEASE_GENERATION, leased(DISPATCH.LEASE_GENERATION))
                 .set(PERMIT.ATTEMPT, leased(DISPATCH.ATTEMPT))
-                .set(PERMIT.EPOCH_NO, leased(DISPATCH.EPOCH_NO))
+                .set(PERMIT.EPOCH_NO, StoreSql.epochNo())
                 .set(PERMIT.WORK_ID, leased(DISPATCH.WORK_ID))
                 .set(PERMIT.LEASE_OWNER, leased(DISPATCH.LEASE_OWNER))
                 .set(

@@ -41,8 +41,8 @@ final class LeaseBatchSql<S> {
   }
 
   /**
-   * Joins the batch to the dispatch rows that still have the same lease generation and belong to
-   * the active epoch.
+   * Joins the batch to the dispatch rows that still have the same lease generation , if the store
+   * is the expected one.
    *
    * @param filter an additional condition. It is wrapped in {@code IS TRUE}, which cannot use an
    *     index. The planner then uses the primary key instead of scanning the index of all leased
@@ -53,7 +53,7 @@ final class LeaseBatchSql<S> {
         .eq(scopeKey.field())
         .and(row.WORK_ID.eq(workId.field()))
         .and(row.LEASE_GENERATION.eq(generation.field()))
-        .and(row.EPOCH_NO.eq(StoreSql.epochNo()))
+        .and(StoreSql.isOwnJob(row.MOVED))
         .and(isTrue(filter));
   }
 

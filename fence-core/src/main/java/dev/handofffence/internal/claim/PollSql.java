@@ -235,7 +235,7 @@ final class PollSql {
     return select(JOB.SCOPE_KEY, JOB.WORK_ID, inline(false).as(IS_FACT))
         .from(JOB)
         .where(JOB.STATE.eq(inline(state)))
-        .and(JOB.EPOCH_NO.eq(StoreSql.epochNo()))
+        .and(StoreSql.isOwnJob(JOB.MOVED))
         .and(condition);
   }
 
@@ -247,7 +247,7 @@ final class PollSql {
     return row.STATE
         .eq(inline(DispatchState.ready))
         .andNot(row.BLOCKED)
-        .and(row.EPOCH_NO.eq(StoreSql.epochNo()))
+        .and(StoreSql.isOwnJob(row.MOVED))
         .and(row.FAILOVER_NO.eq(ServerSql.FAILOVER_NO));
   }
 }

@@ -66,7 +66,7 @@ final class ReviewSql {
       JOB.STATE.eq(inline(DispatchState.ready)).andNot(JOB.BLOCKED);
   private static final Condition IS_SUSPENDED_OR_BLOCKED =
       JOB.STATE.eq(inline(DispatchState.suspended)).or(JOB.BLOCKED);
-  private static final Condition IS_CLEARED = CLEARED_WORK.EPOCH_NO.eq(StoreSql.epochNo());
+  private static final Condition IS_CLEARED = StoreSql.isOwnJob(CLEARED_WORK.MOVED);
 
   static final Field<Boolean> AWAITS_WITNESSES =
       field(isTrue(SERVER.REVIEW_AT.gt(SessionSettings.clock()))).as("awaits_witnesses");
@@ -97,9 +97,7 @@ final class ReviewSql {
   private ReviewSql() {}
 
   private static Condition isUnreviewed(Condition state) {
-    return state
-        .and(JOB.EPOCH_NO.eq(StoreSql.epochNo()))
-        .and(JOB.FAILOVER_NO.lt(ServerSql.FAILOVER_NO));
+    return state.and(StoreSql.isOwnJob(JOB.MOVED)).and(JOB.FAILOVER_NO.lt(ServerSql.FAILOVER_NO));
   }
 
   /** The ORDER BY makes the planner use the index that is meant for the condition. */
@@ -192,7 +190,7 @@ final class ReviewSql {
     return select(JOB.CONTRACT_KEY, JOB.SCOPE_KEY, JOB.WORK_ID)
         .from(JOB)
         .where(condition)
-        .and(JOB.EPOCH_NO.eq(StoreSql.epochNo()))
+        .and(StoreSql.isOwnJob(JOB.MOVED))
         .and(JOB.FAILOVER_NO.eq(column(group, JOB.FAILOVER_NO)));
   }
 }

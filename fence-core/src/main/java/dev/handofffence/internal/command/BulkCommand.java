@@ -50,7 +50,7 @@ public final class BulkCommand {
     this.audit = audit;
   }
 
-  /** Cancels, retries, reschedules, resolves or releases jobs. */
+  /** Cancels, retries, reschedules or resolves jobs. */
   public CommandResult changeJobs(CommandSpec spec) {
     Command command = spec.toCommand(context.verifyStore(), context.withDefaults(audit));
     if (!context.dryRun()) {

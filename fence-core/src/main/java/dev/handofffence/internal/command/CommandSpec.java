@@ -49,12 +49,6 @@ public record CommandSpec(
         "reschedule", cause, filter, Candidates.UNFINISHED, null, "runAt=" + startTime);
   }
 
-  public static CommandSpec release(WorkFilter filter, boolean wasRestored) {
-    Cause.Command cause = new Cause.Release(wasRestored);
-    return new CommandSpec(
-        "release", cause, filter, Candidates.OLD_EPOCH, null, "restored=" + wasRestored);
-  }
-
   /** Creates the command with which an operator or a reconciler resolves unknown effects. */
   public static CommandSpec resolve(
       WorkFilter filter, Fact finding, @Nullable EncodedResult result) {

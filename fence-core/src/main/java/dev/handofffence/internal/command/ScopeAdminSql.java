@@ -77,7 +77,7 @@ final class ScopeAdminSql {
                   .set(SCOPE.MOVED_BY, CommandSql.ACTOR)
                   .set(SCOPE.MOVE_REASON, CommandSql.REASON)
                   .where(SCOPE.SCOPE_KEY.eq(SCOPE_KEY))),
-          moveEpochs(DISPATCH.EPOCH_NO, DISPATCH.MOVED_EPOCH_NO),
+          markJobs(true),
           markEvents(true));
 
   /** Undoes {@link #MARK_MOVED}. */
@@ -89,18 +89,17 @@ final class ScopeAdminSql {
                   .set(SCOPE.MOVED_BY, inline(null, SCOPE.MOVED_BY))
                   .set(SCOPE.MOVE_REASON, inline(null, SCOPE.MOVE_REASON))
                   .where(SCOPE.SCOPE_KEY.eq(SCOPE_KEY))),
-          moveEpochs(DISPATCH.MOVED_EPOCH_NO, DISPATCH.EPOCH_NO),
+          markJobs(false),
           markEvents(false));
 
   private ScopeAdminSql() {}
 
-  private static Statement moveEpochs(Field<Integer> from, Field<Integer> to) {
+  private static Statement markJobs(boolean moved) {
     return Statement.of(
         update(DISPATCH)
-            .set(to, from)
-            .set(from, inline(null, from))
+            .set(DISPATCH.MOVED, inline(moved))
             .where(DISPATCH.SCOPE_KEY.eq(SCOPE_KEY))
-            .and(isTrue(from.isNotNull())));
+            .and(isTrue(DISPATCH.MOVED.ne(inline(moved)))));
   }
 
   private static Statement markEvents(boolean moved) {

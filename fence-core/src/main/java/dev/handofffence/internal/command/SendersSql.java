@@ -3,7 +3,6 @@ package dev.handofffence.internal.command;
 import static dev.handofffence.generated.Tables.ALL_PROVIDER_KEYS;
 import static dev.handofffence.generated.Tables.CONTRACT;
 import static dev.handofffence.generated.Tables.DISPATCH;
-import static dev.handofffence.generated.Tables.EPOCH;
 import static dev.handofffence.generated.Tables.FAILOVER;
 import static dev.handofffence.generated.Tables.LIVE_WORKER;
 import static dev.handofffence.generated.Tables.PERMIT;
@@ -16,7 +15,6 @@ import static dev.handofffence.internal.sql.Conditions.isTrue;
 import static org.jooq.impl.DSL.coalesce;
 import static org.jooq.impl.DSL.condition;
 import static org.jooq.impl.DSL.field;
-import static org.jooq.impl.DSL.greatest;
 import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.lateral;
 import static org.jooq.impl.DSL.max;
@@ -139,12 +137,10 @@ public final class SendersSql {
   /** Any worker may have had a lease that the last failover or restore lost. */
   private static Select<Record2<UUID, Instant>> lostAttempts() {
     Field<Instant> lastLoss =
-        greatest(
-            field(
-                select(max(FAILOVER.DETECTED_AT))
-                    .from(FAILOVER)
-                    .where(FAILOVER.SENDS_INTACT.isFalse())),
-            field(select(max(EPOCH.ACTIVATED_AT)).from(EPOCH).where(EPOCH.EPOCH_NO.gt(inline(1)))));
+        field(
+            select(max(FAILOVER.DETECTED_AT))
+                .from(FAILOVER)
+                .where(FAILOVER.SENDS_INTACT.isFalse()));
     Field<Duration> longestLease = field(select(max(CONTRACT.LEASE_DURATION)).from(CONTRACT));
     return select(WORKER.WORKER_ID, Times.plus(lastLoss, longestLease)).from(WORKER);
   }

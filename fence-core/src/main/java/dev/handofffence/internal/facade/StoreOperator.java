@@ -253,16 +253,6 @@ public final class StoreOperator implements WorkOperator {
   }
 
   @Override
-  public CommandResult releaseAfterRestore(WorkFilter filter, AuditInfo audit) {
-    return new BulkCommand(context, audit).changeJobs(CommandSpec.release(filter, true));
-  }
-
-  @Override
-  public CommandResult releaseAfterRotation(WorkFilter filter, AuditInfo audit) {
-    return new BulkCommand(context, audit).changeJobs(CommandSpec.release(filter, false));
-  }
-
-  @Override
   public CommandResult resolve(WorkFilter filter, Evidence<?> evidence, AuditInfo audit) {
     EncodedResult result = resultOf(evidence);
     return new BulkCommand(context, audit)

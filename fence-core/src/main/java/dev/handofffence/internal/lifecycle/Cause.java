@@ -34,11 +34,6 @@ public sealed interface Cause {
   /** Adds the losses that only this cause knows of. */
   default void addLosses(Losses losses) {}
 
-  /** Whether the cause declares that no commit was lost before an epoch rotation. */
-  default boolean rulesOutRestore() {
-    return false;
-  }
-
   /** A change that an operator, a reconciler or the application asks for, and can be refused. */
   sealed interface Command extends Cause {
 
@@ -201,7 +196,7 @@ public sealed interface Cause {
     @Override
     public void apply(Transition to) {
       JobRow old = to.old;
-      if (old.is(LEASED) && !to.job.hasOldEpoch() && reaches(to.now, old.leaseExpiresAt)) {
+      if (old.is(LEASED) && reaches(to.now, old.leaseExpiresAt)) {
         Fact.Kind kind = to.unreported(to.job.permit(old.generation));
         to.code =
             kind == Fact.Kind.NOT_SENT ? "lease_expired_before_handoff" : Permit.LEASE_EXPIRED;
@@ -236,7 +231,6 @@ public sealed interface Cause {
 
     @Override
     public void apply(Transition to) {
-      to.history.recordsEveryLoss = true;
       if (keyMayDiffer) {
         to.history.reasonForLoss =
             "The timing or request of the schedule changed. This run may have happened with"
@@ -338,7 +332,7 @@ public sealed interface Cause {
       JobRow row = to.row;
       row.cancelRequestedAt = null;
       row.rejected = false;
-      if (to.old.is(READY) && !to.job.hasOldEpoch()) {
+      if (to.old.is(READY)) {
         row.notBefore = null;
       } else if (to.job.isFinished()) {
         row.state = SUSPENDED;
@@ -369,32 +363,5 @@ public sealed interface Cause {
       to.row.notBefore = startTime;
       to.chosenAttempt = NextAttempt.movedTo(to.job, startTime);
     }
-  }
-
-  /**
-   * The job may continue in the active epoch, or with a contract that is available again.
-   *
-   * @param wasRestored false if the operator declares that no commit was lost before the rotation
-   */
-  record Release(boolean wasRestored) implements Command {
-
-    @Override
-    public boolean appliesWhenFinished(Preconditions job) {
-      return false;
-    }
-
-    @Override
-    public @Nullable Problem refusal(Preconditions job) {
-      return job.releaseRefusal();
-    }
-
-    @Override
-    public boolean rulesOutRestore() {
-      return !wasRestored;
-    }
-
-    /** Every command moves its job to the active epoch, and resets its failures to decode. */
-    @Override
-    public void apply(Transition to) {}
   }
 }

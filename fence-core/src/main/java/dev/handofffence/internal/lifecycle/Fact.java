@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  *     lower revision.
  * @param reference the provider's ID of the operation, if known
  * @param declaration set for an attempt's report, a loss and a reconciler's finding of no effect
- * @param failover the failover that caused a loss; 0 for an epoch rotation and for other facts
+ * @param failover the failover that caused a loss; 0 for other facts
  */
 @SuppressWarnings("ArrayRecordComponent") // The array is never modified.
 public record Fact(

@@ -24,9 +24,6 @@ final class History {
   /** Whether the command needs an entry only if it changes something. */
   boolean isRoutine;
 
-  /** Whether a loss gets an entry even if no failover has caused it. */
-  boolean recordsEveryLoss;
-
   @Nullable String reasonForLoss;
 
   /** Whether the job has run into its deadline or the end of its idempotency window. */
@@ -53,8 +50,7 @@ final class History {
       change.events.add(
           new Change.Event(finishedAt, old.generation, old.label(), old.code, null, null));
     }
-    if (change.facts.stream()
-        .anyMatch(fact -> fact.isLoss() && (fact.failover() > 0 || recordsEveryLoss))) {
+    if (change.facts.stream().anyMatch(Fact::isLoss)) {
       change.addEvent(old.generation, "failover", row.label(), null, reasonForLoss);
     }
     String reporter = null;

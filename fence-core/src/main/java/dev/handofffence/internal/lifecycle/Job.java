@@ -134,7 +134,6 @@ public final class Job {
     return attempt.isOfActiveEpoch()
         && attempt.workId().equals(id())
         && row.is(WorkState.LEASED)
-        && !hasOldEpoch()
         && row.generation == attempt.generation()
         && attempt.owner().equals(row.leaseOwner);
   }
@@ -165,10 +164,6 @@ public final class Job {
     return row.failoverNo != timeline().failoverNo();
   }
 
-  boolean hasOldEpoch() {
-    return row.epochNo != timeline().epochNo();
-  }
-
   Optional<Permit> permit(int generation) {
     return facts.permits().stream().filter(permit -> permit.generation() == generation).findAny();
   }
@@ -177,7 +172,6 @@ public final class Job {
   Ledger ledger() {
     Losses losses = new Losses(this);
     losses.addFailovers();
-    losses.addRotation();
     List<Fact> added = new ArrayList<>(losses.facts());
     facts.unmatched().values().forEach(fact -> added.add(fact.at(nextRevision())));
     return ledger(facts.permits(), added);

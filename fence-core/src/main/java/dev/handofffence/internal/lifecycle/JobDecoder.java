@@ -59,7 +59,7 @@ final class JobDecoder {
           DISPATCH.MAY_SEND,
           DISPATCH.HAS_OUTCOME,
           DISPATCH.STORE_CHANGED,
-          DISPATCH.MOVED_EPOCH_NO,
+          DISPATCH.MOVED,
           DISPATCH.REFERENCE);
 
   static final List<Field<?>> PERMIT_COLUMNS =
@@ -111,7 +111,6 @@ final class JobDecoder {
             ? null
             : Enums.of(SuspendReason.class, dispatch.get(DISPATCH.REASON));
     row.revision = dispatch.get(DISPATCH.REVISION);
-    row.epochNo = dispatch.get(DISPATCH.EPOCH_NO);
     row.failoverNo = dispatch.get(DISPATCH.FAILOVER_NO);
     row.enqueueFailoverNo = requireNonNullElse(dispatch.get(DISPATCH.ENQUEUE_FAILOVER_NO), 0);
     row.generation = dispatch.get(DISPATCH.LEASE_GENERATION);
@@ -158,7 +157,6 @@ final class JobDecoder {
     row.effect =
         work.get(WORK.EFFECT) == null ? Effect.YES : Enums.of(Effect.class, work.get(WORK.EFFECT));
     row.revision = requireNonNullElse(work.get(WORK.REVISION), 0);
-    row.epochNo = requireNonNullElse(work.get(WORK.EPOCH_NO), timeline.epochNo());
     row.failoverNo = requireNonNullElse(work.get(WORK.FAILOVER_NO), timeline.failoverNo());
     row.rank = requireNonNullElse(work.get(WORK.RANK), (short) 0);
     row.finishedAt = work.get(WORK.FINISHED_AT);

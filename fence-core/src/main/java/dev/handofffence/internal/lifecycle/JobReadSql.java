@@ -3,7 +3,6 @@ package dev.handofffence.internal.lifecycle;
 import static dev.handofffence.generated.Tables.COMPLETION_EVENT;
 import static dev.handofffence.generated.Tables.CONTRACT;
 import static dev.handofffence.generated.Tables.DISPATCH;
-import static dev.handofffence.generated.Tables.EPOCH;
 import static dev.handofffence.generated.Tables.FAILOVER;
 import static dev.handofffence.generated.Tables.HANDOFF;
 import static dev.handofffence.generated.Tables.OUTCOME;
@@ -113,36 +112,23 @@ final class JobReadSql {
   private static final Statement OUTCOMES =
       forEachJob(select(OUTCOME.fields()).from(OUTCOME).where(isJob(OUTCOME)));
 
-  /** Only losses need the route, so it is not read before the first failover or rotation. */
+  /** Only losses need the route, so it is not read before the first failover. */
   private static final Statement ROUTES =
       forEachJob(
           select(ROUTE.fields())
               .from(ROUTE)
               .where(ROUTE.SCOPE_KEY.eq(SCOPE_KEY.field()))
               .and(ROUTE.CONTRACT_NAME.eq(select(WORK.CONTRACT_NAME).from(WORK).where(isJob(WORK))))
-              .andExists(
-                  selectOne()
-                      .from(TIMELINE)
-                      .where(TIMELINE.FAILOVER_NO.gt(inline(0)))
-                      .or(TIMELINE.EPOCH_NO.gt(inline(1)))));
+              .andExists(selectOne().from(TIMELINE).where(TIMELINE.FAILOVER_NO.gt(inline(0)))));
 
   private static final Statement UNMATCHED = forEachJob(unmatched());
 
   private static final Field<Instant> NOW = SessionSettings.clock().as("now");
-  private static final Field<Integer> EPOCH_NO = TIMELINE.EPOCH_NO.as("active_epoch_no");
-  private static final Field<Instant> ROTATED_AT =
-      field(
-              select(EPOCH.ACTIVATED_AT)
-                  .from(EPOCH)
-                  .where(EPOCH.EPOCH_NO.gt(inline(1)))
-                  .orderBy(EPOCH.EPOCH_NO.desc())
-                  .limit(inline(1)))
-          .as("rotated_at");
 
   /** Returns one row per failover, or a row without a failover. */
   private static final Statement FAILOVERS =
       Statement.ofRows(
-          select(NOW, EPOCH_NO, ROTATED_AT, TIMELINE.FAILOVER_NO)
+          select(NOW, TIMELINE.FAILOVER_NO)
               .select(FAILOVER.fields())
               .from(TIMELINE)
               .leftJoin(FAILOVER)
@@ -307,8 +293,6 @@ final class JobReadSql {
   private static Timeline timeline(Rows rows) {
     Row first = rows.get(0);
     return new Timeline(
-        first.get(EPOCH_NO),
-        first.get(ROTATED_AT),
         first.get(TIMELINE.FAILOVER_NO),
         rows.stream()
             .filter(row -> row.get(FAILOVER.FAILOVER_ID) != null)

@@ -19,7 +19,6 @@ final class JobRow implements Cloneable {
 
   @Nullable SuspendReason reason;
   int revision;
-  int epochNo;
   int failoverNo;
 
   /** 0 unless the job is new, may repeat a lost one and has not been reviewed. */

@@ -308,7 +308,7 @@ final class JobSql {
             .eq(AS_READ.get(DISPATCH.REVISION))
             .and(
                 DISPATCH.LEASE_EXPIRES_AT.isNotDistinctFrom(AS_READ.get(DISPATCH.LEASE_EXPIRES_AT)))
-            .and(DISPATCH.EPOCH_NO.eq(StoreSql.epochNo()))
+            .and(StoreSql.isOwnJob(DISPATCH.MOVED))
             .and(AS_READ.get(DISPATCH.FAILOVER_NO).eq(ServerSql.FAILOVER_NO));
     Table<?> dispatch =
         select(DISPATCH.WORK_ID)
@@ -368,7 +368,6 @@ final class JobSql {
         .setEnum(DISPATCH.STATE, c -> c.row.state)
         .setEnum(DISPATCH.REASON, c -> c.row.reason)
         .set(DISPATCH.REVISION, c -> c.row.revision)
-        .set(DISPATCH.EPOCH_NO, c -> c.row.epochNo)
         .set(DISPATCH.FAILOVER_NO, c -> c.row.failoverNo)
         .set(DISPATCH.ENQUEUE_FAILOVER_NO, c -> null) // every change reviews the job
         .set(DISPATCH.LEASE_GENERATION, c -> c.row.generation)
@@ -408,7 +407,6 @@ final class JobSql {
         .set(WORK.NOT_BEFORE, ifFinished(row -> row.notBefore))
         .set(WORK.CANCEL_REQUESTED_AT, ifFinished(row -> row.cancelRequestedAt))
         .set(WORK.REVISION, ifFinished(row -> row.revision))
-        .set(WORK.EPOCH_NO, ifFinished(row -> row.epochNo))
         .set(WORK.FAILOVER_NO, ifFinished(row -> row.failoverNo))
         .set(WORK.RANK, ifFinished(row -> (short) row.rank))
         .set(WORK.REJECTED, ifFinished(row -> row.rejected))
@@ -449,7 +447,6 @@ final class JobSql {
   private static BoundRowsSql<Part<PermitUpdate>> newPermits() {
     return permitRows()
         .set(PERMIT.GRANTED_AT, part -> part.change.job.now())
-        .set(PERMIT.EPOCH_NO, part -> part.change.row.epochNo)
         .set(PERMIT.ATTEMPT, part -> 0); // the attempt number is unknown
   }
 

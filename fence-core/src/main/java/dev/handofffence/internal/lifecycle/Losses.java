@@ -69,14 +69,6 @@ public final class Losses {
     }
   }
 
-  /** Adds the loss of a restore, which is assumed to have preceded an epoch rotation. */
-  void addRotation() {
-    if (job.hasOldEpoch() && !hasSucceeded()) {
-      Instant enqueuedAt = job.identity.enqueuedAt();
-      add(Fact.Kind.LOST, declaredSince(enqueuedAt).startingAt(enqueuedAt), 0, job.now());
-    }
-  }
-
   /** Adds the losses of an earlier job for the same run of a schedule. */
   void addPlannedRun(Cause.Planned run) {
     Declaration declaration =
@@ -88,10 +80,6 @@ public final class Losses {
         .filter(failover -> !failover.detectedAt().isBefore(run.plannedAt()))
         .forEach(
             failover -> add(Fact.Kind.LOST, declaration, failover.id(), failover.detectedAt()));
-    Instant rotatedAt = job.timeline().rotatedAt();
-    if (rotatedAt != null && !rotatedAt.isBefore(run.plannedAt())) {
-      add(Fact.Kind.LOST, declaration, 0, rotatedAt);
-    }
   }
 
   /**

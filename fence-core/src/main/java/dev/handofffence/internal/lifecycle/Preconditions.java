@@ -8,7 +8,6 @@ import dev.handofffence.Problem;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkState;
 import dev.handofffence.internal.codec.PayloadCodecs;
-import dev.handofffence.operator.SuspendReason;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkStatus;
 import java.time.Instant;
@@ -47,14 +46,6 @@ public final class Preconditions {
       return Problem.REVISION_CONFLICT;
     }
     return command.refusal(conditions);
-  }
-
-  @Nullable Problem releaseRefusal() {
-    if (job.context.isScopeDisabled()) {
-      return Problem.SCOPE_DISABLED;
-    }
-    boolean awaitsRelease = job.hasOldEpoch() || row.reason == SuspendReason.CONTRACT_UNAVAILABLE;
-    return awaitsRelease ? null : Problem.TRANSITION_REJECTED;
   }
 
   @Nullable Problem retryRefusal() {
@@ -145,7 +136,7 @@ public final class Preconditions {
   }
 
   private boolean isReady() {
-    return row.is(WorkState.READY) && !job.hasOldEpoch();
+    return row.is(WorkState.READY);
   }
 
   /** Whether the job was delayed on purpose, and the filter does not ask for such jobs. */

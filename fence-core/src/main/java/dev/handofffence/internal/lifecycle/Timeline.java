@@ -9,16 +9,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * The events that may have cost the store some of its commits.
  *
- * @param epochNo the active epoch
- * @param rotatedAt when the epoch was last rotated; null if it never was
  * @param failoverNo the latest failover; 0 if there is none
  * @param failovers every failover, oldest first
  */
-record Timeline(
-    int epochNo, @Nullable Instant rotatedAt, int failoverNo, List<Failover> failovers) {
+record Timeline(int failoverNo, List<Failover> failovers) {
 
   /**
-   * A recorded failover or restore.
+   * A recorded failover, restore or epoch rotation.
    *
    * @param lostAfter the start of the loss interval, which ends at {@code detectedAt}
    * @param sendsIntact whether it is known to have lost no claim
@@ -52,13 +49,13 @@ record Timeline(
         .anyMatch(permit -> permit.report() == null && permit.generation() < loss.generation());
   }
 
-  /** Returns when the failover or rotation that caused a loss was recorded. */
+  /** Returns when the failover that caused a loss was recorded. */
   @Nullable Instant noticedAt(Fact loss) {
     return failovers.stream()
         .filter(each -> each.id() == loss.failover())
         .map(Failover::detectedAt)
         .findAny()
-        .orElse(rotatedAt);
+        .orElse(null);
   }
 
   Timeline assuming(int id, boolean lossless) {
@@ -74,6 +71,6 @@ record Timeline(
                     lossless,
                     lossless,
                     lossless ? each.acknowledgedAt() : null));
-    return new Timeline(epochNo, rotatedAt, failoverNo, changed);
+    return new Timeline(failoverNo, changed);
   }
 }

@@ -7,7 +7,6 @@ import static dev.handofffence.generated.Tables.ALL_WORK;
 import static dev.handofffence.generated.Tables.CONTRACT;
 import static dev.handofffence.generated.Tables.DISPATCH_QUEUE;
 import static dev.handofffence.generated.Tables.WORK;
-import static dev.handofffence.internal.query.OperatorSql.ACTIVE_EPOCH;
 import static dev.handofffence.internal.query.OperatorSql.SCOPE_KEY;
 import static dev.handofffence.internal.query.OperatorSql.WORK_ID;
 import static dev.handofffence.internal.query.SearchSql.BEFORE;
@@ -98,26 +97,7 @@ final class LocateSql {
                 Candidates.LEASED,
                 newest(keys(DISPATCH_QUEUE, is(DispatchState.leased))),
                 Candidates.SUSPENDED,
-                newest(
-                    keys(DISPATCH_QUEUE, is(DispatchState.suspended))
-                        .unionAll(
-                            keys(
-                                DISPATCH_QUEUE,
-                                condition(DISPATCH_QUEUE.BLOCKED)
-                                    .and(DISPATCH_QUEUE.STATE.ne(inline(DispatchState.suspended)))
-                                    .and(SearchSql.isInReviewIndex(DISPATCH_QUEUE.FAILOVER_NO))
-                                    .and(DISPATCH_QUEUE.EPOCH_NO.lt(ACTIVE_EPOCH))))
-                        .unionAll(
-                            keys(
-                                DISPATCH_QUEUE,
-                                is(DispatchState.ready)
-                                    .andNot(DISPATCH_QUEUE.BLOCKED)
-                                    .and(DISPATCH_QUEUE.EPOCH_NO.lt(ACTIVE_EPOCH))))
-                        .unionAll(
-                            keys(
-                                DISPATCH_QUEUE,
-                                is(DispatchState.leased)
-                                    .and(DISPATCH_QUEUE.EPOCH_NO.lt(ACTIVE_EPOCH))))),
+                newest(keys(DISPATCH_QUEUE, is(DispatchState.suspended))),
                 Candidates.FAILED_OR_CANCELED,
                 newest(keys(ALL_WORK, condition(ALL_WORK.UNSUCCESSFUL))),
                 Candidates.UNCONFIRMED,

@@ -2,7 +2,6 @@ package dev.handofffence.internal.query;
 
 import static dev.handofffence.generated.Tables.CONTRACT;
 import static dev.handofffence.generated.Tables.SCOPE;
-import static dev.handofffence.generated.Tables.STORE;
 import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.internal.sql.Columns.column;
 import static dev.handofffence.internal.sql.Columns.sameColumn;
@@ -54,7 +53,7 @@ public final class OperatorSql {
   public static final UUID NO_WORK = new UUID(0, 0);
 
   public static final Field<Instant> NOW = SessionSettings.clock();
-  public static final Field<Integer> ACTIVE_EPOCH = field(select(STORE.EPOCH_NO).from(STORE));
+
   public static final Field<Long> ROW_COUNT = count().cast(SQLDataType.BIGINT).as("row_count");
 
   /** The keys of the scopes that one query covers. */

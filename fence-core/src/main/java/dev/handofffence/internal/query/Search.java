@@ -72,7 +72,7 @@ public record Search(
       return Candidates.BY_ID;
     } else if (filter.key().isPresent()) {
       return Candidates.BY_KEY;
-    } else if (defaults == Candidates.OLD_EPOCH || defaults == Candidates.FAILING_CALL) {
+    } else if (defaults == Candidates.FAILING_CALL) {
       return defaults;
     } else if (filter.effect().orElse(Effect.YES) != Effect.YES
         && filter.state().orElse(WorkState.SUCCEEDED) == WorkState.SUCCEEDED) {

@@ -11,7 +11,6 @@ import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.generated.Tables.WORK_STATE;
-import static dev.handofffence.internal.query.OperatorSql.ACTIVE_EPOCH;
 import static dev.handofffence.internal.query.OperatorSql.BATCH_SCOPES;
 import static dev.handofffence.internal.query.OperatorSql.BATCH_SCOPE_KEY;
 import static dev.handofffence.internal.query.OperatorSql.BATCH_SCOPE_KEYS;
@@ -21,7 +20,6 @@ import static dev.handofffence.internal.query.OperatorSql.WORK_ID;
 import static dev.handofffence.internal.sql.Columns.column;
 import static dev.handofffence.internal.sql.Columns.named;
 import static dev.handofffence.internal.sql.Columns.sameColumn;
-import static dev.handofffence.internal.sql.JooqCompat.exists;
 import static org.jooq.impl.DSL.any;
 import static org.jooq.impl.DSL.condition;
 import static org.jooq.impl.DSL.field;
@@ -126,10 +124,6 @@ public final class SearchSql {
     /** The suspended and pending jobs. */
     SUSPENDED,
     LEASED,
-    /**
-     * The unfinished jobs that predate the last epoch rotation and have not been released since.
-     */
-    OLD_EPOCH,
     FAILED_OR_CANCELED,
     SUCCEEDED,
     NOT_SUCCEEDED,
@@ -196,9 +190,9 @@ public final class SearchSql {
       case BY_LABEL -> byLabel();
       case BY_REFERENCE -> byReference(PERMIT).union(byReference(OUTCOME));
       case UNFINISHED -> newestPerScope(DISPATCH, trueCondition());
-      case SUSPENDED -> suspended();
+      case SUSPENDED ->
+          newestPerScope(DISPATCH, DISPATCH.STATE.eq(inline(DispatchState.suspended)));
       case LEASED -> leased();
-      case OLD_EPOCH -> newestPerScope(DISPATCH, DISPATCH.EPOCH_NO.lt(ACTIVE_EPOCH));
       case FAILED_OR_CANCELED ->
           newestPerScope(WORK, WORK.FINAL_STATE.isNotNull().and(WORK.PAYLOAD.isNotNull()));
       case SUCCEEDED -> newestPerScope(PERMIT, PERMIT.STATE.eq(inline(PermitState.applied)));
@@ -395,49 +389,6 @@ public final class SearchSql {
         .and(Conditions.isTrue(DISPATCH.WORK_ID.lt(BEFORE)))
         .orderBy(DISPATCH.WORK_ID.desc())
         .limit(PAGE_SIZE);
-  }
-
-  /** Selects the suspended jobs, and the jobs of earlier epochs, which also count as suspended. */
-  private static Select<Record2<Long, UUID>> suspended() {
-    Condition isSuspended = DISPATCH.STATE.eq(inline(DispatchState.suspended));
-    Condition isOld = DISPATCH.EPOCH_NO.lt(ACTIVE_EPOCH).and(exists(anyJobOfOldEpoch()));
-    return newestPerScope(DISPATCH, isSuspended)
-        .unionAll(newestPerScope(DISPATCH, isSuspended.not().and(isOld)));
-  }
-
-  /**
-   * Returns a row if the store has a ready or leased job of an earlier epoch. Usually there is no
-   * such job, and this cheap check then avoids a scan of the scope's backlog.
-   */
-  private static Select<?> anyJobOfOldEpoch() {
-    var job = DISPATCH_QUEUE;
-    Condition isOld = job.EPOCH_NO.lt(ACTIVE_EPOCH);
-    return select(job.EPOCH_NO)
-        .from(job)
-        .where(job.STATE.eq(inline(DispatchState.ready)))
-        .andNot(job.BLOCKED)
-        .and(isOld)
-        .orderBy(job.EPOCH_NO)
-        .limit(inline(1))
-        .unionAll(
-            select(job.EPOCH_NO)
-                .from(job)
-                .where(job.STATE.eq(inline(DispatchState.leased)))
-                .and(Conditions.isTrue(isOld)))
-        .unionAll(
-            select(job.EPOCH_NO)
-                .from(job)
-                .where(job.BLOCKED)
-                .and(isInReviewIndex(job.FAILOVER_NO))
-                .and(isOld));
-  }
-
-  /**
-   * Is always true, and implies the predicate of {@code dispatch_review_idx}. Since version 17,
-   * PostgreSQL discards IS NOT NULL on such a column before it looks for an index.
-   */
-  static Condition isInReviewIndex(Field<Integer> failoverNo) {
-    return failoverNo.ne(inline(Integer.MAX_VALUE));
   }
 
   /** Selects the newest candidates, with one index scan per scope. */

@@ -6,7 +6,6 @@ import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.DISPATCH_QUEUE;
 import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.generated.Tables.WORK;
-import static dev.handofffence.internal.query.OperatorSql.ACTIVE_EPOCH;
 import static dev.handofffence.internal.query.OperatorSql.NOW;
 import static dev.handofffence.internal.query.OperatorSql.ROW_LIMIT;
 import static dev.handofffence.internal.query.OperatorSql.SCOPE_KEY;
@@ -201,7 +200,7 @@ final class ReconciliationSql {
                 DISPATCH_QUEUE.WORK_ID,
                 DISPATCH_QUEUE.RECONCILE_AT)
             .from(DISPATCH_QUEUE)
-            .where(DISPATCH_QUEUE.EPOCH_NO.eq(ACTIVE_EPOCH))
+            .where(DISPATCH_QUEUE.MOVED.eq(inline(false)))
             .and(DISPATCH_QUEUE.CONTRACT_KEY.eq(column(contracts, CONTRACT.CONTRACT_KEY)))
             .and(DISPATCH_QUEUE.RECONCILE_AT.isNotNull())
             .and(Conditions.isTrue(DISPATCH_QUEUE.FAILOVER_NO.eq(ServerSql.FAILOVER_NO)))
@@ -235,7 +234,7 @@ final class ReconciliationSql {
         select(row.CONTRACT_KEY)
             .from(row)
             .where(isBoundJob(row))
-            .and(row.EPOCH_NO.eq(StoreSql.epochNo()))
+            .and(StoreSql.isOwnJob(row.MOVED))
             .and(Conditions.isTrue(row.FAILOVER_NO.eq(ServerSql.FAILOVER_NO)))
             .and(Conditions.isTrue(row.RECONCILE_AT.le(NOW))) // keeps the lookup on the primary key
             .and(SessionSettings.customSetting("durable.lookup_admitted").eq(inline("on")))

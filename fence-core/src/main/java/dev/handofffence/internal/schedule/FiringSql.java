@@ -1,7 +1,6 @@
 package dev.handofffence.internal.schedule;
 
 import static dev.handofffence.generated.Tables.DISPATCH;
-import static dev.handofffence.generated.Tables.EPOCH;
 import static dev.handofffence.generated.Tables.FAILOVER;
 import static dev.handofffence.generated.Tables.SCHEDULE;
 import static dev.handofffence.generated.Tables.SCHEDULE_QUEUE;
@@ -136,8 +135,8 @@ final class FiringSql {
   static final Field<Instant> LOSSES_SINCE = EARLIEST_TIME.as("losses_since");
 
   /**
-   * Returns a row if a failover or an epoch rotation has occurred after {@link #LOSSES_SINCE}. An
-   * earlier job for the same run may then have been executed and lost.
+   * Returns a row if a failover has occurred after {@link #LOSSES_SINCE}. An earlier job for the
+   * same run may then have been executed and lost.
    */
   static final Statement MAY_BE_REPEATED =
       Statement.ofRows(
@@ -149,12 +148,7 @@ final class FiringSql {
                       selectOne()
                           .from(FAILOVER)
                           .where(FAILOVER.SENDS_INTACT.isFalse())
-                          .and(FAILOVER.DETECTED_AT.ge(EARLIEST_TIME))
-                          .unionAll(
-                              selectOne()
-                                  .from(EPOCH)
-                                  .where(EPOCH.EPOCH_NO.gt(inline(1)))
-                                  .and(EPOCH.ACTIVATED_AT.ge(EARLIEST_TIME))))));
+                          .and(FAILOVER.DETECTED_AT.ge(EARLIEST_TIME)))));
 
   static final Statement RECORD_RUN =
       Statement.of(

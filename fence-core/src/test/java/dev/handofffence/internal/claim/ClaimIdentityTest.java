@@ -42,7 +42,7 @@ class ClaimIdentityTest {
   @CsvSource({
     "lease_generation = lease_generation + 1, lease_generation = lease_generation - 1",
     "lease_owner = gen_random_uuid(), lease_owner = '%s'",
-    "epoch_no = epoch_no + 1, epoch_no = epoch_no - 1",
+    "moved = true, moved = false",
   })
   void mismatchedClaim_writesNothing(String change, String undo) throws SQLException {
     UUID work =

@@ -19,7 +19,7 @@ public final class ClaimedWorkFixture {
   public static ClaimedWork of(Partition partition, long dueAt, Duration lease) {
     String scope = "tenant-a";
     Claim claim =
-        new Claim(scope, partition.scopeKey(), UUID.randomUUID(), 1, 1, UUID.randomUUID(), 1);
+        new Claim(scope, partition.scopeKey(), UUID.randomUUID(), 1, 1, UUID.randomUUID());
     return of(claim, partition, dueAt, lease);
   }
 

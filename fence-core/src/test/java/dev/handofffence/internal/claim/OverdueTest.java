@@ -234,14 +234,16 @@ class OverdueTest {
   }
 
   @Test
-  void leasesOfOlderEpoch_areNotRecovered() throws SQLException {
+  void leaseOfAnOlderEpoch_isRecovered() throws SQLException {
     UUID work = insertJob();
     worker.claim(work);
     store.expireLease(work);
     store.rotateEpoch();
 
-    assertThat(recoverOverdue()).isEmpty();
-    assertThat(store.state(work)).isEqualTo("suspended/epoch_changed");
+    store.review();
+
+    assertThat(store.dispatch(work, "effect")).isEqualTo("unknown");
+    assertThat(store.permits(work)).isEqualTo("unresolved");
   }
 
   /** Reconciliation is delayed because a request in flight needs time to reach the provider. */

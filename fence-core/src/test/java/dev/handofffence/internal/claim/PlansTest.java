@@ -211,7 +211,7 @@ class PlansTest {
         .inScopes("'tenant-' || n % 100")
         .write(OTHER_JOBS / 2);
     store.database.executeWithoutTriggers(
-        "UPDATE durable.dispatch SET epoch_no = 0, deadline_at = now() WHERE work_id IN"
+        "UPDATE durable.dispatch SET moved = true, deadline_at = now() WHERE work_id IN"
             + " (SELECT work_id FROM durable.dispatch ORDER BY work_id DESC LIMIT 10000)");
     store.database.execute("VACUUM durable.dispatch");
     WorkRows.of(store.database, supportedContract)

@@ -143,7 +143,7 @@ class PollTest {
   }
 
   @Test
-  void jobOfOlderEpoch_isIgnored() throws SQLException {
+  void jobFromBeforeARotation_isIgnoredUntilItIsReviewed() throws SQLException {
     WorkRows.of(store.database, supportedContract).in(Store.SCOPE).write(1);
     store.rotateEpoch();
 

@@ -49,7 +49,7 @@ class CommandRaceTest {
             """
             INSERT INTO durable.permit (scope_key, work_id, lease_generation, attempt, epoch_no, lease_owner, granted_at,
                     provider_safety, window_start, window_end)
-                SELECT scope_key, work_id, 1, 1, epoch_no, gen_random_uuid(), clock_timestamp(),
+                SELECT scope_key, work_id, 1, 1, 1, gen_random_uuid(), clock_timestamp(),
                     'provider_keyed', now(), now() + interval '1 day'
                 FROM durable.dispatch WHERE work_id = '%1$s';
             UPDATE durable.dispatch SET state = 'leased', lease_owner = gen_random_uuid(), lease_generation = 1,

@@ -1,7 +1,5 @@
 package dev.handofffence.internal.command;
 
-import static dev.handofffence.fixture.OperatorCommands.TICKET;
-import static dev.handofffence.fixture.OperatorCommands.assertChangedOne;
 import static dev.handofffence.internal.Internals.identityOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -12,9 +10,7 @@ import dev.handofffence.internal.claim.Claim;
 import dev.handofffence.internal.claim.Leases;
 import dev.handofffence.internal.claim.NextState;
 import dev.handofffence.internal.claim.Outcomes;
-import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.OperatorFixture.Stage;
-import dev.handofffence.operator.WorkFilter;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.UUID;
@@ -24,8 +20,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Tests what happens to a job's lease when the epoch is rotated and an operator then releases the
- * job.
+ * Tests what happens to a job's lease when the epoch is rotated and an operator then clears the
+ * rotation.
  */
 class EpochLeaseTest {
 
@@ -39,11 +35,11 @@ class EpochLeaseTest {
 
   @ParameterizedTest
   @EnumSource(names = {"PROVIDER_KEYED", "MANUAL_RESOLUTION"})
-  void release_keepsTheLease(ProviderSafety safety) {
+  void noDataLoss_keepsTheLease(ProviderSafety safety) {
     UUID work = fixture.jobAt(Stage.LEASED, scope, safety);
     fixture.store.rotateEpoch();
 
-    assertChangedOne(releaseAfterRotation());
+    fixture.store.confirmNoDataLoss();
 
     assertThat(fixture.store.state(work)).isEqualTo("leased");
     fixture.store.expireLease(work);
@@ -54,13 +50,13 @@ class EpochLeaseTest {
   }
 
   @Test
-  void claimOfTheOldEpoch_staysInvalidAfterRelease() throws Exception {
+  void claimOfTheOldEpoch_staysInvalidAfterNoDataLoss() throws Exception {
     UUID work = fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
     Claim oldClaim = fixture.lease(scope, work);
     Leases oldLeases =
         Internals.leases(fixture.store, identityOf(fixture.store), oldClaim.leaseOwner());
     fixture.store.rotateEpoch();
-    assertChangedOne(releaseAfterRotation());
+    fixture.store.confirmNoDataLoss();
 
     try (Connection connection = fixture.store.database.runtime().getConnection()) {
       assertThat(
@@ -69,13 +65,5 @@ class EpochLeaseTest {
           .isEqualTo(NextState.LATE);
     }
     assertThat(fixture.store.state(work)).isEqualTo("leased");
-  }
-
-  private CommandResult releaseAfterRotation() {
-    return fixture.operator().releaseAfterRotation(scopeFilter(), TICKET);
-  }
-
-  private WorkFilter scopeFilter() {
-    return WorkFilter.all().withScope(scope);
   }
 }

@@ -144,7 +144,7 @@ class ReconciliationsTest {
   }
 
   @Test
-  void jobOfAnOlderEpoch_waitsForItsRelease() throws SQLException {
+  void jobFromBeforeARotation_waitsForItsReview() throws SQLException {
     dueJob(scope);
     Due found = reconciliations().find(dispatcher, 100).get(0);
     StoreIdentity before = identityOf(fixture.store);

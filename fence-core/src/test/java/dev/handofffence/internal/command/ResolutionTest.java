@@ -221,31 +221,27 @@ class ResolutionTest {
 
   @ParameterizedTest
   @EnumSource(names = {"READY", "LEASED"})
-  void runningOrUnambiguousJob_isNotResolvedOrReleased(Stage stage) {
+  void runningOrUnambiguousJob_isNotResolved(Stage stage) {
     UUID work = fixture.jobAt(stage, scope, ProviderSafety.IDEMPOTENT);
 
     assertRefused("resolve", work, Evidence.applied(null), Problem.TRANSITION_REJECTED);
     assertRefused("reconcile", work, Evidence.notApplied(), Problem.TRANSITION_REJECTED);
-    String before = fixture.store.snapshotOf(work);
-    OperatorCommands.assertRefused(fixture.release(scope, work), Problem.TRANSITION_REJECTED);
-    assertThat(fixture.store.snapshotOf(work)).isEqualTo(before);
   }
 
   @ParameterizedTest
   @EnumSource(names = {"SUCCEEDED", "FAILED", "CANCELED"})
-  void finishedJob_isNotResolvedOrReleased(Stage stage) {
+  void finishedJob_isNotResolved(Stage stage) {
     UUID work = fixture.jobAt(stage, scope, ProviderSafety.PROVIDER_KEYED);
 
     assertRefused("resolve", work, Evidence.applied(null), Problem.WORK_TERMINAL);
-    OperatorCommands.assertRefused(fixture.release(scope, work), Problem.WORK_TERMINAL);
   }
 
   @Test
-  void undecodableJob_canBeReleased() {
+  void undecodableJob_canBeRetried() {
     UUID work =
         fixture.jobAt(Stage.SUSPENDED_FOR_CONTRACT, scope, ProviderSafety.MANUAL_RESOLUTION);
 
-    assertChangedOne(fixture.release(scope, work));
+    assertChangedOne(fixture.retry(scope, work));
 
     assertThat(fixture.store.state(work)).isEqualTo("ready");
     assertThat(fixture.lease(scope, work).attempt()).isEqualTo(1);

@@ -69,7 +69,7 @@ class UnknownTransactionTest {
 
   private static void verifyUnknown(CommitVerifier verifier) {
     verifier.requireCommitted(
-        new Claim("tenant-a", 1, UUID.randomUUID(), 1, 1, UUID.randomUUID(), 1),
+        new Claim("tenant-a", 1, UUID.randomUUID(), 1, 1, UUID.randomUUID()),
         new HandoffDecision(true, 1, FUTURE_TRANSACTION_ID, false));
   }
 

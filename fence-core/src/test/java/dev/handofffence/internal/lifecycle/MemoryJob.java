@@ -49,7 +49,7 @@ record MemoryJob(Job job) {
     JobRow row = new JobRow();
     row.dueAt = ENQUEUED_AT;
     row.deadline = deadline;
-    Timeline timeline = new Timeline(0, null, 0, List.of());
+    Timeline timeline = new Timeline(0, List.of());
     return new MemoryJob(
         new Job(
             new Job.Identity(1, ID, 1, policy, ENQUEUED_AT),
@@ -76,7 +76,6 @@ record MemoryJob(Job job) {
     Instant start = Instants.latest(job.now(), row().dueAt);
     return row().is(WorkState.READY)
         && !job.needsReview()
-        && !job.hasOldEpoch()
         && !Instants.reaches(start, row().deadline)
         && !Instants.reaches(start, row().repeatUntil);
   }
@@ -110,16 +109,17 @@ record MemoryJob(Job job) {
 
   /** Returns the report of the attempt with the given generation, claimed in the active epoch. */
   Cause.Ended report(int generation, Exit exit, @Nullable String reference) {
-    return report(generation, job.timeline().epochNo(), exit, reference);
+    return report(generation, /* isOfActiveEpoch= */ true, exit, reference);
   }
 
-  Cause.Ended report(int generation, int epochNo, Exit exit, @Nullable String reference) {
+  Cause.Ended report(
+      int generation, boolean isOfActiveEpoch, Exit exit, @Nullable String reference) {
     boolean hasDelay = exit == Exit.PENDING || exit == Exit.SNOOZED || exit == Exit.THROTTLED;
     return new Cause.Ended(
         ID,
         generation,
         WORKER,
-        epochNo == job.timeline().epochNo(),
+        isOfActiveEpoch,
         job.permit(generation).orElseThrow().declaration(),
         exit,
         exit == Exit.SUCCEEDED ? null : "code",
@@ -152,21 +152,12 @@ record MemoryJob(Job job) {
     Timeline old = job.timeline();
     int id = old.failoverNo() + 1;
     var failover = new Timeline.Failover(id, job.now(), job.now(), false, false, null);
-    return in(
-        job.now(),
-        new Timeline(
-            old.epochNo(), old.rotatedAt(), id, concat(old.failovers(), List.of(failover))));
+    return in(job.now(), new Timeline(id, concat(old.failovers(), List.of(failover))));
   }
 
   MemoryJob confirmNoDataLoss() {
     Timeline old = job.timeline();
     return in(job.now(), old.assuming(old.failoverNo(), /* lossless= */ true)).review();
-  }
-
-  MemoryJob rotateEpoch() {
-    Timeline old = job.timeline();
-    return in(
-        job.now(), new Timeline(old.epochNo() + 1, job.now(), old.failoverNo(), old.failovers()));
   }
 
   MemoryJob disableScope() {

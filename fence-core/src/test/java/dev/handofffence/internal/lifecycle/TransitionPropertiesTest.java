@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumSet;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
@@ -87,13 +88,12 @@ class TransitionPropertiesTest {
   }
 
   @Test
-  void failoverOrRotation_neverConfirmsOrRulesOutAnEffect() {
+  void failover_neverConfirmsOrRulesOutAnEffect() {
     afterEveryStep(
         run -> {
           Effect effect = run.job.review().row().effect;
           Effect afterLoss = effect == Effect.NO ? Effect.UNKNOWN : effect;
           assertThat(run.job.review().failOver().review().row().effect).isIn(effect, afterLoss);
-          assertThat(run.job.review().rotateEpoch().review().row().effect).isIn(effect, afterLoss);
         });
   }
 
@@ -142,6 +142,8 @@ class TransitionPropertiesTest {
     /** The rows, as claimed, of the attempts that have not reported. */
     private final List<JobRow> running = new ArrayList<>();
 
+    private final Set<Integer> lockedOut = new HashSet<>();
+
     Run(int seed) {
       random = new Random(seed * 0x9E3779B97F4A7C15L);
       Instant deadline = oneIn(4) ? MemoryJob.ENQUEUED_AT.plus(Duration.ofHours(20)) : null;
@@ -172,8 +174,7 @@ class TransitionPropertiesTest {
         case 3 -> command(new Cause.Cancel());
         case 4, 5 -> command(new Cause.Retry());
         case 6 -> command(new Cause.Reschedule(job.job().now().plus(Duration.ofHours(10))));
-        case 7 -> command(new Cause.Release(random.nextBoolean()));
-        case 8, 9 -> become("a lease later, review", job.expireLease());
+        case 7, 8, 9 -> become("a lease later, review", job.expireLease());
         default -> changeSurroundings();
       };
     }
@@ -182,10 +183,15 @@ class TransitionPropertiesTest {
       return switch (random.nextInt(10)) {
         case 0, 1, 2 -> become("failover", job.failOver());
         case 3, 4 -> become("no data loss", job.confirmNoDataLoss());
-        case 5 -> become("rotation", job.rotateEpoch());
+        case 5 -> rotateEpoch();
         case 6 -> become("scope disabled", job.disableScope());
         default -> become("12 hours later", job.after(Duration.ofHours(12)));
       };
+    }
+
+    private String rotateEpoch() {
+      running.forEach(claim -> lockedOut.add(claim.generation));
+      return become("rotation", job.failOver());
     }
 
     private String claim() {
@@ -201,7 +207,7 @@ class TransitionPropertiesTest {
       Exit exit = oneOf(EXITS);
       boolean mayName = exit == Exit.SUCCEEDED || exit == Exit.REJECTED;
       String reference = exit == Exit.PENDING || (mayName && oneIn(2)) ? operation() : null;
-      report(job.report(claim.generation, claim.epochNo, exit, reference));
+      report(job.report(claim.generation, !lockedOut.contains(claim.generation), exit, reference));
       return "attempt " + claim.generation + " " + exit + " " + reference;
     }
 

@@ -88,7 +88,6 @@ class TransitionTableTest {
         .on("disabled scope", job -> new Cause.ScopeDisabled())
         .on("Deadline", job -> job.after(Duration.ofDays(2)), job -> review)
         .on("Failover", MemoryJob::failOver, job -> review)
-        .on("release after a restore", MemoryJob::rotateEpoch, job -> new Cause.Release(true))
         .on("Webhook: applied", job -> webhook(APPLIED));
     new Situation("Scheduled run", job -> enqueuedAfterFailover(job))
         .on("Planned before a failover", TransitionTableTest::plannedRun);

@@ -52,12 +52,9 @@ enum Action {
   OPERATOR_RETRY,
   /** A retry without that option. */
   PLAIN_RETRY,
-  /** An operator releases the job after a restore or after decoding failures. */
-  RELEASE,
-  /** An operator releases the scope's jobs after an epoch rotation that involved no restore. */
-  RELEASE_SCOPE,
   DISABLE_SCOPE,
-  ROTATE_EPOCH,
+  /** A failover or an epoch rotation is recorded, and a worker reviews the job. */
+  FAIL_OVER,
   LEASE_EXPIRES,
   DEADLINE_PASSES;
 
@@ -93,14 +90,13 @@ enum Action {
           case HAND_OFF -> tables.lastPermit() > 0;
           case LEASE_EXPIRES -> tables.dispatch == Dispatch.LEASED && !tables.leaseExpired;
           case DEADLINE_PASSES -> !tables.isFinished() && !tables.deadlinePassed;
-          case ROTATE_EPOCH ->
-              !tables.isOfOlderEpoch() && !(tables.isFinished() && transitions.isApplied(tables));
+          case FAIL_OVER -> !tables.hadLoss && !transitions.hasSuccess(tables);
           case DISABLE_SCOPE -> !tables.scopeDisabled;
           case COMPLETE ->
               expectsWebhook && (tables.has(Permit.ACCEPTED) || tables.webhook == Webhook.NONE);
           case DECLINE -> expectsWebhook && tables.has(Permit.ACCEPTED);
           case NOT_SENT_LATE, UNKNOWN_LATE, SUCCEED_LATE, PENDING_LATE ->
-              staleGeneration(tables) > 0;
+              tables.unreportedGeneration > 0;
           case REVERSE ->
               tables.hasSucceeded()
                   && !tables.conflict
@@ -108,20 +104,8 @@ enum Action {
                   && transitions.isApplied(tables);
           case START_TIME_ARRIVES -> tables.isScheduled();
           case PLAIN_RETRY -> transitions.isCanceled(tables) || tables.rejected;
-          default -> exit == null || (isRunning && !tables.isOfOlderEpoch());
+          default -> exit == null || isRunning;
         };
-  }
-
-  /** Returns the generation of a stale claim whose worker has not reported yet, or 0. */
-  static int staleGeneration(Tables tables) {
-    boolean isSendingInOlderEpoch =
-        tables.dispatch == Dispatch.LEASED
-            && tables.permits[tables.generation] == Permit.ADMITTED
-            && tables.isOfOlderEpoch()
-            && tables.hasHandoff();
-    return tables.unreportedGeneration == 0 && isSendingInOlderEpoch
-        ? tables.generation
-        : tables.unreportedGeneration;
   }
 
   /** Returns the outcome that a stale claim reports in this action. */
@@ -164,7 +148,7 @@ enum Action {
     }
     switch (this) {
       case CLAIM -> {
-        if (!transitions.mayClaim(tables, tables.epoch)) {
+        if (!transitions.mayClaim(tables)) {
           return NOTHING;
         }
         transitions.claim(tables);
@@ -178,7 +162,7 @@ enum Action {
         return result;
       }
       case NOT_SENT_LATE, UNKNOWN_LATE, SUCCEED_LATE, PENDING_LATE -> {
-        transitions.reportLate(tables, staleGeneration(tables), lateExit());
+        transitions.reportLate(tables, tables.unreportedGeneration, lateExit());
         tables.unreportedGeneration = 0;
         return "late";
       }
@@ -195,7 +179,6 @@ enum Action {
         return tables.isFinished() && !wasFinished ? "completed" : "recorded";
       }
       case REVERSE -> {
-        tables.dispatchEpoch = tables.epoch;
         tables.reversed = true;
         tables.conflict = true;
         tables.revision++;
@@ -213,21 +196,15 @@ enum Action {
         transitions.recoverOverdue(tables);
         return state(tables);
       }
-      case RELEASE_SCOPE -> {
-        if (tables.isFinished() || !tables.isOfOlderEpoch()) {
-          return "0";
-        } else if (tables.scopeDisabled) {
-          return REFUSED;
-        }
-        transitions.release(tables, false);
-        return "1";
-      }
       case DISABLE_SCOPE -> {
         int revision = tables.revision;
         transitions.disableScope(tables);
         return tables.revision == revision ? "0" : "1";
       }
-      case ROTATE_EPOCH -> tables.epoch++;
+      case FAIL_OVER -> {
+        transitions.recordFailover(tables);
+        transitions.review(tables);
+      }
       case LEASE_EXPIRES -> tables.leaseExpired = true;
       case DEADLINE_PASSES -> {
         tables.deadlinePassed = true;
@@ -250,7 +227,7 @@ enum Action {
       return "scope_disabled";
     } else if (tables.isFinished()) {
       return "work_terminal";
-    } else if (tables.dispatch != Dispatch.LEASED || tables.isOfOlderEpoch()) {
+    } else if (tables.dispatch != Dispatch.LEASED) {
       return "claim_lost";
     } else if (transitions.refusesHandoff(tables)) {
       return "effect_confirmed";
@@ -269,8 +246,7 @@ enum Action {
           case RESCHEDULE -> transitions.mayReschedule(tables);
           case RESOLVE_APPLIED -> transitions.mayResolve(tables);
           case RESOLVE_NOT_APPLIED -> transitions.mayRuleOut(tables);
-          case OPERATOR_RETRY -> transitions.mayRetry(tables);
-          default -> transitions.mayRelease(tables);
+          default -> transitions.mayRetry(tables);
         };
     if (!isAllowed) {
       return REFUSED;
@@ -280,8 +256,7 @@ enum Action {
       case RESCHEDULE -> transitions.reschedule(tables);
       case RESOLVE_APPLIED -> transitions.resolveApplied(tables);
       case RESOLVE_NOT_APPLIED -> transitions.resolveNotApplied(tables);
-      case OPERATOR_RETRY -> transitions.retry(tables);
-      default -> transitions.release(tables, true);
+      default -> transitions.retry(tables);
     }
     return state(tables);
   }

@@ -158,8 +158,8 @@ class ConformanceTest {
         .as("after %s, from %s", pair.history, before)
         .isEqualTo(
             "%s: %s effect %s".formatted(expected, pair.tables, effect(pair.tables, transitions)));
-    // Disabling a scope also stores what a rotation had only implied.
-    if (action != Action.DISABLE_SCOPE || !pair.tables.isOfOlderEpoch()) {
+    // The library skips a range of revisions at a failover.
+    if (action != Action.FAIL_OVER) {
       assertThat(stored.revision() - revision)
           .as("the change of the revision after %s", pair.history)
           .isEqualTo(pair.tables.revision - modelRevision);
@@ -167,9 +167,7 @@ class ConformanceTest {
   }
 
   private static String effect(Tables tables, Transitions transitions) {
-    if (tables.isOfOlderEpoch()) {
-      return "older_epoch";
-    } else if (transitions.isApplied(tables)) {
+    if (transitions.isApplied(tables)) {
       return "yes";
     }
     return transitions.isAmbiguous(tables) ? "unknown" : "no";

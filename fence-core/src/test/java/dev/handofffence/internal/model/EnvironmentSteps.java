@@ -65,6 +65,7 @@ final class EnvironmentSteps extends Steps {
     }
     if (setup.has(Feature.RESTORE)
         && current.tables.epoch == 0
+        && !current.wasStartedEarly // see failOver()
         && current.tables.work != Work.ABSENT) {
       restore();
     }
@@ -192,7 +193,7 @@ final class EnvironmentSteps extends Steps {
         description,
         next -> {
           restorePoint.applyTo(next.tables);
-          next.tables.epoch = 1;
+          transitions.rotateEpoch(next.tables);
         });
   }
 
@@ -207,6 +208,7 @@ final class EnvironmentSteps extends Steps {
         (next, self) -> {
           next.unpackTables(new State(setup).flushed);
           transitions.enqueue(next.tables);
+          next.tables.beforeStartTime = current.tables.beforeStartTime; // the clock does not rewind
           restorePoint.accept(next);
           next.tables.revision += 1000; // invalidates the revisions that actors have read
           next.tables.leaseExpired =

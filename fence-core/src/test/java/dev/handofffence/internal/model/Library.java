@@ -20,8 +20,10 @@ import dev.handofffence.internal.claim.NextState;
 import dev.handofffence.internal.claim.Outcomes;
 import dev.handofffence.internal.claim.Partition;
 import dev.handofffence.internal.claim.PartitionCursor;
+import dev.handofffence.internal.claim.Reviews;
 import dev.handofffence.internal.handoff.Invocation;
 import dev.handofffence.internal.handoff.Invocations;
+import dev.handofffence.internal.lifecycle.JobKey;
 import dev.handofffence.internal.model.Tables.Dispatch;
 import dev.handofffence.internal.store.ScopeKey;
 import dev.handofffence.internal.store.StoreIdentity;
@@ -74,7 +76,10 @@ final class Library implements AutoCloseable {
   private int outcomeCount;
 
   Library(Contract contract) throws SQLException {
-    store.rotateEpoch(); // creates an older epoch
+    // Only FAIL_OVER makes a job predate this failover. Its time follows all due times but those
+    // of RESCHEDULE.
+    store.rotateEpoch();
+    store.database.execute("UPDATE durable.failover SET detected_at = now() + interval '1 hour'");
     StoreIdentity identity = identityOf(store);
     definition =
         Store.testContract(
@@ -92,8 +97,9 @@ final class Library implements AutoCloseable {
 
   Job enqueue() {
     String scope = newScope();
-    return new Job(
-        scope, store.enqueue(scope, definition, request -> request.deadline(FAR_FUTURE)));
+    UUID id = store.enqueue(scope, definition, request -> request.deadline(FAR_FUTURE));
+    store.change("dispatch", id, "failover_no = 1, enqueue_failover_no = NULL");
+    return new Job(scope, id);
   }
 
   private String newScope() {
@@ -121,7 +127,7 @@ final class Library implements AutoCloseable {
    * What is stored about a job.
    *
    * @param rows in the format of {@link Tables#toString}
-   * @param effect yes, no or unknown; or "older_epoch", because a rotation writes to no job
+   * @param effect yes, no or unknown
    */
   record Stored(String rows, String effect, int revision) {}
 
@@ -141,9 +147,9 @@ final class Library implements AutoCloseable {
                 'scheduled', ((coalesce(d.not_before, CASE WHEN w.final_state IS NOT NULL THEN w.not_before END)
                                > now() + interval '6 hours') IS TRUE)::text,
                 'conflict', (EXISTS (SELECT FROM durable.conflict c WHERE c.scope_key = w.scope_key))::text),
-            CASE WHEN coalesce(d.epoch_no, w.epoch_no) < s.epoch_no THEN 'older_epoch' ELSE coalesce(d.effect, w.effect, 'yes')::text END,
+            coalesce(d.effect, w.effect, 'yes'),
             coalesce(d.revision, w.revision, (SELECT max(revision) FROM durable.permit p WHERE p.scope_key = w.scope_key)))
-        FROM durable.store s, durable.work w
+        FROM durable.work w
                  LEFT JOIN durable.dispatch d ON d.scope_key = w.scope_key AND d.work_id = w.work_id
         WHERE w.scope_key = %d
         """
@@ -169,8 +175,7 @@ final class Library implements AutoCloseable {
         return handOff(claimOf(job, tables.lastPermit()));
       }
       case NOT_SENT_LATE, UNKNOWN_LATE, SUCCEED_LATE, PENDING_LATE -> {
-        AttemptOutcome late =
-            outcome(job, tables, Action.staleGeneration(tables), action.lateExit());
+        AttemptOutcome late = outcome(job, tables, tables.unreportedGeneration, action.lateExit());
         return text(leases.finishOne(runtime, late, TIMEOUT));
       }
       case COMPLETE -> {
@@ -190,17 +195,14 @@ final class Library implements AutoCloseable {
       case RECOVER_OVERDUE -> {
         return text(Internals.review(leases.store(), runtime, job.scopeKey(), job.id));
       }
-      case RELEASE_SCOPE -> {
-        CommandResult released = operator.releaseAfterRotation(ofScope(job), TICKET);
-        return describeResult(released, Long.toString(released.changed()));
-      }
       case DISABLE_SCOPE -> {
         return Long.toString(operator.disableScope(job.scope, TICKET));
       }
-      case ROTATE_EPOCH -> {
-        // Other jobs share the store, so move only this job to the older epoch.
-        store.change("dispatch", job.id, "epoch_no = epoch_no - 1");
-        store.change("work", job.id, "epoch_no = epoch_no - 1");
+      case FAIL_OVER -> {
+        store.change("dispatch", job.id, "failover_no = 0");
+        store.change("work", job.id, "failover_no = CASE WHEN failover_no = 1 THEN 0 END");
+        new Reviews(leases.store()).reviewEach(runtime, List.of(JobKey.of(job.scopeKey(), job.id)));
+        return "";
       }
       case DEADLINE_PASSES -> store.passDeadline(job.id);
       case LEASE_EXPIRES -> {} // handled after the switch
@@ -209,7 +211,7 @@ final class Library implements AutoCloseable {
         return describeResult(result, read(job).rows().split(" ", 2)[0]);
       }
     }
-    if (tables.dispatch == Dispatch.LEASED && action != Action.ROTATE_EPOCH) {
+    if (tables.dispatch == Dispatch.LEASED) {
       store.expireLease(job.id);
     }
     return "";
@@ -280,7 +282,7 @@ final class Library implements AutoCloseable {
             store.database.queryValue(
                 "SELECT lease_generation FROM durable.permit WHERE scope_key = %d ORDER BY 1 OFFSET %d LIMIT 1"
                     .formatted(job.scopeKey(), number - 1)));
-    return new Claim(job.scope, job.scopeKey(), job.id, generation, 1, owner, 2);
+    return new Claim(job.scope, job.scopeKey(), job.id, generation, 1, owner);
   }
 
   /** Calls the fence and commits. */
@@ -339,16 +341,11 @@ final class Library implements AutoCloseable {
       case OPERATOR_RETRY ->
           operator.retry(revisionFilter.includingCanceled().includingRejected(), TICKET);
       case PLAIN_RETRY -> operator.retry(revisionFilter, TICKET);
-      case RELEASE -> operator.releaseAfterRestore(revisionFilter, TICKET);
       case RESOLVE_APPLIED ->
           operator.resolve(revisionFilter, Evidence.applied("a receipt"), TICKET);
       case RESOLVE_NOT_APPLIED -> operator.resolve(revisionFilter, Evidence.notApplied(), TICKET);
       default -> throw new IllegalArgumentException(action.name());
     };
-  }
-
-  private static WorkFilter ofScope(Job job) {
-    return WorkFilter.all().withScope(job.scope);
   }
 
   private static String describeResult(CommandResult commandResult, String successText) {

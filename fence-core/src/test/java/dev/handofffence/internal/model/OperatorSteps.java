@@ -56,8 +56,7 @@ final class OperatorSteps extends Steps {
         "cancels the job",
         (setup.has(Feature.COMMANDS) || current.tables.scopeDisabled)
             && transitions.mayCancel(current.tables)
-            // Canceling again changes nothing, except that it moves the job to the active epoch.
-            && (!current.tables.cancelRequested || current.tables.isOfOlderEpoch())
+            && !current.tables.cancelRequested
             && !current.tables.hasSucceeded()
             && (lockRule || current.tables.dispatch == Dispatch.READY),
         (next, self) -> {
@@ -110,15 +109,15 @@ final class OperatorSteps extends Steps {
         Transaction.ROTATE_EPOCH,
         "rotates the epoch",
         setup.has(Feature.ROTATION) && current.tables.epoch == 0,
-        (next, self) -> next.tables.epoch = 1,
+        (next, self) -> transitions.rotateEpoch(next.tables),
         (next, self) -> next.ackedRotation = true,
         (next, self) -> self.resetToIdle());
     transact(
         State.OPERATOR,
-        Transaction.COMMAND,
-        "releases the job",
-        transitions.mayRelease(current.tables),
-        (next, self) -> transitions.release(next.tables, next.isRestored));
+        Transaction.CONFIRM_NO_DATA_LOSS,
+        "confirms that no data was lost before the rotation",
+        current.tables.restoreLoss && !current.isRestored,
+        (next, self) -> transitions.confirmNoDataLoss(next.tables, /* isRotation= */ true));
     transact(
         State.OPERATOR,
         Transaction.CONFIRM_NO_DATA_LOSS,
@@ -126,7 +125,7 @@ final class OperatorSteps extends Steps {
         (current.hadLosslessFailover || setup.has(Feature.MISTAKES)) && current.tables.failoverLoss,
         (next, self) -> {
           next.hasMistake |= !next.hadLosslessFailover;
-          transitions.confirmNoDataLoss(next.tables);
+          transitions.confirmNoDataLoss(next.tables, /* isRotation= */ false);
         });
     if (setup.has(Feature.COMMANDS) && mayRetry()) {
       observe(State.OPERATOR, Finding.NONE);
@@ -216,9 +215,7 @@ final class OperatorSteps extends Steps {
             case NONE -> {
               next.wasRetried |= next.tables.isFinished();
               next.wasStartedEarly |=
-                  next.tables.beforeStartTime
-                      && next.tables.dispatch == Dispatch.READY
-                      && !next.tables.isOfOlderEpoch();
+                  next.tables.beforeStartTime && next.tables.dispatch == Dispatch.READY;
               // An operator who sees a cancellation must override it explicitly.
               next.ackedCancel &= !transitions.isCanceled(next.tables);
               transitions.retry(next.tables);

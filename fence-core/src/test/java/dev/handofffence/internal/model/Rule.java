@@ -79,15 +79,12 @@ enum Rule {
       "A job with an unresolved permit stays ambiguous even if no data was lost.",
       LOSSLESS_FAILOVER),
   NO_LOSS_KEEPS_RESTORED(
-      "A job of an older epoch stays ambiguous even if no data was lost.",
-      LOSSLESS_FAILOVER,
-      RESTORE),
+      "Clearing one failover keeps the loss of another.", LOSSLESS_FAILOVER, RESTORE),
   NO_LOSS_KEEPS_EVIDENCE(
       "A job with evidence of an accepted request stays ambiguous even if no data was lost.",
       FAILOVER,
       MISTAKES),
-  SUSPENSION_KEEPS_START_TIME(
-      "The start time survives suspension, release and resolution.", START_TIME),
+  SUSPENSION_KEEPS_START_TIME("The start time survives suspension and resolution.", START_TIME),
   CANCELLATION_KEEPS_START_TIME("The start time survives cancellation.", START_TIME),
   DISABLING_STOPS_JOBS("Disabling a scope cancels or suspends its jobs in the same commit."),
   CANCELLATION_IS_ALWAYS_STORED("A cancellation is stored even if the job has finished.", COMMANDS),
@@ -126,7 +123,7 @@ enum Rule {
       "\"Not applied\" is refused while an operation is open.", MISTAKES),
   RETRY_ONLY_IF_SAFE("An operator can retry an ambiguous job only if repeating is safe."),
   RETRY_KEEPS_GENERATION("A retried job continues the lease generation from its last permit."),
-  RESTORED_IS_AMBIGUOUS("Jobs in a restored store are ambiguous."),
+  RESTORED_IS_AMBIGUOUS("An epoch rotation is recorded as a failover."),
   OLD_EPOCH_REPORTS_EVIDENCE(
       "A success counts as evidence even if its claim belongs to an older epoch.", ROTATION),
   UNEXPECTED_EFFECT_IS_CONFLICT(

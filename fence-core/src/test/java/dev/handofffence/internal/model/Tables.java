@@ -99,7 +99,6 @@ final class Tables {
 
   Dispatch dispatch = Dispatch.ABSENT;
   Reason reason = Reason.NONE;
-  int dispatchEpoch;
   int revision;
   int generation;
   int attempt;
@@ -119,9 +118,7 @@ final class Tables {
   /** A failover may have lost attempts, and nothing has ruled them out. */
   boolean failoverLoss;
 
-  /**
-   * Like {@link #failoverLoss}, for a restore. A job of an older epoch has this loss implicitly.
-   */
+  /** Like {@link #failoverLoss}, for the failover that an epoch rotation records. */
   boolean restoreLoss;
 
   /** The job has had a loss, even one that was ruled out. */
@@ -208,7 +205,6 @@ final class Tables {
     copy.work = work;
     copy.dispatch = dispatch;
     copy.reason = reason;
-    copy.dispatchEpoch = dispatchEpoch;
     copy.revision = revision;
     copy.generation = generation;
     copy.attempt = attempt;
@@ -257,7 +253,6 @@ final class Tables {
     Reason other =
         bits.flag(reason == Reason.AWAITING_OUTCOME) ? Reason.AWAITING_OUTCOME : Reason.NONE;
     reason = isUnavailable ? Reason.CONTRACT_UNAVAILABLE : other;
-    dispatchEpoch = bits.number(dispatchEpoch, 1);
     generation = bits.number(generation, 3);
     attempt = bits.number(attempt, 3);
     lastAttempt = bits.number(lastAttempt, 3);
@@ -293,10 +288,6 @@ final class Tables {
 
   boolean isScheduled() {
     return hasStartTime && beforeStartTime;
-  }
-
-  boolean isOfOlderEpoch() {
-    return dispatchEpoch != epoch;
   }
 
   /** Returns whether the dispatch row matches the worker's claim. */
@@ -416,7 +407,6 @@ final class Tables {
     return toString()
         + Arrays.asList(permits).subList(1, lastPermit() + 1)
         + unreportedGeneration
-        + isOfOlderEpoch()
         + restoreLoss
         + hadLoss
         + claimsBeforeLoss

@@ -68,22 +68,11 @@ final class Transitions {
   }
 
   private boolean mayHaveEffect(Tables tables) {
-    return tables.count(Permit::mayHaveEffect) > 0
-        || tables.failoverLoss
-        || tables.restoreLoss
-        || mayBeRestored(tables);
-  }
-
-  /** A job with a reported success sends nothing, so it has no attempt to lose. */
-  private boolean mayBeRestored(Tables tables) {
-    return tables.isOfOlderEpoch() && !hasSuccess(tables) && has(Rule.RESTORED_IS_AMBIGUOUS);
+    return tables.count(Permit::mayHaveEffect) > 0 || tables.failoverLoss || tables.restoreLoss;
   }
 
   private boolean explainsWebhook(Tables tables) {
-    return tables.count(Permit::mayExplainASuccess) > 0
-        || tables.hadLoss
-        || mayBeRestored(tables)
-        || isSending(tables);
+    return tables.count(Permit::mayExplainASuccess) > 0 || tables.hadLoss || isSending(tables);
   }
 
   private boolean isSending(Tables tables) {
@@ -102,7 +91,7 @@ final class Transitions {
   /** Returns how many operations the provider must have, to explain what it has reported. */
   private int operations(Tables tables) {
     // After a loss, an operation may look open only because its rejection was lost.
-    boolean hasLoss = tables.hadLoss || mayBeRestored(tables);
+    boolean hasLoss = tables.hadLoss;
     int named =
         tables.count(each -> each == Permit.COMPLETED || (each == Permit.ACCEPTED && !hasLoss));
     int webhooks = tables.webhook == Webhook.REPORTED ? 1 : 0;
@@ -126,11 +115,7 @@ final class Transitions {
     int operations = Math.max(1, operations(tables));
     int possibleDuplicates = possibleDuplicates(tables);
     int lastRequest = lastRequest(tables);
-    boolean mayBeRestored = mayBeRestored(tables);
     facts.run();
-    if (mayBeRestored && hasSuccess(tables)) {
-      addRestoreLoss(tables);
-    }
     tables.conflict |= operations(tables) > operations && has(duplicateIsConflict);
     tables.conflict |= isWebhookUnexpected(tables) && !wasUnexpected;
     tables.conflict |=
@@ -180,15 +165,12 @@ final class Transitions {
   void enqueue(Tables tables) {
     tables.work = Work.ENQUEUED;
     tables.dispatch = READY;
-    tables.dispatchEpoch = tables.epoch;
     tables.revision = 1;
     tables.hasStartTime = tables.beforeStartTime;
   }
 
-  /** Returns whether a worker that has read the given active epoch can claim the job. */
-  boolean mayClaim(Tables tables, int epoch) {
+  boolean mayClaim(Tables tables) {
     return tables.dispatch == READY
-        && tables.dispatchEpoch == epoch
         && !tables.isScheduled()
         && !missesWindow(tables)
         && !(tables.needsReview && has(Rule.CLAIM_WAITS_FOR_REVIEW))
@@ -236,9 +218,7 @@ final class Transitions {
         (tables.ledger >> generation & 1) == 1 && has(Rule.RECORDED_HANDOFF_IS_AMBIGUOUS);
     boolean needsNoHandoff =
         contract.safety() == Safety.IDEMPOTENT && has(Rule.IDEMPOTENT_NEEDS_NO_HANDOFF);
-    boolean mayBeLost =
-        (mayBeRestored(tables) || generation <= tables.claimsBeforeLoss)
-            && has(Rule.RECORD_CAN_BE_LOST);
+    boolean mayBeLost = generation <= tables.claimsBeforeLoss && has(Rule.RECORD_CAN_BE_LOST);
     return isRecorded || needsNoHandoff || mayBeLost || !has(Rule.MISSING_RECORD_IS_NO_EFFECT)
         ? Permit.UNANSWERED
         : Permit.NOT_SENT;
@@ -319,9 +299,6 @@ final class Transitions {
   }
 
   private void addEvidence(Tables tables, Runnable facts) {
-    if (tables.isFinished()) {
-      moveToActiveEpoch(tables, true);
-    }
     addFacts(tables, Rule.LATE_DUPLICATE_IS_CONFLICT, facts);
     update(tables, Cause.REPORT);
   }
@@ -332,10 +309,9 @@ final class Transitions {
    * has passed.
    */
   boolean isOverdue(Tables tables) {
-    return !tables.isOfOlderEpoch()
-        && ((tables.dispatch == LEASED && tables.leaseExpired)
-            || (tables.dispatch == READY
-                && (tables.needsReview || tables.deadlinePassed || missesWindow(tables))));
+    return (tables.dispatch == LEASED && tables.leaseExpired)
+        || (tables.dispatch == READY
+            && (tables.needsReview || tables.deadlinePassed || missesWindow(tables)));
   }
 
   void recoverOverdue(Tables tables) {
@@ -353,14 +329,37 @@ final class Transitions {
    * keeps its state until it is reviewed.
    */
   void recordFailover(Tables tables) {
-    boolean couldHaveRun =
+    if (couldHaveRun(tables)) {
+      tables.failoverLoss = true;
+      addLoss(tables);
+    }
+  }
+
+  /** Starts a new epoch, and records a failover that is cleared separately. */
+  void rotateEpoch(Tables tables) {
+    tables.epoch++;
+    if (tables.work != Work.ABSENT && couldHaveRun(tables) && has(Rule.RESTORED_IS_AMBIGUOUS)) {
+      tables.restoreLoss = true;
+      addLoss(tables);
+    }
+  }
+
+  private boolean couldHaveRun(Tables tables) {
+    boolean wasRunnable =
         tables.isFinished()
             ? has(Rule.FAILOVER_MARKS_FINISHED_JOBS)
             : (!tables.isScheduled() || tables.generation > 0)
                 && !tables.scopeDisabled
                 && has(Rule.FAILOVER_MARKS_DUE_JOBS);
-    if (couldHaveRun && !hasSuccess(tables)) {
-      addFailoverLoss(tables);
+    return wasRunnable && !hasSuccess(tables);
+  }
+
+  /** Applies the state rule without a new report, as a worker does after a failover. */
+  void review(Tables tables) {
+    if (isOverdue(tables)) {
+      recoverOverdue(tables);
+    } else {
+      update(tables, Cause.REPORT);
     }
   }
 
@@ -368,31 +367,29 @@ final class Transitions {
   void markRepeatedEnqueue(Tables tables) {
     tables.windowIsTooLong = !has(Rule.REPEATED_ENQUEUE_INHERITS_WINDOW);
     if (has(Rule.REPEATED_ENQUEUE_IS_AMBIGUOUS)) {
-      addFailoverLoss(tables);
+      tables.failoverLoss = true;
+      addLoss(tables);
     }
   }
 
-  private static void addFailoverLoss(Tables tables) {
-    tables.failoverLoss = true;
+  private static void addLoss(Tables tables) {
     tables.hadLoss = true;
     tables.claimsBeforeLoss = tables.generation;
     tables.needsReview = tables.dispatch == READY;
     tables.revision++;
   }
 
-  /** Withdraws the failover's loss. Every other fact remains. */
-  void confirmNoDataLoss(Tables tables) {
-    tables.failoverLoss = false;
-    if (!has(Rule.NO_LOSS_KEEPS_RESTORED)) {
-      moveToActiveEpoch(tables, false);
-    }
+  /** Withdraws the loss of the rotation or of the other failover. Every other fact remains. */
+  void confirmNoDataLoss(Tables tables, boolean isRotation) {
+    tables.failoverLoss &= isRotation;
+    tables.restoreLoss &= !isRotation && has(Rule.NO_LOSS_KEEPS_RESTORED);
     if (!has(Rule.NO_LOSS_KEEPS_UNRESOLVED)) {
       tables.replace(Permit.UNANSWERED, Permit.RULED_OUT);
     }
     if (!has(Rule.NO_LOSS_KEEPS_EVIDENCE)) {
       tables.replace(Permit.ACCEPTED, Permit.RULED_OUT);
     }
-    if (!tables.restoreLoss) {
+    if (!tables.restoreLoss && !tables.failoverLoss) {
       tables.hadLoss = false;
       tables.claimsBeforeLoss = 0;
     }
@@ -402,7 +399,7 @@ final class Transitions {
   // Commands
 
   boolean mayReschedule(Tables tables) {
-    return tables.dispatch == READY && !tables.isOfOlderEpoch() && !tables.deadlinePassed;
+    return tables.dispatch == READY && !tables.deadlinePassed;
   }
 
   /** Sets a start time in the future. */
@@ -422,7 +419,6 @@ final class Transitions {
 
   void cancel(Tables tables) {
     tables.cancelRequested |= !tables.isFinished() || has(Rule.CANCELLATION_IS_ALWAYS_STORED);
-    moveToActiveEpoch(tables, true);
     update(tables, Cause.COMMAND);
   }
 
@@ -440,23 +436,6 @@ final class Transitions {
     }
   }
 
-  boolean mayRelease(Tables tables) {
-    return !tables.scopeDisabled
-        && tables.dispatch != ABSENT
-        && (tables.isOfOlderEpoch() || tables.reason == Reason.CONTRACT_UNAVAILABLE);
-  }
-
-  /**
-   * Releases a job that belongs to an older epoch or was suspended after decoding failures. An
-   * existing lease stays until it expires, because its worker may still send.
-   *
-   * @param isRestored whether the store was restored and may have lost the record of an effect
-   */
-  void release(Tables tables, boolean isRestored) {
-    moveToActiveEpoch(tables, isRestored);
-    update(tables, Cause.COMMAND);
-  }
-
   /** Returns whether the job can be resolved as applied. */
   boolean mayResolve(Tables tables) {
     return tables.work != Work.ABSENT && tables.dispatch != LEASED && isAmbiguous(tables);
@@ -469,14 +448,12 @@ final class Transitions {
   }
 
   void resolveApplied(Tables tables) {
-    moveToActiveEpoch(tables, true);
     tables.resolvedAsApplied = true;
     update(tables, Cause.RESOLUTION);
   }
 
   /** Records that the effect did not happen and can no longer happen. */
   void resolveNotApplied(Tables tables) {
-    moveToActiveEpoch(tables, true);
     ruleOutRequests(tables);
     tables.replace(Permit.ACCEPTED, Permit.RULED_OUT); // only if the test disables a rule
     tables.webhook = tables.webhook == Webhook.NONE ? Webhook.NONE : Webhook.RULED_OUT;
@@ -498,8 +475,7 @@ final class Transitions {
 
   /** Grants one additional attempt. */
   void retry(Tables tables) {
-    tables.hasStartTime &= tables.dispatch != READY || tables.isOfOlderEpoch();
-    moveToActiveEpoch(tables, true);
+    tables.hasStartTime &= tables.dispatch != READY;
     if (tables.isFinished()) {
       tables.work = Work.ENQUEUED;
       tables.dispatch = SUSPENDED;
@@ -513,20 +489,6 @@ final class Transitions {
     if (!has(Rule.RETRY_ONLY_IF_SAFE)) {
       writeDispatch(tables, READY, Reason.NONE);
     }
-  }
-
-  /** Moves the job to the active epoch, and keeps the loss of a restore. */
-  private void moveToActiveEpoch(Tables tables, boolean isRestored) {
-    if (isRestored && mayBeRestored(tables)) {
-      addRestoreLoss(tables);
-    }
-    tables.dispatchEpoch = tables.epoch;
-  }
-
-  private static void addRestoreLoss(Tables tables) {
-    tables.restoreLoss = true;
-    tables.hadLoss = true;
-    tables.claimsBeforeLoss = tables.generation;
   }
 
   // The next state

@@ -43,9 +43,7 @@ final class WorkerSteps extends Steps {
         workerId,
         Transaction.CLAIM,
         "claims the job",
-        isActiveEpoch
-            && transitions.mayClaim(current.tables, current.actors[workerId].epoch)
-            && current.tables.hasClaimsLeft(),
+        isActiveEpoch && transitions.mayClaim(current.tables) && current.tables.hasClaimsLeft(),
         (next, self) -> {
           next.expect(self.epoch == next.tables.epoch, Invariant.OLD_EPOCH_WRITES_NOTHING);
           next.expect(!next.ackedCancel, Invariant.CANCELED_IS_NOT_CLAIMED);

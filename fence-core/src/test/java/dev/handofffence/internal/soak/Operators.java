@@ -6,6 +6,7 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkState;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.FailoverView;
 import dev.handofffence.operator.ScopeView;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
@@ -32,19 +33,26 @@ final class Operators {
     this.fleet = fleet;
   }
 
-  /** Releases and resolves all eligible jobs and returns the number of changes. */
+  /** Resolves all eligible jobs and returns the number of changes. */
   int resolveAll() {
     WorkOperator operator = context.operator();
-    AuditInfo release = audit("release");
-    long changed =
-        Retries.retry(() -> operator.releaseAfterRestore(WorkFilter.all(), release)).changed();
+    int changed = 0;
+    for (FailoverView failover : Retries.retry(() -> operator.failovers().list())) {
+      if (failover.acknowledgedAt().isEmpty()) {
+        Retries.retry(
+            () -> {
+              operator.failovers().acknowledge(failover.id(), audit("acknowledge"));
+              return failover;
+            });
+      }
+    }
     for (ScopeView scope : Retries.retry(operator::scopes)) {
       WorkFilter suspended = WorkFilter.byState(WorkState.SUSPENDED).withScope(scope.scope());
       for (WorkView work : Retries.retry(() -> operator.list(suspended, 1_000))) {
         changed += resolve(operator, work) ? 1 : 0;
       }
     }
-    return (int) changed;
+    return changed;
   }
 
   /** Retries failed jobs, which causes another completion callback for each. */

@@ -361,7 +361,6 @@ final class PlanWorkload {
     operator.unmarkScopeMoved(scope, AUDIT);
     operator.dryRun().disableScope(scope, AUDIT);
     operator.disableScope(scope, AUDIT);
-    operator.releaseAfterRotation(WorkFilter.all().withScope(scope), AUDIT);
     operator.cancel(WorkFilter.all().withScope(scope), AUDIT);
     store.eraseScope(scope, "anna", "test");
   }
@@ -538,7 +537,10 @@ final class PlanWorkload {
     database.execute("DELETE FROM durable.failover WHERE failover_id = 2");
     store.rotateEpoch("anna", "test");
     database.executeWithoutTriggers(
-        "DELETE FROM durable.epoch WHERE epoch_no > 1; UPDATE durable.store SET epoch_no = 1, active_epoch = '%s'"
+        """
+        DELETE FROM durable.epoch WHERE epoch_no > 1; UPDATE durable.store SET epoch_no = 1, active_epoch = '%s';
+        DELETE FROM durable.failover WHERE kind = 'rotation'; UPDATE durable.server SET failover_no = failover_no - 1
+        """
             .formatted(database.epoch()));
   }
 

@@ -187,9 +187,9 @@ class StatementPlansTest {
      INSERT INTO durable.work (scope_key, work_id, contract_key, contract_name, idempotency_key, fingerprint, payload, final_state, finished_at, revision, effect, failover_no)
        SELECT scope_key, work_id, contract_key, 'charge', work_id, 'x', 'x', f.*
        FROM added LEFT JOIN (SELECT 'failed'::durable.final_state, now(), 2, 'no'::durable.effect, 1) f ON kind = 'failed';
-     INSERT INTO durable.dispatch (scope_key, work_id, contract_key, epoch_no, failover_no, state, reason, effect, reference, due_at, reconcile_at,
+     INSERT INTO durable.dispatch (scope_key, work_id, contract_key, failover_no, state, reason, effect, reference, due_at, reconcile_at,
                                    ordering_key, ordering_position)
-       SELECT scope_key, work_id, contract_key, 1, 1, 'suspended', 'awaiting_outcome', 'unknown', work_id, later, later, work_id, 1
+       SELECT scope_key, work_id, contract_key, 1, 'suspended', 'awaiting_outcome', 'unknown', work_id, later, later, work_id, 1
        FROM added WHERE kind = 'pending';
      INSERT INTO durable.ordering (scope_key, ordering_key, last_position) SELECT scope_key, work_id, 1 FROM added WHERE kind = 'pending';
      INSERT INTO durable.permit (scope_key, work_id, lease_generation, attempt, epoch_no, granted_at, settled_at, state, reference,

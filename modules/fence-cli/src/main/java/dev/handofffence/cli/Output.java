@@ -152,7 +152,6 @@ final class Output {
               + ", or stop it if it is stuck; if it no longer exists, see fence workers disconnect";
       case CONTRACT_UNAVAILABLE ->
           "deploy a version that can decode the payload, then run: " + retry(work);
-      case EPOCH_CHANGED -> "fence epoch release --restored --reason \"...\"";
     };
   }
 

@@ -153,7 +153,7 @@ class DoctorCommandTest {
   }
 
   @Test
-  void jobOfAnOldEpoch_isReportedUntilReleased() throws IOException {
+  void rotation_isReportedUntilItIsCleared() throws IOException {
     var contract =
         WorkContract.of("mail", String.class, String.class, ProviderSafety.PROVIDER_KEYED);
     WorkQueue.of(PostgresServer.shared().superuser(SHELL.database))
@@ -164,7 +164,7 @@ class DoctorCommandTest {
     assertThat(findings())
         .singleElement()
         .satisfies(
-            finding -> assertThat(finding.get("fix").asText()).contains("fence epoch release"));
+            finding -> assertThat(finding.get("fix").asText()).contains("fence failover show"));
 
     assertThat(
             SHELL
@@ -172,10 +172,10 @@ class DoctorCommandTest {
                 .err())
         .contains("Dry run");
     assertThat(SHELL.fence("flow", "status").out()).contains("Nothing is paused");
-    assertThat(SHELL.fence("epoch", "release", "--restored", "--reason", "restored").err())
+    assertThat(SHELL.fence("failover", "no-data-loss", "1", "--reason", "restored").err())
         .contains("mail", "Not confirmed");
-    assertThat(SHELL.fence("epoch", "release", "--restored", "--reason", "restored", "--yes").out())
-        .startsWith("1 changed");
+    assertThat(SHELL.fence("failover", "no-data-loss", "1", "--reason", "restored", "--yes").out())
+        .containsPattern("changed\\W+1");
     assertThat(findings()).isEmpty();
   }
 

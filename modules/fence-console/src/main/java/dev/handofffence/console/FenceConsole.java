@@ -214,7 +214,6 @@ public final class FenceConsole {
           case "/work" -> new BulkActionPage(context);
           case "/schedules" -> new SchedulesPage(context);
           case "/workers" -> new WorkersPage(context);
-          case "/store" -> new StorePage(context);
           case "/failovers" -> new FailoverSection(context);
           case "/foreign" -> new ForeignOperationRow(context);
           case "/conflicts" -> new ConflictSection(context);

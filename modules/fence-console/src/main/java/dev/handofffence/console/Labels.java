@@ -177,7 +177,6 @@ final class Labels {
           "Wait for the worker, or stop it if it is stuck. If it no longer exists, run fence workers disconnect.";
       case CONTRACT_UNAVAILABLE -> "Deploy a compatible version, then retry.";
       case SCOPE_DISABLED -> isAmbiguous ? "Record the outcome." : "Cancel the job.";
-      case EPOCH_CHANGED -> "Release it on the Store page.";
     };
   }
 
@@ -204,7 +203,6 @@ final class Labels {
       case "canceled" -> "Canceled";
       case "retry" -> "Retried by an operator";
       case "reschedule" -> "Rescheduled";
-      case "release" -> "Released by an operator";
       case "cancel" -> "Cancellation requested";
       case "resolve" -> "Resolved by an operator";
       case "reconcile" -> "Resolved by a reconciler";

@@ -382,8 +382,8 @@ final class ConsoleFixture implements AutoCloseable {
                     payload
                 FROM durable.work, generate_series(1, %d) AS n
             RETURNING work_id)
-        INSERT INTO durable.dispatch (due_at, scope_key, contract_key, epoch_no, state, reason, work_id)
-            SELECT s.due_at, s.scope_key, s.contract_key, s.epoch_no, 'suspended', 'contract_unavailable', w.work_id
+        INSERT INTO durable.dispatch (due_at, scope_key, contract_key, state, reason, work_id)
+            SELECT s.due_at, s.scope_key, s.contract_key, 'suspended', 'contract_unavailable', w.work_id
             FROM sample s, inserted_work w
         """
             .formatted(count));

@@ -201,7 +201,7 @@ class ConsoleInBrowserTest {
   }
 
   @Test
-  void jobs_areReleasedAfterARestore() {
+  void rotation_isReviewedLikeAFailover() {
     try (ConsoleFixture restored = new ConsoleFixture();
         BrowserContext context = open("anna", options().setBypassCSP(true))) {
       restored.queue().enqueueAndCommit(ConsoleFixture.CHARGE.request("order-1", "a note"));
@@ -212,11 +212,11 @@ class ConsoleInBrowserTest {
       link(page, "rotate the epoch").click();
       PageChecks.verify(page, "restored");
 
-      radioButton(page, "Yes").check();
+      radioButton(page, "Nothing was lost").check();
       button(page, "Preview").click();
       confirm(page, "Checked with the provider");
 
-      assertThat(page.getByRole(AriaRole.STATUS)).hasText("1 job released");
+      assertThat(page.getByRole(AriaRole.STATUS)).hasText("Failover acknowledged.");
       button(page, "Run diagnostics").click();
       page.waitForURL("**/diagnostics");
       PageChecks.verify(page, "diagnostics");

@@ -139,13 +139,7 @@ class EveryActionInBrowserTest {
             "schedules delete",
             "workers drain",
             "workers resume")
-        .contains(
-            "providers resume",
-            "providers limit",
-            "store yes",
-            "store no",
-            "failovers none acknowledge",
-            "work retry")
+        .contains("providers resume", "providers limit", "failovers none acknowledge", "work retry")
         .doesNotContain("work applied");
   }
 

@@ -93,27 +93,6 @@ class FenceConsoleTest {
   }
 
   @Test
-  void releaseForm_isInvalidAfterAnotherEpochRotation() {
-    try (ConsoleFixture fixture = new ConsoleFixture()) {
-      fixture.queue().enqueueAndCommit(ConsoleFixture.CHARGE.request("order-1", "a note"));
-      fixture.rotateEpoch();
-      Map<String, String> outdated =
-          ConsoleFixture.confirmation(fixture.post("anna", "/store", releaseForm(fixture)), "test");
-      fixture.rotateEpoch();
-
-      assertThat(fixture.post("anna", "/store", outdated).statusCode()).isEqualTo(403);
-      assertThat(fixture.postAndConfirm("anna", "/store", releaseForm(fixture)).body())
-          .contains("1 job released");
-    }
-  }
-
-  private static Map<String, String> releaseForm(ConsoleFixture fixture) {
-    Map<String, String> form = new HashMap<>(ConsoleFixture.form(fixture.get("anna", "/store")));
-    form.putAll(Map.of("restored", "no", "reason", "planned rotation"));
-    return form;
-  }
-
-  @Test
   void forgedForm_isRefused() {
     UUID work = FIXTURE.failedJob("order-forged");
     Map<String, String> form = retryConfirmation(work);

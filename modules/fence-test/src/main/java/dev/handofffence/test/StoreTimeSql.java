@@ -143,7 +143,6 @@ final class StoreTimeSql {
     for (Times times : TIMES) {
       tx.execute(times.shift(), micros);
     }
-    advanceEpochs(tx, micros);
     tx.execute(
         """
         insert into durable.clock_advance as a values (clock_timestamp(), ? * interval '1 microsecond')
@@ -166,22 +165,6 @@ final class StoreTimeSql {
           where database = (select oid from pg_database where datname = current_database())
             and relation = 'durable.handoff'::regclass and mode = 'RowExclusiveLock')
         """);
-  }
-
-  /**
-   * Moves the activation times of the epochs into the past if there has been a rotation. A trigger
-   * forbids updates of the {@code epoch} table, so the trigger is disabled and enabled again within
-   * this transaction.
-   */
-  private static void advanceEpochs(DSLContext tx, long micros) {
-    if (tx.fetch("select 1 from durable.epoch where epoch_no > 1").isEmpty()) {
-      return;
-    }
-    tx.execute("alter table durable.epoch disable trigger epoch_immutable_trg");
-    tx.execute(
-        "update durable.epoch set activated_at = activated_at - ? * interval '1 microsecond'",
-        micros);
-    tx.execute("alter table durable.epoch enable trigger epoch_immutable_trg");
   }
 
   static Optional<Duration> nextEvent(DSLContext tx) {

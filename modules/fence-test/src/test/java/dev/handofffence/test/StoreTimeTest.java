@@ -3,7 +3,6 @@ package dev.handofffence.test;
 import static dev.handofffence.ProviderSafety.MANUAL_RESOLUTION;
 import static dev.handofffence.ProviderSafety.PROVIDER_KEYED;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.handofffence.Effect;
 import dev.handofffence.Evidence;
@@ -41,9 +40,10 @@ final class StoreTimeTest {
    * may have followed a restore that lost an operator's retry.
    */
   @Test
-  void advance_doesNotChangeTheReportedEffectOfFinishedJobs(DataSource database, DSLContext db) {
+  void advance_doesNotChangeTheReportedEffectOfFinishedJobs(DataSource database) {
     enqueueAndCancel(database, "old-epoch");
     WorkStore.of(database).rotateEpoch("olga", "restore");
+    new StoreTime(database).advance(Duration.ofHours(2)); // ends the replay period
     enqueueAndCancel(database, "new-epoch");
     List<Effect> expected = List.of(Effect.UNKNOWN, Effect.NO);
     assertThat(effects(database)).isEqualTo(expected);
@@ -51,8 +51,6 @@ final class StoreTimeTest {
     new StoreTime(database).advance(Duration.ofDays(1));
 
     assertThat(effects(database)).isEqualTo(expected);
-    assertThatThrownBy(() -> db.execute("delete from durable.epoch"))
-        .hasMessageContaining("append-only");
   }
 
   @Test

@@ -128,7 +128,6 @@ sealed interface Fact {
   record Dispatch(
       Instant at,
       String state,
-      int epoch,
       int generation,
       boolean isAmbiguous,
       @Nullable Instant deadline,

@@ -451,7 +451,7 @@ public enum Rule {
   },
 
   /** Detects a claim that exceeded the provider's concurrency limit. */
-  CONCURRENCY_IS_LIMITED("At most N jobs of the active epoch are `leased`") {
+  CONCURRENCY_IS_LIMITED("At most N jobs are `leased`") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
       return work.all(Usage.class).filter(usage -> usage.exceeds("concurrency"));

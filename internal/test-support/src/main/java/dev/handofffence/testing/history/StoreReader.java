@@ -55,7 +55,7 @@ final class StoreReader {
    */
   private static final String PERMITS =
       """
-      SELECT p.*, least(p.epoch_no, e.epoch_no) AS oldest_epoch
+      SELECT p.*, least(p.epoch_no, e.epoch_no, (SELECT epoch_no FROM durable.store)) AS oldest_epoch
       FROM durable.permit p
       LEFT JOIN durable.worker w ON w.worker_id = p.lease_owner
       LEFT JOIN durable.epoch e ON e.epoch = w.epoch
@@ -255,7 +255,6 @@ final class StoreReader {
     return new Dispatch(
         time(row, "due_at"),
         row.getString("state"),
-        row.getInt("epoch_no"),
         row.getInt("lease_generation"),
         !row.getString("effect").equals("no"),
         timeOrNull(row, "deadline_at"),

@@ -210,7 +210,6 @@ record WorkHistory(UUID id, List<Fact> facts) {
                                 || permit.is("unresolved")
                                 || permit.is("applied")),
                 events("late_outcome"),
-                all(EpochActivated.class).filter(activated -> activated.epoch() > 1),
                 all(Fact.Failover.class))
             .flatMap(causes -> causes)
             .anyMatch(cause -> cause.at().isBefore(time));
@@ -228,7 +227,7 @@ record WorkHistory(UUID id, List<Fact> facts) {
 
   /**
    * Returns whether the job may already have been ambiguous when its lease was recovered. The
-   * possible causes are an epoch rotation, a failover, evidence and an earlier attempt.
+   * possible causes are a failover, evidence and an earlier attempt.
    *
    * <p>A job that is unsafe to repeat cannot be claimed while it is ambiguous. For such a job, only
    * the causes after the claim count.
@@ -236,7 +235,6 @@ record WorkHistory(UUID id, List<Fact> facts) {
   boolean mayHaveBeenAmbiguous(Recovered lost) {
     Instant from = isRepeatable() ? Instant.MIN : lost.claimedAt();
     return Stream.of(
-            all(EpochActivated.class).filter(activated -> activated.epoch() > 1),
             all(Fact.Failover.class),
             events("failover"),
             all(Evidence.class),

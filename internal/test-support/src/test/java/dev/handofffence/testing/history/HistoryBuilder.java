@@ -117,7 +117,7 @@ final class HistoryBuilder {
   }
 
   private static Dispatch row(String state, boolean isAmbiguous, @Nullable Lease lease) {
-    return new Dispatch(at(0), state, 1, 1, isAmbiguous, null, lease);
+    return new Dispatch(at(0), state, 1, isAmbiguous, null, lease);
   }
 
   static Instant at(int millis) {

@@ -467,7 +467,7 @@ class RuleTest {
   void jobClaimedAfterItsDeadline_hasAnOwnerlessLeaseAndNoPermit() {
     HistoryBuilder claimed =
         enqueued("idempotent")
-            .and(new Dispatch(at(0), "leased", 1, 1, false, at(9), new Lease(null, at(9), at(9))));
+            .and(new Dispatch(at(0), "leased", 1, false, at(9), new Lease(null, at(9), at(9))));
 
     assertThat(HistoryChecker.violations(claimed.history())).isEmpty();
   }

@@ -4,7 +4,6 @@ import static dev.handofffence.ProviderSafety.MANUAL_RESOLUTION;
 
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.operator.FailoverView;
-import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.test.soak.Operation.Status;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -100,7 +99,7 @@ final class Failovers {
     shop.database.crashAndRestart();
   }
 
-  /** Rotates the epoch, and releases the jobs with or without declaring that nothing was lost. */
+  /** Rotates the epoch, and either acknowledges that or declares that nothing was lost. */
   void rotateEpoch() {
     boolean mayHaveLostData = shop.random.nextBoolean();
     shop.journal.log("the epoch is rotated" + (mayHaveLostData ? " as after a restore" : ""));
@@ -110,9 +109,9 @@ final class Failovers {
     shop.oracle.forgetJobs();
     shop.oracle.check();
     if (mayHaveLostData) {
-      shop.operator().releaseAfterRestore(WorkFilter.all(), Operator.AUDIT);
+      shop.operator().failovers().acknowledge(latestUnacknowledged().id(), Operator.AUDIT);
     } else {
-      shop.operator().releaseAfterRotation(WorkFilter.all(), Operator.AUDIT);
+      shop.operator().failovers().confirmNoDataLoss(latestUnacknowledged().id(), Operator.AUDIT);
     }
     shop.oracle.forgetJobs();
   }

@@ -10,13 +10,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.handofffence.Evidence;
 import dev.handofffence.Problem;
 import dev.handofffence.ProviderSafety;
-import dev.handofffence.WorkState;
-import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.fixture.Waits;
 import dev.handofffence.fixture.WorkRows;
 import dev.handofffence.operator.OperatorFixture.Stage;
-import java.sql.Connection;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -25,8 +21,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests that an epoch rotation suspends the existing jobs, and how an operator releases them. */
-class EpochReleaseTest {
+/** Tests that an epoch rotation is handled like any other failover. */
+class RotationTest {
 
   private final OperatorFixture fixture = new OperatorFixture();
   private final String scope = Store.newScope();
@@ -37,28 +33,32 @@ class EpochReleaseTest {
   }
 
   @Test
-  void jobOfTheOldEpoch_isSuspendedUntilReleased() {
+  void rotation_isAFailoverThatNoDataLossClears() {
     UUID work = fixture.ready(scope, ProviderSafety.MANUAL_RESOLUTION);
     String before = fixture.store.snapshotOf(work);
+
     fixture.store.rotateEpoch();
-    assertThat(fixture.store.state(work)).isEqualTo("suspended/epoch_changed");
+
+    FailoverView failover = fixture.operator().failovers().list().get(0);
+    assertThat(failover.kind()).isEqualTo(FailoverView.Kind.ROTATION);
+    assertThat(failover.replayPeriodEndsAt()).isPresent();
     assertThat(fixture.store.snapshotOf(work)).isEqualTo(before);
+    fixture.store.review();
+    assertThat(fixture.store.state(work)).isEqualTo("suspended/manual_resolution");
 
-    assertChangedOne(releaseAllAfterRotation());
+    assertChangedOne(fixture.store.confirmNoDataLoss());
 
-    assertThat(fixture.store.state(work)).isEqualTo("ready");
-    assertThat(fixture.store.history(work)).isEqualTo("enqueued release:ready");
     fixture.advanceTo(Stage.SUCCEEDED, scope, work);
     assertThat(fixture.store.state(work)).isEqualTo("succeeded");
   }
 
   @Test
-  void release_keepsTheDueTime() {
+  void review_keepsTheDueTime() {
     UUID work = fixture.jobAt(Stage.READY_AMBIGUOUS, scope, ProviderSafety.IDEMPOTENT);
     String due = fixture.store.dispatch(work, "due_at");
     fixture.store.rotateEpoch();
 
-    assertChangedOne(releaseAllAfterRestore());
+    fixture.store.review();
 
     assertThat(fixture.store.dispatch(work, "due_at")).isEqualTo(due);
   }
@@ -79,8 +79,7 @@ class EpochReleaseTest {
     UUID two = fixture.ready(scope, safety);
     fixture.store.rotateEpoch();
 
-    assertChangedOne(fixture.release(scope, one));
-    assertChangedOne(releaseAllAfterRestore());
+    fixture.store.review();
 
     for (UUID work : List.of(one, two)) {
       assertThat(fixture.store.state(work)).isEqualTo(state);
@@ -111,7 +110,7 @@ class EpochReleaseTest {
     assertThat(fixture.store.state(work)).isEqualTo("succeeded");
     assertThat(fixture.store.permits(work)).isEqualTo("applied");
     assertThat(fixture.store.history(work))
-        .isEqualTo("enqueued resolve:succeeded succeeded:resolve");
+        .isEqualTo("enqueued failover:succeeded resolve:succeeded succeeded:resolve");
   }
 
   /**
@@ -149,41 +148,7 @@ class EpochReleaseTest {
   }
 
   @Test
-  void suspendedJob_keepsItsReasonAndBelongsToTheNewEpoch() {
-    UUID work =
-        fixture.jobAt(Stage.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
-    fixture.store.rotateEpoch();
-    assertThat(fixture.store.state(work)).isEqualTo("suspended/reconciliation_required");
-
-    assertChangedOne(releaseAllAfterRotation());
-    assertThat(releaseAllAfterRotation()).hasToString("0 changed");
-
-    assertThat(fixture.store.state(work)).isEqualTo("suspended/reconciliation_required");
-    assertThat(fixture.store.dispatch(work, "epoch_no = (SELECT epoch_no FROM durable.store)"))
-        .isEqualTo("t");
-  }
-
-  @Test
-  void jobThatFinishesDuringTheLockWait_isRefused() throws Exception {
-    UUID work = fixture.ready(scope, ProviderSafety.IDEMPOTENT);
-    fixture.store.rotateEpoch();
-    try (Connection competitor = fixture.store.database.superuser().getConnection();
-        var statement = competitor.createStatement()) {
-      competitor.setAutoCommit(false);
-      statement.execute(
-          "UPDATE durable.work SET final_state = 'canceled', finished_at = clock_timestamp(), revision = 2");
-      statement.execute("DELETE FROM durable.dispatch");
-      Background<CommandResult> release = Background.start(() -> releaseAllAfterRestore());
-      Waits.untilWaiting(fixture.store.database, 1);
-      competitor.commit();
-
-      assertRefused(release.result(), Problem.WORK_TERMINAL);
-    }
-    assertThat(fixture.store.state(work)).isEqualTo("canceled");
-  }
-
-  @Test
-  void release_runsInResumableBatches() {
+  void bulkCommand_runsInResumableBatches() {
     WorkRows.of(
             fixture.store.database,
             OperatorFixture.testContract(ProviderSafety.IDEMPOTENT, Store.SHORT_BACKOFF))
@@ -201,42 +166,20 @@ class EpochReleaseTest {
                   batches.add(progress.changed());
                   throw new IllegalStateException("killed");
                 });
-    assertThatThrownBy(() -> crashing.releaseAfterRestore(scopeFilter(), audit))
-        .hasMessage("killed");
+    assertThatThrownBy(() -> crashing.retry(scopeFilter(), audit)).hasMessage("killed");
     assertThat(batches.get(0)).isBetween(1L, 1_099L);
 
-    assertThat(fixture.operator().releaseAfterRestore(scopeFilter(), audit))
-        .hasToString("1100 changed");
-    assertThat(fixture.operator().releaseAfterRestore(scopeFilter(), audit))
-        .hasToString("1100 changed");
-    UUID work = fixture.operator().list(WorkFilter.byState(WorkState.READY), 1).get(0).workId();
+    assertThat(fixture.operator().retry(scopeFilter(), audit)).hasToString("1100 changed");
+    assertThat(fixture.operator().retry(scopeFilter(), audit)).hasToString("1100 changed");
+    UUID work = fixture.operator().list(scopeFilter(), 1).get(0).workId();
     assertRefused(
-        fixture.operator().releaseAfterRotation(jobFilter(scope, work), audit),
-        Problem.IDEMPOTENCY_CONFLICT);
+        fixture.operator().cancel(jobFilter(scope, work), audit), Problem.IDEMPOTENCY_CONFLICT);
 
     assertThat(
             fixture.store.database.queryValue(
-                "SELECT count(*) FROM durable.work_state WHERE state = 'ready'"))
+                "SELECT count(*) FROM durable.dispatch WHERE failover_no = 1"))
         .isEqualTo("1100");
-    assertThat(fixture.store.state(other)).isEqualTo("suspended/epoch_changed");
-  }
-
-  @Test
-  void disabledScope_releasesNothing() {
-    UUID work = fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
-    fixture.store.rotateEpoch();
-    fixture.operator().disableScope(scope, TICKET);
-
-    assertRefused(fixture.release(scope, work), Problem.SCOPE_DISABLED);
-    assertThat(releaseAllAfterRestore().changed()).isZero();
-  }
-
-  private CommandResult releaseAllAfterRestore() {
-    return fixture.operator().releaseAfterRestore(scopeFilter(), TICKET);
-  }
-
-  private CommandResult releaseAllAfterRotation() {
-    return fixture.operator().releaseAfterRotation(scopeFilter(), TICKET);
+    assertThat(fixture.store.dispatch(other, "failover_no")).isEqualTo("0");
   }
 
   private WorkFilter scopeFilter() {
