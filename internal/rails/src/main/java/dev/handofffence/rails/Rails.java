@@ -35,6 +35,7 @@ final class Rails {
           new ReproducibleRail(),
           new TestRail("ordinary", run -> List.of("-Pfull"), run -> {}),
           new TestRail("strict", Rails::prepareStrictRun, Rails::verifyStrictRun),
+          new TestRail("patroni", run -> preparePatroniRun(), Conditions::noneSkipped),
           new TestRail(
               "pgbouncer",
               run -> preparePooledRun(),
@@ -71,6 +72,16 @@ final class Rails {
     List<String> arguments = new ArrayList<>(MavenLauncher.WITHOUT_STATIC_CHECKS);
     arguments.add("-Dfence.test.pooler=pgbouncer");
     arguments.add("-Dtest=" + POOLED_TESTS);
+    arguments.add("-Dsurefire.failIfNoSpecifiedTests=false");
+    return arguments;
+  }
+
+  private static List<String> preparePatroniRun() {
+    List.of("patroni", "etcd", "pgbouncer", "promtool")
+        .forEach(program -> Conditions.requireProgram(program, "--version"));
+    Conditions.requireProgram("haproxy", "-v");
+    List<String> arguments = new ArrayList<>(MavenLauncher.WITHOUT_STATIC_CHECKS);
+    arguments.add("-Dtest=*PatroniIT");
     arguments.add("-Dsurefire.failIfNoSpecifiedTests=false");
     return arguments;
   }
