@@ -161,7 +161,7 @@ groups:
           severity: page
         annotations:
           summary: "A database failover or restore may have lost requests to providers"
-          description: "Run fence failover show and follow docs/high-availability.md."
+          description: "Run fence failover show and follow docs/recovery.md."
       - alert: FenceFailoverUnacknowledged
         expr: max(fence_failovers_unacknowledged{sends="intact"}) > 0
         for: 1m
@@ -169,7 +169,7 @@ groups:
           severity: ticket
         annotations:
           summary: "A database failover lost no request, but may have lost enqueues or cancellations"
-          description: "Jobs continue. Run fence failover show and follow docs/high-availability.md."
+          description: "Jobs continue. Run fence failover show and follow docs/recovery.md."
       - alert: FenceCallbacksFailing
         expr: max by (contract) (fence_calls_failing{source="callback"}) > 0
         for: 10m

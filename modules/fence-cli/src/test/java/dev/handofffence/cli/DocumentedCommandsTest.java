@@ -40,6 +40,15 @@ class DocumentedCommandsTest {
     }
   }
 
+  /** Returns the arguments of the commands on one page. */
+  static List<String[]> commandsOf(String page) throws IOException {
+    return COMMAND
+        .matcher(Files.readString(PAGES.resolve(page)))
+        .results()
+        .map(c -> words(c.group(1)))
+        .toList();
+  }
+
   private static List<String> commands() throws IOException {
     List<String> commands = new ArrayList<>();
     try (Stream<Path> pages = Files.list(PAGES)) {
