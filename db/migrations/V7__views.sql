@@ -45,7 +45,7 @@ FROM durable.failover f,
      LATERAL (SELECT moved, scope_key, work_id FROM durable.dispatch WHERE failover_id = f.failover_id AND state <> 'leased' OFFSET 0) d
 WHERE f.confirmed_at IS NOT NULL;
 
-COMMENT ON VIEW durable.cleared_work IS 'Jobs that got a loss before the witnesses of its failover had confirmed, for the dispatcher role.';
+COMMENT ON VIEW durable.cleared_work IS 'Jobs that got a loss before the workers had confirmed its failover, for the dispatcher role.';
 
 CREATE VIEW durable.due_completion_event AS
 SELECT scope_key, work_id, revision, contract_key, due_at, moved
@@ -74,11 +74,11 @@ FROM durable.label;
 
 COMMENT ON VIEW durable.all_labels IS 'The label values of the jobs of all scopes. For operators.';
 
-CREATE VIEW durable.timeline WITH (security_invoker = true) AS
+CREATE VIEW durable.latest_failover WITH (security_invoker = true) AS
 SELECT (SELECT s.failover_no FROM durable.server s WHERE s.singleton) AS failover_no,
        (SELECT f.failover_id FROM durable.failover f WHERE NOT f.sends_intact ORDER BY f.failover_id DESC LIMIT 1) AS lossy_failover_no;
 
-COMMENT ON VIEW durable.timeline IS 'The latest failovers. A job with a lower number may have lost an attempt.';
+COMMENT ON VIEW durable.latest_failover IS 'The latest failovers. A job with a lower number may have lost an attempt.';
 
 -- A job's row does not change with a failover or the passing of time. These views derive no effect: they show
 -- the one that the library has stored, except that a "no" which awaits a review is not yet known. The library's readers then
@@ -104,7 +104,7 @@ SELECT d.scope_key, d.work_id, d.contract_key,
        d.rejected, d.reference, d.attempt, d.due_at, d.lease_generation, d.lease_owner, d.leased_at, d.lease_expires_at, d.deadline_at,
        d.not_before, d.repeat_until, d.cancel_requested_at, d.blocked
 FROM durable.dispatch d,
-     durable.timeline t,
+     durable.latest_failover t,
      LATERAL (SELECT CASE
                          WHEN d.reason = 'awaiting_outcome' AND d.due_at > pg_catalog.statement_timestamp() THEN 'pending'
                          ELSE d.state::text END AS state) s,
@@ -122,7 +122,7 @@ SELECT w.scope_key, w.work_id, w.contract_key, w.contract_name, w.idempotency_ke
        w.rejected, w.deadline_at, w.not_before, w.cancel_requested_at, w.ordering_key, w.description,
        (w.final_state IS NOT NULL OR w.effect <> 'yes') AND w.payload IS NOT NULL AS unsuccessful
 FROM durable.work w,
-     durable.timeline t,
+     durable.latest_failover t,
      LATERAL (SELECT (w.effect = 'no' AND w.failover_no < t.lossy_failover_no) IS TRUE AS awaits_review) l;
 
 COMMENT ON VIEW durable.finished_work IS 'The work table with the current effect of finished jobs. Other jobs have nulls.';

@@ -238,7 +238,7 @@ DECLARE
     newest  timestamptz;
 BEGIN
     SELECT s.scope_key, s.failed_jobs, s.open_until + p.cooldown AS prefer_until, t.failover_no INTO circuit
-    FROM durable.provider p, durable.provider_state s, durable.timeline t
+    FROM durable.provider p, durable.provider_state s, durable.latest_failover t
     WHERE p.provider = of_provider AND p.failure_threshold > 0
       AND s.provider = of_provider AND s.scope_key = CASE WHEN p.account_per_scope THEN of_scope ELSE 0 END AND s.open_until IS NOT NULL;
     IF NOT FOUND THEN

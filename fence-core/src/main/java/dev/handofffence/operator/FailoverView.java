@@ -22,15 +22,15 @@ public interface FailoverView {
   /**
    * {@return whether no request to a provider is missing from the store} Jobs that never ran then
    * continue by themselves, although enqueues and cancellations may have been lost. The basis for
-   * this is the confirmation of the {@linkplain #witnesses witnesses} of a promotion or an
-   * operator's confirmation (protocol section 4).
+   * this is the confirmation of the {@linkplain #workers workers} of a promotion or an operator's
+   * confirmation (protocol section 4).
    */
   boolean sendsIntact();
 
   /**
    * {@return whether no commit was lost} The basis for this is a promotion under declared
-   * synchronous replication that a witness has confirmed and none has contradicted, or an
-   * operator's confirmation.
+   * synchronous replication that a worker has confirmed and none has contradicted, or an operator's
+   * confirmation.
    */
   boolean lossless();
 
@@ -38,7 +38,7 @@ public interface FailoverView {
    * {@return the workers that were registered at the failover, and any other worker that has
    * contradicted, ordered by name}
    */
-  List<Witness> witnesses();
+  List<WorkerAnswer> workers();
 
   /**
    * {@return what is known about lost commits and what to do next, in English sentences for an
@@ -71,23 +71,23 @@ public interface FailoverView {
    *
    * <p>Immutable, and compared by value. Methods may be added to this interface in any release.
    */
-  interface Witness {
+  interface WorkerAnswer {
     /** {@return the worker's ID; all zeros for the entry that stands for every {@code runOnce}} */
     UUID workerId();
 
     /** {@return the worker's name} */
     String name();
 
-    /** {@return when the worker stored the last marker that survived; empty if none did} */
+    /** {@return when the worker stored the last counter update that survived; empty if none did} */
     Optional<Instant> lastSeenAt();
 
     /** {@return the answer so far} */
     Answer answer();
   }
 
-  /** The answer of a {@link Witness}. */
+  /** What a worker has answered. */
   enum Answer {
-    /** The worker's last claim and its last marker have survived. */
+    /** The worker's last claim and its last counter update have survived. */
     CONFIRMS,
     /** A commit that the former primary had acknowledged to the worker is missing. */
     CONTRADICTS,
@@ -104,7 +104,7 @@ public interface FailoverView {
     PROMOTION,
     /** The store was copied, for example by a dump, logical replication or {@code pg_upgrade}. */
     COPY,
-    /** The sentinel shows that the server crashed or was started from a snapshot. */
+    /** Snapshot detection shows that the server crashed or was started from a snapshot. */
     RESTART,
     /** The schema owner has rotated the epoch, for example after a restore. */
     ROTATION,

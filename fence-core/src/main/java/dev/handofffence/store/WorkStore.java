@@ -128,20 +128,20 @@ public interface WorkStore {
   void declareSynchronousReplication(boolean synchronous, String actor, String reason);
 
   /**
-   * Enables the sentinel, a row in an unlogged table that PostgreSQL discards during crash
-   * recovery. The library normally detects a restore by a change of the WAL timeline. Restoring a
-   * disk snapshot keeps the timeline but causes crash recovery, so the missing sentinel reveals the
-   * restore.
+   * Enables snapshot detection, which keeps a row in an unlogged table that PostgreSQL discards
+   * during crash recovery. The library normally detects a restore by a change of the WAL timeline.
+   * Restoring a disk snapshot keeps the timeline but causes crash recovery, so the missing row
+   * reveals the restore.
    *
-   * <p>With the sentinel enabled, an ordinary crash also counts as possible data loss. If the
-   * server does not expose its WAL timeline, enabling the sentinel makes even a clean restart count
-   * as possible data loss. The setting is stored in the database.
+   * <p>With this setting, an ordinary crash also counts as possible data loss. If the server does
+   * not expose its WAL timeline, it makes even a clean restart count as possible data loss. The
+   * setting is stored in the database.
    *
-   * @param enabled whether to use the sentinel; initially false
+   * @param enabled whether to detect snapshots; initially false
    * @param actor who runs the command, 1 to 200 characters
    * @param reason the reason, 1 to 2,000 characters
    */
-  void useSentinel(boolean enabled, String actor, String reason);
+  void detectSnapshots(boolean enabled, String actor, String reason);
 
   /**
    * Turns encryption on permanently, and encrypts every stored value that lacks the current key.

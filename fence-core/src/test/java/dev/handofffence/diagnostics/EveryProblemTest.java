@@ -94,7 +94,7 @@ class EveryProblemTest {
       case CITUS_DATA_NODE -> fixture.catalogOfACitusDataNode();
       case WORKER_STALLED -> fixture.workerWhosePollHangs();
       case FAILOVER_DETECTED -> fixture.workerAfterAFailover();
-      case COMMITS_LOST -> fixture.noDataLossAgainstAWitness();
+      case COMMITS_LOST -> fixture.noDataLossAgainstAWorker();
       case STALE_TIMELINE -> fixture.workerOnAFormerPrimary();
       case STORE_BUSY -> fixture.runOnALockedTable();
       case EXECUTORS_STUCK -> fixture.workerWithAStuckExecutor();

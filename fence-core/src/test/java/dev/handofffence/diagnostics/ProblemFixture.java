@@ -445,10 +445,10 @@ final class ProblemFixture implements AutoCloseable {
     }
   }
 
-  Problem noDataLossAgainstAWitness() {
+  Problem noDataLossAgainstAWorker() {
     updateAll("server", "timeline = 0");
     database.execute(
-        "SELECT durable.check_server(); INSERT INTO durable.testimony VALUES (1, gen_random_uuid(), NULL, false, 'worker')");
+        "SELECT durable.check_server(); INSERT INTO durable.failover_answer VALUES (1, gen_random_uuid(), NULL, false, 'worker')");
     return thrownBy(() -> operator().failovers().confirmNoDataLoss(1, TICKET));
   }
 

@@ -163,7 +163,7 @@ class AwaitedWorkerTest {
         DELETE FROM durable.permit; DELETE FROM durable.handoff;
         UPDATE durable.dispatch SET state = 'ready', lease_owner = NULL, leased_at = NULL, lease_expires_at = NULL,
             lease_generation = 0, attempt = 0;
-        UPDATE durable.witness SET marker = marker - 1000;
+        UPDATE durable.worker_commit SET commit_no = commit_no - 1000;
         UPDATE durable.server SET timeline = 0
         """);
     Waits.until(shop.store.database, "SELECT overdue_jobs IS NOT NULL FROM durable.worker");

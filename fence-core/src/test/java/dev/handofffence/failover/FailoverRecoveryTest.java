@@ -300,7 +300,7 @@ class FailoverRecoveryTest {
     for (int i = 0; i < 3; i++) {
       failOver();
       // As a side effect, this call detects and records the failover without running a job.
-      merchant.store.useSentinel(false, "olga", "test");
+      merchant.store.detectSnapshots(false, "olga", "test");
     }
 
     assertThat(operator.failovers().confirmNoDataLoss(3, AUDIT).changed()).isZero();
@@ -341,18 +341,18 @@ class FailoverRecoveryTest {
   }
 
   @Test
-  void hiddenTimeline_isReportedAndTheSentinelDetectsRestarts() {
+  void hiddenTimeline_isReportedAndSnapshotDetectionFindsRestarts() {
     database.execute(
         "REVOKE EXECUTE ON FUNCTION pg_current_wal_lsn, pg_control_system FROM PUBLIC");
     database.execute("UPDATE durable.server SET timeline = NULL, system_id = NULL");
     merchant.store.declareSynchronousReplication(true, "olga", "test");
     assertThat(merchant.findings())
         .contains("does not expose its WAL timeline", "synchronous_standby_names is empty");
-    merchant.store.useSentinel(true, "olga", "test");
+    merchant.store.detectSnapshots(true, "olga", "test");
     merchant.enqueue("order");
     assertThat(operator.failovers().list()).isEmpty();
 
-    database.execute("UPDATE durable.sentinel SET server_started_at = '2000-01-01'");
+    database.execute("UPDATE durable.server_start SET server_started_at = '2000-01-01'");
     merchant.run();
     assertThat(operator.failovers().list())
         .extracting(FailoverView::kind)

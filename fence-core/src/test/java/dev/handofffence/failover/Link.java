@@ -14,7 +14,7 @@ import org.springframework.jdbc.datasource.DelegatingDataSource;
 
 /**
  * A running worker whose access to the database a test can cut and restore. Its heartbeats are so
- * rare that it stores a marker only when it connects, and right after a failover.
+ * rare that it stores a counter update only when it connects, and right after a failover.
  */
 final class Link implements AutoCloseable {
 

@@ -120,8 +120,8 @@ abstract class ReplicatedStore {
         .atMost(Merchant.TIMEOUT)
         .untilAsserted(
             () ->
-                assertThat(latest().witnesses())
-                    .map(FailoverView.Witness::answer)
+                assertThat(latest().workers())
+                    .map(FailoverView.WorkerAnswer::answer)
                     .containsExactly(answers));
   }
 

@@ -44,9 +44,9 @@ class ServerIdentityTest {
   @ParameterizedTest
   @ValueSource(strings = {"pg_current_wal_lsn", "pg_control_system"})
   void valueThatIsHiddenAndExposedAgain_isNoFailover(String function) {
-    WorkStore.of(store.database.owner()).useSentinel(true, "test", "test");
+    WorkStore.of(store.database.owner()).detectSnapshots(true, "test", "test");
     store.database.execute(
-        "UPDATE durable.sentinel SET server_started_at = '2000-01-01'"); // a clean restart
+        "UPDATE durable.server_start SET server_started_at = '2000-01-01'"); // a clean restart
 
     for (String change :
         List.of(

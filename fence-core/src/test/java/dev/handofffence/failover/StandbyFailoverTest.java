@@ -80,7 +80,7 @@ class StandbyFailoverTest extends ReplicatedStore {
   @Test
   void synchronousFailover_needsNoOperator() {
     merchant.store.declareSynchronousReplication(true, "olga", "test");
-    merchant.store.useSentinel(true, "olga", "test");
+    merchant.store.detectSnapshots(true, "olga", "test");
     set(primary, "synchronous_standby_names = '*'");
     awaitTrue(primary, "SELECT sync_state = 'sync' FROM pg_stat_replication");
     assertThat(merchant.findings()).doesNotContain("synchronous_standby_names");
@@ -154,7 +154,7 @@ class StandbyFailoverTest extends ReplicatedStore {
         sources.forEach(source -> source.setPortNumbers(new int[] {leader.port(), leader.port()}));
         if (workerSurvives) {
           worker.restore();
-          awaitTrue(leader, "SELECT count(*) > 0 FROM durable.testimony WHERE NOT confirms");
+          awaitTrue(leader, "SELECT count(*) > 0 FROM durable.failover_answer WHERE NOT confirms");
         }
         Worker restarted = merchant.worker().start();
         try (restarted) {
@@ -194,8 +194,8 @@ class StandbyFailoverTest extends ReplicatedStore {
   }
 
   @Test
-  void sentinel_detectsASnapshotButNotACleanRestart() throws IOException {
-    merchant.store.useSentinel(true, "olga", "test");
+  void snapshotDetection_findsASnapshotButNotACleanRestart() throws IOException {
+    merchant.store.detectSnapshots(true, "olga", "test");
     merchant.enqueue("ran");
     cutReplication();
     primary.stop();

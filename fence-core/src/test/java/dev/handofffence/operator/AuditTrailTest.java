@@ -221,9 +221,9 @@ class AuditTrailTest {
         "erase_work",
         audit -> owner.eraseWork("default", "charge", "order-1", "cfo", audit.reason()));
     verify(
-        "WorkStore.useSentinel",
-        "sentinel=false",
-        audit -> owner.useSentinel(false, "cfo", audit.reason()));
+        "WorkStore.detectSnapshots",
+        "detectSnapshots=false",
+        audit -> owner.detectSnapshots(false, "cfo", audit.reason()));
     verify(
         "WorkStore.declareSynchronousReplication",
         "synchronous=false",

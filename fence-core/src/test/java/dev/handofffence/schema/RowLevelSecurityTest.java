@@ -155,8 +155,8 @@ class RowLevelSecurityTest {
                                   WHERE a.attrelid = c.oid AND a.attname = 'scope_key')
                 """))
         .isEqualTo(
-            "attempt_rollup backlog_sample callback clock_advance contract durable_schema_history epoch failover"
-                + " last_purge provider provider_contract sentinel server shared_count store testimony witness worker");
+            "attempt_rollup backlog_sample callback clock_advance contract durable_schema_history epoch failover failover_answer"
+                + " last_purge provider provider_contract server server_start shared_count store worker worker_commit");
   }
 
   /**

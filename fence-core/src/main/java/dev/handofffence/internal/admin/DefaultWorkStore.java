@@ -81,9 +81,9 @@ public final class DefaultWorkStore implements WorkStore {
   }
 
   @Override
-  public void useSentinel(boolean enabled, String actor, String reason) {
+  public void detectSnapshots(boolean enabled, String actor, String reason) {
     FailoverDetection.configure(
-        dataSource, "sentinel", ReplicationSql.SET_SENTINEL, enabled, actor, reason);
+        dataSource, "detectSnapshots", ReplicationSql.SET_DETECT_SNAPSHOTS, enabled, actor, reason);
   }
 
   @Override

@@ -69,10 +69,10 @@ final class FailoverDetection {
           "All standbys are asynchronous: a failover can lose enqueues and cancellations.",
           "Set synchronous_standby_names, or review the limits in docs/high-availability.md.");
     }
-    if (server.get(SERVER.TIMELINE) == null && !server.get(SERVER.USE_SENTINEL)) {
+    if (server.get(SERVER.TIMELINE) == null && !server.get(SERVER.DETECT_SNAPSHOTS)) {
       findings.add(
           "The server does not expose its WAL timeline, so failovers are not detected.",
-          "Run fence failover configure --sentinel=true --reason TEXT.");
+          "Run fence failover configure --detect-snapshots=true --reason TEXT.");
     }
   }
 }

@@ -1,8 +1,8 @@
 package dev.handofffence.internal.admin;
 
 import static dev.handofffence.generated.Tables.FAILOVER;
-import static dev.handofffence.generated.Tables.SENTINEL;
 import static dev.handofffence.generated.Tables.SERVER;
+import static dev.handofffence.generated.Tables.SERVER_START;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.insertInto;
 import static org.jooq.impl.DSL.param;
@@ -33,11 +33,11 @@ final class ReplicationSql {
   static final Script SET_SYNCHRONOUS =
       Script.of(PREAMBLE, Statement.of(update(SERVER).set(SERVER.SYNCHRONOUS, ENABLED)));
 
-  static final Script SET_SENTINEL =
+  static final Script SET_DETECT_SNAPSHOTS =
       Script.of(
           PREAMBLE,
-          Statement.of(update(SERVER).set(SERVER.USE_SENTINEL, ENABLED)),
-          Statement.of(insertInto(SENTINEL).defaultValues().onConflictDoNothing()));
+          Statement.of(update(SERVER).set(SERVER.DETECT_SNAPSHOTS, ENABLED)),
+          Statement.of(insertInto(SERVER_START).defaultValues().onConflictDoNothing()));
 
   /**
    * Whether a physical standby is connected. The query does not read {@code sync_state}, because
@@ -64,7 +64,7 @@ final class ReplicationSql {
           select(
                   SERVER.TIMELINE,
                   SERVER.SYNCHRONOUS,
-                  SERVER.USE_SENTINEL,
+                  SERVER.DETECT_SNAPSHOTS,
                   HAS_STANDBYS,
                   STANDBY_NAMES)
               .from(SERVER));

@@ -67,7 +67,7 @@ public final class DispatchPoller {
   private final ScanBudget polls = ScanBudget.forPolls(System::nanoTime);
   private final ScanBudget recoveries = ScanBudget.forRecovery(System::nanoTime);
   private final ReviewBacklog backlog;
-  private boolean awaitsWitnesses;
+  private boolean awaitsAnswers;
   private volatile boolean hasSchedules;
 
   /**
@@ -200,8 +200,8 @@ public final class DispatchPoller {
       (row.get(PollSql.IS_FACT) ? facts : jobs).add(key);
     }
     Row status = results.of(ReviewSql.STATUS).single();
-    awaitsWitnesses = status.get(ReviewSql.AWAITS_WITNESSES);
-    if (awaitsWitnesses) {
+    awaitsAnswers = status.get(ReviewSql.AWAITS_ANSWERS);
+    if (awaitsAnswers) {
       jobs.clear();
     } else if (status.get(ReviewSql.HAS_JOBS)) {
       jobs.addAll(backlog.next(dispatcher, limit - jobs.size()));
@@ -219,9 +219,9 @@ public final class DispatchPoller {
     return recoveries;
   }
 
-  /** Whether the last call of {@link #overdue} withheld the jobs until the witnesses confirm. */
-  public boolean awaitsWitnesses() {
-    return awaitsWitnesses;
+  /** Whether the last call of {@link #overdue} withheld the jobs until the workers confirm. */
+  public boolean awaitsAnswers() {
+    return awaitsAnswers;
   }
 
   /** Whether the store had a schedule at the last call of {@link #overdue}. Thread-safe. */

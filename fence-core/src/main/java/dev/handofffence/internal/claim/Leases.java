@@ -104,7 +104,7 @@ public final class Leases {
   private final UUID owner;
   private final Function<String, WorkContract<?, ?>> declared;
   private final ServerMonitor server = new ServerMonitor();
-  private final Witness witness;
+  private final CommitTracker commits;
   private final Routes routes;
   private final ContractTable contracts = new ContractTable();
 
@@ -126,7 +126,7 @@ public final class Leases {
     this.declared = declared;
     this.store = store;
     this.owner = owner;
-    this.witness = new Witness(store, owner, server);
+    this.commits = new CommitTracker(store, owner, server);
   }
 
   /**
@@ -178,7 +178,7 @@ public final class Leases {
     long sentAt = System.nanoTime();
     Results results = roundTrip.executePrepared(runtime);
     routes.markStored(unstored, sentAt);
-    witness.remember(results);
+    commits.remember(results);
     server.observe(runtime, results);
     Rows claimed = results.of(ClaimSql.CLAIM);
     Set<UUID> mayRepeat = mayRepeat(runtime, claimed);
@@ -242,8 +242,8 @@ public final class Leases {
     return server;
   }
 
-  public Witness witness() {
-    return witness;
+  public CommitTracker commits() {
+    return commits;
   }
 
   public ContractTable contracts() {

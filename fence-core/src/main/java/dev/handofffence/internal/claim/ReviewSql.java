@@ -68,8 +68,8 @@ final class ReviewSql {
       JOB.STATE.eq(inline(DispatchState.suspended)).or(JOB.BLOCKED);
   private static final Condition IS_CLEARED = StoreSql.isOwnJob(CLEARED_WORK.MOVED);
 
-  static final Field<Boolean> AWAITS_WITNESSES =
-      field(isTrue(SERVER.REVIEW_AT.gt(SessionSettings.clock()))).as("awaits_witnesses");
+  static final Field<Boolean> AWAITS_ANSWERS =
+      field(isTrue(SERVER.REVIEW_AT.gt(SessionSettings.clock()))).as("awaits_answers");
 
   static final Field<Boolean> HAS_JOBS =
       field(
@@ -81,12 +81,12 @@ final class ReviewSql {
           .as("has_jobs");
 
   static final Statement STATUS =
-      Statement.ofRows(select(AWAITS_WITNESSES, HAS_JOBS).from(SERVER).where(SERVER.SINGLETON));
+      Statement.ofRows(select(AWAITS_ANSWERS, HAS_JOBS).from(SERVER).where(SERVER.SINGLETON));
 
   static final Statement READY = unreviewed(IS_READY, /* isReady= */ true);
   static final Statement SUSPENDED = unreviewed(IS_SUSPENDED_OR_BLOCKED, /* isReady= */ false);
 
-  /** Returns jobs whose loss no longer counts, because the witnesses have since confirmed. */
+  /** Returns jobs whose loss no longer counts, because the workers have since confirmed. */
   static final Statement CLEARED =
       Statement.ofRows(
           select(CLEARED_WORK.SCOPE_KEY, CLEARED_WORK.WORK_ID)

@@ -2,7 +2,7 @@ package dev.handofffence.internal.failover;
 
 import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.FAILOVER;
-import static dev.handofffence.generated.Tables.TESTIMONY;
+import static dev.handofffence.generated.Tables.FAILOVER_ANSWER;
 import static dev.handofffence.generated.Tables.UNFINISHED_WORK;
 import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.internal.query.OperatorSql.BATCH_SCOPE_KEYS;
@@ -42,11 +42,11 @@ final class FailoverSql {
       Statement.ofRows(
           select(FAILOVER.fields()).from(FAILOVER).orderBy(FAILOVER.FAILOVER_ID.desc()));
 
-  static final Statement WITNESSES =
+  static final Statement ANSWERS =
       Statement.ofRows(
-          select(TESTIMONY.fields())
-              .from(TESTIMONY)
-              .orderBy(TESTIMONY.DISPLAY_NAME, TESTIMONY.WORKER_ID));
+          select(FAILOVER_ANSWER.fields())
+              .from(FAILOVER_ANSWER)
+              .orderBy(FAILOVER_ANSWER.DISPLAY_NAME, FAILOVER_ANSWER.WORKER_ID));
 
   /** The kind of a failover that has not been recorded yet, or null if there is none. */
   static final Field<String> PENDING_KIND = Routines.pendingFailover().as("kind");

@@ -1,7 +1,7 @@
 package dev.handofffence.internal.failover;
 
 import static dev.handofffence.generated.Tables.FAILOVER;
-import static dev.handofffence.generated.Tables.TESTIMONY;
+import static dev.handofffence.generated.Tables.FAILOVER_ANSWER;
 import static dev.handofffence.generated.Tables.UNFINISHED_WORK;
 import static dev.handofffence.internal.query.OperatorSql.ROW_COUNT;
 
@@ -47,14 +47,14 @@ public record StoreFailovers(OperatorContext context) implements FailoverAdmin {
     if (failovers.isEmpty()) {
       return List.of();
     }
-    Map<Integer, List<Row>> witnesses =
-        context.queryStore(FailoverSql.WITNESSES).stream()
-            .collect(Collectors.groupingBy(row -> row.get(TESTIMONY.FAILOVER_ID)));
+    Map<Integer, List<Row>> workers =
+        context.queryStore(FailoverSql.ANSWERS).stream()
+            .collect(Collectors.groupingBy(row -> row.get(FAILOVER_ANSWER.FAILOVER_ID)));
     return failovers.stream()
         .<FailoverView>map(
             row ->
                 StoredFailover.of(
-                    row, witnesses.getOrDefault(row.get(FAILOVER.FAILOVER_ID), List.of())))
+                    row, workers.getOrDefault(row.get(FAILOVER.FAILOVER_ID), List.of())))
         .toList();
   }
 
@@ -88,13 +88,13 @@ public record StoreFailovers(OperatorContext context) implements FailoverAdmin {
     Binds binds = bindExisting(id, audit);
     Command command = Command.of(context, "no_data_loss", audit).withArguments("failover=" + id);
     if (!context.dryRun()) {
-      // This has no effect if a witness contradicts.
+      // This has no effect if a worker contradicts.
       execute(command, FailoverSql.CONFIRM_NO_DATA_LOSS, binds);
     }
     if (list().stream()
         .filter(failover -> failover.id() == id && !failover.lossless())
-        .flatMap(failover -> failover.witnesses().stream())
-        .anyMatch(witness -> witness.answer() == FailoverView.Answer.CONTRADICTS)) {
+        .flatMap(failover -> failover.workers().stream())
+        .anyMatch(worker -> worker.answer() == FailoverView.Answer.CONTRADICTS)) {
       throw new FenceException(Problem.COMMITS_LOST);
     }
     Previews preview = new Previews();

@@ -1,7 +1,7 @@
 package dev.handofffence.internal.failover;
 
 import static dev.handofffence.generated.Tables.FAILOVER;
-import static dev.handofffence.generated.Tables.TESTIMONY;
+import static dev.handofffence.generated.Tables.FAILOVER_ANSWER;
 
 import dev.handofffence.internal.lifecycle.Losses;
 import dev.handofffence.internal.sql.Enums;
@@ -22,7 +22,7 @@ record StoredFailover(
     Kind kind,
     boolean sendsIntact,
     boolean lossless,
-    List<Witness> witnesses,
+    List<WorkerAnswer> workers,
     boolean synchronous,
     Optional<Instant> acknowledgedAt,
     Optional<String> actor,
@@ -31,27 +31,27 @@ record StoredFailover(
 
   private static final int MAX_NAMES = 5;
 
-  /** Converts a row of {@code failover} and its rows of {@code testimony}. */
-  static StoredFailover of(Row row, List<Row> testimonies) {
+  /** Converts a row of {@code failover} and its rows of {@code failover_answer}. */
+  static StoredFailover of(Row row, List<Row> answers) {
     return new StoredFailover(
         row.get(FAILOVER.FAILOVER_ID),
         row.get(FAILOVER.DETECTED_AT),
         Enums.of(Kind.class, row.get(FAILOVER.KIND)),
         row.get(FAILOVER.SENDS_INTACT),
         row.get(FAILOVER.LOSSLESS),
-        testimonies.stream().map(StoredFailover::witness).toList(),
+        answers.stream().map(StoredFailover::answerOf).toList(),
         row.get(FAILOVER.SYNCHRONOUS),
         Optional.ofNullable(row.get(FAILOVER.ACKNOWLEDGED_AT)),
         Optional.ofNullable(row.get(FAILOVER.ACTOR)),
         Optional.ofNullable(row.get(FAILOVER.REASON)));
   }
 
-  private static Witness witness(Row row) {
-    return new Views.Witness(
-        row.get(TESTIMONY.WORKER_ID),
-        row.get(TESTIMONY.DISPLAY_NAME),
-        Optional.ofNullable(row.get(TESTIMONY.MARKED_AT)),
-        Optional.ofNullable(row.get(TESTIMONY.CONFIRMS))
+  private static WorkerAnswer answerOf(Row row) {
+    return new Views.WorkerAnswer(
+        row.get(FAILOVER_ANSWER.WORKER_ID),
+        row.get(FAILOVER_ANSWER.DISPLAY_NAME),
+        Optional.ofNullable(row.get(FAILOVER_ANSWER.COMMITTED_AT)),
+        Optional.ofNullable(row.get(FAILOVER_ANSWER.CONFIRMS))
             .map(confirms -> confirms ? Answer.CONFIRMS : Answer.CONTRADICTS)
             .orElse(Answer.NONE));
   }
@@ -90,11 +90,11 @@ record StoredFailover(
   }
 
   private String answers() {
-    if (witnesses.isEmpty()) {
+    if (workers.isEmpty()) {
       return "No worker was registered, so none can confirm.";
     }
     return "Workers that confirm that their commits survived: %d of %d."
-            .formatted(with(Answer.CONFIRMS).size(), witnesses.size())
+            .formatted(with(Answer.CONFIRMS).size(), workers.size())
         + names(" Missing a commit: ", with(Answer.CONTRADICTS))
         + names(" No answer: ", with(Answer.NONE));
   }
@@ -108,18 +108,17 @@ record StoredFailover(
         : "Synchronous replication is not declared, so enqueues and cancellations may be missing.";
   }
 
-  private List<Witness> with(Answer answer) {
-    return witnesses.stream().filter(witness -> witness.answer() == answer).toList();
+  private List<WorkerAnswer> with(Answer answer) {
+    return workers.stream().filter(worker -> worker.answer() == answer).toList();
   }
 
-  private static String names(String label, List<Witness> workers) {
-    String rest =
-        workers.size() > MAX_NAMES ? " and " + (workers.size() - MAX_NAMES) + " more" : "";
-    return workers.isEmpty()
+  private static String names(String label, List<WorkerAnswer> named) {
+    String rest = named.size() > MAX_NAMES ? " and " + (named.size() - MAX_NAMES) + " more" : "";
+    return named.isEmpty()
         ? ""
-        : workers.stream()
+        : named.stream()
             .limit(MAX_NAMES)
-            .map(Witness::name)
+            .map(WorkerAnswer::name)
             .collect(Collectors.joining(", ", label, rest + "."));
   }
 }

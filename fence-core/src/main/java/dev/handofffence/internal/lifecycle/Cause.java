@@ -209,7 +209,7 @@ public sealed interface Cause {
       Integer failover = old.failoverId;
       if (!old.is(LEASED)
           && failover != null
-          && to.job.timeline().lossy().noneMatch(each -> each.id() == failover)) {
+          && to.job.failoverLog().lossy().noneMatch(each -> each.id() == failover)) {
         to.history.clearedFailover = failover;
       }
     }

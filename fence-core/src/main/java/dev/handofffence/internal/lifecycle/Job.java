@@ -41,7 +41,7 @@ public final class Job {
    */
   record Context(
       Instant now,
-      Timeline timeline,
+      FailoverLog failoverLog,
       @Nullable Route route,
       boolean isPurged,
       boolean isScopeDisabled,
@@ -91,7 +91,7 @@ public final class Job {
 
   /** Returns the revision, which includes the failovers that the job has not been reviewed for. */
   public int revision() {
-    return row.revision + FAILOVER_MARGIN * (timeline().failoverNo() - row.knownFailoverNo());
+    return row.revision + FAILOVER_MARGIN * (failoverLog().failoverNo() - row.knownFailoverNo());
   }
 
   /**
@@ -119,7 +119,7 @@ public final class Job {
     Context assumed =
         new Context(
             now(),
-            timeline().assuming(failover, lossless),
+            failoverLog().assuming(failover, lossless),
             context.route(),
             context.isPurged(),
             context.isScopeDisabled(),
@@ -152,8 +152,8 @@ public final class Job {
     return context.now();
   }
 
-  Timeline timeline() {
-    return context.timeline();
+  FailoverLog failoverLog() {
+    return context.failoverLog();
   }
 
   boolean isFinished() {
@@ -161,7 +161,7 @@ public final class Job {
   }
 
   boolean needsReview() {
-    return row.failoverNo != timeline().failoverNo();
+    return row.failoverNo != failoverLog().failoverNo();
   }
 
   Optional<Permit> permit(int generation) {
@@ -190,7 +190,7 @@ public final class Job {
     all.addAll(added);
     all.removeIf(Fact::isListing);
     List<Fact> supported = new ArrayList<>(all);
-    supported.removeIf(fact -> !timeline().supports(fact, permits));
+    supported.removeIf(fact -> !failoverLog().supports(fact, permits));
     Ledger ledger = new Ledger(permits, supported, enqueued());
     if (row.effect != Effect.YES || ledger.effect() == Effect.YES) {
       return ledger;

@@ -144,7 +144,7 @@ final class JobDecoder {
 
   /** Returns null if the job has neither a final state nor an applied permit. */
   static @Nullable JobRow finished(
-      Row work, List<Row> permits, Job.Facts facts, Timeline timeline) {
+      Row work, List<Row> permits, Job.Facts facts, FailoverLog failoverLog) {
     JobRow row = new JobRow();
     if (work.get(WORK.FINAL_STATE) != null) {
       row.state = Enums.of(WorkState.class, work.get(WORK.FINAL_STATE));
@@ -157,7 +157,7 @@ final class JobDecoder {
     row.effect =
         work.get(WORK.EFFECT) == null ? Effect.YES : Enums.of(Effect.class, work.get(WORK.EFFECT));
     row.revision = requireNonNullElse(work.get(WORK.REVISION), 0);
-    row.failoverNo = requireNonNullElse(work.get(WORK.FAILOVER_NO), timeline.failoverNo());
+    row.failoverNo = requireNonNullElse(work.get(WORK.FAILOVER_NO), failoverLog.failoverNo());
     row.rank = requireNonNullElse(work.get(WORK.RANK), (short) 0);
     row.finishedAt = work.get(WORK.FINISHED_AT);
     row.notBefore = work.get(WORK.NOT_BEFORE);
@@ -273,16 +273,16 @@ final class JobDecoder {
         row.get(ROUTE.CHANGED_AT));
   }
 
-  static Timeline.Failover failover(Row row) {
-    // Witnesses do not vouch for handoff records, so their conclusion does not cover running
+  static FailoverLog.Failover failover(Row row) {
+    // Workers do not vouch for handoff records, so their conclusion does not cover running
     // attempts.
-    boolean isByWitnesses = row.get(FAILOVER.SYNCHRONOUS) && row.get(FAILOVER.CONFIRMED_AT) != null;
-    return new Timeline.Failover(
+    boolean isByWorkers = row.get(FAILOVER.SYNCHRONOUS) && row.get(FAILOVER.CONFIRMED_AT) != null;
+    return new FailoverLog.Failover(
         row.get(FAILOVER.FAILOVER_ID),
         row.get(FAILOVER.LOST_AFTER),
         row.get(FAILOVER.DETECTED_AT),
         row.get(FAILOVER.SENDS_INTACT),
-        row.get(FAILOVER.LOSSLESS) && !isByWitnesses,
+        row.get(FAILOVER.LOSSLESS) && !isByWorkers,
         row.get(FAILOVER.ACKNOWLEDGED_AT));
   }
 }

@@ -5,11 +5,11 @@ import static dev.handofffence.generated.Tables.CONTRACT;
 import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.FAILOVER;
 import static dev.handofffence.generated.Tables.HANDOFF;
+import static dev.handofffence.generated.Tables.LATEST_FAILOVER;
 import static dev.handofffence.generated.Tables.OUTCOME;
 import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.generated.Tables.ROUTE;
 import static dev.handofffence.generated.Tables.SCOPE;
-import static dev.handofffence.generated.Tables.TIMELINE;
 import static dev.handofffence.generated.Tables.UNMATCHED_OUTCOME;
 import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.generated.Tables.WORKER;
@@ -119,7 +119,10 @@ final class JobReadSql {
               .from(ROUTE)
               .where(ROUTE.SCOPE_KEY.eq(SCOPE_KEY.field()))
               .and(ROUTE.CONTRACT_NAME.eq(select(WORK.CONTRACT_NAME).from(WORK).where(isJob(WORK))))
-              .andExists(selectOne().from(TIMELINE).where(TIMELINE.FAILOVER_NO.gt(inline(0)))));
+              .andExists(
+                  selectOne()
+                      .from(LATEST_FAILOVER)
+                      .where(LATEST_FAILOVER.FAILOVER_NO.gt(inline(0)))));
 
   private static final Statement UNMATCHED = forEachJob(unmatched());
 
@@ -128,9 +131,9 @@ final class JobReadSql {
   /** Returns one row per failover, or a row without a failover. */
   private static final Statement FAILOVERS =
       Statement.ofRows(
-          select(NOW, TIMELINE.FAILOVER_NO)
+          select(NOW, LATEST_FAILOVER.FAILOVER_NO)
               .select(FAILOVER.fields())
-              .from(TIMELINE)
+              .from(LATEST_FAILOVER)
               .leftJoin(FAILOVER)
               .on(FAILOVER.FAILOVER_ID.gt(inline(0)))
               .orderBy(FAILOVER.FAILOVER_ID));
@@ -237,7 +240,7 @@ final class JobReadSql {
 
   static Map<UUID, Job> jobs(Results results) {
     Rows failovers = results.of(FAILOVERS);
-    Timeline timeline = timeline(failovers);
+    FailoverLog failoverLog = failoverLog(failovers);
     Map<UUID, List<Row>> dispatchRows = byJob(results.of(DISPATCH_ROWS));
     Map<UUID, List<Row>> permits = byJob(results.of(PERMITS));
     Map<UUID, List<Row>> outcomes = byJob(results.of(OUTCOMES));
@@ -266,7 +269,7 @@ final class JobReadSql {
       JobRow row =
           dispatch.isPresent()
               ? JobDecoder.unfinished(dispatch.get())
-              : JobDecoder.finished(work, ownPermits, facts, timeline);
+              : JobDecoder.finished(work, ownPermits, facts, failoverLog);
       if (row == null) {
         continue;
       }
@@ -274,7 +277,7 @@ final class JobReadSql {
       Job.Context context =
           new Job.Context(
               failovers.get(0).get(NOW),
-              timeline,
+              failoverLog,
               routes.containsKey(id) ? JobDecoder.route(routes.get(id).get(0)) : null,
               work.get(IS_PURGED),
               "disabled".equals(work.get(SCOPE_STATE)),
@@ -290,10 +293,10 @@ final class JobReadSql {
     return rows.stream().collect(Collectors.groupingBy(row -> row.get(ID)));
   }
 
-  private static Timeline timeline(Rows rows) {
+  private static FailoverLog failoverLog(Rows rows) {
     Row first = rows.get(0);
-    return new Timeline(
-        first.get(TIMELINE.FAILOVER_NO),
+    return new FailoverLog(
+        first.get(LATEST_FAILOVER.FAILOVER_NO),
         rows.stream()
             .filter(row -> row.get(FAILOVER.FAILOVER_ID) != null)
             .map(JobDecoder::failover)

@@ -77,7 +77,7 @@ final class JobSql {
       rowsOf(DISPATCH, Function.<Change>identity())
           .set(DISPATCH.REVISION, change -> change.job.row.revision)
           .set(DISPATCH.LEASE_EXPIRES_AT, change -> change.job.row.leaseExpiresAt)
-          .set(DISPATCH.FAILOVER_NO, change -> change.job.timeline().failoverNo());
+          .set(DISPATCH.FAILOVER_NO, change -> change.job.failoverLog().failoverNo());
 
   /** The running attempts that had no handoff record when their jobs were read. */
   private static final BoundRowsSql<Change> WITHOUT_HANDOFF =

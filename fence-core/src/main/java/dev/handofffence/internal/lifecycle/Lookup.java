@@ -134,7 +134,7 @@ public record Lookup(
   private Instant endOfTimeLimits(Job job, Ledger ledger) {
     Instant lastClaimEnd = ledger.silentSenders().isEmpty() ? Instant.EPOCH : suspendedAt(job);
     for (Fact loss : ledger.openLosses()) {
-      Instant noticedAt = requireNonNullElse(job.timeline().noticedAt(loss), job.now());
+      Instant noticedAt = requireNonNullElse(job.failoverLog().noticedAt(loss), job.now());
       lastClaimEnd = latest(lastClaimEnd, noticedAt);
     }
     return latest(lastClaimEnd.plus(sendTimeLimit), lastClaimEnd.plus(job.policy().lease()));

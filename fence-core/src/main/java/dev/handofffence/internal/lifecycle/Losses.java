@@ -7,7 +7,7 @@ import static dev.handofffence.internal.lifecycle.Instants.reaches;
 import dev.handofffence.Effect;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkState;
-import dev.handofffence.internal.lifecycle.Timeline.Failover;
+import dev.handofffence.internal.lifecycle.FailoverLog.Failover;
 import dev.handofffence.operator.SuspendReason;
 import java.time.Duration;
 import java.time.Instant;
@@ -60,7 +60,7 @@ public final class Losses {
   }
 
   void addFailovers() {
-    for (Failover failover : job.timeline().failovers()) {
+    for (Failover failover : job.failoverLog().failovers()) {
       if (failover.id() > row.knownFailoverNo()) {
         addIfItCouldHaveRun(failover);
       } else if (row.enqueueFailoverNo > 0 && !failover.sendsIntact()) {
@@ -75,7 +75,7 @@ public final class Losses {
         run.keyMayDiffer()
             ? Declaration.UNCOVERED
             : declaredSince(run.plannedAt()).startingAt(run.plannedAt());
-    job.timeline()
+    job.failoverLog()
         .lossy()
         .filter(failover -> !failover.detectedAt().isBefore(run.plannedAt()))
         .forEach(

@@ -328,9 +328,9 @@ public final class Views {
       List<Integer> sessions)
       implements dev.handofffence.operator.WorkerView {}
 
-  public record Witness(
+  public record WorkerAnswer(
       UUID workerId, String name, Optional<Instant> lastSeenAt, FailoverView.Answer answer)
-      implements FailoverView.Witness {}
+      implements FailoverView.WorkerAnswer {}
 
   public record RetentionResult(
       long examined,

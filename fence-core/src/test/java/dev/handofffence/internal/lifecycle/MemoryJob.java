@@ -49,11 +49,11 @@ record MemoryJob(Job job) {
     JobRow row = new JobRow();
     row.dueAt = ENQUEUED_AT;
     row.deadline = deadline;
-    Timeline timeline = new Timeline(0, List.of());
+    FailoverLog failoverLog = new FailoverLog(0, List.of());
     return new MemoryJob(
         new Job(
             new Job.Identity(1, ID, 1, policy, ENQUEUED_AT),
-            context(ENQUEUED_AT, timeline, /* isScopeDisabled= */ false),
+            context(ENQUEUED_AT, failoverLog, /* isScopeDisabled= */ false),
             row,
             new Job.Facts(List.of(), List.of(), Map.of())));
   }
@@ -95,7 +95,7 @@ record MemoryJob(Job job) {
         new Permit(
             row.generation, WORKER, declaration(safety, now), false, PermitState.ADMITTED, null);
     return with(row, concat(job.facts.permits(), List.of(permit)), job.facts.outcomes())
-        .in(now, job.timeline());
+        .in(now, job.failoverLog());
   }
 
   /** Commits a handoff of the running attempt. */
@@ -144,24 +144,24 @@ record MemoryJob(Job job) {
   // Surroundings
 
   MemoryJob after(Duration wait) {
-    return in(job.now().plus(wait), job.timeline());
+    return in(job.now().plus(wait), job.failoverLog());
   }
 
   /** Records a failover that may have lost commits. The job has yet to be reviewed. */
   MemoryJob failOver() {
-    Timeline old = job.timeline();
+    FailoverLog old = job.failoverLog();
     int id = old.failoverNo() + 1;
-    var failover = new Timeline.Failover(id, job.now(), job.now(), false, false, null);
-    return in(job.now(), new Timeline(id, concat(old.failovers(), List.of(failover))));
+    var failover = new FailoverLog.Failover(id, job.now(), job.now(), false, false, null);
+    return in(job.now(), new FailoverLog(id, concat(old.failovers(), List.of(failover))));
   }
 
   MemoryJob confirmNoDataLoss() {
-    Timeline old = job.timeline();
+    FailoverLog old = job.failoverLog();
     return in(job.now(), old.assuming(old.failoverNo(), /* lossless= */ true)).review();
   }
 
   MemoryJob disableScope() {
-    Job.Context context = context(job.now(), job.timeline(), /* isScopeDisabled= */ true);
+    Job.Context context = context(job.now(), job.failoverLog(), /* isScopeDisabled= */ true);
     MemoryJob disabled = new MemoryJob(new Job(job.identity, context, row(), job.facts));
     return job.isFinished() ? disabled : disabled.apply(new Cause.ScopeDisabled());
   }
@@ -216,13 +216,14 @@ record MemoryJob(Job job) {
         new Job(job.identity, job.context, row, new Job.Facts(permits, outcomes, Map.of())));
   }
 
-  private MemoryJob in(Instant now, Timeline timeline) {
-    Job.Context context = context(now, timeline, job.context.isScopeDisabled());
+  private MemoryJob in(Instant now, FailoverLog failoverLog) {
+    Job.Context context = context(now, failoverLog, job.context.isScopeDisabled());
     return new MemoryJob(new Job(job.identity, context, row(), job.facts));
   }
 
-  private static Job.Context context(Instant now, Timeline timeline, boolean isScopeDisabled) {
-    return new Job.Context(now, timeline, null, false, isScopeDisabled, true, true, false);
+  private static Job.Context context(
+      Instant now, FailoverLog failoverLog, boolean isScopeDisabled) {
+    return new Job.Context(now, failoverLog, null, false, isScopeDisabled, true, true, false);
   }
 
   static <T> List<T> concat(List<T> first, List<T> second) {

@@ -204,7 +204,7 @@ class TransitionTableTest {
 
   private static MemoryJob enqueuedAfterFailover(MemoryJob job) {
     MemoryJob later = job.failOver();
-    later.row().failoverNo = later.job().timeline().failoverNo();
+    later.row().failoverNo = later.job().failoverLog().failoverNo();
     return later;
   }
 

@@ -521,7 +521,7 @@ final class PlanWorkload {
   }
 
   private void workStore() {
-    store.useSentinel(false, "olga", "test");
+    store.detectSnapshots(false, "olga", "test");
     store.declareSynchronousReplication(false, "olga", "test");
     store.diagnose(DAY);
     database.execute(

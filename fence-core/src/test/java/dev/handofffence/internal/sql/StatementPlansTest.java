@@ -63,7 +63,9 @@ class StatementPlansTest {
   /** The statements that the workload does not execute, each with the reason. */
   private static final Map<String, String> NOT_EXECUTED =
       Map.ofEntries(
-          entry("WitnessSql.UNRECEIVED", "follows a claim that failed, and reads only leased jobs"),
+          entry(
+              "CommitTrackerSql.UNRECEIVED",
+              "follows a claim that failed, and reads only leased jobs"),
           entry(
               "CommandSql.PROVIDER_KEY", "reads one job by its ID, and only in an encrypted store"),
           entry("DataNodeSql.IS_DATA_NODE", "reads one row of the catalog, and only on Citus"),

@@ -102,12 +102,9 @@ final class FailoverCommands {
               .findFirst()
               .orElseThrow(() -> usageError("No such failover. Run fence failover list."));
       Rows rows = Rows.of("worker", "name", "seen", "answer");
-      for (FailoverView.Witness witness : failover.witnesses()) {
+      for (FailoverView.WorkerAnswer worker : failover.workers()) {
         rows.add(
-            witness.workerId(),
-            witness.name(),
-            witness.lastSeenAt().orElse(null),
-            witness.answer());
+            worker.workerId(), worker.name(), worker.lastSeenAt().orElse(null), worker.answer());
       }
       rows.print(out(), asJson);
       err().println("Failover " + failover.id() + " (" + failover.kind() + "):");
@@ -203,25 +200,25 @@ final class FailoverCommands {
     private @Nullable Boolean synchronous;
 
     @Option(
-        names = "--sentinel",
+        names = "--detect-snapshots",
         arity = "1",
         paramLabel = "BOOLEAN",
         description =
             "Also detects restored disk snapshots, and treats crashes as possible data loss.")
-    private @Nullable Boolean sentinel;
+    private @Nullable Boolean detectSnapshots;
 
     @Mixin private AuditOptions audit;
 
     @Override
     public Integer call() throws SQLException {
-      if (synchronous == null && sentinel == null) {
-        throw usageError("Specify --synchronous or --sentinel.");
+      if (synchronous == null && detectSnapshots == null) {
+        throw usageError("Specify --synchronous or --detect-snapshots.");
       }
       WorkStore store = WorkStore.of(SchemaOwner.of(database));
       Optional.ofNullable(synchronous)
           .ifPresent(on -> store.declareSynchronousReplication(on, audit.actor(), audit.reason));
-      Optional.ofNullable(sentinel)
-          .ifPresent(on -> store.useSentinel(on, audit.actor(), audit.reason));
+      Optional.ofNullable(detectSnapshots)
+          .ifPresent(on -> store.detectSnapshots(on, audit.actor(), audit.reason));
       err().println("The settings apply to future failovers. Run fence doctor to check them.");
       return ExitCode.OK;
     }

@@ -19,7 +19,7 @@ class FailoverCommandsTest {
 
     assertThat(shell.fence("failover", "configure", "--reason", "test").exit())
         .isEqualTo(ExitCode.USAGE);
-    run("configure --synchronous=false --sentinel=true --reason test");
+    run("configure --synchronous=false --detect-snapshots=true --reason test");
     assertThat(run("list")).contains("PROMOTION", "false");
     run("acknowledge 1 --reason compared");
     assertThat(run("list")).contains("compared", "false");
@@ -28,10 +28,10 @@ class FailoverCommandsTest {
   }
 
   @Test
-  void show_listsTheWitnessesAndExplainsTheEvidence() {
+  void show_listsTheWorkersAndExplainsTheEvidence() {
     initAndRestore();
     shell.sql(
-        "INSERT INTO durable.witness VALUES (gen_random_uuid(), 7, now(), now(), 0, 'billing-1')");
+        "INSERT INTO durable.worker_commit VALUES (gen_random_uuid(), 7, now(), now(), 0, 'billing-1')");
     enqueue("order-1");
 
     assertThat(run("show")).contains("billing-1", "NONE");

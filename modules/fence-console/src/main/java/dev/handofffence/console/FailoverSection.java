@@ -64,7 +64,7 @@ final class FailoverSection implements Submission {
       return "None";
     }
     boolean isCertain =
-        failover.witnesses().stream()
+        failover.workers().stream()
             .anyMatch(each -> each.answer() == FailoverView.Answer.CONTRADICTS);
     return (isCertain ? "Certain" : "Possible") + (failover.sendsIntact() ? ", but no send" : "");
   }

@@ -54,14 +54,14 @@ record FenceProperties(
    * @param synchronousReplication Whether failovers promote only synchronous standbys and therefore
    *     lose no commits. Requires fence.schema.mode=deploy, which saves the value in the database.
    *     If unset, the saved value is kept.
-   * @param sentinel Whether to treat database crashes and restored disk snapshots as possible data
-   *     loss. Requires fence.schema.mode=deploy, which saves the value in the database. If unset,
-   *     the saved value is kept.
+   * @param detectSnapshots Whether to treat database crashes and restored disk snapshots as
+   *     possible data loss. Requires fence.schema.mode=deploy, which saves the value in the
+   *     database. If unset, the saved value is kept.
    */
   record Schema(
       @DefaultValue("check") SchemaMode mode,
       @Nullable Boolean synchronousReplication,
-      @Nullable Boolean sentinel) {}
+      @Nullable Boolean detectSnapshots) {}
 
   /** The action taken on the schema at startup. */
   enum SchemaMode {

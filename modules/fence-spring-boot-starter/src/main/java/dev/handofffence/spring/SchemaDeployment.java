@@ -33,14 +33,15 @@ final class SchemaDeployment implements InitializingBean {
                 on ->
                     store.declareSynchronousReplication(
                         on, "application", "fence.schema.synchronous-replication"));
-        Optional.ofNullable(schema.sentinel())
-            .ifPresent(on -> store.useSentinel(on, "application", "fence.schema.sentinel"));
+        Optional.ofNullable(schema.detectSnapshots())
+            .ifPresent(
+                on -> store.detectSnapshots(on, "application", "fence.schema.detect-snapshots"));
       } catch (IllegalStateException e) {
         throw e.getCause() instanceof NoClassDefFoundError ? flywayMissing() : e;
       }
-    } else if (schema.synchronousReplication() != null || schema.sentinel() != null) {
+    } else if (schema.synchronousReplication() != null || schema.detectSnapshots() != null) {
       throw new SetupException(
-          "fence.schema.synchronous-replication and fence.schema.sentinel require fence.schema.mode=deploy.",
+          "fence.schema.synchronous-replication and fence.schema.detect-snapshots require fence.schema.mode=deploy.",
           "Remove these properties and run fence failover configure instead.");
     }
   }

@@ -103,7 +103,7 @@ abstract class Events {
 
   static void assertWorkerContradicts(Shop.Outcome outcome) {
     assertLossIsReported(outcome);
-    assertThat(outcome.failovers().get(0).witnesses())
+    assertThat(outcome.failovers().get(0).workers())
         .anyMatch(worker -> worker.answer() == FailoverView.Answer.CONTRADICTS);
   }
 

@@ -292,9 +292,7 @@ final class Shop implements AutoCloseable {
                 outcome.failovers.stream()
                     .map(
                         each ->
-                            each.witnesses().stream()
-                                .map(w -> w.name() + " " + w.answer())
-                                .toList())
+                            each.workers().stream().map(w -> w.name() + " " + w.answer()).toList())
                     .toList());
     Files.writeString(
         programs.directory.resolveSibling("results.txt"),

@@ -33,7 +33,7 @@ final class Instance {
           }
         };
     shop.journal.log(name + " starts");
-    // With rare markers, it is often only the last claim that reveals a loss.
+    // With rare counter updates, it is often only the last claim that reveals a loss.
     worker =
         shop.worker(shop.connect(network), StalledWorker.Stall.NEVER)
             .name(name)

@@ -66,7 +66,8 @@ final class Round {
   private void start() {
     release();
     if (chance(2)) {
-      new Witnesses(shop).failOver(Shop.pick(List.of(Witnesses.Sender.values()), shop.random));
+      new Confirmations(shop)
+          .failOver(Shop.pick(List.of(Confirmations.Sender.values()), shop.random));
       shop.database.clock.advance(Duration.ofHours(2)); // ends the replay period
     }
     shop.deployments.forEach(each -> shop.enqueue(shop.createOrder(each)));

@@ -43,7 +43,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * sequence: IDEMPOTENT, PROVIDER_KEYED, RECONCILE_BEFORE_RETRY, MANUAL_RESOLUTION.
  */
 @Tag("slow")
-class WitnessTest {
+class ConfirmationTest {
 
   @AutoClose private final DurableDatabase database = DurableDatabase.create();
 
@@ -67,7 +67,7 @@ class WitnessTest {
     merchant.store.declareSynchronousReplication(declared, "olga", "test");
     start("stopped").close();
     start("lapsed").kill();
-    database.execute("UPDATE durable.witness SET lapses_at = marked_at");
+    database.execute("UPDATE durable.worker_commit SET lapses_at = committed_at");
     Link worker = start("alive");
     worker.cut();
     List.of("due", "canceled before", "canceled after").forEach(merchant::enqueue);
@@ -83,14 +83,14 @@ class WitnessTest {
 
     assertThat(merchant.lookups).hasValue(0);
     assertThat(merchant.operator.list(WorkFilter.all().withEffect(Effect.UNKNOWN), 10)).isEmpty();
-    assertThat(latest().witnesses()).map(FailoverView.Witness::name).containsExactly("alive");
+    assertThat(latest().workers()).map(FailoverView.WorkerAnswer::name).containsExactly("alive");
     assertThat(latest().sendsIntact()).isTrue();
     assertThat(latest().lossless()).isEqualTo(declared);
     assertThat(latest().acknowledgedAt().isPresent()).isEqualTo(declared);
   }
 
   @Test
-  void withoutTheDeclaration_silentWitnessKeepsJobsAmbiguousUntilItAnswers() {
+  void withoutTheDeclaration_silentWorkerKeepsJobsAmbiguousUntilItAnswers() {
     Link late = start("late");
     Link prompt = start("prompt");
     workers.forEach(Link::cut);
@@ -121,11 +121,11 @@ class WitnessTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "UPDATE durable.witness SET marker = marker - 1000",
-        "DELETE FROM durable.witness",
+        "UPDATE durable.worker_commit SET commit_no = commit_no - 1000",
+        "DELETE FROM durable.worker_commit",
         ""
       })
-  void lostMarkerOrClaim_contradictsTheDeclarationAndTheOperator(String loss) {
+  void lostUpdateOrClaim_contradictsTheDeclarationAndTheOperator(String loss) {
     merchant.store.declareSynchronousReplication(true, "olga", "test");
     Link worker = start("worker");
     if (loss.isEmpty()) {
@@ -156,7 +156,7 @@ class WitnessTest {
     Link unknown = start("unknown");
     Link known = start("known");
     workers.forEach(Link::cut);
-    database.execute("DELETE FROM durable.witness WHERE display_name = 'unknown'");
+    database.execute("DELETE FROM durable.worker_commit WHERE display_name = 'unknown'");
     promote();
     known.restore();
     await().atMost(Merchant.TIMEOUT).until(() -> latest().lossless());
@@ -174,7 +174,7 @@ class WitnessTest {
   void restoreThatKeepsTheTimeline_isFoundByASurvivingWorker() {
     Link worker = start("worker");
     worker.cut();
-    database.execute("UPDATE durable.witness SET marker = marker - 1000");
+    database.execute("UPDATE durable.worker_commit SET commit_no = commit_no - 1000");
     worker.restore();
 
     await().atMost(Merchant.TIMEOUT).until(() -> !failovers.list().isEmpty());
@@ -237,20 +237,20 @@ class WitnessTest {
   }
 
   @Test
-  void runOnceWhoseRegistrationWasLost_isAWitnessOfTheNextFailover() {
+  void runOnceWhoseRegistrationWasLost_isAWorkerOfTheNextFailover() {
     var runner = merchant.worker(merchant.queue);
     runner.runOnce(1, Merchant.TIMEOUT);
-    database.execute("DELETE FROM durable.witness");
+    database.execute("DELETE FROM durable.worker_commit");
     promote();
     runner.runOnce(1, Merchant.TIMEOUT);
     runner.runOnce(1, Merchant.TIMEOUT);
 
     promote();
 
-    assertThat(latest().witnesses()).map(FailoverView.Witness::name).containsExactly("runOnce");
+    assertThat(latest().workers()).map(FailoverView.WorkerAnswer::name).containsExactly("runOnce");
   }
 
-  /** The witness's answer covers its claims, but not the handoffs that followed the last one. */
+  /** The worker's answer covers its claims, but not the handoffs that followed the last one. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void lostHandoffOfADeadWorker_staysAmbiguous(boolean declared) {
@@ -306,7 +306,7 @@ class WitnessTest {
     assertThat(merchant.totalCharges(MANUAL_RESOLUTION)).isOne();
   }
 
-  /** Lets the worker charge, and removes the attempt. The worker's markers remain. */
+  /** Lets the worker charge, and removes the attempt. The worker's counter updates remain. */
   private void runAndLoseTheAttempt(Link worker) {
     enqueueManual();
     awaitManual(SUCCEEDED);
@@ -339,9 +339,7 @@ class WitnessTest {
     failOver("timeline = 0");
   }
 
-  /**
-   * Records a failover, and skips the delay before a conclusion. Reviews wait for the witnesses.
-   */
+  /** Records a failover, and skips the delay before a conclusion. Reviews wait for the workers. */
   private void failOver(String formerIdentity) {
     database.execute(
         """
@@ -367,8 +365,8 @@ class WitnessTest {
         .atMost(Merchant.TIMEOUT)
         .untilAsserted(
             () ->
-                assertThat(latest().witnesses())
-                    .map(FailoverView.Witness::answer)
+                assertThat(latest().workers())
+                    .map(FailoverView.WorkerAnswer::answer)
                     .containsExactly(answers));
   }
 

@@ -2,23 +2,23 @@ package dev.handofffence.internal.model;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.handofffence.internal.model.WitnessModel.Requirement;
-import dev.handofffence.internal.model.WitnessModel.World;
+import dev.handofffence.internal.model.ConfirmationModel.Requirement;
+import dev.handofffence.internal.model.ConfirmationModel.World;
 import java.util.EnumSet;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Checks every reachable state of {@link WitnessModel}. */
+/** Checks every reachable state of {@link ConfirmationModel}. */
 @Tag("slow")
-class WitnessModelTest {
+class ConfirmationModelTest {
 
-  private final WitnessModel model = new WitnessModel(EnumSet.allOf(Requirement.class));
+  private final ConfirmationModel model = new ConfirmationModel(EnumSet.allOf(Requirement.class));
 
   @Test
   void outsideTheGap_nothingIsChargedTwiceOrLostSilently() {
-    assertThat(model.find(WitnessModelTest::isViolation)).isEmpty();
+    assertThat(model.find(ConfirmationModelTest::isViolation)).isEmpty();
   }
 
   /** The standby has never heard of the worker that charges first, and does not hear from it. */
@@ -39,7 +39,7 @@ class WitnessModelTest {
 
   @Test
   void synchronousReplication_needsOnlyOneSurvivor() {
-    assertThat(model.find(World::ranDespiteASilentWitness)).isPresent();
+    assertThat(model.find(World::ranDespiteASilentWorker)).isPresent();
   }
 
   @Test
@@ -50,9 +50,9 @@ class WitnessModelTest {
   @ParameterizedTest
   @EnumSource
   void everyRequirement_isNecessary(Requirement omitted) {
-    WitnessModel weaker = new WitnessModel(EnumSet.complementOf(EnumSet.of(omitted)));
+    ConfirmationModel weaker = new ConfirmationModel(EnumSet.complementOf(EnumSet.of(omitted)));
 
-    assertThat(weaker.find(WitnessModelTest::isViolation)).isPresent();
+    assertThat(weaker.find(ConfirmationModelTest::isViolation)).isPresent();
   }
 
   private static boolean isViolation(World world) {

@@ -36,16 +36,16 @@ import java.util.concurrent.atomic.AtomicReference;
 /**
  * What a worker remembers of its own commits, so that it can tell the next primary whether they
  * have survived (protocol section 4). A standby receives commits in order, so the last claim and
- * the last marker, which is a counter in the worker's row, stand for all earlier commits.
+ * the last value of a counter in the worker's row stand for all earlier commits.
  *
- * <p>Thread-safe, except that only one thread may store markers.
+ * <p>Thread-safe, except that only one thread may store counter updates.
  */
-public final class Witness {
+public final class CommitTracker {
 
-  /** The time between markers while a failover waits for the answers. */
+  /** The time between counter updates while a failover waits for the answers. */
   private static final Duration SOON = Duration.ofSeconds(1);
 
-  /** How long a worker remains a witness after it has missed four markers. */
+  /** How long a worker remains registered after it has missed four counter updates. */
   private static final Duration LAPSE = Duration.ofMinutes(1);
 
   private static final Script ENTER = Script.of(PreambleSql.ENTER);
@@ -56,16 +56,19 @@ public final class Witness {
   private final UUID owner;
   private final ServerMonitor server;
 
-  /** The claims since the last marker, by timeline. A claim says nothing about other timelines. */
+  /**
+   * The claims since the last counter update, by timeline. A claim says nothing about other
+   * timelines.
+   */
   private final Map<Long, LastClaim> claims = new ConcurrentHashMap<>();
 
   private final AtomicReference<Instant> receivedUntil = new AtomicReference<>(Instant.EPOCH);
   private volatile long nextRunOnceAt = System.nanoTime();
   private volatile int runOnceFailover;
-  private volatile long acknowledgedMarker;
-  private long sentMarker;
+  private volatile long acknowledgedCommitNo;
+  private long sentCommitNo;
 
-  Witness(StoreIdentity store, UUID owner, ServerMonitor server) {
+  CommitTracker(StoreIdentity store, UUID owner, ServerMonitor server) {
     this.store = store;
     this.owner = owner;
     this.server = server;
@@ -93,62 +96,64 @@ public final class Witness {
     }
   }
 
-  /** Whether a marker has been stored. A background worker claims nothing before. */
+  /** Whether a counter update has been stored. A background worker claims nothing before. */
   public boolean isRegistered() {
-    return acknowledgedMarker > 0;
+    return acknowledgedCommitNo > 0;
   }
 
   /**
-   * Stores the next marker durably, and answers the failovers since the last one.
+   * Stores the next counter update durably, and answers the failovers since the last one.
    *
-   * @param interval the usual time between markers
-   * @return the time until the next marker
+   * @param interval the usual time between counter updates
+   * @return the time until the next counter update
    */
-  public Duration mark(Connection runtime, String name, Duration interval) throws SQLException {
-    Binds binds = binds().setNullable(WitnessSql.TIMELINE, server.timeline()); // before the claims
+  public Duration commitNext(Connection runtime, String name, Duration interval)
+      throws SQLException {
+    Binds binds =
+        binds().setNullable(CommitTrackerSql.TIMELINE, server.timeline()); // before the claims
     Map<Long, LastClaim> covered = new HashMap<>(claims);
     List<LastClaim> last = List.copyOf(covered.values());
     binds
-        .set(WitnessSql.NAME, name)
+        .set(CommitTrackerSql.NAME, name)
         .set(
-            WitnessSql.LAPSE_MICROS,
+            CommitTrackerSql.LAPSE_MICROS,
             TimeUnit.MICROSECONDS.convert(interval.multipliedBy(4).plus(LAPSE)))
-        .set(WitnessSql.LAST_MARKER, acknowledgedMarker)
-        .set(WitnessSql.NEXT_MARKER, ++sentMarker)
-        .set(WitnessSql.SCOPE_KEYS, last.stream().mapToLong(LastClaim::scopeKey).toArray())
-        .set(WitnessSql.WORK_IDS, last.stream().map(LastClaim::workId).toArray(UUID[]::new))
+        .set(CommitTrackerSql.LAST_COMMIT_NO, acknowledgedCommitNo)
+        .set(CommitTrackerSql.NEXT_COMMIT_NO, ++sentCommitNo)
+        .set(CommitTrackerSql.SCOPE_KEYS, last.stream().mapToLong(LastClaim::scopeKey).toArray())
+        .set(CommitTrackerSql.WORK_IDS, last.stream().map(LastClaim::workId).toArray(UUID[]::new))
         .set(
-            WitnessSql.GENERATIONS,
+            CommitTrackerSql.GENERATIONS,
             last.stream().map(LastClaim::generation).toArray(Integer[]::new));
-    Results results = RoundTrip.execute(runtime, WitnessSql.MARK, binds);
+    Results results = RoundTrip.execute(runtime, CommitTrackerSql.COMMIT_NEXT, binds);
     server.observe(runtime, results);
     Boolean followsFailover =
         results
-            .of(WitnessSql.TESTIFY)
+            .of(CommitTrackerSql.TRACK)
             .optional()
-            .map(row -> row.get(WitnessSql.FOLLOWS_FAILOVER))
+            .map(row -> row.get(CommitTrackerSql.FOLLOWS_FAILOVER))
             .orElse(null);
     if (followsFailover != null) {
-      acknowledgedMarker = sentMarker;
+      acknowledgedCommitNo = sentCommitNo;
       covered.forEach(claims::remove);
     }
     return Boolean.FALSE.equals(followsFailover) || interval.compareTo(SOON) < 0 ? interval : SOON;
   }
 
-  /** Removes a worker that has stopped claiming from the witnesses of later failovers. */
+  /** Removes a worker that has stopped claiming from those that later failovers wait for. */
   public Results leave(Connection runtime) throws SQLException {
-    return RoundTrip.execute(runtime, WitnessSql.LEAVE, binds());
+    return RoundTrip.execute(runtime, CommitTrackerSql.LEAVE, binds());
   }
 
   /**
-   * Tells the store that there are workers without markers: once an hour, and after each failover,
-   * which may have lost the last notice.
+   * Tells the store that there are workers that keep no counter: once an hour, and after each
+   * failover, which may have lost the last notice.
    */
   public boolean registerRunOnce(Connection runtime) throws SQLException {
     int failover = server.failoverNo();
     boolean isDue = nextRunOnceAt - System.nanoTime() <= 0 || failover != runOnceFailover;
     if (isDue) {
-      RoundTrip.execute(runtime, WitnessSql.REGISTER_RUN_ONCE, binds());
+      RoundTrip.execute(runtime, CommitTrackerSql.REGISTER_RUN_ONCE, binds());
       nextRunOnceAt = System.nanoTime() + TimeUnit.HOURS.toNanos(1);
       runOnceFailover = failover;
     }
@@ -166,10 +171,10 @@ public final class Witness {
       throws SQLException {
     Binds binds =
         binds(partitions.stream().mapToLong(each -> each.partition().scopeKey()).toArray())
-            .set(WitnessSql.RECEIVED_UNTIL, Objects.requireNonNull(receivedUntil.get()));
+            .set(CommitTrackerSql.RECEIVED_UNTIL, Objects.requireNonNull(receivedUntil.get()));
     Rows leases =
-        RoundTrip.execute(runtime, ENTER.then(Script.of(WitnessSql.UNRECEIVED)), binds)
-            .of(WitnessSql.UNRECEIVED);
+        RoundTrip.execute(runtime, ENTER.then(Script.of(CommitTrackerSql.UNRECEIVED)), binds)
+            .of(CommitTrackerSql.UNRECEIVED);
     if (leases.isEmpty()) {
       return List.of();
     }

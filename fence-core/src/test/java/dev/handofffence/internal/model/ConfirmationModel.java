@@ -12,7 +12,7 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * A model of workers as witnesses (protocol section 4) that uses none of the library's code. It has
+ * A model of workers as workers (protocol section 4) that uses none of the library's code. It has
  * one job whose provider has no keys, two workers, one commit of the application, and one failover.
  *
  * <p>Unless replication really is synchronous, the new primary may have any earlier state of the
@@ -21,13 +21,13 @@ import java.util.function.Predicate;
  * dies or is idle takes no step. The former primary keeps serving the workers after the failover.
  */
 @SuppressWarnings("EnumOrdinal") // the ordinals only identify a state during one search
-final class WitnessModel {
+final class ConfirmationModel {
 
   /** The rules whose necessity the test shows by leaving out one at a time. */
   enum Requirement {
     LAST_CLAIM_HAS_SURVIVED,
-    LAST_MARKER_HAS_SURVIVED,
-    WITHOUT_THE_DECLARATION_EVERY_WITNESS_CONFIRMS,
+    LAST_UPDATE_HAS_SURVIVED,
+    WITHOUT_THE_DECLARATION_EVERY_WORKER_CONFIRMS,
     SILENCE_IS_NO_CONFIRMATION,
     ONLY_A_NEW_TIMELINE_IS_CONFIRMED,
     ANY_WORKER_CAN_CONTRADICT,
@@ -58,7 +58,7 @@ final class WitnessModel {
     Job job = Job.READY;
     int owner;
     int permits;
-    int witnesses;
+    int workers;
     boolean hasCommand;
 
     Database copy() {
@@ -66,13 +66,13 @@ final class WitnessModel {
       copy.job = job;
       copy.owner = owner;
       copy.permits = permits;
-      copy.witnesses = witnesses;
+      copy.workers = workers;
       copy.hasCommand = hasCommand;
       return copy;
     }
 
     long key() {
-      long key = pack(0, 2, job.ordinal(), owner, permits, witnesses);
+      long key = pack(0, 2, job.ordinal(), owner, permits, workers);
       return pack(key, hasCommand);
     }
   }
@@ -85,7 +85,7 @@ final class WitnessModel {
 
     // Masks of workers
     private int hasMarked;
-    private int hasUnreplicatedMarker;
+    private int hasUnreplicatedUpdate;
     private int received;
     private int remembersClaim;
     private int answered;
@@ -135,7 +135,7 @@ final class WitnessModel {
               key,
               2,
               hasMarked,
-              hasUnreplicatedMarker,
+              hasUnreplicatedUpdate,
               received,
               remembersClaim,
               answered,
@@ -167,7 +167,7 @@ final class WitnessModel {
      * a new timeline. The store did not know the former, or a false declaration excused it.
      */
     boolean isInTheGap() {
-      boolean wasExcused = (sent & standby.witnesses) == 0 || isDeclared;
+      boolean wasExcused = (sent & standby.workers) == 0 || isDeclared;
       return (sent & unheard) != 0
           && wasExcused
           && confirms != 0
@@ -177,12 +177,12 @@ final class WitnessModel {
     }
 
     boolean isChargedTwiceByAKnownWorker() {
-      return isChargedTwice() && (sent & ~standby.witnesses) == 0;
+      return isChargedTwice() && (sent & ~standby.workers) == 0;
     }
 
-    /** Whether the job ran without an operator, although a witness never answered. */
-    boolean ranDespiteASilentWitness() {
-      return ranOnStandby && isSynchronous && (standby.witnesses & ~answered) != 0;
+    /** Whether the job ran without an operator, although a worker never answered. */
+    boolean ranDespiteASilentWorker() {
+      return ranOnStandby && isSynchronous && (standby.workers & ~answered) != 0;
     }
 
     /** Whether the application has lost a commit without an alert, although there was evidence. */
@@ -202,7 +202,7 @@ final class WitnessModel {
 
   private final Set<Requirement> requirements;
 
-  WitnessModel(Set<Requirement> requirements) {
+  ConfirmationModel(Set<Requirement> requirements) {
     this.requirements = requirements;
   }
 
@@ -249,7 +249,7 @@ final class WitnessModel {
     if (now.hasFailedOver) {
       addStepsOfTheNewPrimary(now, steps);
     } else {
-      steps.put("replicate", WitnessModel::replicate);
+      steps.put("replicate", ConfirmationModel::replicate);
       if (now.isAboutTheAlert) {
         steps.put("command", next -> next.primary.hasCommand = true);
       }
@@ -268,7 +268,7 @@ final class WitnessModel {
 
   private static void replicate(World next) {
     next.standby = next.primary.copy();
-    next.hasUnreplicatedMarker = 0;
+    next.hasUnreplicatedUpdate = 0;
   }
 
   /** Adds a step in which a worker learns that a commit has succeeded. */
@@ -277,7 +277,7 @@ final class WitnessModel {
     if (!now.isSynchronous) {
       steps.put(name, step);
     } else if (!now.hasFailedOver) {
-      steps.put(name, step.andThen(WitnessModel::replicate));
+      steps.put(name, step.andThen(ConfirmationModel::replicate));
     }
   }
 
@@ -286,12 +286,12 @@ final class WitnessModel {
   }
 
   private void addStepsOfTheNewPrimary(World now, Map<String, Consumer<World>> steps) {
-    int witnesses = now.standby.witnesses;
-    boolean hasSilentWitness = (witnesses & ~now.confirms) != 0;
+    int workers = now.standby.workers;
+    boolean hasSilentWorker = (workers & ~now.confirms) != 0;
     boolean mayIgnoreSilence =
-        now.isDeclared || !has(Requirement.WITHOUT_THE_DECLARATION_EVERY_WITNESS_CONFIRMS);
-    if (((witnesses & now.confirms) != 0 || !has(Requirement.SILENCE_IS_NO_CONFIRMATION))
-        && (!hasSilentWitness || mayIgnoreSilence)
+        now.isDeclared || !has(Requirement.WITHOUT_THE_DECLARATION_EVERY_WORKER_CONFIRMS);
+    if (((workers & now.confirms) != 0 || !has(Requirement.SILENCE_IS_NO_CONFIRMATION))
+        && (!hasSilentWorker || mayIgnoreSilence)
         && !now.isContradicted
         && (!now.isCopy || !has(Requirement.ONLY_A_NEW_TIMELINE_IS_CONFIRMED))) {
       steps.put(
@@ -324,15 +324,15 @@ final class WitnessModel {
     boolean hasMarked = (now.hasMarked & bit) != 0;
     boolean hasAnswered = (now.answered & bit) != 0;
     if (!now.hasFailedOver) {
-      steps.put(name + "lapses", next -> next.primary.witnesses &= ~bit);
+      steps.put(name + "lapses", next -> next.primary.workers &= ~bit);
       acknowledge(
           now,
           steps,
           name + "marks",
           next -> {
             next.hasMarked |= bit;
-            next.hasUnreplicatedMarker |= bit;
-            next.primary.witnesses |= bit;
+            next.hasUnreplicatedUpdate |= bit;
+            next.primary.workers |= bit;
             next.remembersClaim &= ~bit;
             next.markedAfterCommand |= now.primary.hasCommand ? bit : 0;
           });
@@ -402,13 +402,13 @@ final class WitnessModel {
   private void answer(World next, int worker) {
     int bit = 1 << worker;
     next.answered |= bit;
-    boolean missesMarker = (next.hasUnreplicatedMarker & bit) != 0;
+    boolean missesUpdate = (next.hasUnreplicatedUpdate & bit) != 0;
     boolean missesClaim = (next.remembersClaim & bit & ~next.standby.permits) != 0;
-    next.hasEvidenceOfALoss |= missesMarker || missesClaim;
-    if (!(missesMarker && has(Requirement.LAST_MARKER_HAS_SURVIVED))
+    next.hasEvidenceOfALoss |= missesUpdate || missesClaim;
+    if (!(missesUpdate && has(Requirement.LAST_UPDATE_HAS_SURVIVED))
         && !(missesClaim && has(Requirement.LAST_CLAIM_HAS_SURVIVED))) {
       next.confirms |= bit;
-    } else if ((next.standby.witnesses & bit) != 0 || has(Requirement.ANY_WORKER_CAN_CONTRADICT)) {
+    } else if ((next.standby.workers & bit) != 0 || has(Requirement.ANY_WORKER_CAN_CONTRADICT)) {
       next.isContradicted = true;
       if (has(Requirement.LATE_CONTRADICTION_COUNTS)) {
         next.sendsIntact = false;

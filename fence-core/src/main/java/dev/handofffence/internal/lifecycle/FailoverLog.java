@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param failoverNo the latest failover; 0 if there is none
  * @param failovers every failover, oldest first
  */
-record Timeline(int failoverNo, List<Failover> failovers) {
+record FailoverLog(int failoverNo, List<Failover> failovers) {
 
   /**
    * A recorded failover, restore or epoch rotation.
@@ -58,7 +58,7 @@ record Timeline(int failoverNo, List<Failover> failovers) {
         .orElse(null);
   }
 
-  Timeline assuming(int id, boolean lossless) {
+  FailoverLog assuming(int id, boolean lossless) {
     List<Failover> changed = new ArrayList<>(failovers);
     changed.replaceAll(
         each ->
@@ -71,6 +71,6 @@ record Timeline(int failoverNo, List<Failover> failovers) {
                     lossless,
                     lossless,
                     lossless ? each.acknowledgedAt() : null));
-    return new Timeline(failoverNo, changed);
+    return new FailoverLog(failoverNo, changed);
   }
 }

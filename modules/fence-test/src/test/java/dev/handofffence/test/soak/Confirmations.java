@@ -10,48 +10,48 @@ import java.util.concurrent.locks.LockSupport;
  * Promotes a standby while background workers survive, die or restart. The test knows what was
  * really lost, and checks the library's conclusion. Synchronous replication is declared at random,
  * although the standby is asynchronous. The store must be new, because {@code runOnce} and running
- * jobs would keep the witnesses from confirming.
+ * jobs would keep the workers from confirming.
  */
-record Witnesses(Shop shop) {
+record Confirmations(Shop shop) {
 
   /** Who charges orders after replication has stopped. */
   enum Sender {
     NOBODY,
     /** The workers that the standby knows. */
-    WITNESSES,
+    KNOWN_WORKERS,
     /** A worker that starts after replication has stopped. */
     NEWCOMER
   }
 
   private static final Duration DELAY = Duration.ofMinutes(5);
 
-  /** Somewhat more than the time between the markers that follow a failover. */
-  private static final Duration MARKER_INTERVAL = Duration.ofMillis(1_500);
+  /** Somewhat more than the time between the counter updates that follow a failover. */
+  private static final Duration UPDATE_INTERVAL = Duration.ofMillis(1_500);
 
   void failOver(Sender sender) {
     boolean isDeclared = shop.random.nextBoolean();
     shop.hasFaults = false;
     shop.store().declareSynchronousReplication(isDeclared, "olga", "test");
     shop.database.startStandby();
-    List<Instance> witnesses = new ArrayList<>();
+    List<Instance> known = new ArrayList<>();
     for (int i = shop.random.nextInt(2); i >= 0; i--) {
-      witnesses.add(new Instance(shop, "witness-" + i));
+      known.add(new Instance(shop, "worker-" + i));
     }
-    if (sender != Sender.WITNESSES) {
-      witnesses.forEach(Instance::cut);
+    if (sender != Sender.KNOWN_WORKERS) {
+      known.forEach(Instance::cut);
     }
-    Duration delay = sender == Sender.WITNESSES ? DELAY : Duration.ZERO;
+    Duration delay = sender == Sender.KNOWN_WORKERS ? DELAY : Duration.ZERO;
     List<Order> orders = shop.deployments.stream().map(shop::createOrder).toList();
     orders.forEach(order -> shop.enqueue(order, shop.request(order).delay(delay)));
     shop.database.clock.advance(
         Duration.ofSeconds(10)); // the orders must stay older than the failover
     shop.failovers.stopReplication();
 
-    List<Instance> instances = new ArrayList<>(witnesses);
+    List<Instance> instances = new ArrayList<>(known);
     if (sender == Sender.NEWCOMER) {
       instances.add(0, new Instance(shop, "newcomer"));
     }
-    if (sender == Sender.WITNESSES) {
+    if (sender == Sender.KNOWN_WORKERS) {
       shop.database.clock.advance(delay);
     }
     if (sender != Sender.NOBODY) {
@@ -61,33 +61,33 @@ record Witnesses(Shop shop) {
     instances.forEach(Instance::cut);
     List<Instance> survivors = new ArrayList<>();
     for (Instance instance : instances) {
-      if (shop.random.nextInt(witnesses.contains(instance) ? 4 : 2) > 0) {
+      if (shop.random.nextInt(known.contains(instance) ? 4 : 2) > 0) {
         survivors.add(instance);
       } else {
         instance.kill();
       }
     }
-    // A newcomer that survives contradicts. With the declaration, one witness is enough.
+    // A newcomer that survives contradicts. With the declaration, one worker is enough.
     boolean isConfirmed =
-        sender != Sender.WITNESSES
-            && witnesses.containsAll(survivors)
-            && (isDeclared ? !survivors.isEmpty() : survivors.equals(witnesses));
+        sender != Sender.KNOWN_WORKERS
+            && known.containsAll(survivors)
+            && (isDeclared ? !survivors.isEmpty() : survivors.equals(known));
     if (isConfirmed && sender == Sender.NEWCOMER) {
       orders.stream().filter(Order::isPaid).forEach(it -> it.limits.add(KnownLimit.UNKNOWN_WORKER));
     }
-    shop.failovers.promote("with witnesses");
+    shop.failovers.promote("with known workers");
 
     hear(survivors, /* restarts= */ survivors.isEmpty() || shop.random.nextBoolean(), isConfirmed);
     FailoverView failover = shop.failovers.latest();
     String outcome =
         "sent by " + sender + ", " + (failover.sendsIntact() ? "confirmed" : "not confirmed");
-    shop.journal.count("failovers with witnesses, " + outcome);
+    shop.journal.count("failovers with known workers, " + outcome);
     if (failover.sendsIntact() != isConfirmed
         || failover.acknowledgedAt().isPresent() != (isConfirmed && isDeclared)) {
       throw new AssertionError(
           Journal.VIOLATION + "a wrong conclusion, " + outcome + ": " + failover);
     }
-    shop.database.clock.advance(Duration.ofMinutes(1)); // ends the wait for the witnesses
+    shop.database.clock.advance(Duration.ofMinutes(1)); // ends the wait for the workers
     shop.runWorker();
     shop.oracle.check();
     for (Order order : isConfirmed ? orders : List.<Order>of()) {
@@ -114,14 +114,14 @@ record Witnesses(Shop shop) {
     if (isConfirmed) {
       Database.await("the conclusion", () -> shop.failovers.latest().sendsIntact());
     } else {
-      LockSupport.parkNanos(MARKER_INTERVAL.toNanos());
+      LockSupport.parkNanos(UPDATE_INTERVAL.toNanos());
     }
     running.forEach(Instance::stop);
   }
 
   private boolean hasAnswered(Instance instance) {
     return shop.operator().failovers().pending().isEmpty()
-        && shop.failovers.latest().witnesses().stream()
+        && shop.failovers.latest().workers().stream()
             .anyMatch(
                 each ->
                     each.name().equals(instance.name) && each.answer() != FailoverView.Answer.NONE);

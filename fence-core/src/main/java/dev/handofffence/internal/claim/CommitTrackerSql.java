@@ -2,7 +2,7 @@ package dev.handofffence.internal.claim;
 
 import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.FAILOVER;
-import static dev.handofffence.generated.Tables.WITNESS;
+import static dev.handofffence.generated.Tables.WORKER_COMMIT;
 import static org.jooq.impl.DSL.deleteFrom;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
@@ -26,14 +26,17 @@ import org.jooq.Field;
 import org.jooq.Param;
 import org.jooq.impl.SQLDataType;
 
-/** The statements of a {@link Witness}. Each follows a preamble, which records a failover first. */
-final class WitnessSql {
+/**
+ * The statements of a {@link CommitTracker}. Each follows a preamble, which records a failover
+ * first.
+ */
+final class CommitTrackerSql {
 
   static final Param<String> NAME = param("display_name", SQLDataType.CLOB);
   static final Param<Long> LAPSE_MICROS = param("lapse_micros", SQLDataType.BIGINT);
   static final Param<Long> TIMELINE = param("timeline", SQLDataType.BIGINT);
-  static final Param<Long> LAST_MARKER = param("last_marker", SQLDataType.BIGINT);
-  static final Param<Long> NEXT_MARKER = param("next_marker", SQLDataType.BIGINT);
+  static final Param<Long> LAST_COMMIT_NO = param("last_commit_no", SQLDataType.BIGINT);
+  static final Param<Long> NEXT_COMMIT_NO = param("next_commit_no", SQLDataType.BIGINT);
   static final Param<Long[]> SCOPE_KEYS = param("scope_keys", SQLDataType.BIGINT.array());
   static final Param<UUID[]> WORK_IDS = param("work_ids", SQLDataType.UUID.array());
   static final Param<Integer[]> GENERATIONS = param("generations", SQLDataType.INTEGER.array());
@@ -41,30 +44,31 @@ final class WitnessSql {
   /** The time of the last claim that the worker has received. */
   static final Param<Instant> RECEIVED_UNTIL = param("received_until", SQLDataType.INSTANT);
 
-  /** Whether a failover has just happened; null if no marker was stored. */
+  /** Whether a failover has just happened; null if no counter update was stored. */
   static final Field<Boolean> FOLLOWS_FAILOVER =
-      Routines.testify(
+      Routines.trackCommit(
               ClaimSql.OWNER,
               NAME,
               Times.ofMicros(LAPSE_MICROS),
               TIMELINE,
-              LAST_MARKER,
-              NEXT_MARKER,
+              LAST_COMMIT_NO,
+              NEXT_COMMIT_NO,
               SCOPE_KEYS,
               WORK_IDS,
               GENERATIONS)
           .as("follows_failover");
 
-  static final Statement TESTIFY =
+  static final Statement TRACK =
       Statement.ofRows(select(FOLLOWS_FAILOVER).where(StoreSql.IS_USABLE_BY_KEY));
 
-  static final Script MARK = Script.of(PreambleSql.ENTER, TESTIFY, ServerSql.READ);
+  static final Script COMMIT_NEXT = Script.of(PreambleSql.ENTER, TRACK, ServerSql.READ);
 
   /** Needs no flush: if it is lost, the worker merely fails to confirm. */
   static final Script LEAVE =
       Script.of(
           PreambleSql.ENTER_WITHOUT_FLUSH,
-          Statement.of(deleteFrom(WITNESS).where(WITNESS.WORKER_ID.eq(ClaimSql.OWNER))));
+          Statement.of(
+              deleteFrom(WORKER_COMMIT).where(WORKER_COMMIT.WORKER_ID.eq(ClaimSql.OWNER))));
 
   /** Needs no flush, because it precedes the claims in the WAL. */
   static final Script REGISTER_RUN_ONCE =
@@ -90,5 +94,5 @@ final class WitnessSql {
                   field(select(max(FAILOVER.DETECTED_AT)).from(FAILOVER))
                       .gt(Times.plusSeconds(SessionSettings.clock(), inline(-3_600)))));
 
-  private WitnessSql() {}
+  private CommitTrackerSql() {}
 }
