@@ -16,19 +16,19 @@ select
 select
   durable.server.timeline,
   durable.server.synchronous,
-  durable.server.use_sentinel,
+  durable.server.detect_snapshots,
   exists (select from pg_catalog.pg_stat_replication r where r.pid not in (select active_pid from pg_catalog.pg_replication_slots where slot_type = 'logical' and active)) as has_standbys,
   pg_catalog.current_setting('synchronous_standby_names') as standby_names
 from durable.server;
 
--- ReplicationSql.SET_SENTINEL[0]: ReplicationSql.PREAMBLE
--- ReplicationSql.SET_SENTINEL[1]
+-- ReplicationSql.SET_DETECT_SNAPSHOTS[0]: ReplicationSql.PREAMBLE
+-- ReplicationSql.SET_DETECT_SNAPSHOTS[1]
 update durable.server
 set
-  use_sentinel = :enabled;
+  detect_snapshots = :enabled;
 
--- ReplicationSql.SET_SENTINEL[2]
-insert into durable.sentinel
+-- ReplicationSql.SET_DETECT_SNAPSHOTS[2]
+insert into durable.server_start
 default values
 on conflict
 do nothing;

@@ -1,14 +1,14 @@
--- WitnessSql.LEAVE[0]: PreambleSql.ENTER_WITHOUT_FLUSH
--- WitnessSql.LEAVE[1]
-delete from durable.witness
-where durable.witness.worker_id = cast(:owner as uuid);
+-- CommitTrackerSql.COMMIT_NEXT[0]: PreambleSql.ENTER
+-- CommitTrackerSql.COMMIT_NEXT[1]: CommitTrackerSql.TRACK
+-- CommitTrackerSql.COMMIT_NEXT[2]: ServerSql.READ
 
--- WitnessSql.MARK[0]: PreambleSql.ENTER
--- WitnessSql.MARK[1]: WitnessSql.TESTIFY
--- WitnessSql.MARK[2]: ServerSql.READ
+-- CommitTrackerSql.LEAVE[0]: PreambleSql.ENTER_WITHOUT_FLUSH
+-- CommitTrackerSql.LEAVE[1]
+delete from durable.worker_commit
+where durable.worker_commit.worker_id = cast(:owner as uuid);
 
--- WitnessSql.REGISTER_RUN_ONCE[0]: PreambleSql.ENTER_WITHOUT_FLUSH
--- WitnessSql.REGISTER_RUN_ONCE[1]
+-- CommitTrackerSql.REGISTER_RUN_ONCE[0]: PreambleSql.ENTER_WITHOUT_FLUSH
+-- CommitTrackerSql.REGISTER_RUN_ONCE[1]
 select durable.register_run_once()
 where (exists (select 1 as one
 from durable.store
@@ -22,14 +22,14 @@ where (
   and durable.store.min_writer_version <= durable.store.schema_version
 )));
 
--- WitnessSql.TESTIFY
-select durable.testify(
+-- CommitTrackerSql.TRACK
+select durable.track_commit(
   worker := cast(:owner as uuid),
   worker_name := :display_name,
   lapse := (:lapse_micros * interval '1 microsecond'),
   seen_timeline := :timeline,
-  last_marker := :last_marker,
-  next_marker := :next_marker,
+  last_commit_no := :last_commit_no,
+  next_commit_no := :next_commit_no,
   claim_scopes := cast(
     :scope_keys
     as bigint[]
@@ -55,7 +55,7 @@ where (
   and durable.store.min_writer_version <= durable.store.schema_version
 )));
 
--- WitnessSql.UNRECEIVED
+-- CommitTrackerSql.UNRECEIVED
 select durable.dispatch.scope_key, durable.dispatch.work_id, durable.dispatch.lease_generation, durable.dispatch.leased_at
 from durable.dispatch
 where (

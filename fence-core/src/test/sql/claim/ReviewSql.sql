@@ -144,7 +144,7 @@ where visited.step > 0;
 
 -- ReviewSql.STATUS
 select
-  ((durable.server.review_at > pg_catalog.clock_timestamp()) is true) as awaits_witnesses,
+  ((durable.server.review_at > pg_catalog.clock_timestamp()) is true) as awaits_answers,
   (
     (
       select 1 as one

@@ -9,6 +9,16 @@ where (
   and durable.failover.acknowledged_at is null
 );
 
+-- FailoverSql.ANSWERS
+select
+  durable.failover_answer.failover_id,
+  durable.failover_answer.worker_id,
+  durable.failover_answer.committed_at,
+  durable.failover_answer.confirms,
+  durable.failover_answer.display_name
+from durable.failover_answer
+order by durable.failover_answer.display_name, durable.failover_answer.worker_id;
+
 -- FailoverSql.CONFIRM_NO_DATA_LOSS
 select durable.confirm_no_data_loss(:failover_id, :actor, :reason);
 
@@ -79,13 +89,3 @@ where (
 )
 order by durable.dispatch.work_id
 fetch next :limit rows only;
-
--- FailoverSql.WITNESSES
-select
-  durable.testimony.failover_id,
-  durable.testimony.worker_id,
-  durable.testimony.marked_at,
-  durable.testimony.confirms,
-  durable.testimony.display_name
-from durable.testimony
-order by durable.testimony.display_name, durable.testimony.worker_id;

@@ -109,7 +109,7 @@ from
 -- JobReadSql.FAILOVERS
 select
   pg_catalog.clock_timestamp() as now,
-  durable.timeline.failover_no,
+  durable.latest_failover.failover_no,
   durable.failover.failover_id,
   durable.failover.lost_after,
   durable.failover.detected_at,
@@ -121,7 +121,7 @@ select
   durable.failover.acknowledged_at,
   durable.failover.actor,
   durable.failover.reason
-from durable.timeline
+from durable.latest_failover
   left outer join durable.failover
     on durable.failover.failover_id > 0
 order by durable.failover.failover_id;
@@ -344,11 +344,9 @@ from
           and durable.work.work_id = job.work_id
         )
       )
-      and exists (
-        select 1 as one
-        from durable.timeline
-        where durable.timeline.failover_no > 0
-      )
+      and (exists (select 1 as one
+      from durable.latest_failover
+      where durable.latest_failover.failover_no > 0))
     )
     offset 0 rows
   ) as found;

@@ -41,8 +41,8 @@ final class LeaseBatchSql<S> {
   }
 
   /**
-   * Joins the batch to the dispatch rows that still have the same lease generation , if the store
-   * is the expected one.
+   * Joins the batch to the dispatch rows that still have the same lease generation, if the store is
+   * the expected one.
    *
    * @param filter an additional condition. It is wrapped in {@code IS TRUE}, which cannot use an
    *     index. The planner then uses the primary key instead of scanning the index of all leased

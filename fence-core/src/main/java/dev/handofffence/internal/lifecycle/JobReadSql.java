@@ -28,6 +28,7 @@ import static org.jooq.impl.DSL.when;
 
 import dev.handofffence.internal.sql.ArrayColumn;
 import dev.handofffence.internal.sql.ArrayTable;
+import dev.handofffence.internal.sql.JooqCompat;
 import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Rows;
@@ -119,10 +120,11 @@ final class JobReadSql {
               .from(ROUTE)
               .where(ROUTE.SCOPE_KEY.eq(SCOPE_KEY.field()))
               .and(ROUTE.CONTRACT_NAME.eq(select(WORK.CONTRACT_NAME).from(WORK).where(isJob(WORK))))
-              .andExists(
-                  selectOne()
-                      .from(LATEST_FAILOVER)
-                      .where(LATEST_FAILOVER.FAILOVER_NO.gt(inline(0)))));
+              .and(
+                  JooqCompat.exists(
+                      selectOne()
+                          .from(LATEST_FAILOVER)
+                          .where(LATEST_FAILOVER.FAILOVER_NO.gt(inline(0))))));
 
   private static final Statement UNMATCHED = forEachJob(unmatched());
 

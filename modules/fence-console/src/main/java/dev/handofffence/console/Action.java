@@ -145,9 +145,9 @@ enum Action {
       case RESENT_SAFELY ->
           runsAgain + ". An earlier call may have succeeded, but it is safe to repeat.";
       case SENT -> runsAgain + ", and may have its effect now.";
-      case SENT_TWICE_IF_LOST, SENT_DESPITE_REJECTION ->
-          runsAgain + ", although the provider has rejected it.";
+      case SENT_DESPITE_REJECTION -> runsAgain + ", although the provider has rejected it.";
       case SENT_DESPITE_CANCELLATION -> runsAgain + ", although it was canceled.";
+      case SENT_TWICE_IF_LOST -> runsAgain + ", and has its effect twice if an attempt was lost.";
       case MARKED_AS_APPLIED -> "The job is marked as having had its effect.";
       case MARKED_AS_NOT_APPLIED -> "The job is no longer marked as having had its effect.";
       case ENDED -> "The job ends without another attempt.";
