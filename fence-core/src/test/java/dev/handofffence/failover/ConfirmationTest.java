@@ -13,6 +13,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.handofffence.Effect;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkState;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.Waits;
@@ -25,9 +27,11 @@ import dev.handofffence.operator.WorkView;
 import dev.handofffence.testing.WireFault;
 import dev.handofffence.testing.WirePoint;
 import dev.handofffence.testing.WireProxy;
+import dev.handofffence.worker.Worker;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
@@ -201,6 +205,32 @@ class ConfirmationTest {
     assertThat(merchant.lookups).hasValue(0);
     assertThat(latest().lossless()).isTrue();
     assertThat(latest().acknowledgedAt()).isPresent();
+  }
+
+  @Test
+  void callbackOfAJobThatFinishedJustBefore_waitsForTheAnswers() {
+    var contract = WorkContract.of("notified", String.class, String.class, MANUAL_RESOLUTION);
+    Link worker = start("worker");
+    worker.cut();
+    merchant.queue.enqueueAndCommit(contract.request("order", "10 EUR"));
+    merchant.queue.cancel(contract, "order");
+    promote();
+    List<Effect> effects = new CopyOnWriteArrayList<>();
+    Worker.Builder notifier =
+        Worker.builder(merchant.queue)
+            .register(
+                WorkDefinition.of(contract)
+                    .alwaysAuthorized()
+                    .send(job -> "sent")
+                    .onCompletion((tx, job) -> effects.add(job.effect())));
+
+    notifier.runOnce(1, Merchant.TIMEOUT);
+    assertThat(effects).isEmpty();
+    worker.restore();
+    await().atMost(Merchant.TIMEOUT).until(() -> latest().sendsIntact());
+    notifier.runOnce(1, Merchant.TIMEOUT);
+
+    assertThat(effects).containsExactly(Effect.NO);
   }
 
   @Test
