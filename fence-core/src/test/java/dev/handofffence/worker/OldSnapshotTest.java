@@ -33,8 +33,8 @@ class OldSnapshotTest {
       reader.execute("SELECT pg_current_xact_id()");
       store.database.executeWithoutTriggers(
           """
-          INSERT INTO durable.dispatch (due_at, leased_at, state, scope_key, contract_key, epoch_no, work_id)
-          SELECT now() - interval '1 day', now() - interval '1 day', s, scope_key, contract_key, epoch_no, gen_random_uuid()
+          INSERT INTO durable.dispatch (due_at, leased_at, state, scope_key, contract_key, work_id)
+          SELECT now() - interval '1 day', now() - interval '1 day', s, scope_key, contract_key, gen_random_uuid()
           FROM durable.dispatch, unnest('{ready,leased}'::durable.dispatch_state[]) s, generate_series(1, %d);
           DELETE FROM durable.dispatch WHERE leased_at IS NOT NULL
           """

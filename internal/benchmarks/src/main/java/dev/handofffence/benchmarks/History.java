@@ -17,8 +17,8 @@ final class History {
         contender.isFence()
             ? """
             WITH added AS (
-              INSERT INTO durable.dispatch (due_at, scope_key, contract_key, epoch_no, work_id)
-              SELECT at, job.scope_key, job.contract_key, 1, durable.first_id_at(at) FROM %s RETURNING ctid)
+              INSERT INTO durable.dispatch (due_at, scope_key, contract_key, work_id)
+              SELECT at, job.scope_key, job.contract_key, durable.first_id_at(at) FROM %s RETURNING ctid)
             SELECT array_agg(ctid) INTO found_rows FROM added;
             WITH leased AS (
               UPDATE durable.dispatch SET state = 'leased', lease_generation = 1, leased_at = due_at, lease_expires_at = due_at + interval '30 s'
