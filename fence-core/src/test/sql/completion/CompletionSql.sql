@@ -79,6 +79,11 @@ with
           and durable.store.min_writer_version <= durable.store.schema_version
         )
       ) is not null
+      and not (((
+        select durable.server.review_at
+        from durable.server
+        where durable.server.singleton
+      ) > pg_catalog.clock_timestamp()) is true)
     )
     returning
       durable.completion_event.contract_key as event_contract,

@@ -39,6 +39,7 @@ class StartTimeTest {
     store.rotateEpoch();
 
     assertRunsAfter(ofDays(30), renewal);
+    store.confirmNoDataLoss(); // ends the replay period for the next test
   }
 
   @Test

@@ -217,7 +217,8 @@ class ConfirmationTest {
     promote();
     List<Effect> effects = new CopyOnWriteArrayList<>();
     Worker.Builder notifier =
-        Worker.builder(merchant.queue)
+        merchant
+            .worker()
             .register(
                 WorkDefinition.of(contract)
                     .alwaysAuthorized()

@@ -55,7 +55,6 @@ class StatementPlansTest {
               "HistoryExportSql.FOREIGN_OPERATIONS",
               "reads a page of the scan of all foreign operations"),
           entry("IntegritySql.CHECK", "the doctor checks every row"),
-          entry("DoctorSql.OLD_WORK", "runs only together with the full integrity check"),
           entry("FailoverSql.COUNT_BY_FAILOVER", "examines the unfinished jobs after a failover"),
           entry(
               "FailoverSql.UNFINISHED_IN_DOUBT", "examines the unfinished jobs after a failover"));

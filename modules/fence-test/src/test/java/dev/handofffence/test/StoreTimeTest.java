@@ -133,10 +133,11 @@ final class StoreTimeTest {
 
     worker.runDue();
 
-    assertThat(db.fetchValue("select failover_no from durable.dispatch")).isEqualTo(1);
+    int failover = WorkOperator.of(database).failovers().list().get(0).id();
+    assertThat(db.fetchValue("select failover_no from durable.dispatch")).isEqualTo(failover);
     WorkOperator.of(database)
         .failovers()
-        .confirmNoDataLoss(1, AuditInfo.reason("for the next test"));
+        .confirmNoDataLoss(failover, AuditInfo.reason("for the next test"));
   }
 
   private static void enqueueAndCancel(DataSource database, String key) {
