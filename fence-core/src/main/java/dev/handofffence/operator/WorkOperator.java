@@ -255,7 +255,8 @@ public interface WorkOperator {
   /**
    * Overrules the known effect of one job, for example after a reversal that the provider has not
    * reported (protocol section 7). The evidence counts as for {@link #resolve}. A finished job
-   * keeps its state, and its completion callback runs again.
+   * keeps its state, and its completion callback runs again, unless the new effect is {@code YES}
+   * and an earlier call was already told so.
    *
    * <p>The job is refused with DUR116 if it is running, if its effect is unknown, or if the
    * evidence agrees with its effect.
