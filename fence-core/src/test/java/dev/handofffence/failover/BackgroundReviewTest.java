@@ -166,8 +166,8 @@ class BackgroundReviewTest {
         .untilAsserted(() -> assertThat(merchant.states(order)).containsExactly(states));
   }
 
-  /** Simulates a failover by making the recorded WAL timeline differ from the server's. */
+  /** Simulates a copy of the store, which is a failover that the workers cannot clear. */
   private void failOver() {
-    database.execute("UPDATE durable.server SET timeline = 0");
+    database.execute("UPDATE durable.server SET table_oid = 1");
   }
 }
