@@ -1,5 +1,6 @@
 package dev.handofffence.operator;
 
+import dev.handofffence.Effect;
 import dev.handofffence.Problem;
 import java.time.Instant;
 import java.util.Objects;
@@ -111,7 +112,8 @@ public final class Explanation {
               isResolved(work)
                   ? "Waiting for an operator to retry or cancel it"
                   : describeSuspension(work));
-      case SUCCEEDED -> untimed("Confirmed");
+      case SUCCEEDED ->
+          untimed(work.effect() == Effect.YES ? "Confirmed" : "Its success no longer stands");
       case FAILED ->
           untimed(work.rejected() ? "Rejected by the provider" : "No further attempt is planned");
       case CANCELED -> untimed("Canceled before it completed");

@@ -54,8 +54,9 @@ public interface WorkConflict {
     MISSING_EFFECT,
 
     /**
-     * The effect of a purged job has changed. Its completion callback cannot run without the
-     * payload, so the application still has the earlier effect. Update its records by hand.
+     * The effect has changed, but the completion callback cannot run: the job is purged, or its
+     * effect went from {@code NO} back to {@code YES}, which is reported only once. The application
+     * still has the earlier effect. Update its records by hand.
      */
     CALLBACK_SKIPPED
   }

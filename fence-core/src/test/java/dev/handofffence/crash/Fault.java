@@ -4,10 +4,14 @@ import static dev.handofffence.ProviderSafety.IDEMPOTENT;
 import static dev.handofffence.ProviderSafety.PROVIDER_KEYED;
 import static dev.handofffence.ProviderSafety.RECONCILE_BEFORE_RETRY;
 
+import dev.handofffence.Problem;
 import dev.handofffence.crash.MutationCompiler.Mutation;
 import dev.handofffence.testing.history.Rule;
+import dev.handofffence.worker.Worker;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
+import org.awaitility.Awaitility;
 
 /**
  * The deliberate bugs that {@link PlantedFaultTest} introduces into the library. Each fault defines
@@ -143,7 +147,20 @@ enum Fault {
       fixture.enqueue(IDEMPOTENT);
       var outdated = fixture.worker(Breakpoints.NONE);
       fixture.store.rotateEpoch();
-      outdated.runOnce(1, Duration.ofMinutes(5));
+      // Only a background worker records the epoch that it believes to be active.
+      try (Worker worker = outdated.start()) {
+        Awaitility.await()
+            .atMost(Duration.ofMinutes(5))
+            .until(
+                () ->
+                    worker.health().problem().equals(Optional.of(Problem.EPOCH_MISMATCH))
+                        || fixture
+                            .store
+                            .database
+                            .queryValue(
+                                "SELECT count(*) FROM durable.permit JOIN durable.worker ON worker_id = lease_owner WHERE state = 'applied'")
+                            .equals("1"));
+      }
     }
 
     @Override

@@ -87,6 +87,20 @@ class PurgedJobEvidenceTest {
   }
 
   @Test
+  void undoneCorrection_reportsTheSkippedCallbackEvenWithoutAPurge() {
+    shop.attempt(ORDER);
+    shop.settle();
+    shop.correct(shop.byId(ORDER), Evidence.notApplied());
+    shop.settle();
+
+    shop.correct(shop.byId(ORDER), Shop.evidence(shop.bank.first(ORDER)));
+    shop.settle();
+
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.YES);
+    assertThat(shop.conflicts(ORDER)).containsExactly(WorkConflict.Kind.CALLBACK_SKIPPED);
+  }
+
+  @Test
   void chargeThatNoRequestExplains_reportsTheSkippedCallback() {
     shop.attempt(ORDER, TIME_OUT);
     shop.cancel(ORDER);

@@ -408,6 +408,7 @@ class SettlementTest {
 
   private String rows() {
     return ScopedRows.tables(shop.store.database).stream()
+        .filter(table -> !table.equals("operator_command")) // every call is recorded
         .map(table -> ScopedRows.contents(shop.store.database, table))
         .collect(Collectors.joining("\n"));
   }

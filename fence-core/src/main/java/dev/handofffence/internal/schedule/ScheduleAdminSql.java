@@ -24,6 +24,7 @@ import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.validation.Arguments;
 import dev.handofffence.internal.view.Views;
 import dev.handofffence.operator.ScheduleView;
+import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
@@ -122,10 +123,22 @@ final class ScheduleAdminSql {
                 .returningResult(SCHEDULE.SCOPE_KEY)));
   }
 
+  /** A schedule must stay visible even if this JVM does not know its zone. */
+  private static Optional<String> currentPeriod(String expression, String zone, Instant now) {
+    try {
+      return zone.isEmpty()
+          ? Optional.empty()
+          : Optional.ofNullable(CalendarRule.parse(expression, ZoneId.of(zone)))
+              .map(rule -> rule.periodAt(now).label());
+    } catch (DateTimeException e) {
+      return Optional.empty();
+    }
+  }
+
   static ScheduleView view(Row row) {
     String expression = row.get(ALL_SCHEDULES.EXPRESSION);
     String zone = row.get(ALL_SCHEDULES.ZONE);
-    CalendarRule calendar = zone.isEmpty() ? null : CalendarRule.parse(expression, ZoneId.of(zone));
+
     return new Views.ScheduleView(
         row.get(ALL_SCHEDULES.SCOPE_ID),
         row.get(ALL_SCHEDULES.NAME),
@@ -133,8 +146,7 @@ final class ScheduleAdminSql {
         zone.isEmpty()
             ? "every " + Arguments.format(Duration.parse(expression))
             : expression + " " + zone,
-        Optional.ofNullable(calendar)
-            .map(rule -> rule.periodAt(row.get(ALL_SCHEDULES.READ_AT)).label()),
+        currentPeriod(expression, zone, row.get(ALL_SCHEDULES.READ_AT)),
         row.get(ALL_SCHEDULES.DECLARED),
         ScheduleView.Status.valueOf(row.get(STATUS)),
         row.get(ALL_SCHEDULES.NEXT_AT),

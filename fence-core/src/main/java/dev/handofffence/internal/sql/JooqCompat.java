@@ -15,8 +15,4 @@ public final class JooqCompat {
   public static Condition exists(Select<?> query) {
     return DSL.condition("exists ({0})", query);
   }
-
-  public static Condition notExists(Select<?> query) {
-    return DSL.condition("not exists ({0})", query);
-  }
 }

@@ -92,8 +92,7 @@ final class Labels {
           "The provider accepted a request that was recorded as having no effect or as never sent";
       case DUPLICATE_EFFECT -> "The provider accepted a second operation for this job";
       case REJECTED_EFFECT -> "The same operation was reported as both applied and rejected";
-      case CALLBACK_SKIPPED ->
-          "The effect changed after the job was purged, so the application was not told";
+      case CALLBACK_SKIPPED -> "The effect changed, but the application could not be told";
       case MISSING_EFFECT ->
           "The job succeeded, but the provider's settlement report does not list it";
       case POSSIBLE_DUPLICATE ->

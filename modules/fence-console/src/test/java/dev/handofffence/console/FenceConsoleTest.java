@@ -259,7 +259,7 @@ class FenceConsoleTest {
         "/foreign",
         "/schedules",
         "/workers",
-        "/store",
+        "/diagnostics",
         "/work"
       })
   void unsignedForm_isRefused(String path) {

@@ -107,17 +107,16 @@ final class StoreTimeTest {
   }
 
   @Test
-  void advance_expiresEvidenceWithoutAJob(DataSource database, DSLContext db) {
+  void advance_keepsEvidenceWithoutAJob(DataSource database, DSLContext db) {
     WorkQueue queue = WorkQueue.of(database);
     TestWorker worker = TestWorker.on(queue, database);
     worker.register(new TimesOut(CONTRACT));
     queue.complete(CONTRACT, "mail-1", Evidence.applied("sent"));
 
-    worker.advance(Duration.ofDays(6));
-    assertThat(db.fetch("select 1 from durable.unmatched_outcome")).hasSize(1);
+    worker.advance(Duration.ofDays(8));
 
-    worker.advance(Duration.ofDays(2));
-    assertThat(db.fetch("select 1 from durable.unmatched_outcome")).isEmpty();
+    assertThat(db.fetch("select 1 from durable.unmatched_outcome")).hasSize(1);
+    assertThat(WorkOperator.of(database).settlements().foreignOperations()).hasSize(1);
   }
 
   @Test

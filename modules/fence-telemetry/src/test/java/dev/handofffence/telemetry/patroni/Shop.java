@@ -34,6 +34,7 @@ import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 
 /** A new store that takes three orders a second, and is judged by the provider's records. */
+@SuppressWarnings("NullAway.Init") // the fields are set when the processes start
 final class Shop implements AutoCloseable {
 
   /** Lets a failover lose the attempts of jobs whose enqueue it keeps. */
@@ -196,7 +197,7 @@ final class Shop implements AutoCloseable {
     Map<Integer, String> paid =
         db.fetch("SELECT id, coalesce(paid, 'UNKNOWN') FROM orders")
             .intoMap(row -> row.get(0, Integer.class), row -> row.get(1, String.class));
-    List<Integer> open = paid.keySet().stream().filter(o -> paid.get(o).equals("UNKNOWN")).toList();
+    List<Integer> open = paid.keySet().stream().filter(o -> "UNKNOWN".equals(paid.get(o))).toList();
     Set<Integer> inFlight = claimedByTheMortalWorker();
     Outcome outcome =
         new Outcome(
