@@ -14,6 +14,7 @@ import jakarta.mail.internet.ContentType;
 import jakarta.mail.internet.InternetAddress;
 import jakarta.mail.internet.MimeMessage;
 import jakarta.mail.internet.MimeUtility;
+import jakarta.mail.util.ByteArrayDataSource;
 import java.io.IOException;
 import java.nio.charset.Charset;
 import java.util.ArrayList;
@@ -144,10 +145,13 @@ final class JobMessage extends MimeMessage {
     return parts;
   }
 
-  /** Switches a string to UTF-8 unless its charset can encode it. Bytes are left as they are. */
+  /**
+   * Turns a string into bytes, in UTF-8 unless its charset can encode it. Jakarta Mail would ignore
+   * the charset of most types, such as {@code text/csv}. Bytes are left as they are.
+   */
   private static void encodeText(Part part) throws MessagingException, IOException {
     DataHandler content = part.getDataHandler();
-    if (!hasType(content, "text/") || content.getName() != null) {
+    if (content.getName() != null) {
       return;
     }
     Object value = content.getContent();
@@ -159,13 +163,14 @@ final class JobMessage extends MimeMessage {
     }
     String[] header = part.getHeader("Content-Type");
     ContentType label = new ContentType(header == null ? content.getContentType() : header[0]);
-    String charset = new ContentType(content.getContentType()).getParameter("charset");
-    if (charset == null
-        || !charset.equalsIgnoreCase(label.getParameter("charset"))
-        || !Charset.forName(MimeUtility.javaCharset(charset)).newEncoder().canEncode(text)) {
+    String name = label.getParameter("charset");
+    Charset charset = name == null ? null : Charset.forName(MimeUtility.javaCharset(name));
+    if (charset == null || !charset.newEncoder().canEncode(text)) {
+      charset = UTF_8;
       label.setParameter("charset", UTF_8.name());
-      part.setContent(text, label.toString());
     }
+    part.setDataHandler(
+        new DataHandler(new ByteArrayDataSource(text.getBytes(charset), label.toString())));
   }
 
   private void check(Header header) throws MessagingException, IOException {

@@ -297,6 +297,26 @@ class MailServerTest {
         .startsWith(header == null ? type.split(";", 2)[0] : "text/html");
   }
 
+  /** Jakarta Mail writes these types in the JVM's default charset, whatever their label says. */
+  @ParameterizedTest
+  @CsvSource({
+    "text/csv; charset=windows-1252, windows-1252",
+    "text/calendar; method=REQUEST; charset=UTF-8, UTF-8",
+    "application/xml; charset=ISO-8859-15, ISO-8859-15",
+    "application/json, UTF-8"
+  })
+  void stringOfAnyType_keepsItsCharacters(String type, String charset) throws Exception {
+    sendComposed(
+        (message, work) -> {
+          compose(message, work);
+          message.setContent(TEXT + "\r\n", type);
+        });
+    MimeMessage received = smtp.messages().get(0);
+    assertThat(new String(received.getInputStream().readAllBytes(), charset))
+        .isEqualTo(TEXT + "\r\n");
+    assertThat(received.getContentType()).startsWith(type.split(";", 2)[0]).contains(charset);
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"header", "name", "file name", "subject", "text"})
   void textThatWouldBeDamaged_failsTheJob(String where) {
