@@ -43,6 +43,10 @@ interface Charges<X extends Exception> {
     return list().stream().filter(charge -> "succeeded".equals(charge.getStatus())).findFirst();
   }
 
+  default boolean isDisputedDebit() throws X {
+    return approved().map(Charge::getDisputed).orElse(false) && isBankDebit();
+  }
+
   default boolean isBankDebit() throws X {
     return approved()
         .map(Charge::getPaymentMethodDetails)

@@ -90,8 +90,12 @@ final class Lookup {
             .map(operation.id()::equals)
             .orElseGet(() -> request.caused(operation, work.providerKey()));
     if (isWanted && answer == null) {
-      Evidence<String> evidence =
-          operation.evidence(kind, Charges.of(stripe, operation.id(), options));
+      Charges<StripeException> charges = Charges.of(stripe, operation.id(), options);
+      Evidence<String> evidence = operation.evidence(kind, charges);
+      // A debit that was returned leaves its PaymentIntent succeeded.
+      if (kind == Kind.PAYMENT && evidence.isApplied() && charges.isDisputedDebit()) {
+        evidence = Evidence.unknown();
+      }
       hasOpenOperation |= evidence.isUnknown();
       if (evidence.isApplied() || work.reference().isPresent()) {
         answer = evidence;

@@ -155,6 +155,19 @@ class PaymentLifeTest extends StripeFixture {
   }
 
   @ParameterizedTest
+  @CsvSource({"pm_usBankAccount_success, UNKNOWN", "pm_card_visa, YES"})
+  void lookupAfterADispute_findsOnlyACardPaymentPaid(String method, Effect effect) {
+    stripe.failNextAfterProcessing();
+    pay(method);
+    stripe.update("pi_1", "succeeded");
+    stripe.dispute("pi_1", "insufficient_funds");
+    waitHours(3);
+    assertThat(lookups).contains("/v1/payment_intents");
+    assertThat(job(CHARGE).effect()).isEqualTo(effect);
+    assertThat(stripe.payments()).hasSize(1);
+  }
+
+  @ParameterizedTest
   @CsvSource({"pm_card_visa, lost", "pm_usBankAccount_success, warning_needs_response"})
   void chargebackOrInquiry_changesNothing(String method, String status) {
     pay(method);

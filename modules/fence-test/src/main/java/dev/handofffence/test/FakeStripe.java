@@ -101,6 +101,7 @@ public final class FakeStripe implements AutoCloseable {
   /** The payments that a bank has approved. */
   private final Set<String> approved = new HashSet<>();
 
+  private final Set<String> disputed = new HashSet<>();
   private final HttpServer server;
   private final Map<String, Stored> replies = new HashMap<>();
   private final Map<String, Created> created = new LinkedHashMap<>();
@@ -237,6 +238,7 @@ public final class FakeStripe implements AutoCloseable {
     created.clear();
     declines.clear();
     approved.clear();
+    disputed.clear();
     planned.clear();
     nextStatus = null;
     failsAfterProcessing = false;
@@ -290,6 +292,7 @@ public final class FakeStripe implements AutoCloseable {
     if (!approved.contains(id) || !find(id).status().equals("succeeded")) {
       throw new IllegalArgumentException(id + " is not a payment that has succeeded");
     }
+    disputed.add(id);
     return event(
         "charge.dispute.closed",
         Map.of("id", "du_1", "object", "dispute", PAYMENT, id, "reason", reason, "status", "lost"));
@@ -590,6 +593,8 @@ public final class FakeStripe implements AutoCloseable {
               "charge",
               "status",
               "succeeded",
+              "disputed",
+              disputed.contains(payment),
               "payment_method_details",
               Map.of("type", type)));
     }
