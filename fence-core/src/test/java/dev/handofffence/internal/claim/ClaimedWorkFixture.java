@@ -3,6 +3,7 @@ package dev.handofffence.internal.claim;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.internal.lifecycle.Declaration;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Map;
 import java.util.UUID;
 
@@ -41,7 +42,7 @@ public final class ClaimedWorkFixture {
         "key",
         Map.of(),
         /* isOrdered= */ false,
-        new Declaration(null, ProviderSafety.IDEMPOTENT, null, null),
+        Declaration.of(null, ProviderSafety.PROVIDER_KEYED, Duration.ofHours(24), Instant.now()),
         /* maySend= */ true);
   }
 }

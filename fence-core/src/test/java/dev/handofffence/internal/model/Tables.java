@@ -147,6 +147,9 @@ final class Tables {
   /** The operation that had succeeded was rejected. Set only in {@link ConformanceTest}. */
   boolean reversed;
 
+  /** Has the bit of each generation that reported after its claim had ended. */
+  int lateReports;
+
   /**
    * The states of a finished job's permits, which later facts do not change. Set only in {@link
    * ConformanceTest}.
@@ -224,6 +227,7 @@ final class Tables {
     copy.possibleDuplicate = possibleDuplicate;
     copy.webhook = webhook;
     copy.reversed = reversed;
+    copy.lateReports = lateReports;
     copy.finalPermits = finalPermits;
     copy.windowIsTooLong = windowIsTooLong;
     copy.hasStartTime = hasStartTime;
@@ -412,6 +416,7 @@ final class Tables {
         + claimsBeforeLoss
         + webhook
         + reversed
+        + (has(Permit.ACCEPTED) || has(Permit.DECLINED) || has(Permit.APPLIED) ? lateReports : 0)
         + resolvedAsApplied
         + ruledOutByOperator
         + hasHandoff()

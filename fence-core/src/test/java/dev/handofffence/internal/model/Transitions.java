@@ -51,8 +51,25 @@ final class Transitions {
   boolean isApplied(Tables tables) {
     return !tables.reversed
         && (tables.resolvedAsApplied
-            || tables.count(Permit::isSuccess) > 0
+            || tables.count(Permit::isSuccess) > overtakenSuccesses(tables)
             || (tables.webhook == Webhook.REPORTED && explainsWebhook(tables)));
+  }
+
+  /** Counts the unnamed successes that may be the declined operation of an overlapping attempt. */
+  private int overtakenSuccesses(Tables tables) {
+    int count = 0;
+    for (int success = 0; success < tables.permits.length; success++) {
+      boolean mayBeDeclined = false;
+      for (int other = 0; other < tables.permits.length; other++) {
+        mayBeDeclined |=
+            tables.permits[other] == Permit.DECLINED
+                && (tables.lateReports & (1 << success | 1 << other)) != 0;
+      }
+      if (contract.isRepeatable() && tables.permits[success] == Permit.APPLIED && mayBeDeclined) {
+        count++;
+      }
+    }
+    return count;
   }
 
   /** Returns whether the effect is unknown. An attempt that is still running does not count. */
@@ -115,7 +132,12 @@ final class Transitions {
     int operations = Math.max(1, operations(tables));
     int possibleDuplicates = possibleDuplicates(tables);
     int lastRequest = lastRequest(tables);
+    int overtaken = overtakenSuccesses(tables);
     facts.run();
+    tables.conflict |=
+        overtakenSuccesses(tables) > overtaken
+            && !tables.has(Permit.COMPLETED)
+            && tables.webhook != Webhook.REPORTED;
     tables.conflict |= operations(tables) > operations && has(duplicateIsConflict);
     tables.conflict |= isWebhookUnexpected(tables) && !wasUnexpected;
     tables.conflict |=
@@ -292,6 +314,7 @@ final class Transitions {
         tables,
         () -> {
           setReport(tables, generation, report);
+          tables.lateReports |= generation == 0 ? 0 : 1 << generation;
           if (report == Permit.NOT_SENT && !has(Rule.LATE_OUTCOME_KEEPS_AMBIGUITY)) {
             ruleOutRequests(tables);
           }

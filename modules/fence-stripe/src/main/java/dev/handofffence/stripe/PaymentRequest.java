@@ -23,7 +23,11 @@ record PaymentRequest(PaymentIntentCreateParams params) implements Request {
       throw StripeAccount.invalid(
           "a payment cannot have manual capture; use hold(..) and capture(..)");
     }
-    if (params.build().getOffSession() == null) {
+    // Nothing would show later that an on-session customer can try a declined payment again.
+    if (Boolean.FALSE.equals(params.build().getOffSession())) {
+      throw StripeAccount.invalid(
+          "a job cannot make an on-session payment; leave off_session unset");
+    } else if (params.build().getOffSession() == null) {
       params.setOffSession(true);
     }
     return new PaymentRequest(params.setConfirm(true).putAllMetadata(metadata).build());

@@ -44,8 +44,8 @@ public abstract sealed class StripeAdapters permits StripeAccount, AccountsPerSc
 
   /**
    * Returns an adapter that creates and confirms a PaymentIntent. It sets {@code confirm}, and
-   * {@code off_session} unless you set that. A declined job has Stripe's {@code decline_code} as
-   * its code. If the bank asks for authentication, the job is pending until the PaymentIntent
+   * {@code off_session}, which must not be false. A declined job has Stripe's {@code decline_code}
+   * as its code. If the bank asks for authentication, the job is pending until the PaymentIntent
    * succeeds or is canceled.
    *
    * @param <P> the payload type

@@ -246,6 +246,14 @@ class PaymentLifeTest extends StripeFixture {
   }
 
   @Test
+  void onSessionPayment_isRefusedBeforeTheHandoff() {
+    worker.register(define(CHARGE, account.payment(method -> params(method).setOffSession(false))));
+    pay("pm_card_visa");
+    assertJob(CHARGE, READY, NO);
+    assertLedger(0, 0);
+  }
+
+  @Test
   void keyOfAnotherAccount_sendsNothing() {
     worker.register(charges(CHARGE, StripeAccount.of("acct_other", "sk_test_1").url(stripe.url())));
     pay("pm_card_visa");
