@@ -12,7 +12,7 @@
 
   <artifactId>quarkus-tests</artifactId>
   <name>Handoff Fence: tests on Quarkus</name>
-  <description>Runs the application of docs/other-frameworks.md on Quarkus with Hibernate; not published.</description>
+  <description>Runs the application of docs/transactions.md on Quarkus with Hibernate; not published.</description>
 
   <properties>
     <enforcer.skip>true</enforcer.skip><!-- the dependencies of Quarkus do not converge -->

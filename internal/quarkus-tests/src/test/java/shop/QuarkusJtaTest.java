@@ -325,7 +325,7 @@ class QuarkusJtaTest {
   void guide_showsTheCodeOfThisApplication() throws IOException {
     List<MatchResult> excerpts =
         Pattern.compile("(?s)```java (\\S+)\n(.*?)```")
-            .matcher(Files.readString(Path.of("../../docs/other-frameworks.md")))
+            .matcher(Files.readString(Path.of("../../docs/transactions.md")))
             .results()
             .toList();
 

@@ -84,7 +84,7 @@ class GettingStartedTest {
     Files.writeString(migrations.resolve("V1__shop.sql"), "CREATE TABLE orders (id integer)");
     String generator =
         GENERATOR
-            .matcher(Files.readString(Path.of("../docs/flyway.md")))
+            .matcher(Files.readString(Path.of("../docs/migrations.md")))
             .results()
             .findAny()
             .orElseThrow()
@@ -160,7 +160,7 @@ class GettingStartedTest {
       String version = valueOf(property, pom);
       assertThat(page).contains("<version>" + version + "</version>", ":" + version + "\")");
     }
-    assertThat(Path.of("../docs/flyway.md"))
+    assertThat(Path.of("../docs/migrations.md"))
         .content()
         .contains("<version>" + valueOf("jooq.version", pom) + "</version>");
     assertThat(page).contains("fence-core:" + valueOf("revision", pom));

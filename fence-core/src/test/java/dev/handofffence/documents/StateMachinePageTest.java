@@ -11,13 +11,13 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Checks that docs/state-machine.md lists exactly the states and suspend reasons of the API. */
+/** Checks that docs/concepts.md lists exactly the states and suspend reasons of the API. */
 class StateMachinePageTest {
 
   private static final Pattern TRANSITION = Pattern.compile("(\\w+|\\[\\*]) --> (\\w+|\\[\\*])");
   private static final Pattern REASON = Pattern.compile("^\\| `(\\w+)` \\| ", Pattern.MULTILINE);
 
-  private final String page = Page.of(Page.REPOSITORY.resolve("docs/state-machine.md")).text();
+  private final String page = Page.of(Page.REPOSITORY.resolve("docs/concepts.md")).text();
 
   @Test
   void diagram_coversEveryState() {

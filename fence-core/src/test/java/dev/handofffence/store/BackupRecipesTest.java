@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Tests the procedures in docs/backups.md by running the commands on that page. The commands copy a
+ * Tests the procedures in docs/high-availability.md by running the commands on that page. The commands copy a
  * store from one server to another and run without superuser privileges.
  */
 @Tag("slow")
@@ -135,10 +135,10 @@ class BackupRecipesTest {
     runJobs(NEW);
   }
 
-  /** Runs the commands under a heading of docs/backups.md and returns their output. */
+  /** Runs the commands under a heading of docs/high-availability.md and returns their output. */
   private List<String> runSteps(String heading) throws IOException {
     String section =
-        Files.readString(Path.of("../docs/backups.md"))
+        Files.readString(Path.of("../docs/high-availability.md"))
             .split("# " + heading + "\n", 2)[1]
             .split("\n#", 2)[0]
             .replace("$OLD", connectionString(OLD, "old_owner"))

@@ -25,7 +25,7 @@ import org.jooq.impl.SQLDataType;
  */
 public final class IntegritySql {
   private static final String FIX =
-      "Revert the manual change. If this database is a copy, do not use it: copy it again as docs/backups.md describes.";
+      "Revert the manual change. If this database is a copy, do not use it: copy it again as docs/high-availability.md describes.";
   private static final String CITUS_FIX =
       "Deploy again, or run SELECT durable.configure_citus() as the owner. See docs/citus.md.";
   private static final Param<Boolean> FULL_SCAN = param("full_scan", SQLDataType.BOOLEAN);

@@ -34,7 +34,7 @@ public final class DefaultTransactionRunner implements TransactionRunner {
               + " transactions. What they write through an EntityManager or a @Transactional"
               + " method commits separately, and can be repeated. Build the queue with"
               + " transactions(JtaTransactions.of(...)) from fence-jta, or with another"
-              + " TransactionRunner. See docs/other-frameworks.md.");
+              + " TransactionRunner. See docs/transactions.md.");
     }
   }
 
