@@ -97,6 +97,7 @@ SELECT d.scope_key, d.work_id, d.contract_key,
        d.reason::text AS reason,
        CASE WHEN d.effect = 'no' AND (d.state = 'leased' OR l.awaits_review) THEN 'unknown' ELSE d.effect::text END AS effect,
        d.effect = 'unknown' OR d.effect = 'no' AND l.awaits_review AS ambiguous,
+       (d.state <> 'leased' AND d.failover_no = t.failover_no AND d.failover_id IS NULL) IS TRUE AS is_current,
        CASE
            WHEN d.effect = 'no' AND d.failover_no < t.lossy_failover_no THEN t.lossy_failover_no
            WHEN d.effect = 'unknown' THEN d.failover_id END AS failover_id,
@@ -147,6 +148,7 @@ SELECT w.scope_key, w.work_id, w.contract_key, w.contract_name, w.idempotency_ke
        d.due_at, d.lease_generation, d.lease_owner, d.lease_expires_at, w.ordering_key, d.blocked IS TRUE AS blocked,
        coalesce(d.deadline_at, w.deadline_at) AS deadline_at, coalesce(d.not_before, w.not_before) AS not_before,
        d.repeat_until, coalesce(d.cancel_requested_at, w.cancel_requested_at) AS cancel_requested_at,
+       d.is_current IS TRUE AND waiting.effect IS NULL AS is_current,
        d.ambiguous IS TRUE AS ambiguous, coalesce(w.finished_at, CASE WHEN applied.is_last THEN applied.settled_at END) AS finished_at
 FROM durable.finished_work w
          LEFT JOIN LATERAL (SELECT * FROM durable.unfinished_work d WHERE d.scope_key = w.scope_key AND d.work_id = w.work_id OFFSET 0) d ON true
@@ -164,12 +166,13 @@ FROM durable.finished_work w
          -- Evidence that was reported before the job existed also awaits a review.
          LEFT JOIN LATERAL (SELECT 'unknown' AS effect
                             FROM durable.unmatched_outcome u
-                            WHERE coalesce(d.effect, w.effect) = 'no' AND u.provider_key = w.provider_key
+                            WHERE coalesce(d.effect, w.effect) <> 'yes' AND u.provider_key = w.provider_key
                               AND (u.scope_key IN (0, w.scope_key) AND w.contract_name = ANY (string_to_array(u.contracts, ','))) IS TRUE
                             LIMIT 1) waiting ON true;
 
 COMMENT ON VIEW durable.work_state IS
     'The state of each job. It is null if the job has no dispatch row, final state or applied permit, as in a partial copy of the store.';
+COMMENT ON COLUMN durable.work_state.is_current IS 'Whether the job is waiting, and no failover or unmatched evidence can change its stored effect.';
 
 -- The columns lease_generation and step order events that have the same time. Final states use the largest integer as their
 -- lease generation, so that they sort last. The permits that a purged job keeps are not part of its history.

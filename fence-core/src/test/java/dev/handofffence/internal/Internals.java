@@ -56,7 +56,8 @@ public final class Internals {
                 """
                     .formatted(name))
             .split(" ", -1);
-    WorkContract<?, ?> contract = Store.testContract(ProviderSafety.valueOf(row[0]));
+    WorkContract<?, ?> contract =
+        WorkContract.of(name, String.class, String.class, ProviderSafety.valueOf(row[0]));
     return row.length == 1
         ? contract
         : contract.idempotencyWindow(Duration.ofSeconds(Long.parseLong(row[1])));

@@ -32,7 +32,7 @@ import org.jooq.impl.SQLDataType;
  * shows a stored answer of the ledger while that is current, and otherwise "unknown".
  *
  * <p>A row must have the scope's name, {@link LookupSql#HAS_PENDING_FAILOVER}, and the view's ID,
- * state, effect, ambiguity and revision.
+ * state, effect, ambiguity, revision and {@code is_current}.
  */
 public final class AnswerSql {
   private static final Param<Long[]> SCOPES = param("scopes", SQLDataType.BIGINT.array());
@@ -55,7 +55,7 @@ public final class AnswerSql {
         "leased".equals(row.get(WORK_STATE.STATE)) && !row.get(WORK_STATE.AMBIGUOUS);
     return !isOnlyRunning
         && row.get(WORK_STATE.STATE) != null
-        && ("unknown".equals(row.get(WORK_STATE.EFFECT))
+        && (("unknown".equals(row.get(WORK_STATE.EFFECT)) && !row.get(WORK_STATE.IS_CURRENT))
             || row.get(LookupSql.HAS_PENDING_FAILOVER));
   }
 

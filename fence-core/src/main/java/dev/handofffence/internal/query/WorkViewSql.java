@@ -111,6 +111,7 @@ public final class WorkViewSql {
           WORK_STATE.REVISION,
           WORK_STATE.ATTEMPT,
           WORK_STATE.AMBIGUOUS,
+          WORK_STATE.IS_CURRENT,
           WORK_STATE.REJECTED,
           WORK_STATE.ENQUEUED_AT,
           CHANGED_AT,

@@ -66,6 +66,7 @@ public final class LookupSql {
                   .and(WORK_STATE.IDEMPOTENCY_KEY.between(KEY, KEY)),
               HAS_PENDING_FAILOVER,
               WORK_STATE.AMBIGUOUS,
+              WORK_STATE.IS_CURRENT,
               WORK_STATE.REVISION));
 
   private static final Script BY_KEY =

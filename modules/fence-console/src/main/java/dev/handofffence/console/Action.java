@@ -125,8 +125,7 @@ enum Action {
       case NOT_APPLIED ->
           "Choose this only if no earlier call can still reach the provider. " + outcome;
       case REJECTED ->
-          "Records a definitive rejection, such as a decline. "
-              + outcome
+          "Records a definitive rejection, such as a decline."
               + " With an operation ID, only that operation is ruled out.";
       case CANCEL -> {
         if (isFinished) {

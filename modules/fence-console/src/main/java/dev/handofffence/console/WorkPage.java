@@ -205,9 +205,15 @@ final class WorkPage implements Submission {
                 work.effect() == Effect.NO ? Consequence.ENDED : Consequence.NOT_SENT));
         continue;
       }
-      // A success is refused when a rejection is, and its description needs no consequence.
-      Action tried = action == Action.APPLIED ? Action.REJECTED : action;
-      CommandResult dryRun = dryRuns.computeIfAbsent(tried, each -> dryRun(each, work));
+      // The findings are refused for the same reasons, unless an operation is still pending. Only
+      // the description of NOT_APPLIED depends on the consequence.
+      boolean isVerdict = action == Action.APPLIED || action == Action.REJECTED;
+      CommandResult dryRun =
+          dryRuns.computeIfAbsent(
+              isVerdict ? Action.NOT_APPLIED : action, each -> dryRun(each, work));
+      if (isVerdict && dryRun.refused().containsKey(Problem.OUTCOME_PENDING)) {
+        dryRun = dryRuns.computeIfAbsent(Action.REJECTED, each -> dryRun(each, work));
+      }
       Optional<Problem> refusal = dryRun.refused().keySet().stream().findAny();
       if (refusal.isEmpty()) {
         dryRun
