@@ -106,6 +106,7 @@ select
   job.revision,
   job.attempt,
   job.ambiguous,
+  job.is_current,
   job.rejected,
   job.enqueued_at,
   job.changed_at,
@@ -189,6 +190,7 @@ from
       durable.work_state.revision,
       durable.work_state.attempt,
       durable.work_state.ambiguous,
+      durable.work_state.is_current,
       durable.work_state.rejected,
       durable.work_state.enqueued_at,
       coalesce(
@@ -321,6 +323,7 @@ select
   durable.work_state.revision,
   durable.work_state.attempt,
   durable.work_state.ambiguous,
+  durable.work_state.is_current,
   durable.work_state.rejected,
   durable.work_state.enqueued_at,
   coalesce(

@@ -90,6 +90,7 @@ select
     )
   end is not null) as has_pending_failover,
   durable.work_state.ambiguous,
+  durable.work_state.is_current,
   durable.work_state.revision
 from durable.work
   join durable.work_state

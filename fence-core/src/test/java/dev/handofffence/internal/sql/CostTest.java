@@ -1,13 +1,18 @@
-package dev.handofffence;
+package dev.handofffence.internal.sql;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.zaxxer.hikari.HikariDataSource;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExit;
+import dev.handofffence.WorkQueue;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.DatabaseClock;
 import dev.handofffence.fixture.PageReads;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.WorkRows;
+import dev.handofffence.internal.admin.IntegritySql;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.FlowTarget;
 import dev.handofffence.operator.WorkCount;
@@ -102,7 +107,7 @@ class CostTest {
   private Map<String, Long> measure(String prefix, Duration idleTime) throws Exception {
     Map<String, Long> costs = new LinkedHashMap<>();
     // A worker checks a fixed sample of the store once a minute, which has a bound of its own.
-    costs.put("integrity", cost(PageReads::checkIntegrity));
+    costs.put("integrity", cost(CostTest::checkIntegrity));
     long twentyJobs =
         cost(
             pool -> {
@@ -116,7 +121,7 @@ class CostTest {
             });
     costs.put("20 jobs", twentyJobs - costs.getOrDefault("integrity", 0L));
     store.database.execute("VACUUM durable.dispatch");
-    long check = idleTime.isZero() ? cost(PageReads::checkIntegrity) : 0;
+    long check = idleTime.isZero() ? cost(CostTest::checkIntegrity) : 0;
     costs.put("idle", cost(pool -> idle(pool, idleTime)) - check);
     UUID id =
         UUID.fromString(
@@ -131,6 +136,14 @@ class CostTest {
     costs.put("retention", cost(pool -> WorkStore.of(pool).purge(policy, TIMEOUT)));
     costs.put("gauges", costOfSharedCount());
     return costs;
+  }
+
+  private static void checkIntegrity(DataSource pool) {
+    try (Connection connection = pool.getConnection()) {
+      assertThat(IntegritySql.sample(connection)).isEmpty();
+    } catch (SQLException e) {
+      throw new IllegalStateException(e);
+    }
   }
 
   /** Runs a worker for the given time, or only polls if it is zero. */
