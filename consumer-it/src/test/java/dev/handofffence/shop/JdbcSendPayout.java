@@ -23,7 +23,7 @@ import org.jooq.impl.DSL;
 
 /**
  * A variant of {@link SendPayout} that uses a plain JDBC transaction, as shown in
- * docs/executors.md.
+ * docs/fence-execute.md.
  */
 record JdbcSendPayout(DataSource dataSource, PayoutProvider provider)
     implements WorkExecutor<Payout, String> {

@@ -196,7 +196,7 @@ class OrderingRecipesTest {
             .map(block -> block.group(1).replaceAll("\\s", ""))
             .toList();
 
-    assertThat(excerpts).hasSize(6);
+    assertThat(excerpts).hasSize(4);
     assertThat(source.replaceAll("\\s", "")).contains(excerpts);
   }
 
