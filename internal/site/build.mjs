@@ -17,8 +17,8 @@ const run = (cwd, command, ...args) => execFileSync(command, args, { cwd, stdio:
 function copyPages() {
   fs.rmSync(pages, { recursive: true, force: true })
   fs.cpSync(path.join(repository, 'docs'), path.join(pages, 'docs'), { recursive: true })
-  for (const page of fs.readdirSync(repository).filter((file) => file.endsWith('.md'))) {
-    fs.copyFileSync(path.join(repository, page), path.join(pages, page))
+  for (const page of [...fs.readdirSync(repository).filter((file) => file.endsWith('.md')), 'examples/spring-shop/README.md']) {
+    fs.cpSync(path.join(repository, page), path.join(pages, page))
   }
   fs.cpSync(path.join(here, 'vitepress'), path.join(pages, '.vitepress'), { recursive: true })
   addIndex(pages)

@@ -31,8 +31,7 @@ public enum Problem {
   IDEMPOTENCY_CONFLICT(
       "DUR102",
       "The key or command ID was already used with a different payload or arguments.",
-      "A job with the same scope, contract name and key has a different payload, or an "
-          + "operator command ID was reused with different arguments.",
+      "A key identifies one job within its scope and contract name.",
       "Repeat the original request unchanged. Use a new key or command ID only if you intend "
           + "an additional effect."),
   /** DUR103: The store is unavailable. */
@@ -236,7 +235,7 @@ public enum Problem {
   EXIT_CONTRADICTS_SEND(
       "DUR141",
       "The executor's exit contradicts the provider call.",
-      "The executor reported no effect although the provider call may have had one, or it reported an outcome that did not come from the call.",
+      "It denies an effect that the call may have had, or reports an outcome that did not come from the call.",
       "Return the exit of thenSend() unchanged. Use thenSubmit() or ifThrown() to map responses."),
   /** DUR142: The provider accepted the request but has not reported its outcome. */
   OUTCOME_PENDING(
@@ -261,21 +260,20 @@ public enum Problem {
   SCHEDULE_FAILED(
       "DUR151",
       "A schedule cannot enqueue its job.",
-      "The worker cannot decode the payload or does not know the time zone."
-          + " This code is also logged when a schedule is replaced with a new timing and the due runs of the old definition cannot be enqueued, for example because the contract has changed.",
+      "The worker cannot decode the payload or does not know the time zone, or the due runs of a replaced definition cannot be enqueued.",
       "Fix the error that the worker logged, or store the schedule again. The schedule is retried every minute."
           + " If the schedule was replaced, only its oldest due run is kept. Enqueue jobs for the other runs if you need them."),
   /** DUR155: The database is not PostgreSQL. */
   UNSUPPORTED_DATABASE(
       "DUR155",
       "The database is not PostgreSQL.",
-      "The DataSource connects to another database, such as an in-memory one for tests.",
+      "The DataSource connects to another database, such as H2.",
       "Use PostgreSQL 16 or newer."),
   /** DUR165: The failover is known to have lost commits. */
   COMMITS_LOST(
       "DUR165",
       "The failover is known to have lost commits.",
-      "A worker has found that a commit that the former primary had acknowledged is missing.",
+      "A worker has found that an acknowledged commit is missing.",
       "Run `fence failover show`, resolve the ambiguous jobs, and run `fence failover acknowledge`."),
   /** DUR170: A declaration of the worker is not in effect. */
   DECLARATION_NOT_IN_EFFECT(
@@ -316,7 +314,7 @@ public enum Problem {
   SCHEMA_TOO_NEW(
       "DUR402",
       "The durable schema is too new for this library version.",
-      "A later release migrated the store to a schema that this version does not support.",
+      "A later release has migrated the store.",
       "Upgrade the library."),
   /** DUR403: The durable schema or its privileges are inconsistent. */
   SCHEMA_INCONSISTENT(
@@ -352,8 +350,7 @@ public enum Problem {
   FAILOVER_DETECTED(
       "DUR410",
       "A failover or restore may have lost commits.",
-      "The server's WAL timeline or identity changed. Recent enqueues and cancellations may be missing. Jobs "
-          + "that could have run are ambiguous, unless the workers confirm that no send was lost. Workers keep running.",
+      "The server's WAL timeline or identity changed. Recent enqueues and cancellations may be missing, and jobs that could have run may be ambiguous.",
       "Run `fence failover show`. If no commits were lost, run `fence failover no-data-loss`. "
           + "Otherwise, compare your records with the provider's and run `fence failover acknowledge`."),
   /** DUR411: The server is a former primary. */
@@ -367,7 +364,7 @@ public enum Problem {
   ERASURE_REFUSED(
       "DUR425",
       "The data cannot be erased yet.",
-      "A job is unfinished, has a pending completion callback, or has an unacknowledged conflict. This code is also used if the scope to erase is neither disabled nor moved.",
+      "A job is unfinished or has a pending completion callback or an unacknowledged conflict, or the scope is neither disabled nor moved.",
       "Cancel or resolve the jobs, acknowledge their conflicts and let their callbacks finish. Disable a scope before you erase it."),
   /** DUR426: The job's payload was removed. */
   WORK_PURGED(
@@ -379,13 +376,13 @@ public enum Problem {
   SCOPE_COLLISION(
       "DUR427",
       "The scope name collides with another scope.",
-      "The name has the same 64-bit hash as an existing scope. An accidental collision is very unlikely.",
+      "The name has the same 64-bit hash as an existing scope.",
       "Use a different scope name."),
   /** DUR428: The scope has moved to another database. */
   SCOPE_MOVED(
       "DUR428",
       "The scope has moved to another database.",
-      "An operator has marked the scope as moved, so this copy of the store keeps its data but does not use it.",
+      "An operator has marked the scope as moved.",
       "Route the request again, to the database that owns the scope, and keep its key. If no database"
           + " owns the scope, run `fence scopes unmark-moved` on the one that should."),
 
@@ -393,8 +390,7 @@ public enum Problem {
   SCOPE_RUNNING(
       "DUR429",
       "Jobs of the scope are running.",
-      "A job has a live lease, or a connected worker may still send a late request. After an unanswered attempt, a failover or an epoch"
-          + " rotation, only a heartbeat one lease duration later can rule that out.",
+      "A job has a live lease, or a connected worker may still send a late request.",
       "Pause the scope, wait for its attempts to end, and repeat the command. On a new copy of the"
           + " database, only wait for the copied leases to expire."),
 
@@ -402,13 +398,13 @@ public enum Problem {
   CITUS_DATA_NODE(
       "DUR430",
       "This server is a Citus data node.",
-      "A data source connects to a data node of a Citus cluster. The store exists only on the coordinator.",
+      "The store exists only on the coordinator.",
       "Connect to the coordinator. Do not deploy on a data node or change its durable schema."),
   /** DUR435: An encryption key is missing. */
   ENCRYPTION_KEY_MISSING(
       "DUR435",
       "An encryption key is missing.",
-      "The store is encrypted, and this process has no keys or lacks the one for a value, or the value is damaged, unencrypted or copied from another job. Jobs that no worker can decrypt are suspended.",
+      "This process lacks the key for a value, or the value is damaged, unencrypted or copied from another job.",
       "Configure all keys that are in use, then retry the suspended jobs."),
   /** DUR436: The encryption keys do not match. */
   ENCRYPTION_MISMATCH(

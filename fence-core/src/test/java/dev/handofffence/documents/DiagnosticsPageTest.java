@@ -39,7 +39,7 @@ class DiagnosticsPageTest {
     for (Problem problem : Problem.values()) {
       try (InputStream page = problem.docs().toURL().openStream()) {
         assertThat(new String(page.readAllBytes(), StandardCharsets.UTF_8))
-            .contains("<a id=\"" + problem.docs().getFragment() + "\"></a>");
+            .contains("\n## " + problem.docs().getFragment().toUpperCase(Locale.ROOT) + "\n");
       }
     }
   }
@@ -48,8 +48,7 @@ class DiagnosticsPageTest {
     return """
         # Diagnostics
 
-        Each error has a stable code and a fixed description. These texts contain no application data, SQL or server
-        messages, so they are safe to log and display. This page is generated from `dev.handofffence.Problem`.
+        Each error has a stable code, a likely cause and a fix. This page is generated from `dev.handofffence.Problem`.
 
         """
         + Arrays.stream(Problem.values()).map(DiagnosticsPageTest::entry).collect(joining("\n"));
@@ -57,23 +56,13 @@ class DiagnosticsPageTest {
 
   private static String entry(Problem problem) {
     return """
-        <a id="%s"></a>
+        ## %s
 
-        ## %s %s
-
-        `Problem.%s`
+        **%s** %s
 
         %s
-
-        **Fix:** %s
         """
-        .formatted(
-            problem.code().toLowerCase(Locale.ROOT),
-            problem.code(),
-            problem.message(),
-            problem.name(),
-            problem.cause(),
-            problem.fix())
+        .formatted(problem.code(), problem.message(), problem.cause(), problem.fix())
         .replaceAll("(?m)(?:^|\\G)(?=.{161})(.{1,150}) ", "$1\n"); // wrap long lines
   }
 }

@@ -28,7 +28,7 @@ class StateMachinePageTest {
 
   @Test
   void reasonTable_listsEverySuspendReason() {
-    String table = page.substring(page.indexOf("| reason |"), page.indexOf("## Where"));
+    String table = page.substring(page.indexOf("| Reason |"));
 
     assertThat(REASON.matcher(table).results().map(r -> r.group(1)).collect(toSet()))
         .isEqualTo(names(SuspendReason.values()));

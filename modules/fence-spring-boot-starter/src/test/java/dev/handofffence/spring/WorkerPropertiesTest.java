@@ -35,7 +35,7 @@ import org.springframework.core.annotation.Order;
 /** Keeps the {@code fence.worker.*} properties in step with {@link Worker.Builder}. */
 class WorkerPropertiesTest {
 
-  /** The options that take objects, and the bean or property that docs/spring.md names for each. */
+  /** The options that take objects, and the bean or property that the page names for each. */
   private static final Map<String, String> CONFIGURED_OTHERWISE =
       Map.of(
           "register", "WorkExecutor",
@@ -57,7 +57,7 @@ class WorkerPropertiesTest {
   @ParameterizedTest
   @MethodSource("options")
   void everyOption_hasADocumentedProperty(Method option) throws IOException {
-    String page = Files.readString(Path.of("../../docs/spring.md"));
+    String page = Files.readString(Path.of("../../docs/configuration.md"));
     if (CONFIGURED_OTHERWISE.containsKey(option.getName())) {
       assertThat(page).contains(CONFIGURED_OTHERWISE.get(option.getName()));
       return;
@@ -73,7 +73,7 @@ class WorkerPropertiesTest {
     }
 
     assertThat(optionsSetBy(properties)).as(property).containsEntry(option.getName(), values);
-    assertThat(page).as("docs/spring.md").contains("`" + property);
+    assertThat(page).as("docs/configuration.md").contains("`" + property);
   }
 
   private static Object sample(Class<?> type, int number) {

@@ -16,8 +16,8 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Promotes real standbys. When that loses commits, this class resets what the store was {@link
- * Told}, follows the runbook in docs/high-availability.md, and notes each {@link KnownLimit} that
- * applies to an order. Each {@code traffic} argument simulates the application's activity.
+ * Told}, follows the runbook in docs/recovery.md, and notes each {@link KnownLimit} that applies to
+ * an order. Each {@code traffic} argument simulates the application's activity.
  */
 final class Failovers {
 

@@ -2,7 +2,7 @@ package dev.handofffence.test.soak;
 
 /**
  * The cases in which a failover that loses commits can cause a second charge or a wrong effect.
- * They are documented in docs/high-availability.md, so the oracle tolerates them.
+ * They are documented in docs/guarantees.md, so the oracle tolerates them.
  */
 enum KnownLimit {
   /**
