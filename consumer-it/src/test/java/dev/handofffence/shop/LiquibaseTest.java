@@ -29,7 +29,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the Liquibase setup in docs/migrations.md, on an empty database and without a superuser. */
+/**
+ * Tests the Liquibase setup in docs/migrations.md, on an empty database and without a superuser.
+ */
 @Tag("slow")
 class LiquibaseTest {
 

@@ -236,11 +236,13 @@ class HttpClientsTest {
     String page = Files.readString(Path.of("../../docs/sending.md"));
     int start = page.indexOf("WorkDefinition<Long, String> transfer");
     String documented = page.substring(start, page.indexOf("```", start));
+    int lookup = page.indexOf("private static Evidence<String> find");
 
     assertThat(documented.lines()).hasSizeLessThanOrEqualTo(15);
     assertThat(Path.of("src/test/java/dev/handofffence/httpclient5/BankJob.java"))
         .content()
-        .containsIgnoringWhitespaces(documented);
+        .containsIgnoringWhitespaces(
+            documented, page.substring(lookup, page.indexOf("```", lookup)));
   }
 
   @Test

@@ -23,7 +23,7 @@ import okhttp3.Response;
  */
 public final class SendChecks {
 
-  /** The methods that have no effect, according to RFC 9110. */
+  /** The methods that have no effect, according to RFC 9110 section 9.2.1. */
   private static final Set<String> SAFE_METHODS = Set.of("GET", "HEAD", "OPTIONS", "TRACE");
 
   /** More than the 5 idle connections of a default pool, all of which a server may have closed. */

@@ -74,8 +74,9 @@ record Operation(String id, String status, @Nullable String failure, Map<String,
   }
 
   /**
-   * Once a bank has asked for authentication, the customer can try this PaymentIntent again and
-   * again. No failure is then final (https://docs.stripe.com/payments/save-and-reuse).
+   * Once a bank has asked for authentication, the customer can try this PaymentIntent repeatedly
+   * (https://docs.stripe.com/payments/save-and-reuse). No failure is then final until it is
+   * canceled.
    */
   <X extends Exception> boolean awaitsCustomer(Charges<X> charges) throws X {
     return status.equals("requires_action")
@@ -118,8 +119,10 @@ record Operation(String id, String status, @Nullable String failure, Map<String,
 
   /**
    * Outlasts Stripe's normal delays, because the end of the wait raises an alert. A SEPA debit
-   * takes up to 14 business days (https://docs.stripe.com/payments/sepa-debit), and a refund up to
-   * 10 (https://docs.stripe.com/refunds). Stripe sets no limit for a customer.
+   * takes up to 14 business days (https://docs.stripe.com/payments/sepa-debit). A refund reaches
+   * the customer in about 5 to 10, but stays pending for up to 45 days if the account's balance is
+   * too low (https://docs.stripe.com/refunds), which deserves the alert. The wait for a customer is
+   * this module's choice.
    */
   private Duration timeToWait() {
     return Duration.ofDays(

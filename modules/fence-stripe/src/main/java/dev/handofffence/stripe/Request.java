@@ -27,7 +27,10 @@ sealed interface Request permits PaymentRequest, ChangeRequest, RefundRequest {
   /** Returns a listing that is up to date and has the request's operations, if there is one. */
   Optional<Listing> list(StripeClient stripe, RequestOptions options);
 
-  /** Returns a search. It can lag behind by an hour, and is not available in India. */
+  /**
+   * Returns a search. It can lag behind by an hour, and is not available in India
+   * (https://docs.stripe.com/api/payment_intents/search).
+   */
   default Optional<Listing> search(StripeClient stripe, UUID providerKey, RequestOptions options) {
     return Optional.empty();
   }

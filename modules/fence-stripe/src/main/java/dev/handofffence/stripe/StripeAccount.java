@@ -34,7 +34,11 @@ public final class StripeAccount extends StripeAdapters {
   /** Stripe keeps a key at least this long (https://docs.stripe.com/api/idempotent_requests). */
   static final Duration KEY_LIFETIME = Duration.ofHours(24);
 
-  /** Stripe may create the object of a request after it has answered with a server error. */
+  /**
+   * Stripe may create the object of a request after it has answered with a server error
+   * (https://docs.stripe.com/error-low-level#server-errors). It names no time limit, so the hour is
+   * this module's choice.
+   */
   static final Duration NOT_FOUND_DELAY = Duration.ofHours(1);
 
   private static final System.Logger LOG = System.getLogger(StripeAccount.class.getName());

@@ -119,8 +119,8 @@ record StripeAdapter<P>(
   }
 
   /**
-   * Stripe validates parameters before it looks up the idempotency key. Only a decline, or an error
-   * that names the request's operation, is therefore also the answer to earlier attempts.
+   * Stripe validates most parameters before it looks up the idempotency key. Only a decline, or an
+   * error that names the request's operation, is therefore also the answer to earlier attempts.
    */
   private WorkExit<String> refusal(int status, String code, @Nullable Operation operation) {
     if (operation == null) {
