@@ -1022,7 +1022,7 @@
       </build>
     </profile>
 
-    <!-- mvn -Pcitus -pl consumer-it -am: runs only the Citus tests, on FENCE_CITUS_URL or in Docker. See docs/citus.md. -->
+    <!-- mvn -Pcitus -pl consumer-it -am: runs only the Citus tests, on FENCE_CITUS_URL or in Docker. See CONTRIBUTING.md. -->
     <profile>
       <id>citus</id>
       <properties>

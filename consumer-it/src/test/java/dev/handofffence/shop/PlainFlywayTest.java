@@ -28,7 +28,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Tests the configurations in docs/migrations.md, on an empty database and without a superuser. */
+/**
+ * Tests plain Flyway with each kind of history table, on an empty database and without a superuser.
+ */
 class PlainFlywayTest {
 
   private static final String LIBRARY_MIGRATIONS = "classpath:durable/migration";

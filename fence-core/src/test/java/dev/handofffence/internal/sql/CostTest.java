@@ -41,7 +41,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests that the database's work follows the jobs that are due, by counting buffer accesses. The
- * tests that are tagged {@code scale} print the figures of docs/scaling.md.
+ * tests that are tagged {@code scale} print the counts for a large store.
  */
 class CostTest {
 
