@@ -965,7 +965,7 @@
       </build>
     </profile>
 
-    <!-- mvn -Pcomparison: runs the fault matrix with all peers, and updates docs/comparison.md. -->
+    <!-- mvn -Pcomparison: runs the fault matrix with all peers, and updates docs/comparison.md and examples/comparison/README.md. -->
     <profile>
       <id>comparison</id>
       <modules>

@@ -79,7 +79,7 @@
                 <argument>-classpath</argument>
                 <classpath />
                 <argument>dev.handofffence.peers.Main</argument>
-                <argument>${project.basedir}/../../docs/comparison.md</argument>
+                <argument>${project.basedir}/../..</argument>
               </arguments>
             </configuration>
           </execution>

@@ -16,7 +16,7 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Produces the tables of docs/comparison.md. To add a row, add a scenario to {@link #ROWS}. */
+/** Produces the tables of the comparison. To add a row, add a scenario to {@link #ROWS}. */
 public final class FaultMatrix {
 
   private static final String BEGIN = "<!-- begin generated matrix -->\n";
@@ -61,27 +61,42 @@ public final class FaultMatrix {
 
   /**
    * Tests every implementation of the payment job against every fault, on a temporary database.
-   * Replaces the generated tables in the Markdown file {@code page}, and returns the new tables.
+   * Writes the complete tables to examples/comparison/README.md and their totals to
+   * docs/comparison.md, and returns the complete tables.
    */
-  public static String update(Path page, List<Class<? extends Library>> libraries)
+  public static String update(Path repository, List<Class<? extends Library>> libraries)
       throws IOException {
     String tables;
+    String totals;
     try (Harness harness =
         new Harness(
             PostgresServer.startDurable(), libraries, step -> System.out.println("... " + step))) {
-      tables = measure(harness);
+      List<Library> all = harness.libraries();
+      List<Result> results = measure(harness);
+      tables =
+          Stream.of(Style.values())
+              .map(style -> table(style, all, results))
+              .collect(Collectors.joining());
+      totals =
+          totals("Wrong outcomes", Result::isWrong, all, results)
+              + totals("Payments that need an operator", FaultMatrix::needsOperator, all, results);
     }
+    write(repository.resolve("examples/comparison/README.md"), tables);
+    write(repository.resolve("docs/comparison.md"), totals);
+    return tables;
+  }
+
+  private static void write(Path page, String tables) throws IOException {
     String text = Files.readString(page);
     int begin = text.indexOf(BEGIN);
     int end = text.indexOf(END);
     if (begin < 0 || end < begin) {
       throw new IOException(page + " must contain " + BEGIN.strip() + " and " + END);
     }
-    Files.writeString(page, text.substring(0, begin) + BEGIN + tables + text.substring(end));
-    return tables;
+    Files.writeString(page, text.substring(0, begin) + BEGIN + tables + "\n" + text.substring(end));
   }
 
-  private static String measure(Harness harness) throws IOException {
+  private static List<Result> measure(Harness harness) throws IOException {
     List<Strategy> strategies =
         harness.libraries().stream()
             .flatMap(
@@ -97,9 +112,7 @@ public final class FaultMatrix {
     for (List<Scenario> scenarios : runs.values()) {
       results.addAll(harness.run(scenarios, strategies, 1));
     }
-    return Stream.of(Style.values())
-        .map(style -> table(style, harness.libraries(), results))
-        .collect(Collectors.joining("", "", "\n"));
+    return results;
   }
 
   /**
@@ -117,23 +130,46 @@ public final class FaultMatrix {
   private static String table(Style style, List<Library> all, List<Result> results) {
     List<Library> libraries = all.stream().filter(each -> each.styles().contains(style)).toList();
     List<List<Result>> columns =
-        libraries.stream()
-            .map(library -> new Strategy(library.getClass(), style))
-            .map(
-                strategy ->
-                    results.stream().filter(r -> r.payment().strategy().equals(strategy)).toList())
-            .toList();
-    StringBuilder table = new StringBuilder("\n### " + style.heading + "\n\n");
-    table.append(line("Fault", libraries.stream().map(Library::name)));
-    table.append(line("---", libraries.stream().map(library -> "---")));
+        libraries.stream().map(library -> column(library, style, results)).toList();
+    StringBuilder table = header(style.heading, "Fault", libraries);
     for (Scenario row : ROWS) {
       table.append(line(row.label(), columns.stream().map(column -> cell(column, row))));
     }
     table.append(line("**Wrong**", columns.stream().map(column -> count(column, Result::isWrong))));
-    Predicate<Result> needsOperator = result -> result.status() == Status.NEEDS_OPERATOR;
     table.append(
-        line("**Need an operator**", columns.stream().map(column -> count(column, needsOperator))));
+        line(
+            "**Need an operator**",
+            columns.stream().map(column -> count(column, FaultMatrix::needsOperator))));
     return table.toString();
+  }
+
+  /** Counts the results that meet a condition, with one row for each style. */
+  private static String totals(
+      String heading, Predicate<Result> condition, List<Library> libraries, List<Result> results) {
+    StringBuilder table = header(heading, "Job", libraries);
+    for (Style style : Style.values()) {
+      Stream<String> cells =
+          libraries.stream()
+              .map(library -> column(library, style, results))
+              .map(column -> column.isEmpty() ? "-" : count(column, condition));
+      table.append(line(style.heading, cells));
+    }
+    return table.toString();
+  }
+
+  private static StringBuilder header(String heading, String firstColumn, List<Library> libraries) {
+    return new StringBuilder("\n### " + heading + "\n\n")
+        .append(line(firstColumn, libraries.stream().map(Library::name)))
+        .append(line("---", libraries.stream().map(library -> "---")));
+  }
+
+  private static List<Result> column(Library library, Style style, List<Result> results) {
+    Strategy strategy = new Strategy(library.getClass(), style);
+    return results.stream().filter(r -> r.payment().strategy().equals(strategy)).toList();
+  }
+
+  private static boolean needsOperator(Result result) {
+    return result.status() == Status.NEEDS_OPERATOR;
   }
 
   /** Shows the result without idempotency keys, followed by the one with keys if it differs. */

@@ -29,7 +29,7 @@ record Result(Payment payment, int charges, boolean isLate, Status status, Strin
     return status == (charges > 0 ? Status.UNPAID : Status.PAID);
   }
 
-  /** Formats this result as the legend in docs/comparison.md describes. */
+  /** Formats this result as the legend in examples/comparison/README.md describes. */
   String cell() {
     String text =
         charges

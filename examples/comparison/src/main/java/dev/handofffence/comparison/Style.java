@@ -1,6 +1,6 @@
 package dev.handofffence.comparison;
 
-/** The ways to write the payment job. Each has a table in docs/comparison.md. */
+/** The ways to write the payment job. Each has a table in examples/comparison/README.md. */
 public enum Style {
   /** Retries with a stable idempotency key. */
   GUIDE("As each guide recommends"),

@@ -13,9 +13,9 @@ public final class Main {
   private Main() {}
 
   /**
-   * Runs the fault matrix and updates its page.
+   * Runs the fault matrix and updates its pages.
    *
-   * @param args the path of docs/comparison.md
+   * @param args the root directory of the repository
    */
   public static void main(String[] args) {
     System.setProperty("comparison.lease", "20"); // the shortest that JobRunr allows
