@@ -24,7 +24,8 @@ final class Demo {
           ShopProcess second = ShopProcess.start(8082, database, providers)) {
         first.awaitStart();
         second.awaitStart();
-        System.out.println("See examples/spring-shop/README.md for things to try. Press Enter to stop.");
+        System.out.println(
+            "See examples/spring-shop/README.md for things to try. Press Enter to stop.");
         int ignored = System.in.read();
       }
     } finally {

@@ -21,8 +21,8 @@ public enum OutcomeStatus {
    */
   CONFLICT,
   /**
-   * No job of this contract and scope matches. The outcome is kept for seven days, and counts if
-   * its job appears or names the reference in that time.
+   * No job of this contract and scope matches. The outcome counts if its job appears or names the
+   * reference later. Retention removes it only after an operator has acknowledged it.
    */
   NOT_FOUND
 }

@@ -60,7 +60,7 @@ class DiagnosticsPageTest {
 
         **%s** %s
 
-        %s
+        Fix: %s
         """
         .formatted(problem.code(), problem.message(), problem.cause(), problem.fix())
         .replaceAll("(?m)(?:^|\\G)(?=.{161})(.{1,150}) ", "$1\n"); // wrap long lines

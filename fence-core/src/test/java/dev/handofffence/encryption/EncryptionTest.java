@@ -352,7 +352,9 @@ class EncryptionTest {
     assertThat(store.queue().enqueueAndCommit(ORDER).isDuplicate()).isFalse();
   }
 
-  /** A new binary column must be encrypted or else be added to docs/stored-data.md and this list. */
+  /**
+   * A new binary column must be encrypted or else be added to docs/stored-data.md and this list.
+   */
   @Test
   void binaryColumns_areTheKnownOnes() {
     assertThat(

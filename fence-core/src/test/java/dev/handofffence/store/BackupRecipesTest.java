@@ -28,8 +28,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Tests the procedures in docs/high-availability.md by running the commands on that page. The commands copy a
- * store from one server to another and run without superuser privileges.
+ * Tests the procedures in docs/high-availability.md by running the commands on that page. The
+ * commands copy a store from one server to another and run without superuser privileges.
  */
 @Tag("slow")
 @Timeout(900)
